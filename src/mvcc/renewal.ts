@@ -3,7 +3,7 @@
  * after them is new. So the bytes can be written to disk while they are still being checked. The new checksum is derived from the old one,
  * so that the records are read only once.
  */
-import { crc32c, followed } from './crc32c.ts';
+import { crc32c, followed } from '../crc/crc32c.ts';
 import { withWholeTime } from './leases.ts';
 import { headOf, preambleBytes, sectionHead, trailerOf } from './snapshot.ts';
 import type { SnapshotHeader } from './types.ts';

@@ -1,5 +1,5 @@
 /** Reads a snapshot back from pieces of any size, and returns a store only if every byte is right. */
-import { crc32c, followed } from './crc32c.ts';
+import { crc32c, followed } from '../crc/crc32c.ts';
 import { recordMarker, sectionMarker, trailerBytes, trailerMarker } from './encoding.ts';
 import { type Renew, Renewal } from './renewal.ts';
 import { formatVersions, magic, maxHeaderBytes, preambleBytes } from './snapshot.ts';

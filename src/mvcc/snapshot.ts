@@ -10,7 +10,7 @@
  *     sections                what is kept beside the keys: marker, length and name, length and bytes
  *     trailer            13   marker, number of records, CRC-32C of everything before
  */
-import { crc32c } from './crc32c.ts';
+import { crc32c } from '../crc/crc32c.ts';
 import {
   recordOverhead,
   sectionMarker,
@@ -65,7 +65,7 @@ export function takeSnapshot(
   };
   return {
     header,
-    slices: (inPlace = false, sum = crc32c) => slices(header, json, held(), sections, inPlace, sum),
+    slices: (inPlace = false) => slices(header, json, held(), sections, inPlace),
     fill: (bucket, hasContent) => fillBucket(bucket, held(), state.compactRevision, hasContent),
     release: () => {
       held();
@@ -121,7 +121,6 @@ function* slices(
   view: HistoryView,
   sections: readonly Uint8Array[],
   inPlace: boolean,
-  sum: (crc: number, slice: Uint8Array) => number,
 ): Generator<Uint8Array> {
   let slice = new Uint8Array(sliceBytes);
   let used = 0;
@@ -131,7 +130,7 @@ function* slices(
   /** Returns the filled part of the slice. The next slice gets new memory, unless this one may be used again. */
   const seal = (): Uint8Array => {
     const full = slice.subarray(0, used);
-    crc = sum(crc, full);
+    crc = crc32c(crc, full);
     if (!inPlace) slice = new Uint8Array(sliceBytes);
     used = 0;
     return full;

@@ -180,10 +180,8 @@ export interface Snapshot {
   /**
    * Slices of at most 64 KiB, `header.sizeBytes` together. Every call begins at the start. `inPlace`: each slice reuses the memory of the
    * one before, for a caller that has finished with that one. New memory would make V8 collect garbage, and walk the whole state for it.
-   * `sum` extends a CRC-32C by a slice that is about to be returned, all but the last one. A caller that needs another checksum as well can
-   * then read the bytes once for both.
    */
-  slices(inPlace?: boolean, sum?: (crc32c: number, slice: Uint8Array) => number): IterableIterator<Uint8Array>;
+  slices(inPlace?: boolean): IterableIterator<Uint8Array>;
   /**
    * Fills the bucket `key` of an etcd database with the same changes, in steps short enough for an event loop: run it to its end. Returns
    * the revision of the newest change, or 0. If `hasContent` is false, it reserves the room and writes nothing.

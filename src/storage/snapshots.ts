@@ -3,7 +3,7 @@
  * `.tmp` and renamed when durable, so that a snapshot is there whole or not at all (ES-20, ES-21).
  */
 import { join } from 'node:path';
-import { Crc64 } from '../crc64.ts';
+import { Crc64 } from '../crc/crc64.ts';
 import { type Disk, isDiskFull, type NewFile, realDisk } from './disk.ts';
 import { StorageError } from './storage-errors.ts';
 import type {

@@ -13,7 +13,6 @@ const rooms = [...new Set([...texts.keys()].filter((file) => file.includes('/'))
 
 /** Files that any room may import, except for the pure rooms. They import no other file of the project. */
 const leaves = [
-  'crc64.ts',
   'durable-files.ts',
   'flag-fault.ts',
   'lineage.ts',
@@ -22,7 +21,7 @@ const leaves = [
   'spare-memory.ts',
   'version.ts',
 ];
-const pure = ['raft', 'mvcc', 'schedule', 'api'];
+const pure = ['raft', 'mvcc', 'crc', 'schedule', 'api'];
 
 /** The table of rooms in docs/architecture.md. Its last column names the rooms and files that a room imports. */
 const rows = [
@@ -128,9 +127,9 @@ describe('rooms and their imports', () => {
     expect(dangling).toEqual([]);
   });
 
-  test('raft and mvcc are pure: no node:*, no clock, no timer, no randomness', () => {
+  test('raft, mvcc and crc are pure: no node:*, no clock, no timer, no randomness', () => {
     const impure = [...texts]
-      .filter(([file]) => ['raft', 'mvcc'].includes(roomOf(file)))
+      .filter(([file]) => ['raft', 'mvcc', 'crc'].includes(roomOf(file)))
       .flatMap(([file, text]) => {
         const code = text.replace(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
         return [

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { crc32c } from '../../src/mvcc/crc32c.ts';
+import { crc32c } from '../../src/crc/crc32c.ts';
 import { varintSize, writeVarint } from '../../src/mvcc/encoding.ts';
 import { Restorer, renewStore, restoreStore } from '../../src/mvcc/restore.ts';
 import { MvccStore } from '../../src/mvcc/store.ts';

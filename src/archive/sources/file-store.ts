@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { Crc64 } from '../../crc64.ts';
+import { Crc64 } from '../../crc/crc64.ts';
 import { JsonFields, parseJson } from '../json.ts';
 import { decodePeers, largestMeta, metaOf } from '../meta.ts';
 import { applicationBytes, applicationOf } from '../products/application.ts';

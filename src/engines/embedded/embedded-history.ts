@@ -6,7 +6,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { revisionKey } from '../../archive/etcd/backend-writer.ts';
 import { readWhole } from '../../archive/read-whole.ts';
-import { crc32c } from '../../mvcc/crc32c.ts';
+import { crc32c } from '../../crc/crc32c.ts';
 import {
   type DigestedRecord,
   type DigestOptions,

@@ -4,7 +4,7 @@
  */
 import { piecesOf } from '../../archive/file.ts';
 import { ArchiveError, type ArchiveMeta } from '../../archive/types.ts';
-import { crc32c } from '../../mvcc/crc32c.ts';
+import { crc32c } from '../../crc/crc32c.ts';
 import { type Examined, metaOfFound } from '../etcd/snapshot-file.ts';
 import { digestState } from './embedded-history.ts';
 import { type StateHeader, StateReader } from './state-reader.ts';

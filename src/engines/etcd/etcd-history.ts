@@ -4,7 +4,7 @@ import { Bolt, corrupt } from '../../archive/etcd/bolt.ts';
 import { RecordView } from '../../archive/etcd/record-view.ts';
 import { readRecords, revisionBytes, type StoredRecord } from '../../archive/etcd/records.ts';
 import { readAt } from '../../archive/file.ts';
-import { crc32c } from '../../mvcc/crc32c.ts';
+import { crc32c } from '../../crc/crc32c.ts';
 import { inTurns } from '../digest/digest-file.ts';
 import { Positions } from '../digest/positions.ts';
 import type { StateHistory } from '../state-history.ts';

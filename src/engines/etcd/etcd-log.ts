@@ -5,8 +5,8 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
+import { crc32c } from '../../crc/crc32c.ts';
 import { shutId } from '../../lineage.ts';
-import { crc32c } from '../../mvcc/crc32c.ts';
 import { change, entry, message, record } from './log-records.ts';
 
 export interface Place {

@@ -2,7 +2,7 @@
  * The log and the first snapshot of an etcd member that begins with data, in etcd's own form: byte for byte what `etcdutl snapshot restore`
  * writes. The log holds the members, but not the data: a member that joins later gets those as a snapshot. Pure.
  */
-import { crc32c } from '../../mvcc/crc32c.ts';
+import { crc32c } from '../../crc/crc32c.ts';
 import { change, changeOf, entry, entryOf, type Field, LogRecords, message, record } from './log-records.ts';
 
 export interface FirstMember {

@@ -1,6 +1,6 @@
 /** The records of etcd's write-ahead log, as etcd writes them. Pure. */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
-import { crc32c } from '../../mvcc/crc32c.ts';
+import { crc32c } from '../../crc/crc32c.ts';
 
 /** The kinds of records (`walpb`). */
 export const record = { metadata: 1, entry: 2, state: 3, checksum: 4, snapshot: 5 } as const;

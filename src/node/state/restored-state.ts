@@ -14,7 +14,6 @@ import { readBytes, readMeta, verifyArchiveFile, withPlace } from '../../archive
 import { expectRevision, unknownLeaseSeconds } from '../../archive/moment.ts';
 import { restoredRevision } from '../../archive/restored-revision.ts';
 import type { ArchiveMeta, TakenFacts } from '../../archive/types.ts';
-import { extended } from '../../crc64.ts';
 import { writeAll } from '../../durable-files.ts';
 import { isSealed } from '../../etcd/maintenance-stream.ts';
 import { type Restored, renewStore, restoreStore } from '../../mvcc/restore.ts';
@@ -161,9 +160,9 @@ export async function begin(
   const snapshot = store.snapshot({ ...last, attachment, sections: Object.fromEntries(sections) });
   let writing = Promise.resolve();
   try {
-    for (const { bytes, crc64 } of blocksOf(snapshot)) {
+    for (const block of blocksOf(snapshot)) {
       await writing;
-      writing = write(bytes, crc64);
+      writing = write(block);
       writing.catch(() => {});
     }
   } finally {
@@ -175,32 +174,23 @@ export async function begin(
 }
 
 /**
- * A snapshot in large blocks: each write costs a turn of a thread, and slices are small, for members that serve clients meanwhile. Both
- * checksums are computed in one pass. One block can be written while the next is made, in the memory of the one before it.
+ * A snapshot in large blocks: each write costs a turn of a thread, and slices are small, for members that serve clients meanwhile. One block
+ * can be written while the next is made, in the memory of the one before it.
  */
-function* blocksOf({ header, slices }: Snapshot): Generator<Pick<StatePiece, 'bytes' | 'crc64'>> {
+function* blocksOf({ header, slices }: Snapshot): Generator<Uint8Array> {
   const size = Math.min(blockBytes, header.sizeBytes);
   let [block, next] = [new Uint8Array(size), new Uint8Array(size)];
-  let [filled, crc64] = [0, 0n];
-  const isFull = (slice: Uint8Array): boolean => filled + slice.length > size;
-  let summed: bigint | undefined;
-  const sum = (before: number, slice: Uint8Array): number => {
-    const sums = extended({ crc64: isFull(slice) ? 0n : crc64, crc32c: before }, slice);
-    summed = sums.crc64;
-    return sums.crc32c;
-  };
-  for (const slice of slices(true, sum)) {
-    if (isFull(slice)) {
-      yield { bytes: block.subarray(0, filled), crc64 };
+  let filled = 0;
+  for (const slice of slices(true)) {
+    if (filled + slice.length > size) {
+      yield block.subarray(0, filled);
       [block, next] = [next, block];
-      [filled, crc64] = [0, 0n];
+      filled = 0;
     }
     block.set(slice, filled);
     filled += slice.length;
-    crc64 = summed ?? extended({ crc64, crc32c: 0 }, slice).crc64;
-    summed = undefined;
   }
-  yield { bytes: block.subarray(0, filled), crc64 };
+  yield block.subarray(0, filled);
 }
 
 /** The last entry of an archive. Files of etcd 3.4 have no term, but an entry needs one. */

@@ -8,13 +8,15 @@ import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { readBytes } from '../../archive/file.ts';
 import { readArchive } from '../../archive/verify.ts';
-import { Crc64, type Sums, sumsOf } from '../../crc64.ts';
+import { crc32c } from '../../crc/crc32c.ts';
+import { Crc64 } from '../../crc/crc64.ts';
 import { SealedState } from '../../etcd/maintenance-stream.ts';
 import type { Piece } from '../../mvcc/restore.ts';
 import type { UncheckedSnapshot } from '../../storage/storage-types.ts';
 
-export interface StatePiece extends Piece, Sums {
+export interface StatePiece extends Piece {
   readonly bytes: Uint8Array<ArrayBuffer>;
+  readonly crc64: bigint;
 }
 
 /** A file that holds a state of `size` bytes. */
@@ -91,7 +93,7 @@ function countMemoryApart(isApart: boolean): void {
 async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<StatePiece> {
   for await (const chunk of chunks) {
     const bytes = owned(chunk);
-    yield { bytes, ...sumsOf(bytes) };
+    yield { bytes, crc32c: crc32c(0, bytes), crc64: new Crc64().update(bytes).sum };
   }
 }
 

@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { Crc64 } from '../../../src/crc64.ts';
+import { Crc64 } from '../../../src/crc/crc64.ts';
 import { PutRequest, type SnapshotResponse } from '../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../src/etcd/methods.ts';
 import { withDefaults } from '../../../src/etcd/requests.ts';

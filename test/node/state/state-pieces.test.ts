@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { Crc64 } from '../../../src/crc64.ts';
+import { Crc64 } from '../../../src/crc/crc64.ts';
 import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';
 import { snapshotArchive } from '../../../src/engines/snapshot-archive.ts';
 import { hashBytes, paddedSize } from '../../../src/etcd/maintenance-stream.ts';

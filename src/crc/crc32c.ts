@@ -1,6 +1,8 @@
-/** CRC-32C (Castagnoli), sixteen bytes per step. Written here because this folder is pure, and Node's zlib has only the other CRC-32. */
+/** CRC-32C (Castagnoli), sixteen bytes per step. Node's zlib has only the other CRC-32. */
+import { foldBy, foldedFrom } from './fold.ts';
 
 const polynomial = 0x82f63b78;
+const fold = foldBy([209, 144, 54, 39, 14, 0]);
 const steps = 16;
 /** 256 remainders for each byte of a step. Those of its last byte come first. */
 const table = new Int32Array(steps * 256);
@@ -26,6 +28,7 @@ const isLittleEndian = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1;
 
 /** Extends the checksum `crc` by `bytes[start..end)`. Begin with 0, the checksum of no bytes. */
 export function crc32c(crc: number, bytes: Uint8Array, start = 0, end = bytes.length): number {
+  if (end - start >= foldedFrom) return crc32c(~0, fold(BigInt(~crc >>> 0), bytes.subarray(start, end)));
   if (!isFilled) fillTable();
   let c = ~crc;
   let i = start;

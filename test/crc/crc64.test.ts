@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { Crc64, sumsOf } from '../../src/crc64.ts';
-import { crc32c } from '../../src/mvcc/crc32c.ts';
+import { Crc64 } from '../../src/crc/crc64.ts';
+import { foldedFrom } from '../../src/crc/fold.ts';
 
 /** Follows the definition, one bit at a time. */
 function bitwise(bytes: Uint8Array): string {
@@ -20,16 +20,28 @@ test('has the published check value, and that of an empty input', () => {
 test('gives the same result however the bytes are divided and aligned', () => {
   const bytes = Uint8Array.from({ length: 70_001 }, (_, at) => Math.imul(at + 1, 2_654_435_761) >>> 24);
   const whole = bitwise(bytes);
-  for (const length of [1, 15, 16, 17, 4_099, 65_536, 65_537, bytes.length]) {
+  for (const length of [
+    1,
+    15,
+    16,
+    17,
+    4_099,
+    foldedFrom - 1,
+    foldedFrom,
+    foldedFrom + 3,
+    18_264,
+    18_265,
+    65_536,
+    65_537,
+    bytes.length,
+  ]) {
     const crc = new Crc64();
     const joined = new Crc64();
     for (let at = 0; at < bytes.length; at += length) {
       const part = bytes.subarray(at, at + length);
       crc.update(part);
       if (length < 4_000) continue;
-      const sums = sumsOf(part);
-      expect(sums.crc32c).toBe(crc32c(0, part));
-      joined.append(sums.crc64, part.length);
+      joined.append(new Crc64().update(part).sum, part.length);
     }
     expect(crc.digest()).toBe(whole);
     if (length >= 4_000) expect(joined.append(0n, 0).digest()).toBe(whole);

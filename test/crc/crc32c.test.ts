@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { crc32c, followed } from '../../src/mvcc/crc32c.ts';
+import { crc32c, followed } from '../../src/crc/crc32c.ts';
+import { foldedFrom } from '../../src/crc/fold.ts';
 
 /** Follows the definition in RFC 3720, bit by bit. */
 function slowly(bytes: Uint8Array): number {
@@ -25,6 +26,23 @@ test('equals that of RFC 3720, however the bytes are aligned and divided', () =>
       expect(crc32c(crc32c(0, larger, before, middle), larger, middle, end)).toBe(slowly(bytes));
     }),
     { seed: 32, numRuns: 300 },
+  );
+});
+
+test('equals it for bytes that are folded first, wherever their pieces end', () => {
+  const bytes = Uint8Array.from({ length: 60_000 }, (_, at) => Math.imul(at + 1, 2_654_435_761) >>> 24);
+  // With 18,056 bytes, the first piece is full.
+  const near = fc.tuple(fc.constantFrom(foldedFrom, 18_056, 34_440), fc.integer({ min: -9, max: 9 }));
+  const length = fc.oneof(
+    fc.integer({ min: foldedFrom, max: 59_000 }),
+    near.map(([edge, by]) => edge + by),
+  );
+  fc.assert(
+    fc.property(fc.nat({ max: 20 }), length, (before, length) => {
+      const end = before + length;
+      expect(crc32c(crc32c(0, bytes, 0, before), bytes, before, end)).toBe(slowly(bytes.subarray(0, end)));
+    }),
+    { seed: 34, numRuns: 200 },
   );
 });
 
