@@ -38,6 +38,7 @@ export function writeEntry(entry: LogEntry, bytes: Buffer, at: number): void {
 }
 
 /** The data is copied: an entry that lives on must not keep its whole segment in memory. */
+/** The entry's data stay where they are: a start may read hundreds of megabytes of them. */
 export function decodeEntry(payload: Uint8Array): LogEntry {
   const bytes = view(payload);
   const kind = kinds[bytes[0] ?? -1];
@@ -46,7 +47,7 @@ export function decodeEntry(payload: Uint8Array): LogEntry {
     kind,
     term: readU64(bytes, 1),
     index: readU64(bytes, 9),
-    data: new Uint8Array(bytes.subarray(entryHeaderBytes)),
+    data: new Uint8Array(bytes.buffer, bytes.byteOffset + entryHeaderBytes, bytes.length - entryHeaderBytes),
   };
 }
 

@@ -74,7 +74,8 @@ export class Driver {
     appliedEntries: 0,
     ignoredMessages: 0,
   };
-  readonly #options: DriverOptions;
+  /** Without the entries of the start, which the log drops in time. */
+  readonly #options: Omit<DriverOptions, 'restored'>;
   readonly #raft: Raft;
   readonly #applyQueue: ApplyQueue;
   #transport: Outgoing | undefined;
@@ -91,10 +92,10 @@ export class Driver {
   #stopped = false;
   readonly #complaints: OnceLog;
 
-  constructor(options: DriverOptions) {
+  constructor({ restored, ...options }: DriverOptions) {
     this.#options = options;
     this.#complaints = new OnceLog(options.log);
-    const { restored, keyValues, electionMs, requestTimeoutMs: timeoutMs } = options;
+    const { keyValues, electionMs, requestTimeoutMs: timeoutMs } = options;
     this.#hardState = restored.hardState;
     this.#applied = restored.snapshot.index;
     this.#raft = new Raft(options.raft, restored);

@@ -47,7 +47,9 @@ export class RunningMember {
   readonly identity: MemberIdentity;
   readonly #options: NodeOptions;
   readonly #log: Log;
-  readonly #opened: OpenedMember;
+  /** Without the entries of the start, which may take hundreds of megabytes. */
+  readonly #opened: Omit<OpenedMember, 'restored'>;
+  readonly #started: { readonly snapshotIndex: number; readonly entries: number };
   readonly #values: ValueFile;
   readonly #certificates: MemberCertificates;
   readonly #driver: Driver;
@@ -109,7 +111,7 @@ export class RunningMember {
   private constructor(
     options: NodeOptions,
     log: Log,
-    opened: OpenedMember,
+    { restored, ...opened }: OpenedMember,
     certificates: MemberCertificates,
     tokens: TokenKind,
     failure: PromiseWithResolvers<unknown>,
@@ -119,11 +121,12 @@ export class RunningMember {
     this.identity = opened.identity;
     this.#log = log;
     this.#opened = opened;
+    this.#started = { snapshotIndex: restored.snapshot.index, entries: restored.entries.length };
     this.failed = failure.promise;
     this.joined = Promise.all([this.#published.promise, this.#ready.promise]);
     this.#fail = failure.resolve;
     const { clusterId, memberId, genesis } = opened.identity;
-    const { wal, store, keyValues, restored } = opened;
+    const { wal, store, keyValues } = opened;
     const dataBytes = options.quotaBackendBytes < 0 ? Number.POSITIVE_INFINITY : options.quotaBackendBytes;
     this.#values = new ValueFile({ folder: options.dataDir, dataBytes, onFailure: failure.resolve });
     keyValues.leaveValuesTo(this.#values);
@@ -248,7 +251,7 @@ export class RunningMember {
   }
 
   async #serve(metrics: NodeMetrics): Promise<void> {
-    const { keyValues, isNew, restored } = this.#opened;
+    const { keyValues, isNew } = this.#opened;
     const { listenClientUrls, listenPeerUrls, listenMetricsUrls, name } = this.#options;
     const membership = this.#membership;
     const [quota, diskSpace, certificates] = [this.#quota, this.#diskSpace, this.#certificates];
@@ -297,8 +300,7 @@ export class RunningMember {
       memberId: this.identity.memberId,
       clusterId: this.identity.clusterId,
       isNew,
-      snapshotIndex: restored.snapshot.index,
-      entries: restored.entries.length,
+      ...this.#started,
       revision: keyValues.revision,
       clients: this.#etcd.urls,
     });
@@ -383,7 +385,7 @@ export class RunningMember {
       knowsUs &&
       isNew &&
       !this.#publishing &&
-      keyValues.appliedIndex === this.#opened.restored.snapshot.index &&
+      keyValues.appliedIndex === this.#started.snapshotIndex &&
       this.#driver.leader === null
     ) {
       const { name, dataDir } = this.#options;
