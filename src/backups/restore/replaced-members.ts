@@ -129,8 +129,10 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         key,
         reached.map(({ id, of, endpoint }) => ({ id, of, ask: (signal) => look(engine, endpoint, signal) })),
       );
+      // Only members that have answered: after gRPC has found a port closed a few times, it waits a second before it tries again.
       const compares = reached.filter(
-        ({ lineage }) => revision !== undefined && lineage === (questions.lineage ?? lineage),
+        ({ id, lineage }) =>
+          revision !== undefined && lineage === (questions.lineage ?? lineage) && looks.answer(key, id)?.value,
       );
       const options = (signal: AbortSignal) => ({ signal, timeoutMs: WHOLE_READ_MS });
       hashes.ask(

@@ -22,6 +22,10 @@ test('the data of a large member are read whole, even if that takes five minutes
   const pods = [{ metadata: { name: 'c-0', uid: 'u' } }] as never;
   const said = () => polls.said('ns/r', { step: 'Renewing', revision: 7, isWhole: true }, cluster, pods);
   said();
+  expect(asked).toEqual([]);
+  await settle();
+  // The member has answered, which wakes the controller.
+  said();
   await settle();
   await clock.advance(300_000);
   expect(said().members.map(({ data }) => data?.content)).toEqual(['all keys']);
