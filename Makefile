@@ -115,7 +115,7 @@ torture: $(INSTALLED) ## Members as processes under many faults at once for MINU
 	@$(RUN) test/torture/torture.ts --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(MEMBERS),--members $(MEMBERS)) $(ARGS)
 
 bench: $(INSTALLED) ## Speed and memory as ratios against the real peers, interleaved in one run (root)
-	@$(RUN) test/bench/bench.ts $(ARGS)
+	@$(RUN) test/bench/main.ts $(ARGS)
 
 lint: $(INSTALLED) ## Types, lint, format, and that generated files are up to date
 	@for types in . src/page/browser; do $(NODE) node_modules/typescript/bin/tsc -p $$types || { echo "make lint: the types do not hold (above)" >&2; exit 1; }; done

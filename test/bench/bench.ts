@@ -139,7 +139,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
 };
 const unlessTold = Object.keys(benchmarks).filter((name) => name !== 'cpu');
 
-async function main(): Promise<number> {
+export async function bench(): Promise<number> {
   let what: string[];
   let rounds: number;
   let engines = engineNames;
@@ -182,5 +182,3 @@ async function main(): Promise<number> {
   if (said !== undefined) console.log(`\n${said}`);
   return failed || !holds(verdicts) ? 1 : 0;
 }
-
-process.exitCode = await main();

@@ -8,8 +8,6 @@ import { secrets } from '../../src/kube/kinds.ts';
 import { type Ground, plane, small, kinds as types, waitFor } from '../controllers/plane.ts';
 import { RealServer } from '../engines/products/real-servers.ts';
 import { newAuthority } from '../kubernetes/certificates.ts';
-import bundleProgram from '../program-setup.ts';
-import removeBundle from '../program-teardown.ts';
 import { judged, type Verdict } from './limits.ts';
 import { type Account, serviceAccount, startOperator } from './operator-process.ts';
 import { removeFolder, temporaryFolder } from './owned.ts';
@@ -45,7 +43,6 @@ const ownAtMost: Partial<Cost> = { processorMs: 0.02 * windowMs, memoryMb: 96 };
 export async function benchForeign(rounds: number): Promise<readonly Verdict[]> {
   // The timers of the client do not keep this process alive.
   const awake = setInterval(() => {}, 60_000);
-  await bundleProgram();
   const server = await plane('bench-foreign');
   const folder = temporaryFolder('raftsman-bench-foreign-');
   const made: Ground[] = [];
@@ -85,7 +82,6 @@ export async function benchForeign(rounds: number): Promise<readonly Verdict[]> 
     for (const each of made) await each.stop();
     await server.stop();
     removeFolder(folder);
-    removeBundle();
     clearInterval(awake);
   }
 }

@@ -2,10 +2,9 @@
  * Measures the members' memory half a minute after a load, when garbage has been collected. Embedded members run from the bundle, as in the
  * image.
  */
-import { join } from 'node:path';
+
 import { setTimeout as delay } from 'node:timers/promises';
-import bundleProgram from '../program-setup.ts';
-import removeBundle from '../program-teardown.ts';
+import { compiled, mainFile } from '../program.ts';
 import { judged, type Verdict } from './limits.ts';
 import { type Kind, withBoth } from './members.ts';
 import { output } from './owned.ts';
@@ -37,18 +36,12 @@ const loads: readonly Load[] = [
 ];
 
 export async function benchMemory(benchmark: string, etcd: string): Promise<readonly Verdict[]> {
-  await bundleProgram();
-  const bundle = process.env['RAFTSMAN_TEST_BUNDLE']!;
   const ours: Kind = {
     name: 'raftsman',
-    command: [process.execPath, join(bundle, 'main.mjs'), 'node'],
-    environment: { ...memberEnvironment, NODE_COMPILE_CACHE: join(bundle, 'compiled') },
+    command: [process.execPath, mainFile, 'node'],
+    environment: { ...memberEnvironment, ...compiled },
   };
-  try {
-    return await measure(benchmark, [ours, { name: 'etcd', command: [etcd] }]);
-  } finally {
-    removeBundle();
-  }
+  return await measure(benchmark, [ours, { name: 'etcd', command: [etcd] }]);
 }
 
 async function measure(benchmark: string, kinds: readonly [Kind, Kind]): Promise<readonly Verdict[]> {

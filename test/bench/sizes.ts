@@ -2,6 +2,7 @@
  * Measures how much memory a single member needs for different numbers of keys and sizes of values: at rest, and at most while it starts
  * with its data.
  */
+
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -9,8 +10,7 @@ import { EtcdClient } from '../../src/etcd/client.ts';
 import type { RequestOp } from '../../src/etcd/gen/rpc.ts';
 import { putOp } from '../../src/etcd/requests.ts';
 import { freePorts } from '../ports.ts';
-import bundleProgram from '../program-setup.ts';
-import removeBundle from '../program-teardown.ts';
+import { compiled, mainFile } from '../program.ts';
 import { memberEnvironment } from './memory.ts';
 import { kill, removeFolder, start, temporaryFolder } from './owned.ts';
 import { memoryOf } from './spent.ts';
@@ -29,25 +29,19 @@ const loads = [
 ] as const;
 
 export async function benchSizes(etcd: string): Promise<void> {
-  await bundleProgram();
-  const bundle = process.env['RAFTSMAN_TEST_BUNDLE']!;
-  const environment = { ...memberEnvironment, NODE_COMPILE_CACHE: join(bundle, 'compiled') };
-  const ours = [process.execPath, join(bundle, 'main.mjs'), 'node'];
+  const environment = { ...memberEnvironment, ...compiled };
+  const ours = [process.execPath, mainFile, 'node'];
   // With this quota, the log and snapshots may need the whole disk. So only 128 MiB are left for the file with older values.
   const wide = '--quota-backend-bytes=1000000000000';
-  try {
-    title(`Memory of a single member in MiB: ${restMs / 1000} s after the load, and the most while it starts again`);
-    row('keys', 'bytes', 'member', 'at rest', 'start');
-    for (const [keys, bytes] of loads)
-      for (const [name, argv, variables] of [
-        ['ours', ours, environment],
-        ['small disk', [...ours, wide], environment],
-        ['etcd', [etcd, '--quota-backend-bytes=8000000000'], {}],
-      ] as const)
-        row(keys, bytes, name, ...(await measure(argv, variables, keys, bytes)).map(mebibytes));
-  } finally {
-    removeBundle();
-  }
+  title(`Memory of a single member in MiB: ${restMs / 1000} s after the load, and the most while it starts again`);
+  row('keys', 'bytes', 'member', 'at rest', 'start');
+  for (const [keys, bytes] of loads)
+    for (const [name, argv, variables] of [
+      ['ours', ours, environment],
+      ['small disk', [...ours, wide], environment],
+      ['etcd', [etcd, '--quota-backend-bytes=8000000000'], {}],
+    ] as const)
+      row(keys, bytes, name, ...(await measure(argv, variables, keys, bytes)).map(mebibytes));
 }
 
 /** Returns bytes. */

@@ -9,8 +9,6 @@ import type { Live } from '../../src/kube/objects.ts';
 import { createReflector } from '../../src/kube/reflector.ts';
 import { createLog } from '../../src/log.ts';
 import { createClaim, kinds as types, waitFor } from '../controllers/plane.ts';
-import bundleProgram from '../program-setup.ts';
-import removeBundle from '../program-teardown.ts';
 import { judged, type Verdict } from './limits.ts';
 import { type Account, accountIn, type OperatorProcess, startOperator } from './operator-process.ts';
 import { removeFolder, temporaryFolder } from './owned.ts';
@@ -56,7 +54,6 @@ interface Scene {
 export async function benchThousand(): Promise<readonly Verdict[]> {
   // The timers of the client do not keep this process alive.
   const awake = setInterval(() => {}, 60_000);
-  await bundleProgram();
   const folder = temporaryFolder('raftsman-bench-thousand-');
   const server = await standInApi();
   const { client } = server;
@@ -114,7 +111,6 @@ export async function benchThousand(): Promise<readonly Verdict[]> {
     await pods.stop();
     await server.close();
     removeFolder(folder);
-    removeBundle();
     clearInterval(awake);
   }
 }

@@ -9,15 +9,14 @@ import { EtcdClient } from '../../src/etcd/client.ts';
 import { type Lineage, raisedAbove } from '../../src/lineage.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
 import { versions } from '../kubernetes/parts.ts';
-import bundle from '../program-setup.ts';
-import removeBundle from '../program-teardown.ts';
 import type { EngineName } from './bare.ts';
+import { benchChangesLog } from './changes-log.ts';
 import { fill } from './database.ts';
 import { judged, type Verdict } from './limits.ts';
 import { output, removeFolder, temporaryFolder, withFarewell } from './owned.ts';
 import { median, row, title } from './table.ts';
 import { timed } from './timed.ts';
-import type { Members } from './undo-members.ts';
+import { type Members, startMembers } from './undo-members.ts';
 
 const withinMs = 600_000;
 /** How long a client waits on a real node if the cluster has few data, in seconds (`make disasters`). */
@@ -41,39 +40,30 @@ interface Taken {
 
 export async function benchUndo(rounds: number, engines: readonly EngineName[]): Promise<readonly Verdict[]> {
   const verdicts: Verdict[] = [];
-  // The image has the bundle, which starts sooner than the sources.
-  await bundle();
-  const { startMembers } = await import('./undo-members.ts');
-  try {
-    title(
-      `Clients cannot write while a cluster gets earlier data, and while that is undone: seconds, medians of ${rounds}`,
-    );
-    row('', 'MB', 'shut', 'new data', 'write', 'Kubernetes', 'at most', 'holds', 'etcdutl', 'write/etcdutl');
-    for (const engine of engines) {
-      const alone: number[] = [];
-      for (const { megabytes, atMost } of sizes) {
-        const found: Awaited<ReturnType<typeof withMembers>>[] = [];
-        for (let round = 0; round < rounds; round++)
-          found.push(await withMembers(await startMembers(engine), megabytes * 1e6));
-        for (const [at, what] of (['restore', 'undo'] as const).entries()) {
-          const of = (figure: keyof Taken) => median(found.map((one) => one[what][figure]));
-          alone[at] ??= of('write');
-          const whole = of('write') + Math.max(0, onKubernetes - alone[at]);
-          verdicts.push(judged(whole, atMost));
-          const ratio = median(found.map((one) => one[what].write / one.etcdutl));
-          const figures = [of('shut'), of('renewed'), of('write'), whole].map((figure) => figure.toFixed(2));
-          const peer = [median(found.map(({ etcdutl }) => etcdutl)), ratio].map((figure) => figure.toFixed(2));
-          row(`${engine} ${what}`, megabytes, ...figures, atMost, verdicts.at(-1)!, ...peer);
-        }
+  title(
+    `Clients cannot write while a cluster gets earlier data, and while that is undone: seconds, medians of ${rounds}`,
+  );
+  row('', 'MB', 'shut', 'new data', 'write', 'Kubernetes', 'at most', 'holds', 'etcdutl', 'write/etcdutl');
+  for (const engine of engines) {
+    const alone: number[] = [];
+    for (const { megabytes, atMost } of sizes) {
+      const found: Awaited<ReturnType<typeof withMembers>>[] = [];
+      for (let round = 0; round < rounds; round++)
+        found.push(await withMembers(await startMembers(engine), megabytes * 1e6));
+      for (const [at, what] of (['restore', 'undo'] as const).entries()) {
+        const of = (figure: keyof Taken) => median(found.map((one) => one[what][figure]));
+        alone[at] ??= of('write');
+        const whole = of('write') + Math.max(0, onKubernetes - alone[at]);
+        verdicts.push(judged(whole, atMost));
+        const ratio = median(found.map((one) => one[what].write / one.etcdutl));
+        const figures = [of('shut'), of('renewed'), of('write'), whole].map((figure) => figure.toFixed(2));
+        const peer = [median(found.map(({ etcdutl }) => etcdutl)), ratio].map((figure) => figure.toFixed(2));
+        row(`${engine} ${what}`, megabytes, ...figures, atMost, verdicts.at(-1)!, ...peer);
       }
     }
-    // It also begins with the bundle.
-    const { benchChangesLog } = await import('./changes-log.ts');
-    verdicts.push(...(await benchChangesLog(rounds, engines, startMembers)));
-    return verdicts;
-  } finally {
-    await removeBundle();
   }
+  verdicts.push(...(await benchChangesLog(rounds, engines, startMembers)));
+  return verdicts;
 }
 
 const withMembers = (members: Members, bytes: number) =>
@@ -143,7 +133,10 @@ async function replace(
   const shut = since();
   const lineage = next(last);
   await renew(lineage);
-  const hashes = await everywhere((endpoint) => engine.recordsHash(endpoint, lineage.revision, { timeoutMs: 60_000 }));
+  const hashes = await everywhere(async (endpoint) => {
+    await engine.status(endpoint);
+    return engine.recordsHash(endpoint, lineage.revision, { timeoutMs: 60_000 });
+  });
   if (new Set(hashes.map(({ hash }) => hash)).size !== 1) throw new Error('the members hold different data');
   const renewed = since() - shut;
   await answered(() => engine.open(endpoints).then(() => true));
