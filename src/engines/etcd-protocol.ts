@@ -323,20 +323,24 @@ export abstract class EtcdProtocol implements Engine {
       }
       this.#connections.set(key, connection);
     }
-    const { client } = connection;
     const mine = connection;
-    clearTimeout(mine.idle);
     mine.users += 1;
     const release = () => {
       mine.users -= 1;
       if (mine.users > 0 || this.#connections.get(key) !== mine) return;
-      mine.idle = setTimeout(() => {
-        this.#connections.delete(key);
-        client.close();
-      }, idleMs);
-      mine.idle.unref();
+      // The same timer again: new ones would live long enough to fill V8's old heap.
+      mine.idle = mine.idle?.refresh() ?? this.#closeWhenIdle(key, mine);
     };
-    return { client, release };
+    return { client: mine.client, release };
+  }
+
+  #closeWhenIdle(key: string, connection: Connection): NodeJS.Timeout {
+    const close = () => {
+      if (connection.users > 0) return;
+      this.#connections.delete(key);
+      connection.client.close();
+    };
+    return setTimeout(close, idleMs).unref();
   }
 }
 

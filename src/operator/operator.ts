@@ -282,6 +282,8 @@ export async function runOperator(argv: readonly string[], env: Environment = pr
   }
   const log = createLog({ level: given.logLevel, format: given.logFormat }).with({ component: 'operator' });
   doWithoutLastCompiler();
+  // When V8 looks for garbage at rest, it walks the heap twice. The second time finds next to nothing here.
+  setFlagsFromString('--memory-reducer-gc-count=1');
   spareMemoryAtRest({ largestHeapBytes, withIdleCode: true, lookEveryMs });
   const stop = new AbortController();
   const end = () => stop.abort();

@@ -47,19 +47,32 @@ export interface PollOptions<T> {
 }
 
 interface Entry<T> {
+  readonly group: Key;
   question: Question<T>;
   answer: Answer<T>;
-  cancel?: (() => void) | undefined;
-  asking?: AbortController | undefined;
+  /** When it is asked next. */
+  beat: Beat<T> | undefined;
+  asking: AbortController | undefined;
   waiting: boolean;
   /** Another poll was asked for during this one, whose answer may be outdated already. */
   stale?: boolean;
 }
 
+/** The questions that are asked at one time. With a timer for each, V8 had to collect its old heap three times a minute. */
+interface Beat<T> {
+  readonly at: number;
+  /** Includes those that have left the beat. */
+  readonly entries: Entry<T>[];
+  /** How many have not left. */
+  size: number;
+  readonly cancel: () => void;
+}
+
 export class Polls<T> {
   readonly #options: PollOptions<T>;
   readonly #groups = new Map<Key, Map<string, Entry<T>>>();
-  readonly #waiting: { readonly group: Key; readonly entry: Entry<T> }[] = [];
+  readonly #waiting: Entry<T>[] = [];
+  readonly #beats = new Map<number, Beat<T>>();
   #running = 0;
   /** How many questions there are. */
   #size = 0;
@@ -85,21 +98,28 @@ export class Polls<T> {
         before.delete(question.id);
         continue;
       }
-      const entry: Entry<T> = { question, answer: { failures: 0 }, waiting: false };
+      const entry: Entry<T> = {
+        group,
+        question,
+        answer: { failures: 0 },
+        beat: undefined,
+        asking: undefined,
+        waiting: false,
+      };
       after.set(question.id, entry);
       due.push(entry);
     }
     for (const entry of before.values()) this.#stop(entry);
     if (after.size === 0) this.#groups.delete(group);
     else this.#groups.set(group, after);
-    for (const entry of due) this.#queue(group, entry);
+    for (const entry of due) this.#queue(entry);
   }
 
   /** Asks a group's questions again at once, after an action that changes the answers. */
   refresh(group: Key): void {
     for (const entry of this.#groups.get(group)?.values() ?? []) {
       if (entry.asking) entry.stale = true;
-      else this.#queue(group, entry);
+      else this.#queue(entry);
     }
   }
 
@@ -119,16 +139,15 @@ export class Polls<T> {
   }
 
   #stop(entry: Entry<T>): void {
-    entry.cancel?.();
+    this.#leaveBeat(entry);
     entry.asking?.abort();
   }
 
-  #queue(group: Key, entry: Entry<T>): void {
-    entry.cancel?.();
-    entry.cancel = undefined;
+  #queue(entry: Entry<T>): void {
+    this.#leaveBeat(entry);
     if (entry.waiting) return;
     entry.waiting = true;
-    this.#waiting.push({ group, entry });
+    this.#waiting.push(entry);
     this.#next();
   }
 
@@ -136,29 +155,49 @@ export class Polls<T> {
     while (this.#running < this.#options.concurrency) {
       const next = this.#waiting.shift();
       if (!next) return;
-      next.entry.waiting = false;
-      if (this.#current(next.group, next.entry) && !next.entry.asking) void this.#run(next.group, next.entry);
+      next.waiting = false;
+      if (this.#current(next) && !next.asking) void this.#run(next);
     }
   }
 
-  #current(group: Key, entry: Entry<T>): boolean {
-    return !this.#closed && this.#groups.get(group)?.get(entry.question.id) === entry;
+  #current(entry: Entry<T>): boolean {
+    return !this.#closed && this.#groups.get(entry.group)?.get(entry.question.id) === entry;
   }
 
   #paced(every: number | undefined): number | undefined {
     return every === undefined || every < HASTY_MS ? every : Math.max(every, Math.min(RAREST_MS, this.#size * EACH_MS));
   }
 
-  /** A method of its own, so that the timer keeps nothing of how a member was asked: a thousand members may wait here. */
-  #askLater(group: Key, entry: Entry<T>): void {
+  #askLater(entry: Entry<T>): void {
     const every = this.#paced(this.#options.everyMs(entry.answer));
     if (every === undefined) return;
-    // All timers keep one beat: a process that wakes up for each of them takes twice the processor time.
-    const wait = every - (this.#options.clock.monotonic() % every);
-    entry.cancel = this.#options.clock.after(wait, () => this.#queue(group, entry));
+    // All questions keep one beat: a process that wakes up for each of them takes twice the processor time.
+    const now = this.#options.clock.monotonic();
+    const at = (Math.floor(now / every) + 1) * every;
+    entry.beat = this.#beats.get(at) ?? this.#newBeat(at, at - now);
+    entry.beat.entries.push(entry);
+    entry.beat.size += 1;
   }
 
-  async #run(group: Key, entry: Entry<T>): Promise<void> {
+  #newBeat(at: number, inMs: number): Beat<T> {
+    const cancel = this.#options.clock.after(inMs, () => {
+      this.#beats.delete(at);
+      for (const entry of beat.entries) if (entry.beat === beat) this.#queue(entry);
+    });
+    const beat: Beat<T> = { at, entries: [], size: 0, cancel };
+    this.#beats.set(at, beat);
+    return beat;
+  }
+
+  #leaveBeat(entry: Entry<T>): void {
+    const { beat } = entry;
+    entry.beat = undefined;
+    if (beat === undefined || --beat.size > 0) return;
+    beat.cancel();
+    if (this.#beats.get(beat.at) === beat) this.#beats.delete(beat.at);
+  }
+
+  async #run(entry: Entry<T>): Promise<void> {
     this.#running += 1;
     const { question } = entry;
     const asking = new AbortController();
@@ -180,16 +219,16 @@ export class Polls<T> {
       entry.asking = undefined;
       this.#running -= 1;
     }
-    if (this.#current(group, entry)) {
+    if (this.#current(entry)) {
       if (entry.stale || entry.question.again !== question.again) {
         entry.stale = false;
-        this.#queue(group, entry);
+        this.#queue(entry);
       } else {
-        this.#askLater(group, entry);
+        this.#askLater(entry);
       }
       const changed = !same(before.value, entry.answer.value) || before.failures !== entry.answer.failures;
       // A silence that goes on is no news.
-      if (changed && entry.answer.failures <= 2) this.#options.wake(group);
+      if (changed && entry.answer.failures <= 2) this.#options.wake(entry.group);
     }
     this.#next();
   }
