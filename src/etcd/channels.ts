@@ -4,7 +4,7 @@ import type { SecureContext } from 'node:tls';
 import { type ChannelOptions, Client } from '@grpc/grpc-js';
 import { abandonable, isConnected } from './connecting.ts';
 import type { EtcdAddress } from './endpoint.ts';
-import { type ChannelSecurity, securityOf } from './security.ts';
+import { securityOf } from './security.ts';
 
 /**
  * Keepalive while a call is open: after `quietMs` of silence the client sends a ping, and after `signMs` without an answer it closes the
@@ -44,19 +44,21 @@ const commonOptions: ChannelOptions = {
 export class Channels {
   readonly endpoint: string;
   readonly #address: EtcdAddress;
-  readonly #security: ChannelSecurity;
+  readonly #context: () => SecureContext | undefined;
+  readonly #serverName: string | undefined;
   readonly #open = new Map<Kind, { readonly client: Client; readonly giveUp: AbortController }>();
 
-  /** `context`: for https endpoints only. */
+  /** `context` is called for each new channel, and gives one for https endpoints. */
   constructor(
     endpoint: string,
     address: EtcdAddress,
-    context: SecureContext | undefined,
+    context: () => SecureContext | undefined,
     serverName: string | undefined,
   ) {
     this.endpoint = endpoint;
     this.#address = address;
-    this.#security = securityOf(address, context, serverName);
+    this.#context = context;
+    this.#serverName = serverName;
   }
 
   /** The channel is made when first used. */
@@ -66,12 +68,13 @@ export class Channels {
     const giveUp = new AbortController();
     const { target, options } = abandonable(this.#address.authority, giveUp.signal);
     const { bytes, window, quietMs: keepaliveMs } = kinds[kind];
-    const client = new Client(target, this.#security.credentials, {
+    const security = securityOf(this.#address, this.#context(), this.#serverName);
+    const client = new Client(target, security.credentials, {
       ...commonOptions,
       'grpc.max_receive_message_length': bytes,
       'grpc-node.flow_control_window': window,
       'grpc.keepalive_time_ms': keepaliveMs,
-      ...this.#security.options,
+      ...security.options,
       ...options,
     });
     this.#open.set(kind, { client, giveUp });

@@ -105,10 +105,16 @@ export class EtcdClient {
     const { endpoints, tls = {} } = options;
     const { serverName } = tls;
     const addresses = endpoints.map(parseEndpoint);
-    // The operator has clients for a thousand members. So no function below may keep the certificates' text in memory.
-    const context = addresses.some(({ isSecure }) => isSecure) ? secureContextOf(tls) : undefined;
-    const [only, ...others] = addresses;
-    if (only && others.length === 0) this.#statusClient = new StatusClient({ address: only, context, serverName });
+    const isSecure = addresses.some((address) => address.isSecure);
+    const isAlone = addresses.length === 1;
+    const first = isSecure ? secureContextOf(tls, isAlone ? 'status' : 'data') : undefined;
+    if (isAlone) this.#statusClient = new StatusClient({ address: addresses[0]!, context: first, serverName });
+    let forData = isAlone ? undefined : first;
+    // Made when it is needed: the operator has clients for a thousand members, and asks most of them only for their status.
+    const context = () => {
+      if (isSecure) forData ??= secureContextOf(tls, 'data');
+      return forData;
+    };
     this.#channels = addresses.map((address, at) => new Channels(endpoints[at]!, address, context, serverName));
   }
 

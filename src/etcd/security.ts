@@ -18,7 +18,7 @@ export interface ClientTls {
   readonly serverName?: string;
 }
 
-export interface ChannelSecurity {
+interface ChannelSecurity {
   readonly credentials: ChannelCredentials;
   readonly options: ChannelOptions;
 }
@@ -26,17 +26,23 @@ export interface ChannelSecurity {
 const bytesOf = (pem: string | Uint8Array | undefined): Buffer | undefined =>
   typeof pem === 'string' ? Buffer.from(pem) : pem && asBuffer(pem);
 
-/**
- * Groups for the TLS key exchange. Node's own list, except that a client sends its second key share for X25519. Node's is for P-384, which
- * takes OpenSSL a millisecond for each connection.
- */
-const keyExchanges = '*X25519MLKEM768:*X25519:P-256:P-384:P-521:SecP384r1MLKEM1024';
+/** Groups for the TLS key exchange, by what a connection carries. */
+const keyExchanges = {
+  /** Node's own list, but the second key share is for X25519. Node's is for P-384, which takes OpenSSL a millisecond for each connection. */
+  data: '*X25519MLKEM768:*X25519:P-256:P-384:P-521:SecP384r1MLKEM1024',
+  /** ML-KEM keeps recorded traffic secret for decades, which a status does not need. OpenSSL would keep 9 KB of it for each connection. */
+  status: 'X25519:P-256:P-384:P-521',
+} as const;
 
-/** The plugin runs on the user's own Node.js. Before OpenSSL 3.5, that refuses our list. */
-const ecdhCurve = /^3\.[0-4]\./.test(process.versions.openssl) ? 'auto' : keyExchanges;
+/** The plugin runs on the user's own Node.js. Before OpenSSL 3.5, that refuses our list for data. */
+const isOlder = /^3\.[0-4]\./.test(process.versions.openssl);
 
 /** Fails with `ETCD_TLS_INVALID`. */
-export function secureContextOf({ ca, cert, key }: ClientTls): SecureContext {
+export function secureContextOf(
+  { ca, cert, key }: ClientTls,
+  carries: keyof typeof keyExchanges = 'data',
+): SecureContext {
+  const ecdhCurve = isOlder ? 'auto' : keyExchanges[carries];
   if ((cert === undefined) !== (key === undefined)) {
     throw invalid(`a certificate and its key are given together, and the ${cert ? 'key' : 'certificate'} is missing`);
   }
