@@ -6,7 +6,7 @@ import { pathOf } from '../kube/client.ts';
 import { type Event, events, type Pod, pods } from '../kube/kinds.ts';
 import type { KubeObject, Live } from '../kube/objects.ts';
 import { clusterOf } from '../overview/rows.ts';
-import { operatorOf, type Session } from './session.ts';
+import { operatorOf, patiently, type Session } from './session.ts';
 import { surroundings } from './status.ts';
 
 export interface LogLine {
@@ -107,7 +107,7 @@ export async function* linesOf(
   query: Readonly<Record<string, number | boolean | undefined>>,
 ): AsyncGenerator<LogLine> {
   const path = pathOf(pods, pod.metadata, 'log', { ...query, container, previous: isPrevious, timestamps: true });
-  const input = await transport.stream({ method: 'GET', path, timeoutMs: 30_000, repeatable: true, signal });
+  const input = await transport.stream({ method: 'GET', path, ...patiently, signal });
   try {
     for await (const line of createInterface({ input })) {
       const [time = '', text = ''] = line.split(/ (.*)/s);
@@ -115,6 +115,24 @@ export async function* linesOf(
     }
   } finally {
     input.destroy();
+  }
+}
+
+/** The last lines of a log, `most` of them at most. If it breaks off: those that were read, and why. */
+export async function lastLines(
+  session: Session,
+  log: ContainerLog,
+  most: number,
+  sinceSeconds?: number,
+): Promise<{ readonly lines: readonly LogLine[]; readonly error?: Error }> {
+  const lines: LogLine[] = [];
+  // The operator's last lines may all be about other clusters.
+  const query = { sinceSeconds, tailLines: log.only ? undefined : most };
+  try {
+    for await (const line of linesOf(session, log, query)) if (lines.push(line) > most) lines.shift();
+    return { lines };
+  } catch (error) {
+    return { lines, error: error as Error };
   }
 }
 

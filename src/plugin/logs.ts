@@ -1,7 +1,7 @@
 /** `logs`: the lines of members, Jobs, events and the operator about one cluster, in the order of time. */
 import { pause, systemClock } from '../kube/clock.ts';
 import { TransportError } from '../kube/errors.ts';
-import { byTime, type ContainerLog, concerned, type LogLine, linesOf } from './log-sources.ts';
+import { byTime, type ContainerLog, concerned, type LogLine, lastLines, linesOf } from './log-sources.ts';
 import { durationIn } from './moment-words.ts';
 import { type PluginCommand, UsageError, wholeNumber } from './plugin-flags.ts';
 import { plain } from './screen.ts';
@@ -27,16 +27,10 @@ export async function logs(session: Session, { words: [name = ''], flags }: Plug
 
   /** By log: when its last line was written. A stream that begins again goes on from there. */
   const last = new Map<string, number>();
-  const earlier = async (log: ContainerLog): Promise<LogLine[]> => {
-    const lines: LogLine[] = [];
-    // The operator's last lines may all be about other clusters.
-    const query = { sinceSeconds: sinceMs / 1000, tailLines: log.only ? undefined : tail };
+  const earlier = async (log: ContainerLog): Promise<readonly LogLine[]> => {
     last.set(log.id, session.now);
-    try {
-      for await (const line of linesOf(session, log, query)) if (lines.push(line) > tail) lines.shift();
-    } catch (error) {
-      if (!signal.aborted) screen.tell(`The log of ${log.source} cannot be read: ${(error as Error).message}`);
-    }
+    const { lines, error } = await lastLines(session, log, tail, sinceMs / 1000);
+    if (error && !signal.aborted) screen.tell(`The log of ${log.source} cannot be read: ${error.message}`);
     if (lines.length > 0) last.set(log.id, Date.parse(lines.at(-1)!.time));
     return lines;
   };

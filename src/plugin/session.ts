@@ -19,6 +19,9 @@ import type { Screen } from './screen.ts';
 export const anyCluster = raftCluster as ResourceType<AnyCluster>;
 export const isForbidden = (error: unknown): boolean => error instanceof ApiError && error.status === 403;
 
+/** For a request through `Session.transport`. None of them changes an object. */
+export const patiently = { timeoutMs: 30_000, repeatable: true } as const;
+
 /** The message is all that the user sees, with the commands below it. Exit status 1. */
 export class Failure extends Error {
   readonly commands: readonly string[];
@@ -105,7 +108,7 @@ export class Session {
 
   /** An older operator would ignore the object, or refuse it with a message about something else. `what` begins a sentence. */
   async expectNewOperator(cluster: string, what: string): Promise<void> {
-    const call = { method: 'GET', path: `/apis/${apiVersion}`, timeoutMs: 30_000, repeatable: true } as const;
+    const call = { method: 'GET', path: `/apis/${apiVersion}`, ...patiently } as const;
     const { resources } = (await this.transport.json(call).catch(explainAbsence)) as { resources: { name: string }[] };
     // After a step back the CRDs are newer than the operator, which writes its version on what it makes.
     const made = await this.client.find(services, this.ref(clusterNames(cluster).client)).catch(() => undefined);

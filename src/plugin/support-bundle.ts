@@ -16,11 +16,11 @@ import {
 } from '../kube/kinds.ts';
 import type { KubeObject, ResourceType } from '../kube/objects.ts';
 import { version } from '../version.ts';
-import { byTime, concerned, type LogLine, linesOf } from './log-sources.ts';
+import { byTime, concerned, type LogLine, lastLines } from './log-sources.ts';
 import type { PluginCommand } from './plugin-flags.ts';
 import { stamp } from './runs.ts';
 import { explained, wrapped } from './screen.ts';
-import { Failure, type Session } from './session.ts';
+import { Failure, patiently, type Session } from './session.ts';
 
 const MOST_LINES = 10_000;
 const REMOVED = '(removed)';
@@ -70,8 +70,7 @@ export async function supportBundle(session: Session, { words: [name = ''], flag
   const { gitVersion } = (await session.transport.json({
     method: 'GET',
     path: '/version',
-    timeoutMs: 30_000,
-    repeatable: true,
+    ...patiently,
   })) as { gitVersion: string };
   const parts: Part[] = [
     {
@@ -89,14 +88,9 @@ export async function supportBundle(session: Session, { words: [name = ''], flag
   const missing: string[] = [];
   for (const [at, log] of found.logs.entries()) {
     screen.progress('Reading logs', '', Math.floor((100 * at) / found.logs.length));
-    const lines: LogLine[] = [];
-    try {
-      for await (const line of linesOf(session, log, { tailLines: log.only ? undefined : MOST_LINES }))
-        if (lines.push(line) > MOST_LINES) lines.shift();
-    } catch (error) {
-      session.signal.throwIfAborted();
-      missing.push(`the log of ${log.source} (${(error as Error).message})`);
-    }
+    const { lines, error } = await lastLines(session, log, MOST_LINES);
+    session.signal.throwIfAborted();
+    if (error) missing.push(`the log of ${log.source} (${error.message})`);
     const file = `logs/${log.source.replace('/', '.')}${log.isPrevious ? '.previous' : ''}.txt`;
     if (lines.length > 0)
       parts.push({

@@ -14,7 +14,7 @@ import { pods, services } from '../kube/kinds.ts';
 import type { Named } from '../overview/shown.ts';
 import { type Refusal, TOKEN_HEADER } from '../page/answers.ts';
 import { type PluginCommand, UsageError, wholeNumber } from './plugin-flags.ts';
-import { Failure, isForbidden, operatorOf, type Session } from './session.ts';
+import { Failure, isForbidden, operatorOf, patiently, type Session } from './session.ts';
 
 /** The shortest time that Kubernetes gives a token. It is renewed after half of that. */
 const TOKEN_SECONDS = 600;
@@ -31,7 +31,7 @@ export async function ui(session: Session, { flags }: PluginCommand): Promise<vo
   const port = wholeNumber('port', flags.port ?? '0', 65_535);
   const operator = await operatorFor(session);
   const proxy = pathOf(services, { ...operator, name: `${operator.name}-page:http` }, 'proxy');
-  const call = { method: 'GET', timeoutMs: 30_000, repeatable: true, signal } as const;
+  const call = { method: 'GET', ...patiently, signal } as const;
   const advice = `The Role ${operator.name}-page in namespace ${operator.namespace} has the rights for the page`;
   try {
     (await transport.stream({ ...call, path: `${proxy}/` })).resume();
@@ -131,8 +131,7 @@ export function tokensOf(
         method: 'POST',
         path,
         body,
-        timeoutMs: 30_000,
-        repeatable: true,
+        ...patiently,
       })) as { status: { token: string } };
       known = { token: status.token, until: now() + (TOKEN_SECONDS * 1000) / 2 };
     }
