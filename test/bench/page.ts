@@ -30,7 +30,8 @@ export async function looks(
   const before = memoryOf(operator.pid, 'VmRSS');
   let [firstViewSeconds, most] = [0, before];
   try {
-    const page = await browser.newPage({ extraHTTPHeaders: { authorization: 'Bearer any' } });
+    // Playwright looks for the rows by `eval`, which the page forbids.
+    const page = await browser.newPage({ bypassCSP: true, extraHTTPHeaders: { authorization: 'Bearer any' } });
     // Chromium is busy with its own start.
     await delay(3_000);
     firstViewSeconds = await timed(async () => {
