@@ -160,6 +160,11 @@ export interface EngineProfile {
   /** Whether running members reload the CAs that they trust. Members of every engine reload their own certificates. */
   readonly reloadsTrust: boolean;
   /**
+   * Whether the survivor of a lost majority needs a start of its own to apply its log. Before its next start, it then compares its new data
+   * with the old ones on its disk. Otherwise one start does all, and the operator compares the data.
+   */
+  readonly appliesLogFirst: boolean;
+  /**
    * How many learners a cluster may have at once when all its members run this version. Each member checks the limit when it applies a
    * change of members, so that all must have the same one.
    */

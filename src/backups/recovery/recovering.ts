@@ -9,6 +9,7 @@ import { lineageOn } from '../../controllers/labels.ts';
 import { holderName } from '../../controllers/lock.ts';
 import { DISK, memberNames } from '../../controllers/names.ts';
 import { endsOf, obstacleOf } from '../../controllers/pods.ts';
+import { profileOf } from '../../engines/register.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Live } from '../../kube/objects.ts';
 import { type LastWords, raisedAbove, wordsIn } from '../../lineage.ts';
@@ -119,7 +120,7 @@ function goesOnWith(
 ): RecoveryPlan {
   const lineage = { number: nextNumber(observed, cluster), members: [member], origin: { survivor: member } };
   const known = { ...facts, best: member };
-  if (cluster.spec.engine.type === 'Etcd')
+  if (profileOf(cluster.spec.engine.type).appliesLogFirst)
     return step(
       observed,
       { step: 'Applying', lineage, before },

@@ -14,6 +14,7 @@ import { CLUSTER, isMember } from '../../controllers/labels.ts';
 import { holderName, REPLACING_FINALIZER } from '../../controllers/lock.ts';
 import { writeRecord } from '../../controllers/outcome.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
+import { profileOf } from '../../engines/register.ts';
 import { isConflict } from '../../kube/errors.ts';
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
 import { type Pod, pods } from '../../kube/kinds.ts';
@@ -83,8 +84,8 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
     const pod = name === undefined ? undefined : views.pods.get(keyBeside(cluster, name));
     const { revision } = answers.get(name ?? '') ?? {};
     const endpoint = pod && deps.certificates.endpoint(cluster, pod);
-    // An etcd member compares its data itself.
-    if (name === undefined || !endpoint || revision === undefined || cluster.spec.engine.type === 'Etcd') {
+    const comparesItself = profileOf(cluster.spec.engine.type).appliesLogFirst;
+    if (name === undefined || !endpoint || revision === undefined || comparesItself) {
       hashes.ask(key, []);
       return undefined;
     }

@@ -45,6 +45,7 @@ export const embeddedProfile: EngineProfile = {
   defaultVersion: version,
   isVersion,
   reloadsTrust: true,
+  appliesLogFirst: false,
   image: (engine, settings) => engine.image ?? settings.image,
   problems({ flags = {}, version: wanted }) {
     const wrong = wanted === undefined ? undefined : invalidVersion(wanted, version);

@@ -52,6 +52,7 @@ export const etcdProfile: EngineProfile = {
   ports,
   // It reads certificates at every handshake, and --trusted-ca-file only when it starts.
   reloadsTrust: false,
+  appliesLogFirst: true,
   defaultVersion,
   isVersion,
   repository: 'quay.io/coreos/etcd',

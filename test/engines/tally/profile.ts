@@ -55,6 +55,7 @@ export const tallyProfile: EngineProfile = {
     members: voters?.split(' ').map((address) => address.split('.')[0]!),
   }),
   reloadsTrust: true,
+  appliesLogFirst: false,
   maxLearners: () => 1,
   quotaBounds: 'sizeBytes',
   restoredRevision: (archive) => archive,
