@@ -42,6 +42,8 @@ export interface MemberInput {
   readonly archive?: MemberArchive;
   /** Which history the members' data are of. Absent: the cluster's first. */
   readonly lineage?: Lineage;
+  /** A survivor starts only to apply its log (`appliesLogFirst`). Its pod is replaced after that. */
+  readonly onlyApplies?: boolean;
 }
 
 /** The folders where certificates (tls.crt, tls.key, ca.crt) are mounted. The caller adds the mounts. */

@@ -145,6 +145,7 @@ export function objectsInput(observed: ClusterObserved, facts: ClusterFacts): Cl
     bootstrap: start.archive,
     before: beforeOf(cluster, children),
     lineage: facts.lineage,
+    onlyApplies: observed.replacement?.step === 'Applying',
     // The time of an earlier replacement does not count for the data that are put aside now.
     keepAsideUntil: observed.keepAsideUntil ?? (observed.replacement?.lineage ? undefined : config.keepAsideUntil),
   };

@@ -51,6 +51,8 @@ export interface TemplateInput {
   readonly before?: Before;
   /** Which data the members hold. Absent: those that the cluster began with. */
   readonly lineage?: Lineage | undefined;
+  /** See `MemberInput`. */
+  readonly onlyApplies?: boolean;
 }
 
 /** What pods are compared with. `has`: the annotations of the StatefulSet's template, into which `kubectl rollout restart` writes. */
@@ -122,7 +124,7 @@ function withMount<C extends Json>(container: C): C {
   return { ...container, volumeMounts: [...mounts, certificatesMount] };
 }
 
-function memberPod({ cluster, settings, token, bootstrap, lineage }: TemplateInput) {
+function memberPod({ cluster, settings, token, bootstrap, lineage, onlyApplies }: TemplateInput) {
   const { metadata } = cluster;
   const name = metadata.name;
   const template = memberPods(settings, cluster.spec);
@@ -146,6 +148,7 @@ function memberPod({ cluster, settings, token, bootstrap, lineage }: TemplateInp
     tls: memberTls(cluster),
     archive: bootstrap && archiveOf(bootstrap, volumes),
     lineage,
+    onlyApplies,
   });
   const furnish = <C extends Json>(one: C) => furnished(one, template);
   const parts = {

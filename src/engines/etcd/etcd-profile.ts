@@ -121,8 +121,18 @@ function unfit(flags: Flags, version: Version, isPublic: boolean): string[] {
 
 const before = (version: Version, text: string) => compareVersions(version, parseVersion(text)!) < 0;
 
+/**
+ * For the pod in which a survivor only applies its log, while clients wait. It has no other member to hear from, so it may elect itself at
+ * once. And no client is sent to it, so it need not serve on when it is deleted.
+ */
+const applying = {
+  timing: { heartbeatMilliseconds: 10, electionMilliseconds: 100 },
+  container: { lifecycle: undefined },
+} as const;
+
 function member(input: MemberInput): MemberParts {
   const { settings, config } = input;
+  const only = input.onlyApplies ? applying : undefined;
   const { engine, log } = input.spec;
   // An image whose tag is no version is taken for the default version.
   const version = versionOf(engine) ?? parseVersion(defaultVersion)!;
@@ -137,7 +147,7 @@ function member(input: MemberInput): MemberParts {
       image: etcdProfile.image(engine, settings),
       command: ['/usr/local/bin/etcd'],
       args: [
-        ...memberFlags(input, data, engine.etcd),
+        ...memberFlags(input, data, only?.timing ?? engine.etcd),
         `--${catchup}=${log.trailingLogs}`,
         ...(engine.quotaBytes === undefined ? [] : [`--quota-backend-bytes=${engine.quotaBytes}`]),
         // Allows a second learner before the first one votes: for five seconds after a promotion, etcd takes no new member.
@@ -156,6 +166,7 @@ function member(input: MemberInput): MemberParts {
       ],
       // /readyz makes a linearizable read, so a ready member has caught up.
       ...serving(input, ports, { periodSeconds: 1, failureThreshold: 3, timeoutSeconds: 2 }, silentSeconds),
+      ...only?.container,
     },
     late: { args: peerHostFlags(input), env: [withoutStack] },
     initContainers: [preparing(input)],

@@ -197,3 +197,16 @@ describe('a cluster that goes on with one member after a RaftRecovery', () => {
     expect(objectIn({ ...observed, children }, 'statefulSet')['spec']).toMatchObject({ replicas: 4 });
   });
 });
+
+test('the pod in which an etcd only applies its log elects itself and ends sooner, and only while a recovery is at that step', () => {
+  const survivor = { number: 2, members: ['c-1'], origin: { survivor: 'c-1' } };
+  const spec = { engine: { type: 'Etcd' } } as const;
+  const asked = running({ status, spec, replacement: { step: 'Applying', lineage: survivor } });
+  const templateOf = (observed: ClusterObserved) => JSON.stringify(objectIn(observed, 'statefulSet'));
+  expect(templateOf(asked)).toContain('"--election-timeout=100"');
+  expect(templateOf(asked)).not.toContain('preStop');
+  // A user has removed the recovery with its finalizer, and the cluster keeps this lineage.
+  const { replacement: _, ...left } = applying(asked);
+  expect(templateOf(left)).toContain('"--election-timeout=1000"');
+  expect(templateOf(left)).toContain('preStop');
+});

@@ -222,6 +222,7 @@ export class Pods {
       containerSecurityContext: {},
       ...(archive === undefined ? {} : { archive }),
       lineage: this.lineage,
+      onlyApplies: 'survivor' in (this.lineage?.origin ?? {}),
     });
   }
 
