@@ -23,7 +23,7 @@ MEMBERS ?=
 ENGINE ?=
 # How many seeds `sim` runs
 SEEDS ?= 2000
-# How much data the clusters of `disasters` have when they lose most members: a few keys unless told
+# How much data the clusters of `disasters` have: a few keys unless told
 MEGABYTES ?=
 # Where the archive of `krew` will be for download
 URL ?=

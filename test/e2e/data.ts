@@ -74,17 +74,20 @@ export async function writeData({ url, tls }: Target, seed: string, count: numbe
   }
 }
 
-/** All keys of the cluster, from linearizable reads in pages. */
-export async function readData({ url, tls }: Target): Promise<{ items: KeyValue[]; revision: number }> {
+/** All keys of the cluster or of a range, from linearizable reads in pages. */
+export async function readData(
+  { url, tls }: Target,
+  [first, to] = ['\0', '\0'],
+): Promise<{ items: KeyValue[]; revision: number }> {
   const client = new EtcdClient({ endpoints: [url], deadlineMs: 20_000, ...(tls ? { tls } : {}) });
   try {
     const items: KeyValue[] = [];
-    let from: Uint8Array = Uint8Array.of(0);
+    let from = Buffer.from(first!);
     let revision = 0;
     for (;;) {
       const page = await client.range({
         key: from,
-        rangeEnd: Uint8Array.of(0),
+        rangeEnd: Buffer.from(to!),
         limit: 500,
         ...(revision ? { revision } : {}),
       });

@@ -7,7 +7,6 @@
  *
  * `make disasters` runs this, and prints how long each part takes.
  */
-import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -15,13 +14,13 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { raftRecovery } from '../../src/api/kinds.ts';
 import type { RaftRecoveryStatus } from '../../src/api/recovery.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
-import { fill } from '../bench/database.ts';
 import { NODE_NAME } from '../kubernetes/credentials.ts';
 import { etcdArchive } from '../kubernetes/etcd-image.ts';
 import { FurtherNode, furtherTaint, PLACED, placeVolume } from '../kubernetes/further-nodes.ts';
 import { versions } from '../kubernetes/parts.ts';
 import { silent } from '../kubernetes/progress.ts';
 import { until } from '../node/members.ts';
+import { digestOfBulk, megabytes, pairs, writeBulk } from './bulk.ts';
 import { writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster, patienceMs } from './live-cluster.ts';
@@ -31,9 +30,6 @@ import { imageArchive } from './setup.ts';
 import { type Acknowledged, WRITTEN, Writers } from './writers.ts';
 
 type Engine = 'Embedded' | 'Etcd';
-
-const megabytes = Number(process.env['RAFTSMAN_MEGABYTES'] || 0);
-if (!(megabytes >= 0 && megabytes <= 1024)) throw new Error('MEGABYTES must be a number up to 1024, such as 512');
 
 /** One cut for both engines takes half the time. With much data each has its own, or they would take each other's processors. */
 const cuts: Engine[][] = megabytes > 0 ? [['Embedded'], ['Etcd']] : [['Embedded', 'Etcd']];
@@ -134,10 +130,7 @@ class Disaster {
     const url = (await cluster.urls())[1]!;
     const write = () => writeData({ url, ...cluster.connection() }, 'data', 300);
     this.#data = (await until('the data to be written', write, patienceMs)).expected;
-    this.#bulk = await this.#with('the bulk of the data to be written', url, async (client) => {
-      await fill(client, megabytes * 1024 * 1024, 'mixed');
-      return digestOf(client, BULK);
-    });
+    this.#bulk = await this.#with('the bulk of the data to be written', url, writeBulk);
     this.#writers = new Writers(cluster);
     await this.moreWrites();
     this.#oldId = this.#acknowledged[0]!.clusterId;
@@ -269,7 +262,7 @@ class Disaster {
         this.#with(`the data at ${url}`, url, async (client) => ({
           clusterId: (await client.status()).header!.clusterId,
           data: await read(client, 'data/', 'hex', revision),
-          bulk: await digestOf(client, BULK),
+          bulk: await digestOfBulk(client),
           written: await read(client, WRITTEN, 'utf8', revision),
         })),
       ),
@@ -309,30 +302,12 @@ class Disaster {
   }
 }
 
-/** The prefix of the keys that `fill` writes. */
-const BULK = '/registry/';
-
 /** The keys with this prefix, which ends with a slash, and their values. */
-async function* pairs(client: EtcdClient, prefix: string, revision = 0): AsyncGenerator<[Buffer, Buffer]> {
-  const rangeEnd = Buffer.from(`${prefix.slice(0, -1)}0`);
-  for (let from = Buffer.from(prefix); ; ) {
-    const { kvs, more } = await client.range({ key: from, rangeEnd, revision, limit: 500 });
-    for (const { key, value } of kvs) yield [Buffer.from(key), Buffer.from(value)];
-    if (!more) return;
-    from = Buffer.concat([kvs.at(-1)!.key, Uint8Array.of(0)]);
-  }
-}
-
 async function read(client: EtcdClient, prefix: string, encoding: BufferEncoding, revision: number) {
   const found = new Map<string, string>();
-  for await (const [key, value] of pairs(client, prefix, revision)) found.set(key.toString(), value.toString(encoding));
+  for await (const [key, value] of pairs(client, [prefix, `${prefix.slice(0, -1)}0`], revision))
+    found.set(key.toString(), value.toString(encoding));
   return found;
-}
-
-async function digestOf(client: EtcdClient, prefix: string): Promise<string> {
-  const hash = createHash('sha256');
-  for await (const [key, value] of pairs(client, prefix)) hash.update(key).update(value);
-  return hash.digest('hex');
 }
 
 /** The keys that no file below this folder has. Both engines write keys into their logs as they are. */

@@ -7,12 +7,13 @@ import { apiVersion } from '../../src/api/meta.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { until } from '../node/members.ts';
 import { type S3Server, startS3 } from '../stores/versitygw.ts';
+import { BULK, digestOfBulk, megabytes, writeBulk } from './bulk.ts';
 import { digest, type KeyValue, readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { example, kubeconfig, newNamespace, ready, removeNamespace } from './namespace.ts';
 import { commandsOf, pageOf, Reader } from './pages.ts';
-import { onCluster } from './target.ts';
+import { onCluster, type Target } from './target.ts';
 import { localNode } from './theirs/local.ts';
 
 const shop = '/registry/namespaces/shop';
@@ -82,6 +83,12 @@ function outage(writes: readonly Confirmed[]): number {
   return Math.round(Math.max(...pauses) / 100) / 10;
 }
 
+/** All keys but the bulk. */
+async function readAll(target: Target) {
+  const [below, above] = [await readData(target, ['\0', BULK[0]]), await readData(target, [BULK[1], '\0'])];
+  return { items: [...below.items, ...above.items], revision: above.revision };
+}
+
 const others = (items: readonly KeyValue[]) => items.filter(({ key }) => !key.startsWith('all-the-time/'));
 const written = (items: readonly KeyValue[]) =>
   items.flatMap(({ key }) => (key.startsWith('all-the-time/') ? [key] : []));
@@ -93,7 +100,11 @@ test.each(['Embedded', 'Etcd'])(
     const name = `demo-${type.toLowerCase()}`;
     const [oops, notOops] = [`oops-${name}`, `not-oops-${name}`];
     await kubectl.apply(
-      example('cluster.yaml', { 'name: demo': `name: ${name}`, 'spec:\n': `spec:\n  engine: {type: ${type}}\n` }),
+      example('cluster.yaml', {
+        'name: demo': `name: ${name}`,
+        'spec:\n': `spec:\n  engine: {type: ${type}}\n`,
+        'size: 1Gi': `size: ${megabytes > 0 ? 8 : 1}Gi`,
+      }),
     );
     await ready(kubectl, name);
     const cluster = await LiveCluster.of(kubectl, name);
@@ -107,15 +118,21 @@ test.each(['Embedded', 'Etcd'])(
       'ame: demo': `ame: ${name}`,
     });
     const writers: Writer[] = [];
-    const say = (text: string) => process.stdout.write(`${type}: ${text}\n`);
+    const say = (text: string) => process.stdout.write(`${type}${megabytes > 0 ? `, ${megabytes} MB` : ''}: ${text}\n`);
+    const withClient = <T>(work: (client: EtcdClient) => Promise<T>) => {
+      const client = new EtcdClient({ endpoints: cluster.endpoints(0), deadlineMs: 60_000, ...cluster.connection() });
+      return work(client).finally(() => client.close());
+    };
+    const bulkNow = () => until('the bulk of the data to be read', () => withClient(digestOfBulk));
     try {
       await reader.type(`kubectl config set-context --current --namespace ${kubectl.namespace}`);
       const [restore, undo] = commandsOf(pageOf('docs/recovery.md'), 'Keys were deleted or overwritten');
+      const bulk = await until('the bulk of the data to be written', () => withClient(writeBulk), 600_000);
       const known = await onCluster(kubectl, name, async (target) => {
         await writeData(target, 'data', 300);
         const client = new EtcdClient({ endpoints: [target.url], ...(target.tls ? { tls: target.tls } : {}) });
         await client.put({ key: Buffer.from(shop), value: Buffer.from('the shop') });
-        const items = (await readData(target)).items;
+        const items = (await readAll(target)).items;
         await client.deleteRange({ key: Buffer.from(shop) });
         await client.deleteRange({ key: Buffer.from('data/'), rangeEnd: Buffer.from('data0') });
         client.close();
@@ -126,9 +143,10 @@ test.each(['Embedded', 'Etcd'])(
       writers.push(writer);
       expect(await reader.type(restore!)).toMatch(/Succeeded/);
       const during = await writer.stop();
-      const restored = await onCluster(kubectl, name, readData);
+      const restored = await onCluster(kubectl, name, readAll);
       say(`restored: the client waited for ${outage(during)} s`);
       expect(digest(others(restored.items))).toBe(digest(known));
+      expect(await bulkNow()).toBe(bulk);
       // Revisions tell which writes were confirmed before clients were kept out, and which after.
       const late = during.filter(({ revision }) => revision > 1_000_000_000).map(({ key }) => key);
       expect(written(restored.items)).toEqual(expect.arrayContaining(late));
@@ -140,9 +158,10 @@ test.each(['Embedded', 'Etcd'])(
       writers.push(second);
       await reader.type(undo!);
       const meanwhile = await second.stop();
-      const undone = await onCluster(kubectl, name, readData);
+      const undone = await onCluster(kubectl, name, readAll);
       say(`undone: the client waited for ${outage(meanwhile)} s`);
       expect(others(undone.items)).toEqual([]);
+      expect(await bulkNow()).toBe(bulk);
       const early = during.filter(({ revision }) => revision < 1_000_000_000).map(({ key }) => key);
       expect(written(undone.items)).toEqual(expect.arrayContaining(early));
       expect(undone.revision).toBeGreaterThan(restored.revision);
@@ -157,17 +176,19 @@ test.each(['Embedded', 'Etcd'])(
       await of('RaftRestore', { source: { snapshotName: name }, target });
       await kubectl.untilCondition('raftrestore', name, complete, 300_000);
       await kubectl.untilCondition('raftsnapshot', `${name}-before`, complete, 1_000);
-      expect(digest((await onCluster(kubectl, name, readData)).items)).toBe(digest(undone.items));
+      expect(digest((await onCluster(kubectl, name, readAll)).items)).toBe(digest(undone.items));
 
       await ready(kubectl, name);
       const after = await cluster.get();
       expect(after.spec).toEqual(before.spec);
       expect(after.metadata.generation).toBe(before.metadata.generation);
       expect(after.status?.lineage).toBe(4);
+      expect(await bulkNow()).toBe(bulk);
     } finally {
       for (const one of writers) one.end();
       reader.leave();
       await cluster.close();
+      await kubectl.run(['delete', 'raftcluster', name, '--wait=false']);
     }
   },
   900_000,
