@@ -102,8 +102,9 @@ export async function dial(
   timeoutMs: number,
   certificates?: Certificates,
   seen?: Seen,
+  givenUp?: AbortSignal,
 ): Promise<{ channel: Channel; welcome: Welcome }> {
-  const { channel, answer } = await greet(url, meeting, timeoutMs, certificates, seen);
+  const { channel, answer } = await greet(url, meeting, timeoutMs, certificates, seen, givenUp);
   return { channel, welcome: { knowsYou: answer['knowsYou'] === true, level: levelFrom(answer['level']) } };
 }
 
@@ -128,6 +129,7 @@ function greet(
   timeoutMs: number,
   certificates: Certificates | undefined,
   seen?: Seen,
+  givenUp?: AbortSignal,
 ): Promise<{ channel: Channel; answer: Record<string, unknown> }> {
   return new Promise((resolve, reject) => {
     const { socket, onReady, explain } = dialUrl(url, certificates, seen);
@@ -150,6 +152,7 @@ function greet(
         reject(explain(error ?? Object.assign(new Error(), closed)));
       },
     });
+    givenUp?.addEventListener('abort', () => channel.close());
     const hello: Hello = { protocol: protocolVersion, version, ...greeting };
     onReady(() => channel.sendControl(hello));
   });

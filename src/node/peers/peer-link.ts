@@ -34,6 +34,8 @@ export class Link {
   readonly #options: LinkOptions;
   #channel: Channel | undefined;
   #timer: NodeJS.Timeout | undefined;
+  /** Gives up an attempt to connect. If the peer's machine is silent, that would keep the process from ending. */
+  #dialling: AbortController | undefined;
   #attempts = 0;
   /** Attempts in a row that the peer's machine refused, because no process listens there. */
   #nobodyListens = 0;
@@ -61,6 +63,7 @@ export class Link {
   close(): void {
     this.#closed = true;
     clearTimeout(this.#timer);
+    this.#dialling?.abort();
     this.#channel?.close();
   }
 
@@ -76,7 +79,9 @@ export class Link {
     const { meeting, urls, certificates, seen, onRefused } = this.#options;
     try {
       const url = urls[this.#attempts % urls.length]!;
-      const { channel, welcome } = await dial(url, meeting, answerWithinMs, certificates, seen);
+      this.#dialling = new AbortController();
+      const { channel, welcome } = await dial(url, meeting, answerWithinMs, certificates, seen, this.#dialling.signal);
+      this.#dialling = undefined;
       if (this.#closed) {
         channel.close();
         return;
