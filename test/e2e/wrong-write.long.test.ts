@@ -2,6 +2,7 @@
  * Somebody deletes keys in a cluster that a client writes to all the time. The commands of the manual's page bring them back and undo that again,
  * and a snapshot takes the place of the cluster's data. `make disasters` runs it, and prints for how long the client had to wait.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { apiVersion } from '../../src/api/meta.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
@@ -54,13 +55,21 @@ class Writer {
   }
 
   async #write(cluster: LiveCluster): Promise<void> {
+    let client: EtcdClient | undefined;
     for (let n = 0; this.#goesOn; n++) {
-      const client = new EtcdClient({ endpoints: cluster.endpoints(0), deadlineMs: 1_000, ...cluster.connection() });
+      client ??= new EtcdClient({ endpoints: cluster.endpoints(0), deadlineMs: 1_000, ...cluster.connection() });
       const key = `all-the-time/${String(n).padStart(6, '0')}`;
       const answer = await client.put({ key: Buffer.from(key), value: Buffer.from('x') }).catch(() => undefined);
       if (answer) this.confirmed.push({ key, revision: answer.header!.revision, at: performance.now() });
-      client.close();
+      else {
+        // A new client connects at once, where this one would wait longer and longer.
+        client.close();
+        client = undefined;
+      }
+      // Without a pause, its handshakes would take a whole processor from the members and the kubelet.
+      await delay(answer ? 10 : 50);
     }
+    client?.close();
   }
 
   end(): void {
