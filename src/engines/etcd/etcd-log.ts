@@ -2,7 +2,7 @@
  * Reads the write-ahead log of an etcd member as etcd itself does when it starts. Only the end of the last file may be torn: those bytes were
  * never acknowledged. All else that does not fit is damage, and is named with file and offset.
  */
-import { readdir, readFile } from 'node:fs/promises';
+import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { crc32c } from '../../crc/crc32c.ts';
@@ -75,18 +75,25 @@ export async function readLog(folder: string, applied: number): Promise<EtcdLog>
   const names = (await readdir(folder)).filter((name) => fileName.test(name)).sort();
   const reader = new LogReader(applied);
   let number: number | undefined;
+  // The same memory for all files: they have 64 MB each, and new memory takes longer to get than to fill.
+  let room = Buffer.alloc(0);
   for (const [at, name] of names.entries()) {
     const file = join(folder, name);
     const next = Number.parseInt(fileName.exec(name)![1]!, 16);
     if (number !== undefined && next !== number + 1)
       throw new DamagedLog({ file, at: 0 }, 'the file before it is missing');
     number = next;
-    reader.read(file, await readFile(file), at === names.length - 1);
+    await using handle = await open(file);
+    const { size } = await handle.stat();
+    if (room.length < size) room = Buffer.allocUnsafeSlow(size + (size >>> 3));
+    const { bytesRead } = await handle.read(room, 0, size, 0);
+    if (bytesRead < size) throw new Error(`only ${bytesRead} of the ${size} bytes of ${file} could be read`);
+    reader.read(file, room.subarray(0, size), at === names.length - 1);
   }
   return reader.end(folder);
 }
 
-/** Takes the files of a log in their order. */
+/** Takes the files of a log in their order, and keeps none of their bytes. */
 export class LogReader {
   readonly #applied: number;
   #metadata: Uint8Array | undefined;
