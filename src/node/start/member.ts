@@ -34,7 +34,8 @@ import { type OpenedMember, openMember } from './open-member.ts';
 
 /** As in etcd: five seconds, and time for two elections. */
 const requestTimeoutOf = (electionMs: number): number => 5000 + 2 * electionMs;
-const callsGraceMs = 1000;
+/** How long calls may still take when the member stops. `shut`: all members stop to get other data, and clients wait for that. */
+const callsGraceMs = { usual: 1000, shut: 100 } as const;
 /** With more committed entries than this to apply, the member is not ready: other members serve clients better. */
 const maxApplyLag = 5000;
 const handOverEveryMs = 10_000;
@@ -232,11 +233,11 @@ export class RunningMember {
     clearTimeout(this.#publishTimer);
     // Handing over costs clients less than an election. If this member was removed, or all members stop to get other data, nothing can come any
     // more that clients could wait for.
-    if (this.#removed || this.#opened.keyValues.alarms.isShut)
-      this.#driver.proposals.failAll(etcdError('ETCD_STOPPED'));
+    const { isShut } = this.#opened.keyValues.alarms;
+    if (this.#removed || isShut) this.#driver.proposals.failAll(etcdError('ETCD_STOPPED'));
     else await this.#membership.handOver();
     this.#services.stop();
-    await this.#etcd?.close(callsGraceMs);
+    await this.#etcd?.close(isShut ? callsGraceMs.shut : callsGraceMs.usual);
     await this.#http?.close();
     this.#diskSpace.stop();
     this.#opened.wal.stopWaiting();
