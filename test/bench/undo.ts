@@ -19,7 +19,7 @@ import { timed } from './timed.ts';
 import { type Members, startMembers } from './undo-members.ts';
 
 const withinMs = 600_000;
-/** How long a client waits on a real node if the cluster has few data, in seconds (`make disasters`). */
+/** How long a client waits at least on a real node if the cluster has few data, in seconds (`make disasters`). */
 const onKubernetes = 5;
 /** The first size shows how much of that is not due to Kubernetes. */
 const sizes = [
