@@ -129,18 +129,16 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         key,
         reached.map(({ id, of, endpoint }) => ({ id, of, ask: (signal) => look(engine, endpoint, signal) })),
       );
-      // Only members that have answered: after gRPC has found a port closed a few times, it waits a second before it tries again.
       const compares = reached.filter(
-        ({ id, lineage }) =>
-          revision !== undefined && lineage === (questions.lineage ?? lineage) && looks.answer(key, id)?.value,
+        ({ lineage }) => revision !== undefined && lineage === (questions.lineage ?? lineage),
       );
-      const options = (signal: AbortSignal) => ({ signal, timeoutMs: WHOLE_READ_MS });
       hashes.ask(
         key,
         (isWhole ? [] : compares).map(({ id, of, endpoint }) => ({
           id,
           of: `${of} ${revision}`,
-          ask: async (signal) => (await engine.recordsHash(endpoint, revision!, options(signal))).hash,
+          ask: async (signal) =>
+            (await engine.recordsHash(endpoint, revision!, await answering(engine, endpoint, signal))).hash,
         })),
       );
       const known = [...hashes.answers(key).values()].map(({ value }) => value);
@@ -150,7 +148,8 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         (differ ? compares : []).map(({ id, of, endpoint }) => ({
           id,
           of: `${of} ${revision}`,
-          ask: async (signal) => (await engine.fingerprint(endpoint, revision, options(signal))).hash,
+          ask: async (signal) =>
+            (await engine.fingerprint(endpoint, revision, await answering(engine, endpoint, signal))).hash,
         })),
       );
       const endpoints = reached.map(({ endpoint }) => endpoint);
@@ -202,6 +201,15 @@ async function look(engine: Engine, endpoint: Endpoint, signal: AbortSignal): Pr
     listed: members.length,
     hasLeader: knowsLeader(status),
   };
+}
+
+/**
+ * Rejects unless the member answers, and gives the options for reading its data. A status has a connection of its own. Once gRPC has found a
+ * port closed a few times, it waits a second before it tries again, and clients would wait with it.
+ */
+async function answering(engine: Engine, endpoint: Endpoint, signal: AbortSignal) {
+  await engine.status(endpoint, { signal, timeoutMs: CALL_TIMEOUT_MS });
+  return { signal, timeoutMs: WHOLE_READ_MS };
 }
 
 /** Clients are let in only if the cluster then takes writes: so the operator tries one. */
