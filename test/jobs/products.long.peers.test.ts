@@ -458,10 +458,11 @@ describe('beside each other', () => {
     expect((await job(['send', `--key=${key}`, ...at(vault)])).error.message).toContain('different set of unseal keys');
     await job(['send', `--key=${key}`, '--force', ...at(vault)]);
     await until('the seal', async () => (await vault.ask('GET', 'sys/seal-status')).sealed);
-    await vault.unseal(old.keys);
     const both = `--credentials-dir=${secret({ token: vault.token })},${secret({ token: old.token })}`;
     vault.token = old.token;
-    expect(await until('the data', () => vault.all())).toEqual(await old.all());
+    // On a busy machine, a Vault that got its keys right after it had reported its seal stayed sealed.
+    const opened = () => vault.unseal(old.keys).then(() => vault.all());
+    expect(await until('the data', opened)).toEqual(await old.all());
     const after = await job([
       'compare',
       `--key=${key}`,
