@@ -37,8 +37,7 @@ export function writeEntry(entry: LogEntry, bytes: Buffer, at: number): void {
   bytes.set(entry.data, at + entryHeaderBytes);
 }
 
-/** The data is copied: an entry that lives on must not keep its whole segment in memory. */
-/** The entry's data stay where they are: a start may read hundreds of megabytes of them. */
+/** The data are not copied, since a start may read hundreds of megabytes. So a segment stays in memory until its last entry is dropped. */
 export function decodeEntry(payload: Uint8Array): LogEntry {
   const bytes = view(payload);
   const kind = kinds[bytes[0] ?? -1];
