@@ -20,14 +20,14 @@ export type Subject<T> = readonly [labels: Labels, subject: T];
  * and write out the labels again for each metric: with fifty clusters that is most of the work.
  */
 export function register<T>(registry: Registry, subjects: () => Iterable<Subject<T>>, measures: readonly Measure<T>[]) {
-  const all = onceAPage(
-    subjects,
-    measures.map(({ name }) => name),
-  );
-  for (const { name, help, of } of measures) {
+  // The first metric finds the subjects for all, and the last lets them go. Scrapes may overlap: none gets subjects from before it began.
+  let found: readonly Subject<T>[] | undefined;
+  for (const [at, { name, help, of }] of measures.entries()) {
     const type = name.endsWith('_total') ? 'counter' : 'gauge';
     const get = async () => {
-      const values = all(name).flatMap(([sharedLabels, subject]) => {
+      const all = (at > 0 && found) || [...subjects()];
+      found = at < measures.length - 1 ? all : undefined;
+      const values = all.flatMap(([sharedLabels, subject]) => {
         const value = of(subject);
         return value === undefined ? [] : [{ sharedLabels, value: Number(value) }];
       });
@@ -35,22 +35,6 @@ export function register<T>(registry: Registry, subjects: () => Iterable<Subject
     };
     registry.registerMetric({ name, get } as unknown as Metric);
   }
-}
-
-/** All metrics of a page use the same subjects: those found for the first one that is read. A second read of a metric finds them again. */
-function onceAPage<T>(all: () => Iterable<T>, names: readonly string[]): (name: string) => readonly T[] {
-  const unread = new Set<string>();
-  let found: readonly T[] = [];
-  return (name) => {
-    if (!unread.has(name)) {
-      found = [...all()];
-      for (const each of names) unread.add(each);
-    }
-    const subjects = found;
-    unread.delete(name);
-    if (unread.size === 0) found = [];
-    return subjects;
-  };
 }
 
 /** Prometheus' time: seconds since 1970. */

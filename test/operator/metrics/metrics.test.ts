@@ -233,3 +233,16 @@ test('of several restores under one name the one that ended last counts, and non
     'completion_timestamp_seconds{namespace="default",raftcluster="c2"}': at('2026-11-22T02:00:00Z'),
   });
 });
+
+test.each([
+  ['two scrapes that overlapped', (names: string[]) => names.flatMap((name) => [name, name])],
+  ['a scrape that broke off', (names: string[]) => names.slice(0, names.indexOf('raftsman_member_ready') + 1)],
+])('after %s, the next one has the objects of its own time', async (_, readsOf) => {
+  const { registry } = caches;
+  const names = registry.getMetricsAsArray().map(({ name }) => name);
+  for (const name of readsOf(names)) await registry.getSingleMetricAsString(name);
+  caches.put(clusterOf('c', {}, { ...formedStatus, members: [{ name: 'c-0', ready: true }] }));
+  const next = await caches.scrape();
+  expect(next.get('raftsman_member_database_size_bytes{namespace="default",raftcluster="c",member="c-0"}')).toBe(20);
+  expect(next).toEqual(await caches.scrape());
+});
