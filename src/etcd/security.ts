@@ -38,10 +38,7 @@ const keyExchanges = {
 const isOlder = /^3\.[0-4]\./.test(process.versions.openssl);
 
 /** Fails with `ETCD_TLS_INVALID`. */
-export function secureContextOf(
-  { ca, cert, key }: ClientTls,
-  carries: keyof typeof keyExchanges = 'data',
-): SecureContext {
+export function secureContextOf({ ca, cert, key }: ClientTls, carries: keyof typeof keyExchanges): SecureContext {
   const ecdhCurve = isOlder ? 'auto' : keyExchanges[carries];
   if ((cert === undefined) !== (key === undefined)) {
     throw invalid(`a certificate and its key are given together, and the ${cert ? 'key' : 'certificate'} is missing`);

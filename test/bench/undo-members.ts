@@ -1,5 +1,6 @@
 /** Three members with the folders, variables and order of their pods, but without Kubernetes. They can get another state of their data. */
-import { graceSeconds } from '../../src/clusters/cluster/cluster-plan.ts';
+import { setTimeout as delay } from 'node:timers/promises';
+import { etcdApartMs, graceSeconds } from '../../src/clusters/cluster/ended-pods.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { Endpoint, Engine } from '../../src/engines/engine.ts';
 import { type Lineage, tokenOf } from '../../src/lineage.ts';
@@ -13,7 +14,7 @@ export interface Members {
   readonly engine: Engine;
   readonly names: readonly string[];
   readonly endpoints: readonly Endpoint[];
-  /** Ends all members at once, and starts each with this lineage as soon as it has ended. */
+  /** Ends all members as the operator does, and starts each with this lineage as soon as it has ended. */
   renew(lineage: Lineage): Promise<unknown>;
   close(): Promise<void>;
 }
@@ -31,7 +32,13 @@ async function etcds(): Promise<Members> {
     endpoints: names.map((name) => pods.endpoint(name)),
     renew: (lineage) => {
       pods.lineage = lineage;
-      return Promise.all(names.map((name) => pods.stop(name, graceMs).then(() => pods.start(name))));
+      return Promise.all(
+        names.map(async (name, at) => {
+          await delay(at * etcdApartMs);
+          await pods.stop(name, graceMs);
+          await pods.start(name);
+        }),
+      );
     },
     close: () => pods.close(),
   };

@@ -125,9 +125,14 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         const { name, uid } = pod.metadata;
         return endpoint ? [{ id: name, of: `${uid} ${endpoint.url}`, endpoint, lineage: lineageOn(pod.metadata) }] : [];
       });
+      const endpoints = reached.map(({ endpoint }) => endpoint);
+      doors.ask(key, move ? [{ id: move, of: move, ask: (signal) => moveDoor(engine, endpoints, move, signal) }] : []);
+      const door = move && doors.answers(key).get(move);
+      // Clients wait from the moment when the door is shut, so the members are then asked at once.
+      const again = String(door?.value);
       looks.ask(
         key,
-        reached.map(({ id, of, endpoint }) => ({ id, of, ask: (signal) => look(engine, endpoint, signal) })),
+        reached.map(({ id, of, endpoint }) => ({ id, of, again, ask: (signal) => look(engine, endpoint, signal) })),
       );
       const compares = reached.filter(
         ({ lineage }) => revision !== undefined && lineage === (questions.lineage ?? lineage),
@@ -152,9 +157,6 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
             (await engine.fingerprint(endpoint, revision, await answering(engine, endpoint, signal))).hash,
         })),
       );
-      const endpoints = reached.map(({ endpoint }) => endpoint);
-      doors.ask(key, move ? [{ id: move, of: move, ask: (signal) => moveDoor(engine, endpoints, move, signal) }] : []);
-      const door = move && doors.answers(key).get(move);
       const [statuses, data] = [looks.answers(key), hashes.answers(key)];
       return {
         members: pods.map((pod): ReplacedMember => {

@@ -28,6 +28,7 @@ import {
 } from '../../kube/kinds.ts';
 import { type Key, type KubeObject, keyOf, type Manifest, type ResourceType, refOf } from '../../kube/objects.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
+import { pause } from '../../runtime/clock.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { isRefusal, Refusals } from '../../runtime/refusals.ts';
@@ -44,7 +45,7 @@ import { troubleOf } from './cluster-backups.ts';
 import { statusesIn, unreachableIn } from './cluster-members.ts';
 import type { ClusterObserved, Part } from './cluster-observe.ts';
 import { ClusterMemory, observe, partsOf } from './cluster-observe.ts';
-import { type ClusterAction, graceSeconds, planCluster } from './cluster-plan.ts';
+import { type ClusterAction, planCluster } from './cluster-plan.ts';
 import { UpdatingClusters } from './operator-update.ts';
 import { deletePod, performStep, proveSize } from './perform-step.ts';
 
@@ -252,7 +253,10 @@ export async function act(
         return apply(action.part, action.object);
       case 'endPods':
         await Promise.all(
-          action.pods.map(({ name, uid }) => deletePod(deps, { namespace, name }, uid, signal, graceSeconds)),
+          action.pods.map(async ({ name, uid }, at) => {
+            if (at * action.apartMs > 0) await pause(deps.clock, at * action.apartMs, signal);
+            await deletePod(deps, { namespace, name }, uid, signal, action.graceSeconds);
+          }),
         );
         return;
       case 'shrink': {

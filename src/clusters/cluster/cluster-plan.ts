@@ -6,19 +6,19 @@ import { DISK, ordinalOf } from '../../controllers/names.ts';
 import type { Json } from '../../engines/profile.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { EventInput } from '../../kube/contract.ts';
-import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
+import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../kube/objects.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { type Decision, decide, RECHECK_MS } from './cluster-decision.ts';
 import { type ClusterFacts, factsOf, objectsInput, type Start } from './cluster-facts.ts';
-import { makes, superseded } from './cluster-lineage.ts';
 import { type ClusterObjects, clusterObjects } from './cluster-objects.ts';
 import { type ClusterObserved, PARTS, type Part } from './cluster-observe.ts';
 import { isDisk } from './cluster-ownership.ts';
 import { clusterStatus } from './cluster-status.ts';
 import type { ClusterStep, Work } from './cluster-step.ts';
 import { isUnbound } from './disks.ts';
+import { type EndPods, podsToEnd } from './ended-pods.ts';
 import { type DiskMark, mayGo } from './listed-members.ts';
 import { newcomersOf } from './membership.ts';
 import type { OperatorUpdate } from './operator-update.ts';
@@ -58,8 +58,7 @@ export type ClusterAction =
     }
   /** `events` are reported once the step is done, besides those of the step itself. */
   | { readonly kind: 'step'; readonly step: ClusterStep; readonly events?: readonly EventInput[] }
-  /** Deletes pods all at once, with little time for their members. */
-  | { readonly kind: 'endPods'; readonly pods: readonly { readonly name: string; readonly uid: string }[] }
+  | EndPods
   | { readonly kind: 'status'; readonly status: RaftClusterStatus }
   | { readonly kind: 'event'; readonly event: EventInput };
 
@@ -88,7 +87,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
         ? [
             ...unbound(observed),
             ...applies(cluster, objectsOf(observed, facts, decision), children),
-            ...ends(observed, facts),
+            ...podsToEnd(observed, facts.lineage),
           ]
         : [],
       told: told(observed, facts, decision, toWrite && report).map((event) => ({ kind: 'event', event })),
@@ -286,11 +285,6 @@ function marks(
     });
 }
 
-function ends(observed: ClusterObserved, facts: ClusterFacts): ClusterAction[] {
-  const pods = endedPods(observed, facts).map(({ metadata: { name, uid } }) => ({ name, uid }));
-  return pods.length === 0 ? [] : [{ kind: 'endPods', pods }];
-}
-
 /** The events of this plan. `report`: set if its status is written. */
 function told(
   observed: ClusterObserved,
@@ -338,36 +332,3 @@ export function diskOwners(
       return { name, uid, resourceVersion, ownerReferences: goes ? [...others, owner] : others };
     });
 }
-
-/**
- * etcd's leader first hands over to another member. If that one ends as well, the leader waits for it for seven seconds. Everything that
- * clients were told is written is on the disks by then, so the leader can be killed.
- */
-export const graceSeconds = 2;
-
-/** Pods that all end at once, and whose members therefore get less time than usual. */
-function endedPods(observed: ClusterObserved, facts: ClusterFacts): readonly Live<Pod>[] {
-  return [...replaced(observed, facts), ...asleep(observed)];
-}
-
-/**
- * The pods of members whose data are replaced. They go once the StatefulSet makes pods that have the new data. No client writes meanwhile, so
- * they need not wait for each other.
- */
-function replaced({ children, pods }: ClusterObserved, { lineage }: ClusterFacts): readonly Live<Pod>[] {
-  if (lineage === undefined || children.statefulSet === undefined || !makes(children.statefulSet, lineage)) return [];
-  return superseded(pods, lineage).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-}
-
-/**
- * The pods of an etcd cluster that begins to hibernate. The StatefulSet deletes them with the time that their template gives them. To delete
- * them again makes it shorter.
- */
-function asleep({ cluster, children, pods }: ClusterObserved): readonly Live<Pod>[] {
-  const { replicas, engine } = cluster.spec;
-  if (replicas > 0 || engine.type !== 'Etcd' || !children.statefulSet || !makesNone(children.statefulSet)) return [];
-  return pods.filter(({ metadata }) => (metadata.deletionGracePeriodSeconds ?? graceSeconds + 1) > graceSeconds);
-}
-
-const makesNone = ({ metadata, spec, status }: Live<StatefulSet>): boolean =>
-  spec.replicas === 0 && (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);

@@ -54,6 +54,40 @@ describe('a cluster whose data a RaftRestore replaces', () => {
     expect(plan(renewed(applying(asked))).filter(({ kind }) => kind === 'endPods')).toEqual([]);
   });
 
+  test.each([
+    ['Etcd', { aside: 1, until: 7 }, 200],
+    ['Etcd', { survivor: 'c-0' }, 0],
+    ['Embedded', { aside: 1, until: 7 }, 0],
+  ] as const)('with engine %s and the origin %j, deletes its pods %d ms apart', (type, origin, apartMs) => {
+    const wanted = { ...replacement, lineage: { ...lineage, origin } };
+    const observed = running({ status, replacement: wanted, spec: { engine: { type } } });
+    expect(plan(applying(observed)).filter(({ kind }) => kind === 'endPods')).toMatchObject([
+      { graceSeconds: 2, apartMs },
+    ]);
+  });
+
+  const [ended, runs] = [{ terminated: { exitCode: 0 } }, { running: {} }];
+  test.each([
+    ['whose member the kubelet has seen end', ['c-0'], 'Succeeded', [ended], 2],
+    ['whose member the kubelet has killed', ['c-0'], 'Failed', [{ terminated: { exitCode: 137 } }], 2],
+    ['only once', [], 'Succeeded', [ended], 0],
+    ['never while its member runs', [], 'Running', [runs], 2],
+    ['never while the kubelet may start its member again', [], 'Running', [ended], 2],
+    ['never while a sidecar runs', [], 'Failed', [ended, runs], 2],
+    ['never because its node was given up', [], 'Failed', [runs], 2],
+    ['never if its kubelet has told nothing', [], 'Failed', [], 2],
+  ] as const)('removes an old pod at once: %s', (_, names, phase, states, deletionGracePeriodSeconds) => {
+    const observed = applying(asked);
+    const [pod] = observed.pods;
+    const metadata = { ...pod!.metadata, deletionTimestamp: now.toISOString(), deletionGracePeriodSeconds };
+    const containerStatuses = states.map((state, at) => ({ name: `container-${at}`, state }));
+    const pods = [{ ...pod!, metadata, status: { ...pod!.status, phase, containerStatuses } }];
+    const forced = plan({ ...observed, pods }).flatMap((action) =>
+      action.kind === 'endPods' && action.graceSeconds === 0 ? action.pods : [],
+    );
+    expect(forced.map(({ name }) => name)).toEqual(names);
+  });
+
   test('says so before it tells its members, and a paused one does neither', () => {
     const kinds = plan(asked).map((action) => (action.kind === 'apply' ? action.part : action.kind));
     expect(kinds.indexOf('status')).toBeLessThan(kinds.indexOf('config'));
