@@ -1,6 +1,6 @@
 /** Three members with the folders, variables and order of their pods, but without Kubernetes. They can get another state of their data. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { etcdApartMs, graceSeconds } from '../../src/clusters/cluster/ended-pods.ts';
+import { etcdApartMs, graceSeconds } from '../../src/clusters/cluster/cluster-plan.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { Endpoint, Engine } from '../../src/engines/engine.ts';
 import { type Lineage, tokenOf } from '../../src/lineage.ts';

@@ -28,7 +28,6 @@ import {
 } from '../../kube/kinds.ts';
 import { type Key, type KubeObject, keyOf, type Manifest, type ResourceType, refOf } from '../../kube/objects.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
-import { pause } from '../../runtime/clock.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { isRefusal, Refusals } from '../../runtime/refusals.ts';
@@ -47,7 +46,7 @@ import type { ClusterObserved, Part } from './cluster-observe.ts';
 import { ClusterMemory, observe, partsOf } from './cluster-observe.ts';
 import { type ClusterAction, planCluster } from './cluster-plan.ts';
 import { UpdatingClusters } from './operator-update.ts';
-import { deletePod, performStep, proveSize } from './perform-step.ts';
+import { endPods, performStep, proveSize } from './perform-step.ts';
 
 export const CLUSTER_CONTROLLER = 'cluster';
 
@@ -252,13 +251,7 @@ export async function act(
       case 'apply':
         return apply(action.part, action.object);
       case 'endPods':
-        await Promise.all(
-          action.pods.map(async ({ name, uid }, at) => {
-            if (at * action.apartMs > 0) await pause(deps.clock, at * action.apartMs, signal);
-            await deletePod(deps, { namespace, name }, uid, signal, action.graceSeconds);
-          }),
-        );
-        return;
+        return endPods(deps, namespace, action, signal);
       case 'shrink': {
         // Asks the members for their list again, not a cache: Kubernetes may delete disks together with the pods above the new size.
         const proof = await proveSize(deps, cluster, action.replicas, signal);

@@ -14,9 +14,11 @@ import type { EventInput } from '../../kube/contract.ts';
 import { isAlreadyExists, isConflict, isNotFound } from '../../kube/errors.ts';
 import { type PersistentVolumeClaim, persistentVolumeClaims, pods, statefulSets } from '../../kube/kinds.ts';
 import { keyBeside, keyOf, type Live, type ObjectRef, refOf } from '../../kube/objects.ts';
+import { pause } from '../../runtime/clock.ts';
 import { messageOf, note } from '../../runtime/event-words.ts';
 import { ASK_TIMEOUT_MS, askMembers, CHANGE_TIMEOUT_MS, type LiveMembers, type Postponed } from './ask-members.ts';
 import { leadsAlone } from './cluster-members.ts';
+import type { EndPods } from './cluster-plan.ts';
 import type { ClusterStep, Newcomer } from './cluster-step.ts';
 import { type Held, heldOn, markFor, strangersIn, strangerWords } from './listed-members.ts';
 
@@ -344,7 +346,21 @@ async function renew(
   return 'done';
 }
 
-export async function deletePod(
+export async function endPods(
+  deps: Dependencies,
+  namespace: string,
+  { pods, graceSeconds, apartMs }: EndPods,
+  signal: AbortSignal,
+): Promise<void> {
+  await Promise.all(
+    pods.map(async ({ name, uid }, at) => {
+      if (at * apartMs > 0) await pause(deps.clock, at * apartMs, signal);
+      await deletePod(deps, { namespace, name }, uid, signal, graceSeconds);
+    }),
+  );
+}
+
+async function deletePod(
   deps: Dependencies,
   ref: ObjectRef,
   uid: string,
