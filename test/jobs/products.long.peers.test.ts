@@ -295,6 +295,16 @@ describe('Vault', () => {
     expect((await save({ ...servers.Vault, url: front.url })).error.message).toContain('Take snapshots of its primary');
   });
 
+  test('of a restore test runs no autopilot, with which it may hang when it gets the archive', async () => {
+    const { key } = await save(servers.Vault);
+    const [program, log] = [join(folder, 'logging-vault'), join(folder, 'vault.log')];
+    writeFileSync(program, `#!/bin/sh\nexec '${join(programs, 'vault')}' "$@" 2>'${log}'\n`, { mode: 0o755 });
+    const { comparison } = await job(['try', `--key=${key}`, '--engine=Vault', `--program=${program}`]);
+    expect(comparison).toMatchObject({ missing: 0 });
+    expect(readFileSync(log, 'utf8')).toContain('stopping raft active node');
+    expect(readFileSync(log, 'utf8')).not.toContain('starting autopilot');
+  });
+
   test('an archive without sealed checksums does not crash it, and convert keeps them', async () => {
     const { key } = await save(servers.Vault);
     const [original, sealed, plain] = [join(store, key), join(folder, 'sealed.snap'), join(folder, 'plain.snap')];
@@ -347,7 +357,8 @@ describe('beside each other', () => {
   });
 
   test.concurrent('a standby of Vault leads to the active server, also behind a load balancer, and one that cannot is explained', async () => {
-    await using active = await RealServer.begun('Vault');
+    // This autopilot has to look, because it gives the standby its vote.
+    await using active = await RealServer.begun('Vault', { autopilot_update_interval: '5s' });
     await using standby = await RealServer.start('Vault');
     await until('the join', () => standby.ask('POST', 'sys/storage/raft/join', { leader_api_addr: active.url }));
     await standby.unseal(active.keys);

@@ -187,8 +187,13 @@ class ThrowAway {
 
   async start(args: readonly string[]): Promise<void> {
     const { program, folder, env } = this.#trial;
-    // The image has no file of public CAs, which an auto-unseal needs.
-    const own = { HOME: folder, TMPDIR: folder, SSL_CERT_FILE: await this.file('ca.pem', rootCertificates.join('\n')) };
+    const own = {
+      TMPDIR: folder,
+      // The image has no file of public CAs, which an auto-unseal needs.
+      SSL_CERT_FILE: await this.file('ca.pem', rootCertificates.join('\n')),
+      // Vault 2.0.1 hangs for good if it begins a restore just when its autopilot looks at the servers.
+      VAULT_RAFT_AUTOPILOT_DISABLE: 'true',
+    };
     const child = spawn(program, args, { env: { ...own, ...env, HOME: folder }, stdio: ['ignore', 'pipe', 'pipe'] });
     const hear = (said: unknown) => {
       this.#lastWords = `${this.#lastWords}${said}`.slice(-2000);

@@ -107,20 +107,23 @@ export class RealServer extends Admin {
     this.#folder = folder;
   }
 
-  /** `more`: further settings. */
-  static async start(product: Product, more: object = {}): Promise<RealServer> {
+  /** `more`: further settings. `autopilot`: those of Vault's autopilot. */
+  static async start(product: Product, more: object = {}, autopilot?: object): Promise<RealServer> {
     const program = join(await productPrograms(), product.toLowerCase());
     const folder = mkdtempSync(join(tmpdir(), 'raftsman-product-'));
     mkdirSync(join(folder, 'data'));
     const ports = await freePorts(3);
     const config = join(folder, 'server.json');
-    writeFileSync(config, JSON.stringify({ ...configOf(product, join(folder, 'data'), '127.0.0.1', ports), ...more }));
+    writeFileSync(
+      config,
+      JSON.stringify({ ...configOf(product, join(folder, 'data'), '127.0.0.1', ports, autopilot), ...more }),
+    );
     const child = spawn(program, [...argumentsOf[product], config], { stdio: 'ignore', env: { HOME: folder } });
     return new RealServer(product, `http://127.0.0.1:${ports[0]}`, child, folder);
   }
 
-  static async begun(product: Product, more?: object): Promise<RealServer> {
-    const server = await RealServer.start(product, more);
+  static async begun(product: Product, autopilot?: object): Promise<RealServer> {
+    const server = await RealServer.start(product, {}, autopilot);
     await server.begin().catch((error: unknown) => server.stop().then(() => Promise.reject(error)));
     return server;
   }
@@ -142,13 +145,22 @@ export const argumentsOf: Readonly<Record<Product, readonly string[]>> = {
   Consul: ['agent', '-config-file'],
 };
 
+/** Vault 2.0.1 hangs for good if it begins a restore just when its autopilot looks at the servers. This one looks only when it starts. */
+const idleAutopilot = { autopilot_update_interval: '1h', autopilot_reconcile_interval: '1h' };
+
 /** One server with ACLs. `host`: where clients reach it. */
-export function configOf(product: Product, data: string, host: string, [http, rpc, serf]: readonly number[]): object {
+export function configOf(
+  product: Product,
+  data: string,
+  host: string,
+  [http, rpc, serf]: readonly number[],
+  autopilot: object = idleAutopilot,
+): object {
   const here = '127.0.0.1';
   const common = { data_dir: data, bind_addr: here, disable_update_check: true };
   if (product === 'Vault')
     return {
-      storage: { raft: { path: data, performance_multiplier: 1 } },
+      storage: { raft: { path: data, performance_multiplier: 1, ...autopilot } },
       listener: { tcp: { address: `${host}:${http}`, cluster_address: `${host}:${rpc}`, tls_disable: true } },
       api_addr: `http://${here}:${http}`,
       cluster_addr: `https://${here}:${rpc}`,
