@@ -8,7 +8,7 @@ import { controllerOf, type Live, type Manifest } from '../kube/objects.ts';
 import { inShort } from '../runtime/event-words.ts';
 import { isAhead } from '../schedule/index.ts';
 import { STORE, TEMPLATE } from './labels.ts';
-import { obstacleOf } from './pods.ts';
+import { obstacleOf, podEnded } from './pods.ts';
 import type { RefusedPods } from './refused-pods.ts';
 import type { PodSettings } from './restricted.ts';
 
@@ -137,10 +137,9 @@ type Stage =
   | 'cutOff';
 
 function stageOf(pod: Live<Pod>, now: Date): Stage {
-  const phase = pod.status?.phase;
-  if (phase === 'Succeeded' || phase === 'Failed') return 'ended';
+  if (podEnded(pod)) return 'ended';
   if ((overdueInMs(pod, now) ?? 1) <= 0) return terminated(pod) ? 'idle' : 'cutOff';
-  return phase === 'Running' ? 'running' : 'starting';
+  return pod.status?.phase === 'Running' ? 'running' : 'starting';
 }
 
 /** Milliseconds until a pod that should have ended counts as one that does not end. Undefined: it need not end. */

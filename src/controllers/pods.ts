@@ -53,6 +53,9 @@ export function podReady(pod: Live<Pod>): boolean {
   return pod.status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') ?? false;
 }
 
+/** Whether the pod is in a phase that it never leaves. */
+export const podEnded = ({ status }: Live<Pod>): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+
 /** How each container has last ended, the init containers first. */
 export function endsOf({ status }: Live<Pod>) {
   const { initContainerStatuses = [], containerStatuses = [] } = status ?? {};

@@ -8,6 +8,7 @@ import { pause } from '../runtime/clock.ts';
 import { inShort } from '../runtime/event-words.ts';
 import { Polls } from '../runtime/polls.ts';
 import type { Dependencies } from './dependencies.ts';
+import { podEnded } from './pods.ts';
 
 /** The messages of Kubernetes. For a StatefulSet by the pod's name; for a Job by its UID, since its pods have random names. */
 export type RefusedPods = Readonly<Record<string, string>>;
@@ -87,12 +88,11 @@ function wordsOf(note: string): string {
 /** Jobs that need a pod and have none. `isOver`: failed Jobs do not count, since their result is already recorded. */
 export function withoutPods(jobs: readonly Live<Job>[], pods: readonly Live<Pod>[], isOver = false) {
   const ends = isOver ? ['Complete', 'Failed'] : ['Complete'];
-  const goes = ({ status }: Live<Pod>) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
   return jobs.filter(
     ({ metadata, status }) =>
       metadata.deletionTimestamp === undefined &&
       !status?.conditions?.some((one) => one.status === 'True' && ends.includes(one.type)) &&
-      !pods.some((pod) => controllerOf(pod)?.uid === metadata.uid && goes(pod)),
+      !pods.some((pod) => controllerOf(pod)?.uid === metadata.uid && !podEnded(pod)),
   );
 }
 

@@ -7,6 +7,7 @@ import { type Key, keyOf, type Live } from '../kube/objects.ts';
 import { same } from '../runtime/manifests.ts';
 import { clientUrl } from './client-urls.ts';
 import { memberHost } from './names.ts';
+import { podEnded } from './pods.ts';
 
 /** The certificates with which the operator and members authenticate each other, in PEM. */
 export interface Credentials {
@@ -58,8 +59,7 @@ export class Certificates {
   /** Where the operator reaches a member, which has to prove its name. Undefined while the member has no address, or is being deleted. */
   endpoint(cluster: Live<RaftCluster>, pod: Live<Pod>): Endpoint | undefined {
     // A member serves before the kubelet has reported that its container runs.
-    const ended = pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
-    if (ended || pod.metadata.deletionTimestamp !== undefined) return undefined;
+    if (podEnded(pod) || pod.metadata.deletionTimestamp !== undefined) return undefined;
     const state = this.of(cluster);
     if (state?.kind === 'off') return endpointOf(cluster, pod);
     return state?.credentials && endpointOf(cluster, pod, state.credentials);

@@ -41,7 +41,8 @@ async function untilServes(address: string, end: number): Promise<boolean> {
   }
 }
 
-function accepts(address: string, withinMs: number): Promise<boolean> {
+/** Whether a connection to `host:port` is made in time. */
+export function accepts(address: string, withinMs: number): Promise<boolean> {
   const at = address.lastIndexOf(':');
   const signal = AbortSignal.timeout(Math.ceil(withinMs));
   return new Promise((resolve) => {

@@ -2,11 +2,11 @@
  * Somebody deletes keys in a cluster that a client writes to all the time. The commands of the manual's page bring them back and undo that again,
  * and a snapshot takes the place of the cluster's data. `make disasters` runs it, and prints for how long the client had to wait.
  */
-import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { apiVersion } from '../../src/api/meta.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
+import { accepts } from '../../src/jobs/start-order.ts';
 import { until } from '../node/members.ts';
 import { type S3Server, startS3 } from '../stores/versitygw.ts';
 import { BULK, digestOfBulk, megabytes, writeBulk } from './bulk.ts';
@@ -49,13 +49,9 @@ interface Confirmed {
  * Whether a connection is made within a tenth of a second. A Service without endpoints mostly gives no answer, and the kernel tries again
  * only after a second. That second would count as the cluster's.
  */
-async function accepts(url: string | undefined): Promise<boolean> {
+async function isReached(url: string | undefined): Promise<boolean> {
   const over = delay(100, false);
-  if (url === undefined) return over;
-  const { hostname, port } = new URL(url);
-  const socket = connect(Number(port), hostname).on('error', () => {});
-  const made = new Promise<boolean>((resolve) => socket.once('connect', () => resolve(true)));
-  return Promise.race([made, over]).finally(() => socket.destroy());
+  return (url !== undefined && (await accepts(new URL(url).host, 100))) || over;
 }
 
 /** A client that writes one key after another through the Service, and remembers which writes were confirmed. */
@@ -71,7 +67,7 @@ class Writer {
   async #write(cluster: LiveCluster): Promise<void> {
     let client: EtcdClient | undefined;
     for (let n = 0; this.#goesOn; n++) {
-      if (client === undefined && !(await accepts(cluster.endpoints(0)[0]))) continue;
+      if (client === undefined && !(await isReached(cluster.endpoints(0)[0]))) continue;
       client ??= new EtcdClient({ endpoints: cluster.endpoints(0), deadlineMs: 1_000, ...cluster.connection() });
       const key = `all-the-time/${String(n).padStart(6, '0')}`;
       const answer = await client.put({ key: Buffer.from(key), value: Buffer.from('x') }).catch(() => undefined);

@@ -3,6 +3,7 @@ import type { Operation, RaftCluster, RaftClusterStatus } from '../../api/cluste
 import { findCondition, upTo } from '../../api/conditions.ts';
 import { ASKED, FORMED, KEPT, LINEAGE, MEMBER, TOKEN } from '../../controllers/labels.ts';
 import { DISK, ordinalOf } from '../../controllers/names.ts';
+import { podEnded } from '../../controllers/pods.ts';
 import type { Json } from '../../engines/profile.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { EventInput } from '../../kube/contract.ts';
@@ -361,7 +362,7 @@ function podsToEnd(observed: ClusterObserved, lineage: Lineage | undefined): End
   const handsOver = observed.cluster.spec.engine.type === 'Etcd' && ('aside' in origin || 'archive' in origin);
   const running = old.filter((pod) => !isOver(pod));
   // Clients wait for the new pods, and the kubelet would take up to another second to remove these.
-  const ended = old.filter((pod) => isOver(pod) && hasEnded(pod) && pod.metadata.deletionGracePeriodSeconds !== 0);
+  const ended = old.filter((pod) => isOver(pod) && isSeenEnded(pod) && pod.metadata.deletionGracePeriodSeconds !== 0);
   return [
     ...ending(ended, 0),
     ...ending(running, graceSeconds, handsOver ? etcdApartMs : 0),
@@ -386,9 +387,9 @@ function replaced({ children, pods }: ClusterObserved, lineage: Lineage | undefi
  * Whether the pod's own kubelet has seen its member end, and will not start it again. The phase alone does not prove that: Kubernetes also
  * calls a pod failed whose node it has given up. Such a member may still run, and its pod is never removed by force.
  */
-function hasEnded({ status }: Live<Pod>): boolean {
-  const { phase, containerStatuses = [], initContainerStatuses = [] } = status ?? {};
-  if ((phase !== 'Succeeded' && phase !== 'Failed') || containerStatuses.length === 0) return false;
+function isSeenEnded(pod: Live<Pod>): boolean {
+  const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
+  if (!podEnded(pod) || containerStatuses.length === 0) return false;
   return [...initContainerStatuses, ...containerStatuses].every(({ state }) => state?.terminated !== undefined);
 }
 
