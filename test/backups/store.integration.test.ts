@@ -12,6 +12,7 @@ import { controllerOf } from '../../src/kube/objects.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import { factsText } from '../../src/stores/archive-facts.ts';
 import { createClaim, type Ground, kinds, type Plane, plane, waitFor } from '../controllers/plane.ts';
+import { until } from '../node/members.ts';
 
 let server: Plane;
 const buckets: Server[] = [];
@@ -250,13 +251,14 @@ describe('a store', () => {
       await ground.create(kinds.store, 'own', { s3: { bucket: 'snaps', endpoint, forcePathStyle: true } });
       const waiting = await ground.condition(kinds.store, 'own', 'Ready', { status: 'Unknown' });
       expect(findCondition(waiting.status?.conditions, 'Ready')?.status).toBe('Unknown');
-      const podsOfCheck = async () =>
-        (await client.listAll<Pod>(pods, { namespace })).items.filter((pod) =>
-          controllerOf(pod)?.name.startsWith('store-check-'),
+      // The pod of an earlier check outlives its Job until the garbage collector gets to it.
+      const waitingPod = async () =>
+        (await client.listAll<Pod>(pods, { namespace })).items.find(
+          (pod) =>
+            controllerOf(pod)?.name.startsWith('store-check-') && pod.status?.containerStatuses?.[0]?.state?.waiting,
         );
       const end = async (message: object, exitCode: number) => {
-        await waitFor(async () => (await podsOfCheck()).some(({ status }) => status?.containerStatuses !== undefined));
-        const pod = (await podsOfCheck())[0]!;
+        const pod = await until('the pod of the check to wait for its image', waitingPod, 300_000);
         const [status] = pod.status!.containerStatuses!;
         const terminated = { exitCode, message: JSON.stringify(message), reason: 'Ended' };
         await client.patch(

@@ -53,12 +53,18 @@ test.each(['the leader', 'a follower'])(
           }
         }
       })();
-      const claimOf = (name: string) => polls.lastHeard(key).get(name.replace('e-', 'c-'))?.hasAllMs;
+      /** The acknowledged writes that this member has, by the operator's claim. */
+      const claimedOf = (name: string) => {
+        const now = performance.now();
+        const ago = polls.lastHeard(key).get(name.replace('e-', 'c-'))?.hasAllMs ?? Infinity;
+        return acknowledged.flatMap((at, number) => (at < now - ago ? [`k${number}`] : []));
+      };
       await until(
         'all members are known to have writes',
         async () => {
           polls.ask(scene.cluster, scene.pods);
-          return acknowledged.length > 500 && names.every((name) => claimOf(name) !== undefined);
+          // A claim is up to two polls old. The first one may be from before the first write.
+          return acknowledged.length > 500 && names.every((name) => claimedOf(name).length > 100);
         },
         60_000,
       );
@@ -82,12 +88,11 @@ test.each(['the leader', 'a follower'])(
           .map(({ name }) => name),
       ).toEqual([survivor.replace('e-', 'c-')]);
 
-      const before = performance.now() - claimOf(survivor)!;
+      const claimed = claimedOf(survivor);
       const alone = patientClient({ endpoints: [members.endpoint(survivor).url] });
       const { kvs } = await alone.range({ key: Buffer.from('k'), rangeEnd: Buffer.from('l'), serializable: true });
       alone.close();
       const has = new Set(kvs.map((one) => Buffer.from(one.key).toString()));
-      const claimed = acknowledged.flatMap((at, number) => (at < before ? [`k${number}`] : []));
       expect(claimed.length).toBeGreaterThan(100);
       expect(claimed.filter((name) => !has.has(name))).toEqual([]);
     } finally {
