@@ -20,6 +20,7 @@ import { type Pod, pods, secrets } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { createReflector } from '../../src/kube/reflector.ts';
 import { createLog } from '../../src/log.ts';
+import { keyExchanges } from '../../src/node/peers/member-certificates.ts';
 import { version } from '../../src/version.ts';
 
 export interface StandInPods {
@@ -51,7 +52,8 @@ export function standInPods(client: KubeClient, namespace: string): StandInPods 
     const server = await serveEtcd({
       routes: routesOf(memberHost(cluster, namespace, pod.metadata.name), pod.metadata.name),
       listen: [`https://${ip}:2379`],
-      secureServer: (onConnection) => createServer({ cert, key, ALPNProtocols: ['h2'] }, onConnection),
+      secureServer: (onConnection) =>
+        createServer({ cert, key, ALPNProtocols: ['h2'], ecdhCurve: keyExchanges }, onConnection),
     });
     const { name, image } = containerOf(pod);
     const running = { name, image, imageID: '', ready: true, restartCount: 0, state: { running: {} } };

@@ -17,6 +17,13 @@ const lookEveryMs = 1000;
 /** How long before its end a certificate that was not renewed causes a warning. */
 const warnBeforeMs = 24 * 3600_000;
 
+/**
+ * Node's own groups for the key exchange, in another order. Between two slashes, a member takes the group for which the client has sent a key.
+ * Node would make a client without ML-KEM begin again with P-384, which takes five times the processor time. To its peers, a member sends
+ * keys for the groups with a star.
+ */
+export const keyExchanges = '*X25519MLKEM768/SecP384r1MLKEM1024/*X25519:P-256:P-384:P-521';
+
 /** What the files held when they were last read. */
 interface Loaded {
   readonly context: SecureContext;
@@ -249,6 +256,7 @@ async function load(files: TlsFiles): Promise<Loaded> {
       minVersion: files.minVersion ?? 'TLSv1.2',
       maxVersion: files.maxVersion,
       ciphers: files.ciphers,
+      ecdhCurve: keyExchanges,
       // As in Go, an intermediate authority may be trusted without its root.
       allowPartialTrustChain: true,
       // Sessions cannot be resumed in another process, nor under earlier certificates.

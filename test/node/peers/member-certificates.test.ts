@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { TLSSocket } from 'node:tls';
+import { connect as connectSecurely, type TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { newAuthority as authorityOfOperator, issueLeaf } from '../../../src/clusters/tls/x509.ts';
 import { createLog } from '../../../src/log.ts';
@@ -195,6 +195,25 @@ describe('files', () => {
 });
 
 describe('a connection', () => {
+  // A client sends a key for the first group in its list.
+  test.each([
+    ['X25519:P-256:P-384:P-521', 'X25519'],
+    ['P-256:X25519:P-384:P-521', 'prime256v1'],
+    ['P-384', 'secp384r1'],
+    ['P-521', 'secp521r1'],
+    ['X25519:X25519MLKEM768', 'X25519MLKEM768'],
+    ['X25519:SecP384r1MLKEM1024', 'SecP384r1MLKEM1024'],
+  ])('of a client that offers %s exchanges keys by %s', async (ecdhCurve, name) => {
+    const { url } = await listen(
+      await open(serving(ours), [ours], { clientCertAuth: false, trustedCaFile: undefined }),
+    );
+    const port = Number(new URL(url).port);
+    const socket = connectSecurely({ host: '127.0.0.1', port, ca: ours.certificate, ecdhCurve });
+    sockets.push(socket);
+    await once(socket, 'secureConnect');
+    expect(socket.getEphemeralKeyInfo()).toMatchObject({ name });
+  });
+
   test('works in both directions with certificates of one authority, by name and by address', async () => {
     const certificates = await open(serving(ours), [ours]);
     const { url, refused } = await listen(certificates);
