@@ -1,6 +1,6 @@
 /** Three members as real processes. No acknowledged write is lost, whichever member dies. */
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { bytes, TestCluster, type TestMember, textOf } from './members.ts';
+import { bytes, TestCluster, type TestMember, textOf, until } from './members.ts';
 
 let cluster: TestCluster | undefined;
 afterEach(async () => {
@@ -148,8 +148,9 @@ describe('three members', () => {
     const running = await started(1, ['--snapshot-count=100', '--snapshot-catchup-entries=20']);
     const [member] = running.members as [TestMember];
     for (let i = 0; i < 250; i++) await put(member, `key-${i}`);
-    expect(await member.metric('raftsman_snapshots_taken_total')).toBeGreaterThanOrEqual(2);
-    expect(await member.metric('raftsman_raft_first_index')).toBeGreaterThan(100);
+    // Puts do not wait for a snapshot.
+    await until('the second snapshot', async () => (await member.metric('raftsman_snapshots_taken_total')) >= 2);
+    await until('a shorter log', async () => (await member.metric('raftsman_raft_first_index')) > 100);
     await member.stop('SIGKILL');
     member.output = '';
     await running.start();

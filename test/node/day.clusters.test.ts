@@ -126,7 +126,7 @@ test('D1 D10 a scripted day: every acknowledged write is there at its end, and n
   expect(await voters(leader)).toEqual(staying.map(({ name }) => name).sort());
 
   const before = day.acknowledged.size;
-  await until('it goes on', async () => day!.acknowledged.size > before + 50);
+  await until('it goes on', async () => day!.acknowledged.size > Math.max(before + 50, 500));
   await day.stop();
   expect(day.longestPause).toBeLessThanOrEqual(longestPauseMs);
 

@@ -49,7 +49,9 @@ test('a lease is granted, read and kept alive through any member, also while the
   await stream.renew(lease);
   await leader.stop('SIGKILL');
   expect((await stream.renew(lease)).TTL).toBe(3);
+  // The time is taken before the request: on a busy machine, the answer is seen late.
   const renewed = performance.now();
+  expect((await stream.renew(lease)).TTL).toBe(3);
   await until('the lease to end', async () => (await count(other, 'kept')) === 0);
   expect(performance.now() - renewed).toBeGreaterThan(2900);
   expect((await one.client.call(methods.leaseLeases, {})).leases).toEqual([]);
