@@ -11,7 +11,7 @@ import { jobs, type Pod, persistentVolumeClaims, pods, secrets } from '../../src
 import { controllerOf } from '../../src/kube/objects.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import { factsText } from '../../src/stores/archive-facts.ts';
-import { createClaim, type Ground, kinds, type Plane, plane, waitFor } from '../controllers/plane.ts';
+import { createClaim, type Ground, kinds, type Plane, patienceMs, plane, waitFor } from '../controllers/plane.ts';
 import { until } from '../node/members.ts';
 
 let server: Plane;
@@ -258,7 +258,7 @@ describe('a store', () => {
             controllerOf(pod)?.name.startsWith('store-check-') && pod.status?.containerStatuses?.[0]?.state?.waiting,
         );
       const end = async (message: object, exitCode: number) => {
-        const pod = await until('the pod of the check to wait for its image', waitingPod, 300_000);
+        const pod = await until('the pod of the check to wait for its image', waitingPod, patienceMs);
         const [status] = pod.status!.containerStatuses!;
         const terminated = { exitCode, message: JSON.stringify(message), reason: 'Ended' };
         await client.patch(

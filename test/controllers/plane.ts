@@ -52,7 +52,7 @@ export interface Plane extends ApiServer {
 }
 
 /** How long a test waits for a state. It is long, since the machine may be busy. */
-const patienceMs = 300_000;
+export const patienceMs = 300_000;
 
 /** The times of leader election in tests. */
 export const patience: Patience = {

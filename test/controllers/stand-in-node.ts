@@ -8,6 +8,7 @@ import { isIPv6 } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { podEnded } from '../../src/controllers/pods.ts';
 import { progressPort } from '../../src/engines/member-containers.ts';
 import type { KubeClient } from '../../src/kube/contract.ts';
 import { isNotFound } from '../../src/kube/errors.ts';
@@ -349,7 +350,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       void report(pod, end);
     }
     if (running.get(name)?.uid === uid || deletionTimestamp !== undefined) return;
-    if (['Succeeded', 'Failed'].includes(pod.status?.phase ?? '')) return;
+    if (podEnded(pod)) return;
     halt(name);
     const work: Promise<void> = run(pod)
       .catch((error) => {
