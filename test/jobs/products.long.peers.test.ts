@@ -453,8 +453,11 @@ describe('beside each other', () => {
   });
 
   test.concurrent('a new Vault takes the archive of another one only by force, and the old keys open it', async () => {
-    const old = servers.Vault;
+    await using old = await RealServer.begun('Vault');
+    await old.put('old', 'secret-value');
     const { key } = await save(old);
+    // The next test shows what it does if it runs on.
+    await old.stop();
     await using vault = await RealServer.begun('Vault');
     await vault.put('new', 'one');
     const look = await job(['compare', `--key=${key}`, ...at(vault)]);
@@ -471,9 +474,8 @@ describe('beside each other', () => {
     await until('the seal', async () => (await vault.ask('GET', 'sys/seal-status')).sealed);
     const both = `--credentials-dir=${secret({ token: vault.token })},${secret({ token: old.token })}`;
     vault.token = old.token;
-    // On a busy machine, a Vault that got its keys right after it had reported its seal stayed sealed.
-    const opened = () => vault.unseal(old.keys).then(() => vault.all());
-    expect(await until('the data', opened)).toEqual(await old.all());
+    await vault.unseal(old.keys);
+    expect(await until('the data', () => vault.all())).toEqual({ old: 'secret-value' });
     const after = await job([
       'compare',
       `--key=${key}`,
@@ -482,5 +484,28 @@ describe('beside each other', () => {
       both,
     ]);
     expect(after.comparison).toMatchObject({ isApplied: true, missing: 0 });
+  });
+
+  test.concurrent('a Vault that runs on removes the server that has its archive, and the status does not ask for keys', async () => {
+    const { key } = await save(servers.Vault);
+    await using copy = await RealServer.begun('Vault');
+    const [self] = (await copy.ask('GET', 'sys/storage/raft/configuration')).data.config.servers;
+    await job(['send', `--key=${key}`, '--force', ...at(copy)]);
+    await until('the seal', async () => (await copy.ask('GET', 'sys/seal-status')).sealed);
+    // Until its own cluster has a leader, a server turns to the one that the archive names. A missing voter makes that time last.
+    const voters = [
+      { id: self.node_id, address: self.address },
+      { id: 'missing', address: '127.0.0.1:1' },
+    ];
+    writeFileSync(join(copy.data, 'raft/peers.json'), JSON.stringify(voters));
+    await copy.unseal(servers.Vault.keys);
+    await until('the removal', async () => {
+      const seal = await copy.ask('GET', 'sys/seal-status');
+      return seal.sealed && seal.removed_from_cluster;
+    });
+    await expect(copy.unseal(servers.Vault.keys)).rejects.toThrow('node was removed');
+    expect(await status('Vault', [copy.url])).toMatchObject({
+      obstacle: { reason: 'Sealed', message: expect.stringMatching(/was removed .* no key unseals it/) },
+    });
   });
 });

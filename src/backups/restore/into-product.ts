@@ -27,6 +27,9 @@ import type { RestoreAction, RestoreObserved, RestorePlan } from './restore-type
 const RECHECK_MS = 1_000;
 /** A user who has just unsealed Vault, or fixed a policy, waits for the next try. */
 const MOST_WAIT_MS = 60_000;
+/** Until it has a leader of its own, a restored Vault turns to the leader that the archive names, and believes that one's list of members. */
+const KEEP_APART =
+  'If the servers that wrote it still run, first block the way from these servers to their cluster port (8201). Otherwise Vault can mark these servers as removed, and then no key unseals them';
 
 interface Into extends RestoreObserved {
   readonly product: Product;
@@ -193,6 +196,7 @@ function ask(into: Into, result: ArchiveResult & { readonly comparison: Comparis
   const words = [
     `this replaces all data of ${product} "${cluster.metadata.name}": it loses ${entries(newer)} that the archive does not have as they are, and gets ${entries(missing)} back`,
     ...(isStranger ? ['The archive is of ANOTHER cluster'] : []),
+    ...(product === 'Vault' && (isStranger || isOfAnother) ? [KEEP_APART] : []),
     'Tokens that were issued after the snapshot stop working',
     ...(keys ? [keys] : []),
   ];

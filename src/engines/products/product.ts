@@ -38,6 +38,8 @@ export interface Dialect {
 export interface ServerState {
   /** Leader, Follower: it serves. Nomad and Consul pass every request on to their leader, so all their servers count as followers. */
   readonly role: 'Leader' | 'Follower' | 'Sealed' | 'Uninitialized' | 'NoLeader';
+  /** Of a sealed Vault: it has noted on its disk that it is no member any more. */
+  readonly isRemoved?: boolean;
   /** The address of the leader for other servers. */
   readonly leader?: string;
   /** The same of all servers with a vote. */

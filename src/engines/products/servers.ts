@@ -46,6 +46,9 @@ const doing: Readonly<Record<Right, string>> = {
   force: 'restore snapshots',
 };
 
+const removed =
+  'was removed from its cluster, and no key unseals it. Move its data folder aside, restart it, and let it join again. If a restore has removed all servers, block their way to the Vault that wrote the archive, initialize them again, and repeat the restore';
+
 export const serves = (state: ServerState | undefined): boolean =>
   state?.role === 'Leader' || state?.role === 'Follower';
 
@@ -116,6 +119,7 @@ export class Servers {
     }
     if (state === undefined) return error;
     if (state.unfit !== undefined) return new EngineError('ENGINE_MISTAKEN', `${product} at ${url} ${state.unfit}`);
+    if (state.isRemoved) return unavailable(removed);
     if (state.role === 'Sealed') return unavailable('is sealed: unseal it (vault operator unseal)');
     if (state.role === 'Uninitialized') return unavailable('is not initialized, and has joined no cluster');
     return state.role === 'NoLeader' ? unavailable('knows no leader') : undefined;

@@ -34,7 +34,7 @@ export const vault: Dialect = {
     // Enterprise adds to the name how it uses the storage.
     if (storage !== undefined && !storage.startsWith('raft')) return { role: 'NoLeader', unfit: withoutRaft(storage) };
     if (seal['initialized'] === false) return { role: 'Uninitialized', version };
-    if (seal['sealed'] !== false) return { role: 'Sealed', version };
+    if (seal['sealed'] !== false) return { role: 'Sealed', version, isRemoved: seal['removed_from_cluster'] === true };
     const health = objectIn((await call('GET', 'sys/health')).json);
     if (health['replication_dr_mode'] === 'secondary') return { role: 'NoLeader', unfit: secondary };
     const reply = await call('GET', 'sys/leader');

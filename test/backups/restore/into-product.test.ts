@@ -133,7 +133,7 @@ describe('before a user has agreed', () => {
     expect([reason, kinds]).toEqual(['NeedsAcknowledgement', ['status', 'expireJob']]);
     expect(message).toContain('it loses 1 entry that the archive does not have as they are, and gets 3 entries back');
     expect(message).toContain(`-p '{"spec":{"acknowledge":"${value}"}}'`);
-    expect(message).not.toMatch(/ANOTHER|unseal/);
+    expect(message).not.toMatch(/ANOTHER|unseal|cluster port/);
   });
 
   test.each([
@@ -148,6 +148,14 @@ describe('before a user has agreed', () => {
     expect(message).toContain('The archive is of ANOTHER cluster');
     expect(message).toContain(words);
     expect(status?.sending?.force).toBe(true);
+  });
+
+  test.each([
+    ['another cluster', { archive: { clusterId: 'theirs' } }, {}],
+    ['other servers with the same cluster ID, as after an earlier copy', {}, { isOfAnother: true }],
+  ])('the archive of %s warns that a Vault which runs on can remove these servers', (_, order, comparison) => {
+    const { message } = plan({ restore: restore(order), ...ended('r-look', compared(comparison)) });
+    expect(message).toMatch(/still run, first block .* cluster port .* To go on: /);
   });
 
   test.each<[string, Partial<RestoreObserved>, string, string]>([

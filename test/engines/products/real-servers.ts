@@ -128,6 +128,10 @@ export class RealServer extends Admin {
     return server;
   }
 
+  get data(): string {
+    return join(this.#folder, 'data');
+  }
+
   async stop(): Promise<void> {
     if (this.#child.exitCode === null && this.#child.signalCode === null && this.#child.kill('SIGKILL'))
       await once(this.#child, 'exit');
