@@ -9,6 +9,7 @@ import { textAt } from '../../src/clusters/tls/inspect-secret.ts';
 import { lettingIn } from '../../src/engines/missing-rights.ts';
 import { pods, secrets } from '../../src/kube/kinds.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore, waitFor } from '../controllers/plane.ts';
+import { patientFlags } from '../etcd/client.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
 import { versions } from '../kubernetes/parts.ts';
 
@@ -45,7 +46,7 @@ async function ctl(cluster: string, ...words: readonly string[]): Promise<string
   const { stdout } = await exec(etcdctl, [
     `--endpoints=${ground.node.endpoint(`${cluster}-0`, 'https')}`,
     '--insecure-skip-tls-verify',
-    '--command-timeout=10s',
+    ...patientFlags,
     `--cert=${file('tls.crt')}`,
     `--key=${file('tls.key')}`,
     ...words,

@@ -12,7 +12,7 @@ import { PutRequest, type RequestOp } from '../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../src/etcd/requests.ts';
 import { archive } from '../cli/run.ts';
 import { SecuredEtcd } from '../engines/etcd/secured.ts';
-import { patientClient } from '../etcd/client.ts';
+import { patientClient, patientFlags } from '../etcd/client.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
 import { type EtcdVersion, etcdVersions } from '../kubernetes/parts.ts';
@@ -51,7 +51,8 @@ async function save(
   const single = await startSingle();
   const client = patientClient({ endpoints: [single.url] });
   const engine = new EmbeddedEngine();
-  const ctl = async (...args: string[]) => (await exec(tools.etcdctl, ['--endpoints', single.url, ...args])).stdout;
+  const ctl = async (...args: string[]) =>
+    (await exec(tools.etcdctl, ['--endpoints', single.url, ...patientFlags, ...args])).stdout;
   try {
     await fill(client, ctl, single);
     const held = await engine.fingerprint({ url: single.url });
@@ -78,7 +79,8 @@ async function restored(version: EtcdVersion, { file, held }: Pick<Saved, 'file'
     await etcd.close();
     throw error;
   }
-  const ctl = async (...args: string[]) => (await exec(etcd.tools.etcdctl, ['--endpoints', url, ...args])).stdout;
+  const ctl = async (...args: string[]) =>
+    (await exec(etcd.tools.etcdctl, ['--endpoints', url, ...patientFlags, ...args])).stdout;
   return { etcd, ctl };
 }
 

@@ -1,6 +1,7 @@
 /** A terminal with etcdctl. It runs commands, keeps some of them running, and records their output. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { patientFlags } from '../../etcd/client.ts';
 import type { TestCluster } from '../../node/members.ts';
 import { endpointsOf } from '../engines.ts';
 
@@ -46,7 +47,7 @@ export class Terminal {
   start(args: string | readonly string[], how: How = {}): Running {
     const words = typeof args === 'string' ? args.split(' ') : args;
     const endpoints = how.everywhere ? endpointsOf(this.cluster) : this.cluster.members[0]!.clientUrl;
-    const child = spawn(this.#program, [`--endpoints=${endpoints}`, '--command-timeout=20s', ...words]);
+    const child = spawn(this.#program, [`--endpoints=${endpoints}`, ...patientFlags, ...words]);
     const running = new Running(child, words.join(' '), (said) => {
       this.#running.delete(running);
       if (!how.aside) this.transcript.push(said);

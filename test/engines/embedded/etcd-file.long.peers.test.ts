@@ -10,7 +10,7 @@ import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { openEngine } from '../../../src/engines/register.ts';
 import { runJob } from '../../../src/jobs/job-command.ts';
 import { type ArchiveResult, parseOutcome } from '../../../src/jobs/result.ts';
-import { patientClient } from '../../etcd/client.ts';
+import { patientClient, patientFlags } from '../../etcd/client.ts';
 import { startSingle } from '../../etcd/single.ts';
 import { etcdTools } from '../../kubernetes/go-build.ts';
 import { etcdVersions, oldestEtcd } from '../../kubernetes/parts.ts';
@@ -38,7 +38,7 @@ async function job(...argv: string[]): Promise<void> {
 /** Calls etcdctl for one member. */
 function controlling(etcdctl: string, url: string) {
   return async (...args: string[]): Promise<string> => {
-    const all = ['--endpoints', url, ...args];
+    const all = ['--endpoints', url, ...patientFlags, ...args];
     return (await exec(etcdctl, all, { env: { ETCDCTL_API: '3' }, maxBuffer: 64 * 1024 * 1024 })).stdout;
   };
 }

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { EtcdEngine } from '../../../src/engines/etcd/etcd-engine.ts';
+import { patientFlags } from '../../etcd/client.ts';
 import { type Authority, issue, newAuthority, type Pair } from '../../kubernetes/certificates.ts';
 import { etcdTools } from '../../kubernetes/go-build.ts';
 import { type EtcdVersion, versions } from '../../kubernetes/parts.ts';
@@ -140,7 +141,7 @@ export class SecuredEtcd {
     const own = this.#isSecure ? this.#known(commonName) : [];
     const { stdout } = await exec(this.tools.etcdctl, [
       `--endpoints=${this.urls.join()}`,
-      '--command-timeout=30s',
+      ...patientFlags,
       ...own,
       ...args,
     ]);
