@@ -4,6 +4,7 @@ import { leafOf } from '../../src/clusters/tls/certificate-names.ts';
 import { issueLeaf, newAuthority, type Pair } from '../../src/clusters/tls/x509.ts';
 import { roles, secretNames } from '../../src/controllers/certificates.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
+import { EtcdError } from '../../src/etcd/errors.ts';
 import { differences, readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
 import { newNamespace, ready, removeNamespace } from './namespace.ts';
@@ -29,13 +30,17 @@ function secretsOf(ca: Pair): readonly object[] {
   });
 }
 
-async function reads({ url }: Target, tls: Target['tls']): Promise<unknown> {
-  const client = new EtcdClient({ endpoints: [url], deadlineMs: 5_000, ...(tls ? { tls } : {}) });
-  try {
-    return await client.range({ key: Buffer.from('anything') });
-  } finally {
-    client.close();
-  }
+/** Each client has a forwarded port of its own: kubectl ends when a member resets a connection, as it may with a client that it refuses. */
+function reads(as: (valid: Target) => Target): Promise<unknown> {
+  return onCluster(kubectl, name, async (valid) => {
+    const { url, tls } = as(valid);
+    const client = new EtcdClient({ endpoints: [url], deadlineMs: 5_000, ...(tls ? { tls } : {}) });
+    try {
+      return await client.range({ key: Buffer.from('anything') });
+    } finally {
+      client.close();
+    }
+  });
 }
 
 test('etcd starts with given Secrets, forms a cluster with them, and refuses clients without TLS or with another certificate', async () => {
@@ -59,13 +64,13 @@ test('etcd starts with given Secrets, forms a cluster with them, and refuses cli
   await onCluster(kubectl, name, async (target) => {
     const { expected } = await writeData(target, 'given', 50);
     expect(differences(expected, (await readData(target)).items)).toEqual([]);
-    const stranger = issueLeaf(newAuthority('a stranger', lifetime), leafOf('client', name, namespace), lifetime);
-    const [cert, key] = [Buffer.from(stranger.certificate), Buffer.from(stranger.key)];
-    await expect(reads(target, { ...target.tls!, cert, key })).rejects.toThrow();
-    await expect(reads({ url: target.url.replace('https:', 'http:') }, undefined)).rejects.toThrow();
-    // A valid client is still accepted, so the refusals above have the right reason.
-    await reads(target, target.tls);
   });
+  const stranger = issueLeaf(newAuthority('a stranger', lifetime), leafOf('client', name, namespace), lifetime);
+  const [cert, key] = [Buffer.from(stranger.certificate), Buffer.from(stranger.key)];
+  await expect(reads(({ url, tls }) => ({ url, tls: { ...tls!, cert, key } }))).rejects.toThrow(EtcdError);
+  await expect(reads(({ url }) => ({ url: url.replace('https:', 'http:') }))).rejects.toThrow(EtcdError);
+  // A valid client is still accepted, so the refusals above have the right reason.
+  await reads((valid) => valid);
   const { status } = (await kubectl.get('raftcluster', name))!;
   expect(status).toMatchObject({
     conditions: expect.arrayContaining([expect.objectContaining({ type: 'CertificatesReady', status: 'True' })]),
