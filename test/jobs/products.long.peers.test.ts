@@ -454,7 +454,8 @@ describe('beside each other', () => {
 
   test.concurrent('a new Vault takes the archive of another one only by force, and the old keys open it', async () => {
     await using old = await RealServer.begun('Vault');
-    await old.put('old', 'secret-value');
+    const written = Object.fromEntries(Array.from({ length: 20 }, (_, n) => [`item-${n}`, `secret-value-${n}`]));
+    for (const [name, value] of Object.entries(written)) await old.put(name, value);
     const { key } = await save(old);
     // The next test shows what it does if it runs on.
     await old.stop();
@@ -475,7 +476,7 @@ describe('beside each other', () => {
     const both = `--credentials-dir=${secret({ token: vault.token })},${secret({ token: old.token })}`;
     vault.token = old.token;
     await vault.unseal(old.keys);
-    expect(await until('the data', () => vault.all())).toEqual({ old: 'secret-value' });
+    expect(await until('the data', () => vault.all())).toEqual(written);
     const after = await job([
       'compare',
       `--key=${key}`,
