@@ -134,16 +134,19 @@ export class Pods {
     this.#running.set(name, child);
     let log = '';
     child.stderr!.setEncoding('utf8').on('data', (text: string) => {
-      // The kubelet keeps no more of a log.
-      log = (log + text).slice(-2048);
+      log += text;
     });
     this.#logs.set(name, () => log);
   }
 
   readonly #logs = new Map<string, () => string>();
 
-  /** The end of the member's log. */
+  /** The end of the member's log. The kubelet keeps no more of it. */
   log(name: string): string {
+    return this.wholeLog(name).slice(-2048);
+  }
+
+  wholeLog(name: string): string {
     return this.#logs.get(name)?.() ?? '';
   }
 
