@@ -9,6 +9,7 @@ import type { Live } from '../../src/kube/objects.ts';
 import { createReflector } from '../../src/kube/reflector.ts';
 import { createLog } from '../../src/log.ts';
 import { createClaim, kinds as types, waitFor } from '../controllers/plane.ts';
+import { findChromium } from '../page/browser.ts';
 import { judged, type Verdict } from './limits.ts';
 import { type Account, accountIn, type OperatorProcess, startOperator } from './operator-process.ts';
 import { removeFolder, temporaryFolder } from './owned.ts';
@@ -52,6 +53,8 @@ interface Scene {
 }
 
 export async function benchThousand(): Promise<readonly Verdict[]> {
+  // The page is measured after several minutes. A missing browser must show before that.
+  findChromium();
   // The timers of the client do not keep this process alive.
   const awake = setInterval(() => {}, 60_000);
   const folder = temporaryFolder('raftsman-bench-thousand-');

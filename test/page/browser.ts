@@ -7,11 +7,15 @@ import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 
 const require = createRequire(import.meta.url);
 
-export async function startChromium(): Promise<Browser> {
+export function findChromium(): string {
   const folders = (process.env['PATH'] ?? '').split(delimiter);
-  const executablePath = folders.map((folder) => join(folder, 'chromium')).find((file) => existsSync(file));
-  if (executablePath === undefined)
-    throw new Error('the tests of the page need chromium on the PATH: apt-get install chromium');
+  const found = folders.map((folder) => join(folder, 'chromium')).find((file) => existsSync(file));
+  if (found === undefined) throw new Error('the tests of the page need chromium on the PATH: apt-get install chromium');
+  return found;
+}
+
+export async function startChromium(): Promise<Browser> {
+  const executablePath = findChromium();
   const { chromium } = require('playwright-core') as typeof import('playwright-core');
   // It resolves no name, so that it asks no other machine for anything.
   const args = [
