@@ -140,7 +140,8 @@ const few = ['--snapshot-count=1000000', '--snapshot-catchup-entries=1'];
 describe('followers that lag', () => {
   /** Members that reach each other through proxies. */
   async function behindProxies(size: number, flags: readonly string[]) {
-    const running = await created(size, flags);
+    // Only the first leader takes the snapshot, and keeps the log for a follower. So a busy machine must not cause an election.
+    const running = await created(size, [...flags, '--election-timeout=2500']);
     const { members } = running;
     const taken = members.flatMap(({ args }) =>
       [...args.join(' ').matchAll(/127\.0\.0\.1:(\d+)/g)].map(([, port]) => port),
@@ -195,8 +196,7 @@ describe('followers that lag', () => {
   });
 
   test('RS-20 a restore slower than the log grows still ends: the log since the snapshot is kept for the follower', async () => {
-    // Only the leader that has sent the snapshot keeps the log, so a busy machine must not cause an election.
-    const flags = ['--snapshot-count=40', '--snapshot-catchup-entries=5', '--election-timeout=2500'];
+    const flags = ['--snapshot-count=40', '--snapshot-catchup-entries=5'];
     const { running, start, slowDown } = await behindProxies(3, flags);
     const leader = await running.leader();
     const [member] = (await running.followers()) as [TestMember];
