@@ -24,13 +24,13 @@ afterAll(() => pods?.close());
 async function endAndReturn(grace: number): Promise<{ seconds: number; log: string }> {
   const statuses = await Promise.all(names.map((name) => pods.engine.status(pods.endpoint(name))));
   const leader = names[statuses.findIndex(({ memberId, leaderId }) => memberId === leaderId)]!;
-  const client = patientClient({ endpoints: [pods.endpoint(leader).url], deadlineMs: 1_000 });
+  const client = patientClient({ endpoints: [pods.endpoint(leader).url] });
   const confirmed: string[] = [];
   let isOver = false;
   const writing = Array.from({ length: 8 }, async (_, writer) => {
     for (let count = 0; !isOver; count++) {
       const key = `${grace}/${writer}/${count}`;
-      await client.put({ key: bytes(key) }).then(
+      await client.put({ key: bytes(key) }, { deadlineMs: 1_000 }).then(
         () => confirmed.push(key),
         () => {},
       );
@@ -46,13 +46,11 @@ async function endAndReturn(grace: number): Promise<{ seconds: number; log: stri
   await Promise.all(others.map((name) => pods.kill(name)));
   isOver = true;
   await Promise.all(writing);
-  client.close();
   await Promise.all(names.map((name) => pods.start(name)));
   await Promise.all(names.map((name) => pods.ready(name)));
-  const reader = patientClient({ endpoints: [pods.endpoint(leader).url] });
-  const { kvs } = await reader.range({ key: bytes(`${grace}/`), rangeEnd: bytes(`${grace}0`) });
+  const { kvs } = await client.range({ key: bytes(`${grace}/`), rangeEnd: bytes(`${grace}0`) });
   expect(kvs.map(({ key }) => textOf(key))).toEqual(expect.arrayContaining(confirmed));
-  reader.close();
+  client.close();
   return { seconds, log };
 }
 
