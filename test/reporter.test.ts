@@ -1,8 +1,8 @@
 /** Tests the summary at the end of a run of Jest. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { describe, expect, jest, test } from '@jest/globals';
+import { newFolder } from './folder.ts';
 import { ids, testFiles } from './house/conformance.ts';
 import Reporter from './reporter.ts';
 import { type FileResult, failuresIn } from './results.ts';
@@ -66,9 +66,8 @@ describe('the last lines of a run', () => {
 });
 
 describe('two runs', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'raftsman-results-'));
+  const folder = newFolder();
   const file = join(folder, 'results');
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   test('are counted together, with the failures of the first and the statements that both have proven', () => {
     writeFileSync(file, '');

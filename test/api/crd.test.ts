@@ -1,11 +1,11 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { crdFiles, customResourceDefinition, yamlOf } from '../../src/api/crd.ts';
 import { generate, generatedFiles } from '../../src/api/generate.ts';
 import { kinds, raftCluster, withDefaults } from '../../src/api/kinds.ts';
+import { newFolder } from '../folder.ts';
 import { examples } from './manifests.ts';
 
 type Schema = Record<string, unknown> & {
@@ -232,9 +232,8 @@ describe('the generated YAML', () => {
 describe('generation', () => {
   let folder: string;
   beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), 'raftsman-crds-'));
+    folder = newFolder();
   });
-  afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
   test('adds, corrects and removes files as needed, and then has nothing to do', async () => {
     const crds = join(folder, 'crds');

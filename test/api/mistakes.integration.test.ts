@@ -1,16 +1,16 @@
 /** Checks what kubectl and a real API server say to users whose manifest is slightly wrong. The API server is empty. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { customResourceDefinition } from '../../src/api/crd.ts';
 import { kinds } from '../../src/api/kinds.ts';
 import { group } from '../../src/api/meta.ts';
 import type { Manifest, ResourceType } from '../../src/kube/objects.ts';
+import { newFolder } from '../folder.ts';
 import { type ApiServer, apiServer } from '../kube/api-server.ts';
-import { until } from '../kube/until.ts';
 import { tool } from '../kubernetes/index.ts';
+import { until } from '../until.ts';
 import { mistakes } from './mistakes.ts';
 
 const crds: ResourceType<Manifest> = {
@@ -25,12 +25,11 @@ let server: ApiServer;
 let folder: string;
 beforeAll(async () => {
   server = await apiServer('api-mistakes', { alone: true });
-  folder = mkdtempSync(join(tmpdir(), 'mistakes-'));
+  folder = newFolder();
   await Promise.all(kinds.map((kind) => server.client.apply(crds, customResourceDefinition(kind) as never)));
 }, 20 * 60_000);
 afterAll(async () => {
-  if (folder) rmSync(folder, { recursive: true });
-  await server?.stop();
+  if (folder) await server?.stop();
 });
 
 /** The answer to each manifest, by the name of its object. One call is enough for all of them, since kubectl continues after an error. */

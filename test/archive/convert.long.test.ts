@@ -1,13 +1,13 @@
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 import { expectArchive } from '../../src/archive/check.ts';
 import { convertToFile, proven } from '../../src/archive/convert.ts';
 import { verifyArchiveFile } from '../../src/archive/file.ts';
 import { openSource } from '../../src/archive/sources/open.ts';
+import { newFolder } from '../folder.ts';
 import type { MemoryInUse } from './memory.ts';
 import { archiveOf, goodPieces, metaText, sampleState, stream, sumsText, verdict, verify, written } from './samples.ts';
 import { goraftFile, goraftJson, storeSnapshot } from './sources/samples.ts';
@@ -16,10 +16,9 @@ let folder: string;
 let target: string;
 const now = new Date('2026-11-22T05:06:07Z');
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-convert-'));
+  folder = newFolder();
   target = join(folder, 'out.snap');
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 async function stateIn(path: string): Promise<Buffer> {
   const chunks: Uint8Array[] = [];

@@ -1,22 +1,21 @@
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 import { expectArchive } from '../../src/archive/check.ts';
 import { describeArchive } from '../../src/archive/describe.ts';
 import { verifyArchiveFile, writeAside } from '../../src/archive/file.ts';
+import { newFolder } from '../folder.ts';
 import type { MemoryInUse } from './memory.ts';
 import { archiveOf, goodPieces, sampleState, verdict, verify, written } from './samples.ts';
 
 let folder: string;
 let path: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-archive-'));
+  folder = newFolder();
   path = join(folder, 'a.tar.gz');
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 describe('an archive in a file', () => {
   test('a missing file is not reported as a bad archive', async () => {

@@ -1,9 +1,9 @@
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
 import { keyForNew, keyOf, keysAt, keysNamed } from '../../src/archive/keys.ts';
 import type { Keys } from '../../src/archive/types.ts';
+import { newFolder } from '../folder.ts';
 import { sampleState } from './samples.ts';
 
 const bytes = Buffer.from(sampleState(32));
@@ -59,9 +59,8 @@ test('a new archive gets the requested key, or the only one', async () => {
 
 let folder: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-keys-'));
+  folder = newFolder();
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 test('a folder as Kubernetes mounts a Secret, and a single file of any name', async () => {
   await mkdir(join(folder, '..2026'));

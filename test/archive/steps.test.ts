@@ -1,14 +1,14 @@
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 import { convertToFile } from '../../src/archive/convert.ts';
 import { verifyArchiveFile, writeAside } from '../../src/archive/file.ts';
 import { openSource } from '../../src/archive/sources/open.ts';
 import { verifyArchive } from '../../src/archive/verify.ts';
 import { writeArchive } from '../../src/archive/write.ts';
 import { writeAll } from '../../src/durable-files.ts';
+import { newFolder } from '../folder.ts';
 import {
   archiveOf,
   collect,
@@ -28,10 +28,9 @@ import { goraftFile, goraftJson } from './sources/samples.ts';
 let folder: string;
 let target: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-steps-'));
+  folder = newFolder();
   target = join(folder, 'a.snap');
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 test('NS-04: an archive is written, ended and synced, and only then gets its name and can be read', async () => {
   const steps: string[] = [];

@@ -7,6 +7,7 @@ import { everythingOf, put } from '../controllers/data.ts';
 import { kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
 import { Pods } from '../engines/etcd/pods.ts';
 import { patientClient } from '../etcd/client.ts';
+import { etcdctl } from '../etcd/etcdctl.ts';
 import { etcdVersions } from '../kubernetes/parts.ts';
 
 const [, , older] = etcdVersions;
@@ -36,7 +37,7 @@ test.concurrent('a file that etcdctl saved and a script put into the store is re
       const folder = join(store, 'backups/etcd/main/2026-01-01T00:00:00Z-000001');
       mkdirSync(folder, { recursive: true });
       const file = join(folder, 'etcd.backup');
-      execFileSync(theirs.tools.etcdctl, ['--endpoints', url, 'snapshot', 'save', file], { stdio: 'ignore' });
+      await etcdctl(theirs.tools.etcdctl, url, ['snapshot', 'save', file]);
       execFileSync('gzip', [file]);
 
       const archive = { storeName: 'archives', key: 'backups/etcd/main/2026-01-01T00:00:00Z-000001/etcd.backup.gz' };

@@ -8,16 +8,8 @@ import { POLICY, PROOF, VERIFY } from '../../src/controllers/labels.ts';
 import { persistentVolumeClaims, secrets } from '../../src/kube/kinds.ts';
 import type { Live, Manifest, ResourceType } from '../../src/kube/objects.ts';
 import { clientOf, put } from '../controllers/data.ts';
-import {
-  adjustableClock,
-  createClaim,
-  type Ground,
-  kinds,
-  type Plane,
-  plane,
-  small,
-  waitFor,
-} from '../controllers/plane.ts';
+import { adjustableClock, createClaim, type Ground, kinds, type Plane, plane, small } from '../controllers/plane.ts';
+import { until } from '../until.ts';
 
 const resourceQuotas: ResourceType<Manifest> = {
   group: '',
@@ -53,7 +45,7 @@ async function fill({ client, namespace }: Ground): Promise<() => Promise<unknow
   const metadata = { namespace, name: 'full' };
   const spec = { hard: { 'count/statefulsets.apps': '1' } };
   await client.create(resourceQuotas, { apiVersion: 'v1', kind: 'ResourceQuota', metadata, spec });
-  await waitFor(async () => {
+  await until(async () => {
     const { status } = (await client.get(resourceQuotas, metadata)) as { status?: { used?: object } };
     return status?.used !== undefined;
   });
@@ -123,7 +115,7 @@ test('a policy proves its archive by a temporary cluster, once there is room for
       const bad = await ground.condition(kinds.snapshot, 'n', 'Verified', { status: 'False' });
       expect(findCondition(bad.status?.conditions, 'Verified')?.message).toMatch(/cannot be restored: .*ARCHIVE_/);
       expect(bad.status?.verification).toMatchObject({ time, request: 'checksum' });
-      await waitFor(async () => (await ground.events('n')).includes('ProofFailed'));
+      await until(async () => (await ground.events('n')).includes('ProofFailed'));
     },
     { clock },
   );

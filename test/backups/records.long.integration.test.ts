@@ -10,16 +10,8 @@ import { jobs, namespaces } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { releaseAll } from '../../src/operator/uninstall.ts';
 import { clientOf, put } from '../controllers/data.ts';
-import {
-  adjustableClock,
-  type Ground,
-  kinds,
-  type Plane,
-  plane,
-  small,
-  volumeStore,
-  waitFor,
-} from '../controllers/plane.ts';
+import { adjustableClock, type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -76,7 +68,7 @@ test.concurrent('a snapshot that is created again gets its status back and takes
     expect(after.status).toEqual(before.status);
     expect(archivesIn(folder)).toHaveLength(1);
     expect(readFileSync(join(folder, before.status!.key!))).toEqual(bytes);
-    await waitFor(async () => (await ground.events('first')).includes('SnapshotReturned'));
+    await until(async () => (await ground.events('first')).includes('SnapshotReturned'));
 
     // The same YAML under another name is a new order with its own outcome.
     const { annotations } = after.metadata;
@@ -212,7 +204,7 @@ test.concurrent('an archive whose store was deleted first stays, and the object 
       await client.patch(kinds.snapshot, { namespace, name: 'n' }, { metadata: { labels: { touched: 'yes' } } });
       await ground.until(kinds.snapshot, 'n', (one) => one === undefined);
       expect(existsSync(archive)).toBe(true);
-      await waitFor(async () => (await ground.events('n')).includes('ArchiveLeft'));
+      await until(async () => (await ground.events('n')).includes('ArchiveLeft'));
     },
     { clock },
   );
@@ -248,7 +240,7 @@ test.concurrent('an archive does not keep its object in the operator’s own nam
       }
       const [one, two] = archives;
       await client.delete(kinds.snapshot, { namespace, name: 'one' });
-      await waitFor(async () => !existsSync(one!));
+      await until(async () => !existsSync(one!));
 
       await ground.stopOperator();
       await client.delete(namespaces, { name: namespace });

@@ -6,7 +6,8 @@ import type { RaftRecovery } from '../../src/api/recovery.ts';
 import { pods } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { clientOf, everythingOf, put } from '../controllers/data.ts';
-import { type Ground, kinds, type Plane, plane, small, waitFor } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small } from '../controllers/plane.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -48,9 +49,10 @@ const inState = (ground: Ground, name: string, state: string) =>
   ground.until(kinds.recovery, name, (one) => one?.status?.state === state);
 
 /** What a user does with the line that the message has, and again if the facts have changed meanwhile. */
-async function accept({ client, namespace, get, until }: Ground, name: string): Promise<void> {
-  await until(kinds.recovery, name, (one) => one?.status?.acknowledge !== undefined);
-  await waitFor(async () => {
+async function accept(ground: Ground, name: string): Promise<void> {
+  const { client, namespace, get } = ground;
+  await ground.until(kinds.recovery, name, (one) => one?.status?.acknowledge !== undefined);
+  await until(async () => {
     const recovery = await get(kinds.recovery, name);
     if (recovery?.status?.startTime !== undefined) return true;
     const [, patch] = /--type merge -p '(.*)'$/.exec(messageOf(recovery)) ?? [];
@@ -147,7 +149,7 @@ test.concurrent('a recovery that is not needed, has no cluster, or whose cluster
     await ground.create(kinds.recovery, 'paused', { clusterName: 'c' });
     await ground.condition(kinds.recovery, 'paused', 'Complete', { reason: 'ClusterPaused' });
     expect((await ground.get(kinds.cluster, 'c'))?.status?.lineage).toBeUndefined();
-    await waitFor(async () => (await ground.get(kinds.cluster, 'c'))?.status?.operation === undefined);
+    await until(async () => (await ground.get(kinds.cluster, 'c'))?.status?.operation === undefined);
   } finally {
     await ground.stop();
   }

@@ -7,9 +7,10 @@ import { textAt } from '../../src/clusters/tls/inspect-secret.ts';
 import type { Endpoint } from '../../src/engines/engine.ts';
 import { secrets } from '../../src/kube/kinds.ts';
 import { dataAt, put } from '../controllers/data.ts';
-import { type Ground, kinds, type Plane, plane, small, waitFor } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small } from '../controllers/plane.ts';
 import { patientClient } from '../etcd/client.ts';
 import { versions } from '../kubernetes/parts.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -69,7 +70,7 @@ test.concurrent.each(engines)(
         storage,
         engine: { ...engine, [field]: { users: { enabled: true } } },
       });
-      await waitFor(async () => (await ground.events('c')).includes('UsersEnabled'));
+      await until(async () => (await ground.events('c')).includes('UsersEnabled'));
       await settled(ground, replicas);
       const endpoints = await asRoot(ground, replicas);
       const { before, after } = await writeAndDelete(endpoints);

@@ -15,8 +15,8 @@ import {
   plane,
   small,
   volumeStore,
-  waitFor,
 } from '../controllers/plane.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -57,7 +57,7 @@ test.concurrent('a snapshot is complete in the store, with its facts in the stat
     expect(job?.spec['ttlSecondsAfterFinished']).toBe(300);
     const cluster = await ground.until(kinds.cluster, 'c', (one) => one?.status?.lastSnapshot !== undefined);
     expect(cluster?.status?.lastSnapshot).toMatchObject({ name: 'n', revision: status!.revision });
-    await waitFor(async () => (await ground.events('n')).includes('SnapshotCompleted'));
+    await until(async () => (await ground.events('n')).includes('SnapshotCompleted'));
   }));
 
 test.concurrent('a snapshot waits for missing objects, names them, and completes by itself when they appear', () =>
@@ -76,7 +76,7 @@ test.concurrent('a snapshot waits for missing objects, names them, and completes
     await createClaim(ground, 'archives');
     await ground.condition(kinds.snapshot, 'n', 'Complete', complete);
     // An event is written after the change that it reports.
-    await waitFor(async () => (await ground.events('n')).includes('SnapshotCompleted'));
+    await until(async () => (await ground.events('n')).includes('SnapshotCompleted'));
     expect(await ground.events('n')).toEqual(
       expect.arrayContaining(['ClusterNotFound', 'StoreNotFound', 'StoreNotReady']),
     );
@@ -91,7 +91,7 @@ test.concurrent('a snapshot whose store fails has failed for good, and no file h
     const { status } = await ground.condition(kinds.snapshot, 'n', 'Complete', { reason: 'Failed' });
     expect(status?.completionTime).toBeDefined();
     expect(readdirSync(folder)).toEqual([ground.namespace]);
-    await waitFor(async () => (await ground.events('n')).includes('SnapshotFailed'));
+    await until(async () => (await ground.events('n')).includes('SnapshotFailed'));
   }));
 
 test.concurrent('the operator may be down while a snapshot runs, and finds the result afterwards', () =>
@@ -172,7 +172,7 @@ test.concurrent('a store in S3 distinguishes a missing Secret, a missing key in 
     expect(JSON.stringify(store.status)).toContain('Secret \\"cred\\" has no key AWS_SECRET_ACCESS_KEY');
     await client.patch(secrets, { namespace, name: 'cred' }, { stringData: { AWS_SECRET_ACCESS_KEY: 'b' } });
     await ground.condition(kinds.store, 's', 'Ready', { reason: 'Unreachable' });
-    await waitFor(async () => (await ground.events('s')).includes('StoreUnavailable'));
+    await until(async () => (await ground.events('s')).includes('StoreUnavailable'));
   }));
 
 test.concurrent('two operators at once, which do not know each other, do everything once', () =>
@@ -263,7 +263,7 @@ test.concurrent('retention deletes the policy’s oldest snapshots with their ar
       keys.push((await ground.condition(kinds.snapshot, name, 'Complete', complete)).status!.key!);
       // Completion times have whole seconds, and the next snapshot must have a later one.
       const nextSecond = Math.floor(Date.now() / 1_000 + 1) * 1_000;
-      await waitFor(async () => Date.now() >= nextSecond);
+      await until(async () => Date.now() >= nextSecond);
     }
     await ground.create(kinds.policy, 'p', {
       ...take,
@@ -313,7 +313,7 @@ test.concurrent('a restore brings every key back, on every member, after the clu
       revision,
     });
     expect(cluster.status?.clusterId).not.toBe(snapshot.status!.clusterId);
-    await waitFor(async () => (await ground.events('r')).includes('RestoreCompleted'));
+    await until(async () => (await ground.events('r')).includes('RestoreCompleted'));
     expect(await ground.events('r')).toEqual(expect.arrayContaining(['TargetDisksLeft', 'RestoreVerified']));
     // When the record is deleted the cluster stays. When the archive is deleted its members can still restart.
     await client.delete(kinds.restore, { namespace, name: 'r' });

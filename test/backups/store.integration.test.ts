@@ -11,8 +11,8 @@ import { jobs, type Pod, persistentVolumeClaims, pods, secrets } from '../../src
 import { controllerOf } from '../../src/kube/objects.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import { factsText } from '../../src/stores/archive-facts.ts';
-import { createClaim, type Ground, kinds, type Plane, patienceMs, plane, waitFor } from '../controllers/plane.ts';
-import { until } from '../node/members.ts';
+import { createClaim, type Ground, kinds, type Plane, plane } from '../controllers/plane.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 const buckets: Server[] = [];
@@ -116,7 +116,7 @@ describe('a store', () => {
       });
       const silent = Array.from({ length: 12 }, (_, at) => `silent-${at}`);
       for (const name of silent) await ground.create(kinds.store, name, bucketAt(silence));
-      await waitFor(async () => asked >= silent.length);
+      await until(async () => asked >= silent.length);
       await ground.create(kinds.store, 'good', bucketAt(await serve(listing)));
       await ground.condition(kinds.store, 'good', 'Ready', { status: 'True' });
       const verdicts = await Promise.all(silent.map((name) => readyOf(ground, name)));
@@ -178,7 +178,7 @@ describe('a store', () => {
         response.end(`<ListBucketResult>${isWhole ? held : ''}</ListBucketResult>`);
       });
       await ground.create(kinds.store, 'bucket', bucketAt(endpoint));
-      await waitFor(async () => (await ground.events('bucket')).includes('ArchivesElsewhere'));
+      await until(async () => (await ground.events('bucket')).includes('ArchivesElsewhere'));
       const store = await ground.until(kinds.store, 'bucket', (one) => one?.status?.earlierArchives === 'Returned');
       expect(store?.status?.archives).toEqual({ count: 0, bytes: 0 });
     }));
@@ -232,7 +232,7 @@ describe('a store', () => {
         await ground.create(kinds.snapshot, 'n', { clusterName: 'c', storeName: 'archives' });
         await ground.condition(kinds.store, 'archives', 'Ready', { status: 'True' });
         expect(readdirSync(join(disk, 'ours'))).toEqual([]);
-        await waitFor(async () => (await client.listAll(jobs, { namespace })).items.length === 0);
+        await until(async () => (await client.listAll(jobs, { namespace })).items.length === 0);
       } finally {
         execFileSync('umount', ['--lazy', disk]);
       }
@@ -258,7 +258,7 @@ describe('a store', () => {
             controllerOf(pod)?.name.startsWith('store-check-') && pod.status?.containerStatuses?.[0]?.state?.waiting,
         );
       const end = async (message: object, exitCode: number) => {
-        const pod = await until('the pod of the check to wait for its image', waitingPod, patienceMs);
+        const pod = await until('the pod of the check to wait for its image', waitingPod);
         const [status] = pod.status!.containerStatuses!;
         const terminated = { exitCode, message: JSON.stringify(message), reason: 'Ended' };
         await client.patch(
@@ -280,13 +280,13 @@ describe('a store', () => {
         message: expect.stringMatching(/^it may not list .*The next check is at/),
       });
       const checks = async () => (await client.listAll(jobs, { namespace })).items.length;
-      await waitFor(async () => (await checks()) === 0);
+      await until(async () => (await checks()) === 0);
       // A changed spec is checked at once.
       await client.patch(kinds.store, { namespace, name: 'own' }, { spec: { s3: { prefix: 'a' } } });
-      await waitFor(async () => (await checks()) === 1);
+      await until(async () => (await checks()) === 1);
       await end({ key: '' }, 0);
       await ground.condition(kinds.store, 'own', 'Ready', { status: 'True' });
-      await waitFor(async () => (await checks()) === 0);
+      await until(async () => (await checks()) === 0);
       expect(asked).toBe(0);
     }));
 });

@@ -1,16 +1,15 @@
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 import { archiveOf, goodPieces, sampleState } from '../archive/samples.ts';
 import { goraftFile, goraftJson, storeSnapshot } from '../archive/sources/samples.ts';
+import { newFolder } from '../folder.ts';
 import { archive } from './run.ts';
 
 let folder: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-cli-convert-'));
+  folder = newFolder();
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 const snapshot = (term: number, index: number) =>
   goraftFile(goraftJson(sampleState(400, index), { lastTerm: term, lastIndex: index }));

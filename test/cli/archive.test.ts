@@ -1,16 +1,16 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer } from 'node:tls';
 import { gunzipSync } from 'node:zlib';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { selfSigned } from '../../src/node/peers/self-signed.ts';
 import { archiveOf, goodPieces, sampleState } from '../archive/samples.ts';
 import { patientClient } from '../etcd/client.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { archive } from './run.ts';
 
 let member: Single;
@@ -24,9 +24,8 @@ beforeAll(async () => {
 });
 afterAll(() => member.close());
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-cli-'));
+  folder = newFolder();
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 describe('raftsman archive', () => {
   test('save, inspect and verify a file', async () => {

@@ -1,8 +1,8 @@
-import { mkdir, mkdtemp, rm, utimes, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { factsText } from '../../src/stores/archive-facts.ts';
+import { newFolder } from '../folder.ts';
 import { archive } from './run.ts';
 
 let folder: string;
@@ -10,7 +10,7 @@ let manifest: string;
 const list = (...argv: string[]) => archive('list', '--store', manifest, '--mount', folder, ...argv);
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-list-'));
+  folder = newFolder();
   manifest = join(folder, 'store.yaml');
   const spec = 'spec: {volume: {claimName: claim, path: kept}}';
   await writeFile(manifest, `kind: RaftSnapshotStore\nmetadata: {name: archive}\n${spec}\n`);
@@ -39,7 +39,6 @@ beforeAll(async () => {
   );
   await writeFile(join(folder, 'kept/prod/notes.txt'), 'a stranger');
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe('raftsman archive list', () => {
   test('prints the archives of a store, the newest last, and the command to restore it', async () => {

@@ -1,5 +1,4 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parseArchiveCommand } from '../../src/cli/archive-flags.ts';
@@ -9,6 +8,7 @@ import { methods } from '../../src/etcd/methods.ts';
 import { patientClient } from '../etcd/client.ts';
 import { saveAs } from '../etcd/saved.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { archive } from './run.ts';
 
 let member: Single;
@@ -18,7 +18,7 @@ let file: string;
 const bytes = (text: string) => Buffer.from(text);
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-log-'));
+  folder = newFolder();
   file = join(folder, 'a.tar.gz');
   member = await startSingle();
   client = patientClient({ endpoints: [member.url] });
@@ -35,7 +35,6 @@ beforeAll(async () => {
 afterAll(async () => {
   client.close();
   await member.close();
-  await rm(folder, { recursive: true, force: true });
 });
 
 /** The cells of each line, without the time. */

@@ -1,16 +1,16 @@
 /** Builds the npm package from a git URL, and installs it where no file of this checkout can be found. */
 import { execFile } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 import { version } from '../../src/version.ts';
 import { startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 
 const root = resolve(import.meta.dirname, '../..');
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-package-'));
+const folder = newFolder();
 const program = join(folder, 'elsewhere/node_modules/.bin/raftsman');
 /** This Node comes first on the PATH, as for a user who has installed Node 26. */
 const env = { ...process.env, PATH: [dirname(process.execPath), process.env['PATH']].join(delimiter) };
@@ -44,7 +44,6 @@ beforeAll(async () => {
   mkdirSync(join(folder, 'elsewhere'));
   await run('npm', ['install', ...npm, join(folder, packed.filename)], { cwd: join(folder, 'elsewhere') });
 });
-afterAll(() => rmSync(folder, { recursive: true }));
 
 test('does not load Node’s web functions when a Job starts, which does not use them', async () => {
   const main = pathToFileURL(join(folder, 'elsewhere/node_modules/raftsman/dist/main.mjs')).href;

@@ -1,13 +1,13 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { S3Store } from '../../src/stores/s3.ts';
 import { sampleState, stream, written } from '../archive/samples.ts';
+import { newFolder } from '../folder.ts';
 import { type S3Server, startS3 } from '../stores/versitygw.ts';
 import { archive } from './run.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-store-file-'));
+const folder = newFolder();
 const example = readFileSync(resolve(import.meta.dirname, '../../examples/store-s3.yaml'), 'utf8');
 let server: S3Server;
 /** The example from the manual, with the address of this test's server. */
@@ -27,7 +27,6 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await server?.close();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 const file = join(folder, 'store.yaml');

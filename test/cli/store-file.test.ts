@@ -1,15 +1,14 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 import { openStoreFile } from '../../src/cli/store-file.ts';
+import { newFolder } from '../folder.ts';
 import { freePort } from '../ports.ts';
 
 let folder: string;
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-store-file-'));
+  folder = newFolder();
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 test('a store that names no Secret uses none, not even one without a name', async () => {
   const manifest = join(folder, 'store.yaml');

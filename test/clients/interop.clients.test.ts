@@ -1,18 +1,18 @@
 /** Runs gRPC's own interoperability cases: clients in four languages, with Raftsman's HTTP/2 as their server. */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { buildProgram } from '../compat/go-program.ts';
+import { newFolder } from '../folder.ts';
 import { describeMessages } from './interop/messages.ts';
 import { serveCases } from './interop/server.ts';
 import { javaPackages, pythonPackages } from './packages.ts';
 
 const run = promisify(execFile);
 const sources = join(import.meta.dirname, 'interop');
-const folder = mkdtempSync(join(tmpdir(), 'interop-'));
+const folder = newFolder();
 const described = join(folder, 'messages.binpb');
 
 let server: Awaited<ReturnType<typeof serveCases>>;
@@ -23,7 +23,6 @@ beforeAll(async () => {
 });
 afterAll(() => {
   server?.close();
-  rmSync(folder, { recursive: true });
 });
 
 /** For each language, the command without the port. */

@@ -12,7 +12,7 @@ import { Kubectl } from '../e2e/kubectl.ts';
 import { type Cluster, startCluster } from '../kubernetes/cluster.ts';
 import { tool } from '../kubernetes/go-build.ts';
 import { toStderr } from '../kubernetes/progress.ts';
-import { until } from '../node/members.ts';
+import { until } from '../until.ts';
 import { tried } from './engines.ts';
 import { workloads } from './kubernetes/manifests.ts';
 import { StorageMembers } from './kubernetes/storage.ts';
@@ -84,7 +84,7 @@ test('kube-apiserver compacts the history, and goes on', async () => {
       await delay(500);
       return storage.isCompacted(resourceVersion);
     },
-    90_000,
+    { withinMs: 90_000 },
   );
   await client.apply(configMaps, {
     apiVersion: 'v1',

@@ -14,7 +14,8 @@ import {
 } from '../../src/kube/kinds.ts';
 import type { Manifest, ResourceType } from '../../src/kube/objects.ts';
 import { clientOf, put, valueAt } from '../controllers/data.ts';
-import { kinds, type Plane, plane, small, waitFor } from '../controllers/plane.ts';
+import { kinds, type Plane, plane, small } from '../controllers/plane.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -52,13 +53,13 @@ describe('a RaftCluster', () => {
         const object = await client.get(type as ResourceType, { namespace, name });
         expect(object.metadata.ownerReferences).toMatchObject([{ kind: 'RaftCluster', name: 'c', controller: true }]);
       }
-      await waitFor(async () => {
+      await until(async () => {
         const told = await ground.events('c');
         return ['Created', 'Formed', 'MembersReady'].every((reason) => told.includes(reason));
       });
 
       // The operator asks the members every three seconds, and sends the API server no request at all.
-      await waitFor(async () => (await ground.get(kinds.cluster, 'c'))?.status?.revision !== undefined);
+      await until(async () => (await ground.get(kinds.cluster, 'c'))?.status?.revision !== undefined);
       await new Promise((done) => setTimeout(done, 1_000));
       const before = ground.operatorClient.requests;
       const { resourceVersion } = (await ground.get(kinds.cluster, 'c'))!.metadata;
@@ -86,7 +87,7 @@ describe('a RaftCluster', () => {
       expect(after!.status!.term).toBeGreaterThan(term!);
       ground.node.kill(leader!);
       await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
-      await waitFor(async () => (await ground.events('c')).includes('LeaderChanged'));
+      await until(async () => (await ground.events('c')).includes('LeaderChanged'));
     }));
 
   test('deleted, it keeps its disks; created again, it has the same data and identity', () =>
@@ -114,7 +115,7 @@ describe('a RaftCluster', () => {
       );
       expect(again?.status?.clusterId).toBe(first?.status?.clusterId);
       const reader = clientOf(ground, 'c');
-      await waitFor(async () => (await valueAt(reader, 'a')) === 'kept');
+      await until(async () => (await valueAt(reader, 'a')) === 'kept');
       reader.close();
     }));
 
@@ -167,12 +168,12 @@ describe('a RaftCluster', () => {
       await client.delete(services, { namespace, name: 'c-client' });
       const theirs = { replicas: 2, template: { spec: { terminationGracePeriodSeconds: 5 } } };
       await client.patch(statefulSets, { namespace, name: 'c' }, { spec: theirs });
-      await waitFor(async () => {
+      await until(async () => {
         const { spec } = await client.get(statefulSets, { namespace, name: 'c' });
         const pod = (spec['template'] as { spec: { terminationGracePeriodSeconds?: number } }).spec;
         return spec.replicas === 1 && pod.terminationGracePeriodSeconds === 20;
       });
-      await waitFor(async () => {
+      await until(async () => {
         const config = await client.get(configMaps, { namespace, name: 'c-config' });
         const service = await client.find(services, { namespace, name: 'c-client' });
         return config.data?.['initial-cluster-state'] === 'existing' && service !== undefined;
@@ -208,7 +209,7 @@ describe('objects of the released version', () => {
       expect(after.metadata.uid).toBe(before.metadata.uid);
       for (const field of ['selector', 'volumeClaimTemplates']) expect(after.spec[field]).toEqual(before.spec[field]);
       const disk = await client.get(persistentVolumeClaims, { namespace, name: 'data-demo-0' });
-      await waitFor(async () => {
+      await until(async () => {
         const { metadata } = await client.get(persistentVolumeClaims, { namespace, name: 'data-demo-0' });
         return metadata.annotations?.['argocd.argoproj.io/sync-options'] === 'Prune=false,Delete=false';
       });

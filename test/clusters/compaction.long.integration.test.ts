@@ -1,8 +1,10 @@
 /** Compactions and their policies with a real API server, and real members on a stand-in node. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
 import { everythingOf } from '../controllers/data.ts';
-import { adjustableClock, type Ground, kinds, type Plane, plane, small, waitFor } from '../controllers/plane.ts';
+import { adjustableClock, type Ground, kinds, type Plane, plane, small } from '../controllers/plane.ts';
+import { patientClient } from '../etcd/client.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -28,7 +30,7 @@ async function formed(ground: Ground): Promise<EtcdClient> {
   await ground.create(kinds.cluster, 'c', { ...small, replicas: 3 });
   await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
   // A single endpoint, since with several ones a slow one is given up early.
-  return new EtcdClient({ endpoints: [ground.node.endpoint('c-0')], deadlineMs: 60_000 });
+  return patientClient({ endpoints: [ground.node.endpoint('c-0')] });
 }
 
 /** Long enough for a busy machine. Only a failing test waits so long. */
@@ -44,7 +46,7 @@ test.concurrent('a compaction removes history and unused space, one member at a 
     const leader = (await ground.get(kinds.cluster, 'c'))!.status!.leader!;
     await ground.create(kinds.compaction, 'n', { clusterName: 'c', keepRevisions: 10, defragment });
     await ground.until(kinds.compaction, 'n', () => true);
-    await waitFor(async () => {
+    await until(async () => {
       const { status } = (await ground.get(kinds.cluster, 'c'))!;
       if (status?.operation?.holder) operations.add(`${status.operation.holder} ${status.operation.message}`);
       const run = await ground.get(kinds.compaction, 'n');
@@ -63,9 +65,9 @@ test.concurrent('a compaction removes history and unused space, one member at a 
     await expect(past).rejects.toMatchObject({ code: 'ETCD_COMPACTED' });
     expect(await everythingOf(ground, 'c-0')).toEqual(before);
     const cluster = await ground.until(kinds.cluster, 'c', (one) => one?.status?.operation === undefined);
-    await waitFor(async () => (await ground.get(kinds.cluster, 'c'))!.status!.leader !== leader);
+    await until(async () => (await ground.get(kinds.cluster, 'c'))!.status!.leader !== leader);
     expect(cluster?.status?.readyReplicas).toBe(3);
-    await waitFor(async () => {
+    await until(async () => {
       const told = await ground.events('n');
       return ['CompactionStarted', 'Compacted', 'LeaderMoved', 'CompactionCompleted'].every((one) =>
         told.includes(one),
@@ -127,7 +129,7 @@ test.concurrent('a policy creates one when it is due, which knows the revision o
         const { items } = await ground.client.listAll(kinds.compaction, { namespace: ground.namespace });
         return items.find(({ status }) => status?.compactedRevision !== undefined);
       };
-      await waitFor(async () => (await compacted()) !== undefined);
+      await until(async () => (await compacted()) !== undefined);
       const run = (await compacted())!;
       const policy = await ground.until(
         kinds.compactionPolicy,

@@ -5,7 +5,8 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../src/api/conditions.ts';
 import { persistentVolumeClaims } from '../../src/kube/kinds.ts';
 import { clientOf, put, valueAt } from '../controllers/data.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore, waitFor } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -27,7 +28,7 @@ const claim = ({ client, namespace }: Ground) => client.find(persistentVolumeCla
 test.concurrent('a StorageClass that does not exist, and a size: the claim that waits for them is replaced', () =>
   server.on('class', async (ground) => {
     await ground.create(kinds.cluster, 'c', typo);
-    await waitFor(async () => (await claim(ground))?.status?.phase === 'Pending');
+    await until(async () => (await claim(ground))?.status?.phase === 'Pending');
     await change(ground, { storage: { size: '32Mi', storageClassName: null } });
     await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
     const { spec } = (await claim(ground))!;
@@ -38,9 +39,9 @@ test.concurrent('a claim without a volume that a deleted cluster left does not b
   server.on('left', async (ground) => {
     const { client, namespace } = ground;
     await ground.create(kinds.cluster, 'c', typo);
-    await waitFor(async () => (await claim(ground))?.status?.phase === 'Pending');
+    await until(async () => (await claim(ground))?.status?.phase === 'Pending');
     await client.delete(kinds.cluster, { namespace, name: 'c' });
-    await waitFor(async () => (await ground.get(kinds.cluster, 'c')) === undefined);
+    await until(async () => (await ground.get(kinds.cluster, 'c')) === undefined);
     await ground.create(kinds.cluster, 'c', { ...small, replicas: 1 });
     await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
   }));
@@ -86,7 +87,7 @@ test.concurrent('scaling an external cluster: the message says that it has no ef
           'spec.replicas is 5, which has',
         ),
       );
-      await waitFor(async () => (await ground.events('c')).includes('NotScaled'));
+      await until(async () => (await ground.events('c')).includes('NotScaled'));
     } finally {
       mute.close();
     }

@@ -3,10 +3,11 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../src/api/conditions.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore, waitFor } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
 import { SecuredEtcd } from '../engines/etcd/secured.ts';
 import { issue } from '../kubernetes/certificates.ts';
 import { TestCluster } from '../node/members.ts';
+import { until } from '../until.ts';
 import { credentials } from './external/credentials.ts';
 import { type SharedAddress, sharedAddress } from './external/shared-address.ts';
 
@@ -198,7 +199,7 @@ test('two RaftClusters of one etcd: both are saved, and only the first is compac
     // If both were created within one second, either may count as the first.
     const names = ['first', 'second'] as const;
     let other: 'first' | 'second' | undefined;
-    await waitFor(async () => {
+    await until(async () => {
       const all = await Promise.all(names.map((name) => ground.get(kinds.cluster, name)));
       other = names.find((_, at) => JSON.stringify(all[at]?.status).includes('has the same members'));
       return other !== undefined;

@@ -4,22 +4,14 @@ import { POLICY } from '../../src/controllers/labels.ts';
 import type { Endpoint } from '../../src/engines/engine.ts';
 import { pods, services, statefulSets } from '../../src/kube/kinds.ts';
 import { dataAt, everythingOf, put } from '../controllers/data.ts';
-import {
-  adjustableClock,
-  type Ground,
-  kinds,
-  type Plane,
-  plane,
-  small,
-  volumeStore,
-  waitFor,
-} from '../controllers/plane.ts';
+import { adjustableClock, type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
 import { SecuredEtcd, type SecuredOptions } from '../engines/etcd/secured.ts';
 import { patientClient } from '../etcd/client.ts';
 import { issue } from '../kubernetes/certificates.ts';
 import { oldestEtcd } from '../kubernetes/parts.ts';
 import { TestCluster } from '../node/members.ts';
 import { seriesOf } from '../operator/metrics/caches.ts';
+import { until } from '../until.ts';
 import { credentials } from './external/credentials.ts';
 import { sharedAddress } from './external/shared-address.ts';
 
@@ -85,12 +77,12 @@ test.concurrent('etcd 3.4, without TLS and users: saved by schedule, and restore
           const text = await (await fetch(`${url}/metrics`)).text();
           return seriesOf(text).get(`${name}{namespace="${ground.namespace}",raftcluster="theirs"${more}}`);
         };
-        await waitFor(async () => (await metric('raftsman_member_ready', `,member="${down}"`)) === 0);
+        await until(async () => (await metric('raftsman_member_ready', `,member="${down}"`)) === 0);
         expect(await metric('raftsman_cluster_members_ready')).toBe(2);
         expect(await metric('raftsman_cluster_members_wanted')).toBe(3);
         expect(await metric('raftsman_cluster_available')).toBe(1);
         etcd.start(down);
-        await waitFor(async () => (await metric('raftsman_member_ready', `,member="${down}"`)) === 1);
+        await until(async () => (await metric('raftsman_member_ready', `,member="${down}"`)) === 1);
         await ground.condition(kinds.restore, 'r', 'Complete', complete);
         expect(await everythingOf(ground, 'ours-0')).toMatchObject({ key: 'value @2' });
       },

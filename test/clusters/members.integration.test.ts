@@ -9,7 +9,8 @@ import type { EtcdClient } from '../../src/etcd/client.ts';
 import { type Event, events, persistentVolumeClaims, statefulSets } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { clientOf, put, valueAt } from '../controllers/data.ts';
-import { type Ground, kinds, type Plane, plane, small, waitFor } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small } from '../controllers/plane.ts';
+import { until } from '../until.ts';
 
 /** Two members start one after the other. Each is a process that compiles TypeScript, on a machine that may be busy. */
 
@@ -54,7 +55,7 @@ const disk = ({ client, namespace }: Ground, ordinal: number) =>
 
 /** The client may ask a member first that does not exist yet. */
 const written = (etcd: EtcdClient, key: string, value: string) =>
-  waitFor(async () => {
+  until(async () => {
     await put(etcd, key, value);
     return true;
   });
@@ -77,7 +78,7 @@ test.concurrent('a cluster that is scaled 1, 3, 5, 3, 1: one after the other, wi
       expect(status?.clusterId).toBe(first.status?.clusterId);
       expect(status?.members?.map(({ state }) => state)).toEqual(Array(replicas).fill('Serving'));
       expect(await votersOf(etcd)).toEqual(Array.from({ length: replicas }, (_, ordinal) => `c-${ordinal}`));
-      await waitFor(async () => (await client.get(statefulSets, { namespace, name: 'c' })).spec.replicas === replicas);
+      await until(async () => (await client.get(statefulSets, { namespace, name: 'c' })).spec.replicas === replicas);
       for (const { name, id } of status?.members ?? []) {
         const claim = await client.get(persistentVolumeClaims, { namespace, name: `data-${name}` });
         expect(claim.metadata.annotations?.[MEMBER]).toBe(`${status?.clusterId}/${id}`);
@@ -106,7 +107,7 @@ test.concurrent('a kept disk is replaced for the new member, a deleted one is go
     const retention = { whenScaled: 'Delete' };
     await client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { storage: { retention } } });
     await scale(ground, 3);
-    await waitFor(async () => (await disk(ground, 4)) === undefined && (await disk(ground, 3)) === undefined);
+    await until(async () => (await disk(ground, 4)) === undefined && (await disk(ground, 3)) === undefined);
     const wish = (replicas: number) => client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { replicas } });
     await wish(5);
     await ground.until(kinds.cluster, 'c', (one) => one?.status?.operation?.type === 'ScaleUp');

@@ -7,7 +7,7 @@ import { seenIn } from '../../src/controllers/external-members/external-members.
 import type { Live } from '../../src/kube/objects.ts';
 import { formedStatus, meta, now } from '../controllers/objects.ts';
 import { Pods } from '../engines/etcd/pods.ts';
-import { until } from '../node/members.ts';
+import { until } from '../until.ts';
 import { viewsFrom } from './cluster/real-members.ts';
 import { actionsOf, running } from './cluster/scene.ts';
 

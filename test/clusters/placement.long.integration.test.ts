@@ -13,7 +13,8 @@ import {
 } from '../../src/kube/kinds.ts';
 import type { Live, Manifest } from '../../src/kube/objects.ts';
 import { clientOf, put, valueAt } from '../controllers/data.ts';
-import { type Ground, kinds, type Plane, plane, small, waitFor } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small } from '../controllers/plane.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -62,15 +63,14 @@ test.concurrent('protection: a budget and a NetworkPolicy that the API server ac
 
     await client.patch(networkPolicies, ref, { spec: { ingress: [{}] } });
     await client.patch(podDisruptionBudgets, ref, { spec: { maxUnavailable: 7 } });
-    await waitFor(
-      async () => (await budget()).maxUnavailable === 1 && (await policy()).ingress?.length === 3,
-      20_000,
-      () => 'the edits stay',
-    );
+    await until(async () => (await budget()).maxUnavailable === 1 && (await policy()).ingress?.length === 3, {
+      withinMs: 20_000,
+      seen: () => 'the edits stay',
+    });
     expect(await policy()).toEqual(meant);
 
     await change(ground, { networkPolicy: { enabled: false } });
-    await waitFor(async () => (await client.find(networkPolicies, ref)) === undefined);
+    await until(async () => (await client.find(networkPolicies, ref)) === undefined);
     // A policy of that name that a user creates then does not belong to the operator.
     const theirs = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: ref } as Manifest;
     await client.create(networkPolicies, { ...theirs, spec: { podSelector: {} } } as Manifest);
@@ -94,7 +94,7 @@ test.concurrent('hibernation: no pods, every disk, and a condition; afterwards t
 
     await change(ground, { replicas: 0 });
     const asleep = await ground.condition(kinds.cluster, 'c', 'Available', { reason: 'Hibernated' });
-    await waitFor(async () => (await memberPods(ground)).size === 0);
+    await until(async () => (await memberPods(ground)).size === 0);
     for (const type of ['Available', 'Degraded'])
       expect(findCondition(asleep.status?.conditions, type)).toMatchObject({
         status: 'False',
@@ -112,13 +112,13 @@ test.concurrent('hibernation: no pods, every disk, and a condition; afterwards t
 
     // It wakes up with its three members, whatever the spec says, and then shrinks.
     await change(ground, { replicas: 1 });
-    await waitFor(async () => (await memberPods(ground)).size === 3);
+    await until(async () => (await memberPods(ground)).size === 3);
     await ground.until(kinds.cluster, 'c', (one) => one?.status?.membersReady === '1/1' && one.status.size === 1);
     const again = await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
     expect(again.status?.clusterId).toBe(awake?.status?.clusterId);
     expect(await reads(ground, 'a')).toBe('kept');
     // spec.storage.retention.whenScaled applies to members that were removed, and now two were.
-    await waitFor(async () => (await disks()).length === 1);
+    await until(async () => (await disks()).length === 1);
     expect(kept).toEqual(expect.arrayContaining(await disks()));
   }));
 
@@ -138,7 +138,7 @@ async function withClass(ground: Ground, name: string, allowVolumeExpansion: boo
   const type = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name }, provisioner };
   await client.create(storageClasses, { ...type, allowVolumeExpansion } as Manifest);
   await ground.create(kinds.cluster, 'c', { ...small, storage: { size: '64Mi', storageClassName: name } });
-  await waitFor(async () => (await client.listAll(persistentVolumeClaims, { namespace })).items.length === 3);
+  await until(async () => (await client.listAll(persistentVolumeClaims, { namespace })).items.length === 3);
   // Only a bound claim may grow.
   for (const each of ['data-c-0', 'data-c-1', 'data-c-2']) await expand(ground, each);
   await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
@@ -155,12 +155,12 @@ test.concurrent('disks grow one after another while the members run, and later m
 
     await change(ground, { storage: { size: '128Mi' } });
     for (const [at, name] of ['data-c-0', 'data-c-1', 'data-c-2'].entries()) {
-      await waitFor(async () => sizes(await disks()).filter((size) => size === '128Mi').length === at + 1);
+      await until(async () => sizes(await disks()).filter((size) => size === '128Mi').length === at + 1);
       const cluster = await ground.condition(kinds.cluster, 'c', 'Progressing', { reason: 'GrowDisk' });
       expect(findCondition(cluster.status?.conditions, 'Progressing')?.message).toContain(name);
       await expand(ground, name);
     }
-    await waitFor(async () => {
+    await until(async () => {
       const now = await client.find(statefulSets, { namespace, name: 'c' });
       return now !== undefined && now.metadata.uid !== old.metadata.uid;
     });
@@ -170,7 +170,7 @@ test.concurrent('disks grow one after another while the members run, and later m
     await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
     // The pods are the same, and belong to the new StatefulSet.
     expect(await memberPods(ground)).toEqual(before);
-    await waitFor(async () => {
+    await until(async () => {
       const { items } = await client.listAll(pods, { namespace });
       return items.every(({ metadata }) => metadata.ownerReferences?.[0]?.uid === renewed.metadata.uid);
     });
@@ -182,7 +182,7 @@ test.concurrent('disks grow one after another while the members run, and later m
     ]);
 
     await change(ground, { replicas: 4 });
-    await waitFor(async () => (await disks()).length === 4);
+    await until(async () => (await disks()).length === 4);
     expect(new Set(sizes(await disks()))).toEqual(new Set(['128Mi']));
   }));
 
@@ -199,7 +199,7 @@ test.concurrent('disks do not grow if the class forbids it: the condition says s
     expect(new Set(sizes(items))).toEqual(new Set(['64Mi']));
     expect((await client.get(statefulSets, { namespace, name: 'c' })).metadata.uid).toBe(old.metadata.uid);
     await client.patch(storageClasses, { name: 'fixed' }, { allowVolumeExpansion: true });
-    await waitFor(async () =>
+    await until(async () =>
       sizes((await client.listAll(persistentVolumeClaims, { namespace })).items).includes('128Mi'),
     );
   }));

@@ -5,7 +5,8 @@ import { findCondition } from '../../src/api/conditions.ts';
 import { persistentVolumeClaims, pods } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { clientOf, put, valueAt } from '../controllers/data.ts';
-import { adjustableClock, type Ground, kinds, type Plane, plane, small, waitFor } from '../controllers/plane.ts';
+import { adjustableClock, type Ground, kinds, type Plane, plane, small } from '../controllers/plane.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -88,7 +89,7 @@ test('the status says who is gone and what is left, and no pod or disk is touche
       expect(after.filter((object) => objects.includes(object)).map((object) => object.split(' ')[0])).toEqual(
         names.map((name) => `data-${name}`),
       );
-      await waitFor(async () => (await valueAt(etcd, 'a')) === 'before');
+      await until(async () => (await valueAt(etcd, 'a')) === 'before');
       etcd.close();
     },
     { clock },

@@ -8,13 +8,15 @@ import { leafOf } from '../../src/clusters/tls/certificate-names.ts';
 import { certificatesOf, textAt } from '../../src/clusters/tls/inspect-secret.ts';
 import { issueLeaf, newAuthority, type Pair } from '../../src/clusters/tls/x509.ts';
 import type { Role } from '../../src/controllers/certificates.ts';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
 import { EtcdError } from '../../src/etcd/errors.ts';
 import { pods, type Secret, secrets, statefulSets } from '../../src/kube/kinds.ts';
 import type { Live, Manifest, ResourceType } from '../../src/kube/objects.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import { put } from '../controllers/data.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore, waitFor } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
+import { patientClient } from '../etcd/client.ts';
+import { until } from '../until.ts';
 
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
@@ -45,7 +47,7 @@ async function freshClient(
 ): Promise<EtcdClient> {
   const given = await secretOf(ground, secret);
   const bytes = (key: string) => Buffer.from(textAt(given, key)!);
-  return new EtcdClient({
+  return patientClient({
     endpoints: Array.from({ length: replicas }, (_, ordinal) => ground.node.endpoint(`c-${ordinal}`, 'https')),
     tls: { ca: bytes('ca.crt'), cert: bytes('tls.crt'), key: bytes('tls.key'), serverName: 'c-client' },
     // Handshakes take long on a busy machine.
@@ -75,7 +77,7 @@ class FreshWriter {
 
   async more(count: number): Promise<void> {
     const wanted = this.#acknowledged.size + count;
-    const enough = waitFor(async () => this.#acknowledged.size >= wanted);
+    const enough = until(async () => this.#acknowledged.size >= wanted);
     // A refused write ends the test at once, instead of after the wait.
     await Promise.race([enough, this.#running]);
     await enough;
@@ -156,7 +158,7 @@ describe('a cluster with managed certificates', () => {
         await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
         const told = await certificatesReady(ground, { status: 'True', reason: 'Valid' });
         expect(Date.parse(told.status!.certificatesExpire!)).toBeCloseTo(clock.now() + 90 * DAY, -6);
-        const stranger = new EtcdClient({ endpoints: [ground.node.endpoint('c-0')] });
+        const stranger = patientClient({ endpoints: [ground.node.endpoint('c-0')] });
         await expect(put(stranger, 'a', '1')).rejects.toThrow();
         stranger.close();
 
@@ -170,14 +172,14 @@ describe('a cluster with managed certificates', () => {
         // A third of their life is left, so they are renewed.
         clock.offset = -5 * DAY;
         await touch(ground);
-        await waitFor(async () => {
+        await until(async () => {
           const now = await Promise.all([0, 1, 2].map((ordinal) => shown(ground, `c-${ordinal}`)));
           return now.every(({ serialNumber }) => serialNumber !== first.serialNumber);
         });
         await writesGoOn();
         const extraNames = ['db.example.com', '203.0.113.7'];
         await client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { tls: { extraNames } } });
-        await waitFor(async () => {
+        await until(async () => {
           const now = await Promise.all([0, 1, 2].map((ordinal) => shown(ground, `c-${ordinal}`)));
           return now.every((one) => one.checkHost('db.example.com') && one.checkIP('203.0.113.7'));
         });
@@ -187,21 +189,21 @@ describe('a cluster with managed certificates', () => {
         const old = (await trusted())[0]!;
         const ref = { namespace, name: 'c' };
         await client.patch(kinds.cluster, ref, { spec: { tls: { managed: { caGeneration: 2 } } } });
-        await waitFor(async () => (await trusted()).length === 2);
+        await until(async () => (await trusted()).length === 2);
         expect((await shown(ground, 'c-0')).checkIssued(old)).toBe(true);
         const fresh = (await trusted()).find(({ fingerprint256 }) => fingerprint256 !== old.fingerprint256)!;
         await writesGoOn();
         clock.offset += 3 * MINUTE;
         await touch(ground);
         // First every member must trust the new CA.
-        await waitFor(async () => {
+        await until(async () => {
           const now = await Promise.all([0, 1, 2].map((ordinal) => shown(ground, `c-${ordinal}`)));
           return now.every((certificate) => certificate.checkIssued(fresh));
         });
         await writesGoOn();
         clock.offset += 3 * MINUTE;
         await touch(ground);
-        await waitFor(async () => (await trusted()).map((one) => one.fingerprint256).join() === fresh.fingerprint256);
+        await until(async () => (await trusted()).map((one) => one.fingerprint256).join() === fresh.fingerprint256);
         await certificatesReady(ground, { status: 'True', reason: 'Valid' });
         await writesGoOn();
         await writer.stop();
@@ -212,7 +214,7 @@ describe('a cluster with managed certificates', () => {
         expect(after.toSorted()).toEqual(before.toSorted());
 
         await client.delete(secrets, { namespace, name: 'c-client-tls' });
-        await waitFor(async () => (await client.find(secrets, { namespace, name: 'c-client-tls' })) !== undefined);
+        await until(async () => (await client.find(secrets, { namespace, name: 'c-client-tls' })) !== undefined);
         await volumeStore(ground);
         await ground.create(kinds.snapshot, 's', { clusterName: 'c', storeName: 'archives' });
         await ground.condition(kinds.snapshot, 's', 'Complete', { status: 'True' });
@@ -282,7 +284,7 @@ describe('a cluster with given Secrets', () => {
       expect(await client.find(statefulSets, { namespace, name: 'c' })).toBeUndefined();
       await give(ground, 'srv', contents('server', ca, namespace));
       await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
-      await waitFor(async () => (await ground.events('c')).includes('SecretNotFound'));
+      await until(async () => (await ground.events('c')).includes('SecretNotFound'));
 
       const [pod] = (await client.listAll(pods, { namespace })).items;
       const wrong = contents('server', ca, namespace, {
@@ -364,7 +366,7 @@ describe('a cluster with certificates of cert-manager', () => {
       await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
       const first = await shown(ground, 'c-0');
       await give(ground, 'c-server-tls', contents('server', ca, namespace));
-      await waitFor(async () => (await shown(ground, 'c-0')).serialNumber !== first.serialNumber);
+      await until(async () => (await shown(ground, 'c-0')).serialNumber !== first.serialNumber);
       await certificatesReady(ground, { status: 'True', reason: 'Valid' });
 
       const extraNames = ['db.example.com', '203.0.113.7'];

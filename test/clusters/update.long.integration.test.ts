@@ -7,8 +7,9 @@ import { BEFORE_VERSION } from '../../src/controllers/labels.ts';
 import { podReady } from '../../src/controllers/pods.ts';
 import { pods, statefulSets } from '../../src/kube/kinds.ts';
 import { Clients } from '../clients/clients.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore, waitFor } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
 import { tool } from '../kubernetes/go-build.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -20,14 +21,11 @@ afterAll(async () => {
 
 const names = ['c-0', 'c-1', 'c-2'];
 
-/** On a busy machine other members must not begin an election, since that would change the order. */
-const patient = { embedded: { heartbeatMilliseconds: 500, electionMilliseconds: 10_000 } };
-
 /** A cluster of three with clients that write all the time. In the end every member must have all acknowledged writes. */
 async function underLoad(name: string, work: (ground: Ground, clients: Clients) => Promise<void>): Promise<void> {
   const ground = await server.ground(name);
   try {
-    await ground.create(kinds.cluster, 'c', { ...small, engine: patient });
+    await ground.create(kinds.cluster, 'c', small);
     await calm(ground);
     const endpoints = () => names.map((each) => ground.node.endpoint(each));
     const clients = new Clients({ endpoints, seed: name, writers: 2, paceMs: 20, attemptMs: 5_000 });
@@ -74,7 +72,7 @@ async function replaced(ground: Ground): Promise<{ order: string[]; fewest: numb
   const before = await uids(ground);
   const order: string[] = [];
   let fewest = names.length;
-  await waitFor(async () => {
+  await until(async () => {
     const { items } = await ground.client.listAll(pods, { namespace: ground.namespace });
     const members = items.filter(({ metadata }) => names.includes(metadata.name));
     fewest = Math.min(fewest, members.filter(podReady).length);
@@ -94,14 +92,14 @@ test.concurrent('an update replaces one member at a time, the leader last and af
     expect(order).toEqual([...followers, leader]);
     expect(fewest).toBe(2);
     await calm(ground);
-    await waitFor(async () => (await ground.events('c')).includes('MovingLeader'));
+    await until(async () => (await ground.events('c')).includes('MovingLeader'));
   }));
 
 test.concurrent('an update that is changed midway ends with the last spec', () =>
   underLoad('back', async (ground) => {
     const before = await uids(ground);
     await change(ground, { podTemplate: { metadata: { annotations: { change: 'one' } } } });
-    await waitFor(async () => [...(await uids(ground))].some(([name, uid]) => before.get(name) !== uid));
+    await until(async () => [...(await uids(ground))].some(([name, uid]) => before.get(name) !== uid));
     await change(ground, { podTemplate: null });
     await calm(ground);
     const after = await uids(ground);
@@ -134,7 +132,7 @@ test.concurrent('an update of the version waits for a snapshot, which is complet
     await change(ground, { engine: { image: 'raftsman:next' } });
     let early = false;
     let seen = '';
-    await waitFor(
+    await until(
       async () => {
         const same = [...(await uids(ground))].every(([name, uid]) => before.get(name) === uid);
         const { spec } = await client.get(statefulSets, { namespace, name: 'c' });
@@ -146,8 +144,7 @@ test.concurrent('an update of the version waits for a snapshot, which is complet
         seen = JSON.stringify(first?.status);
         return complete;
       },
-      180_000,
-      () => `the snapshot is ${seen}`,
+      { withinMs: 180_000, seen: () => `the snapshot is ${seen}` },
     );
     expect(early).toBe(false);
     await calm(ground);
@@ -158,7 +155,7 @@ test.concurrent('kubectl rollout restart of the StatefulSet restarts every membe
   const ground = await server.ground('restart');
   try {
     const { namespace } = ground;
-    await ground.create(kinds.cluster, 'c', { ...small, engine: patient });
+    await ground.create(kinds.cluster, 'c', small);
     await calm(ground);
     const program = await tool('kubectl');
     const kubectl = (...args: string[]) =>
@@ -209,7 +206,7 @@ test.concurrent('an operator whose image breaks members takes one from two clust
     ground.node.badImages.add('raftsman:bad');
     const sizes = { c: 3, one: 1, two: 1 };
     for (const [name, replicas] of Object.entries(sizes))
-      await ground.create(kinds.cluster, name, { ...small, engine: patient, replicas });
+      await ground.create(kinds.cluster, name, { ...small, replicas });
     for (const name of Object.keys(sizes)) await progressing(name, 'UpToDate');
 
     await release('raftsman:bad');
@@ -217,9 +214,9 @@ test.concurrent('an operator whose image breaks members takes one from two clust
     const waits = async (name: string) =>
       (await ground.get(kinds.cluster, name))?.status?.operatorUpdate?.state === 'Waiting';
     // Of the clusters with one member only one is tried, since the fault might be that of the first cluster alone.
-    await waitFor(async () => (await membersOf('raftsman:bad')).length === 2);
+    await until(async () => (await membersOf('raftsman:bad')).length === 2);
     const [last] = (await waits('one')) ? ['one'] : ['two'];
-    await waitFor(async () => {
+    await until(async () => {
       const { status } = (await ground.get(kinds.cluster, last))!;
       return JSON.stringify(status?.conditions).includes('do not come back');
     });
@@ -230,17 +227,17 @@ test.concurrent('an operator whose image breaks members takes one from two clust
     expect(await membersOf('raftsman:test')).toHaveLength(5);
 
     await release('raftsman:next');
-    await waitFor(async () => (await membersOf('raftsman:next')).length > 0);
+    await until(async () => (await membersOf('raftsman:next')).length > 0);
     // The first replaced member depends on the leader.
     expect(await membersOf('raftsman:next')).toEqual([expect.stringMatching(/^c-/)]);
-    await waitFor(() => waits('one'));
+    await until(() => waits('one'));
     await promisify(execFile)(await tool('kubectl'), [
       ...[`--kubeconfig=${server.kubeconfig}`, `--namespace=${ground.namespace}`],
       ...['rollout', 'restart', 'statefulset/one'],
     ]);
-    await waitFor(async () => (await membersOf('raftsman:next')).includes('one-0'));
+    await until(async () => (await membersOf('raftsman:next')).includes('one-0'));
     expect(await membersOf('raftsman:test')).toContain('two-0');
-    await waitFor(async () => (await membersOf('raftsman:next')).length === 5);
+    await until(async () => (await membersOf('raftsman:next')).length === 5);
   } finally {
     await ground.stop();
   }

@@ -1,19 +1,16 @@
-/** Users under the operator, with a real API server, and real members of both engines, which identify users by their certificates. */
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { textAt } from '../../src/clusters/tls/inspect-secret.ts';
 import { lettingIn } from '../../src/engines/missing-rights.ts';
 import { pods, secrets } from '../../src/kube/kinds.ts';
-import { type Ground, kinds, type Plane, plane, volumeStore, waitFor } from '../controllers/plane.ts';
-import { patientFlags } from '../etcd/client.ts';
+import { type Ground, kinds, type Plane, plane, volumeStore } from '../controllers/plane.ts';
+import { etcdctl } from '../etcd/etcdctl.ts';
+import { newFolder } from '../folder.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
 import { versions } from '../kubernetes/parts.ts';
+import { until } from '../until.ts';
 
-const exec = promisify(execFile);
 const one = { replicas: 1, storage: { size: '64Mi' } };
 const engines = [
   { type: 'Etcd', version: versions.etcd },
@@ -22,7 +19,7 @@ const engines = [
 
 let server: Plane;
 let ground: Ground;
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-users-'));
+const folder = newFolder();
 beforeAll(async () => {
   server = await plane('controllers-users');
   ground = await server.ground('users');
@@ -31,7 +28,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await ground?.stop();
   await server?.stop();
-  rmSync(folder, { recursive: true });
 });
 
 /** Runs etcdctl with the certificate for clients, on the only member of a cluster. The names of members are in no DNS here. */
@@ -42,24 +38,20 @@ async function ctl(cluster: string, ...words: readonly string[]): Promise<string
     writeFileSync(path, textAt(given, key)!);
     return path;
   };
-  const { etcdctl } = await etcdTools(versions.etcd);
-  const { stdout } = await exec(etcdctl, [
-    `--endpoints=${ground.node.endpoint(`${cluster}-0`, 'https')}`,
+  const { etcdctl: program } = await etcdTools(versions.etcd);
+  return etcdctl(program, ground.node.endpoint(`${cluster}-0`, 'https'), [
     '--insecure-skip-tls-verify',
-    ...patientFlags,
     `--cert=${file('tls.crt')}`,
     `--key=${file('tls.key')}`,
     ...words,
   ]);
-  return stdout;
 }
 
 const told = (cluster: string, reason: string) =>
-  waitFor(
-    async () => (await ground.events(cluster)).includes(reason),
-    60_000,
-    () => `no event ${reason} of ${cluster}`,
-  );
+  until(async () => (await ground.events(cluster)).includes(reason), {
+    withinMs: 60_000,
+    seen: () => `no event ${reason} of ${cluster}`,
+  });
 
 async function saved(cluster: string, name: string): Promise<void> {
   await ground.create(kinds.snapshot, name, { clusterName: cluster, storeName: 'archives' });

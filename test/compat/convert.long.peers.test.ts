@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { convertToFile } from '../../src/archive/convert.ts';
 import { openSource } from '../../src/archive/sources/open.ts';
 import type { ArchiveSummary } from '../../src/archive/types.ts';
 import { sampleState, verdict } from '../archive/samples.ts';
 import { stateOf } from '../archive/sources/samples.ts';
+import { newFolder } from '../folder.ts';
 import { buildProgram, perform } from './go-program.ts';
 import { buildOracle, judge } from './raft-snapshot/oracle.ts';
 
@@ -21,9 +21,9 @@ let runs = 0;
 
 beforeAll(async () => {
   [oracle, goraft] = await Promise.all([buildOracle(), buildProgram(join(import.meta.dirname, 'goraft'))]);
-  root = await mkdtemp(join(tmpdir(), 'raftsman-convert-'));
+  root = newFolder();
 });
-afterAll(() => rm(root, { recursive: true, force: true }));
+
 beforeEach(async () => {
   runs += 1;
   folder = join(root, String(runs));

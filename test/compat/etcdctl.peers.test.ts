@@ -1,21 +1,19 @@
-/** Runs etcd's own command line against three embedded members. It is built first if it is not in the cache. */
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { etcdctl } from '../etcd/etcdctl.ts';
 import { tool } from '../kubernetes/index.ts';
-import { TestCluster, until } from '../node/members.ts';
+import { TestCluster } from '../node/members.ts';
+import { until } from '../until.ts';
 
-const exec = promisify(execFile);
 const building = 10 * 60_000;
 
-let etcdctl: string;
+let program: string;
 let cluster: TestCluster;
 
 beforeAll(async () => {
-  etcdctl = await tool('etcdctl');
+  program = await tool('etcdctl');
   cluster = await TestCluster.create(3);
   await cluster.start();
 }, building);
@@ -24,11 +22,7 @@ afterAll(() => cluster?.end());
 
 async function ctl(args: readonly string[], input?: string, members = cluster.members.slice(0, 3)): Promise<string> {
   const endpoints = members.map(({ clientUrl }) => clientUrl).join(',');
-  const running = exec(etcdctl, [`--endpoints=${endpoints}`, '--command-timeout=20s', ...args], {
-    env: { ...process.env, ETCDCTL_API: '3' },
-  });
-  if (input !== undefined) running.child.stdin!.end(input);
-  return (await running).stdout;
+  return etcdctl(program, endpoints, args, input);
 }
 
 async function json<T>(...args: string[]): Promise<T> {
@@ -146,7 +140,7 @@ describe('etcdctl', () => {
   test('snapshot save: the file carries its own SHA-256', async () => {
     await ctl(['put', 'saved', 'v'.repeat(100_000)]);
     const file = join(cluster.folder, 'saved.db');
-    const { stdout } = await exec(etcdctl, [`--endpoints=${cluster.members[0]!.clientUrl}`, 'snapshot', 'save', file]);
+    const stdout = await etcdctl(program, cluster.members[0]!.clientUrl, ['snapshot', 'save', file]);
     expect(stdout).toContain(`Snapshot saved at ${file}`);
     const saved = await readFile(file);
     expect(saved.length % 512).toBe(32);

@@ -1,7 +1,7 @@
 /** Tests whether a cluster accepts another member while one is down, with a real etcd and with Raftsman. */
 import { expect, test } from '@jest/globals';
 import { startMembers } from '../clients/engines.ts';
-import { until } from '../node/members.ts';
+import { until } from '../until.ts';
 
 /** The metrics of a leader that has noticed the missing member. */
 const noticed = {
@@ -29,7 +29,7 @@ test.each([
     await away!.stop('SIGKILL');
     await until('noticed', async () => noticed[engine](size).test((await leader.http('/metrics')).text));
     // etcd only counts members that have been connected for 5 seconds.
-    await until(expected, async () => (await add()).includes(expected), 60_000);
+    await until(expected, async () => (await add()).includes(expected), { withinMs: 60_000 });
     expect((await leader.client.memberList()).members).toHaveLength(expected === 'added' ? size + 1 : size);
   } finally {
     await cluster.end();

@@ -1,8 +1,7 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import tarStream from 'tar-stream';
 import {
   archiveOf,
@@ -15,6 +14,7 @@ import {
   verify,
   written,
 } from '../archive/samples.ts';
+import { newFolder } from '../folder.ts';
 import { perform } from './go-program.ts';
 import { buildOracle, fixtures, judge } from './raft-snapshot/oracle.ts';
 
@@ -30,14 +30,13 @@ const archives: Record<'ours' | 'theirs', Buffer> = { ours: Buffer.alloc(0), the
 
 beforeAll(async () => {
   oracle = await buildOracle();
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-matrix-'));
+  folder = newFolder();
   const state = sampleState(5000);
   archives.ours = await written(state);
   await writeFile(join(folder, 'state'), state);
   await perform(oracle, 'write', join(folder, 'state'), join(folder, 'theirs'));
   archives.theirs = await readFile(join(folder, 'theirs'));
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** The three files of an archive: meta.json, state.bin, SHA256SUMS. */
 async function piecesOf(archive: Uint8Array): Promise<[Piece, Piece, Piece]> {

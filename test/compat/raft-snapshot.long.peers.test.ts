@@ -1,9 +1,9 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { verifyArchiveFile } from '../../src/archive/file.ts';
 import { mixedState, sampleMeta, sampleState, verdict, verify, written } from '../archive/samples.ts';
+import { newFolder } from '../folder.ts';
 import { perform } from './go-program.ts';
 import { buildOracle, judge } from './raft-snapshot/oracle.ts';
 
@@ -14,9 +14,8 @@ let folder: string;
 
 beforeAll(async () => {
   oracle = await buildOracle();
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-compat-'));
+  folder = newFolder();
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 async function theirs(cases: readonly (readonly [string, Uint8Array])[]) {
   const files: string[] = [];

@@ -1,12 +1,13 @@
 /** Starts a real etcd. It is built first if it is not in the cache. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import { rmSync } from 'node:fs';
+import type { EtcdClient } from '../../src/etcd/client.ts';
+import { patientClient } from '../etcd/client.ts';
+import { newFolder } from '../folder.ts';
 import { tool } from '../kubernetes/go-build.ts';
 import { freePorts } from '../ports.ts';
+import { until } from '../until.ts';
 
 export interface RealEtcd {
   readonly url: string;
@@ -16,7 +17,7 @@ export interface RealEtcd {
 
 /** Starts a single member. `more`: flags beside the usual ones. `program`: default is the usual version. */
 export async function startEtcd(more: Readonly<Record<string, string>> = {}, program?: string): Promise<RealEtcd> {
-  const folder = mkdtempSync(join(tmpdir(), 'raftsman-etcd-'));
+  const folder = newFolder();
   const [clientPort, peerPort] = await freePorts(2);
   const [client, peer] = [`http://127.0.0.1:${clientPort}`, `http://127.0.0.1:${peerPort}`];
   const flags = {
@@ -37,24 +38,21 @@ export async function startEtcd(more: Readonly<Record<string, string>> = {}, pro
     { stdio: 'ignore' },
   );
   const exited = once(child, 'exit');
-  const connection = new EtcdClient({ endpoints: [client], deadlineMs: 10_000 });
+  const connection = patientClient({ endpoints: [client] });
   const stop = async (): Promise<void> => {
     connection.close();
     child.kill('SIGKILL');
     await exited;
     rmSync(folder, { recursive: true, force: true });
   };
-  const deadline = performance.now() + 30_000;
-  for (;;) {
-    try {
-      await connection.range({ key: Buffer.from('ready') });
-      return { url: client, client: connection, stop };
-    } catch (error) {
-      if (performance.now() > deadline || child.exitCode !== null) {
-        await stop();
-        throw error;
-      }
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
+  const check = (): void => {
+    if (child.exitCode !== null) throw new Error(`etcd ended with ${child.exitCode}`);
+  };
+  try {
+    await until('etcd to serve', () => connection.range({ key: Buffer.from('ready') }), { check });
+  } catch (error) {
+    await stop();
+    throw error;
   }
+  return { url: client, client: connection, stop };
 }

@@ -1,28 +1,28 @@
 /** Tests `etcdctl snapshot save` with an embedded member. As with an etcd, the result is a file that etcd's own tools can restore. */
 import { execFile, execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { Fingerprint } from '../../src/engines/engine.ts';
 import { PutRequest, type RequestOp } from '../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../src/etcd/requests.ts';
 import { archive } from '../cli/run.ts';
 import { SecuredEtcd } from '../engines/etcd/secured.ts';
-import { patientClient, patientFlags } from '../etcd/client.ts';
+import { patientClient } from '../etcd/client.ts';
+import { etcdctl } from '../etcd/etcdctl.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
 import { type EtcdVersion, etcdVersions } from '../kubernetes/parts.ts';
 import { everyKey, openData } from '../node/data.ts';
 
 const [newest, , five, seven] = etcdVersions;
 const run = promisify(execFile);
-const exec = (program: string, args: readonly string[]) => run(program, args, { maxBuffer: 64 * 1024 * 1024 });
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-saved-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = newFolder();
+
 let tools: Awaited<ReturnType<typeof etcdTools>>;
 beforeAll(async () => {
   tools = await etcdTools(newest);
@@ -51,8 +51,7 @@ async function save(
   const single = await startSingle();
   const client = patientClient({ endpoints: [single.url] });
   const engine = new EmbeddedEngine();
-  const ctl = async (...args: string[]) =>
-    (await exec(tools.etcdctl, ['--endpoints', single.url, ...patientFlags, ...args])).stdout;
+  const ctl = async (...args: string[]) => etcdctl(tools.etcdctl, single.url, args);
   try {
     await fill(client, ctl, single);
     const held = await engine.fingerprint({ url: single.url });
@@ -79,8 +78,7 @@ async function restored(version: EtcdVersion, { file, held }: Pick<Saved, 'file'
     await etcd.close();
     throw error;
   }
-  const ctl = async (...args: string[]) =>
-    (await exec(etcd.tools.etcdctl, ['--endpoints', url, ...patientFlags, ...args])).stdout;
+  const ctl = async (...args: string[]) => etcdctl(etcd.tools.etcdctl, url, args);
   return { etcd, ctl };
 }
 
@@ -151,7 +149,7 @@ test('each write that a client makes meanwhile is in it whole or not at all', as
   try {
     for (let at = 0; at < 40; at++) await client.put({ key: bytes(`${at}`), value: Buffer.alloc(500_000, at) });
     const before = single.keyValues.revision;
-    const saving = exec(tools.etcdctl, ['--endpoints', single.url, 'snapshot', 'save', file]);
+    const saving = etcdctl(tools.etcdctl, single.url, ['snapshot', 'save', file]);
     let isSaved = false;
     const saved = saving.then(() => {
       isSaved = true;

@@ -1,19 +1,19 @@
 /** Starts an embedded member and an etcd with the same TLS flags, and connects with etcd's own command line and with Raftsman's client. */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { get } from 'node:https';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { EtcdClient } from '../../src/etcd/client.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
+import { patientClient } from '../etcd/client.ts';
+import { etcdctl } from '../etcd/etcdctl.ts';
 import { issue, newAuthority, type Pair } from '../kubernetes/certificates.ts';
 import { tool } from '../kubernetes/index.ts';
-import { bytes, TestCluster, type TestMember, type TestTls, textOf, until } from '../node/members.ts';
+import { bytes, TestCluster, type TestMember, type TestTls, textOf } from '../node/members.ts';
 import { clientOf, MountedSecret, serving } from '../node/tls-files.ts';
+import { until } from '../until.ts';
 
-const exec = promisify(execFile);
 const building = 10 * 60_000;
 const [ours, strange] = [newAuthority('ours'), newAuthority('strange')];
 
@@ -21,11 +21,11 @@ describe.each(['raftsman node', 'etcd'] as const)('%s with TLS', (kind) => {
   let cluster: TestCluster;
   let member: TestMember;
   let etcd: ChildProcess | undefined;
-  let etcdctl: string;
+  let program: string;
   let calls = 0;
 
   beforeAll(async () => {
-    etcdctl = await tool('etcdctl');
+    program = await tool('etcdctl');
     const tls: { flags: string[]; client: ClientTls } & TestTls = { flags: [], client: clientOf(ours) };
     cluster = await TestCluster.create(1, [], 'tls', tls);
     const content = { pair: serving(ours), authorities: [ours] };
@@ -62,9 +62,7 @@ describe.each(['raftsman node', 'etcd'] as const)('%s with TLS', (kind) => {
       ? [`--cert=${await file('c.crt', given.cert)}`, `--key=${await file('c.key', given.key)}`]
       : [];
     const trusted = `--cacert=${await file('ca.crt', given.ca)}`;
-    const all = [`--endpoints=${url}`, '--command-timeout=5s', '--dial-timeout=3s', trusted, ...own, ...args];
-    const { stdout } = await exec(etcdctl, all, { env: { ...process.env, ETCDCTL_API: '3' } });
-    return stdout;
+    return etcdctl(program, url, [trusted, ...own, ...args]);
   }
 
   test('etcdctl puts, gets, asks for health and members, and saves a snapshot', async () => {
@@ -86,7 +84,10 @@ describe.each(['raftsman node', 'etcd'] as const)('%s with TLS', (kind) => {
       [clientOf(ours), member.clientUrl.replace('https', 'http')],
     ] as const;
     // In parallel, since etcdctl retries until its timeout, whatever the reason.
-    await Promise.all(refused.map(([given, url]) => expect(ctl(['put', 'no', '1'], given, url)).rejects.toThrow()));
+    const soon = ['--command-timeout=5s', '--dial-timeout=3s'];
+    await Promise.all(
+      refused.map(([given, url]) => expect(ctl(['put', 'no', '1', ...soon], given, url)).rejects.toThrow()),
+    );
     expect((await member.client.range({ key: bytes('no') })).count).toBe(0);
   });
 
@@ -123,7 +124,7 @@ describe.each(['raftsman node', 'etcd'] as const)('%s with TLS', (kind) => {
       [{ ...clientOf(ours), serverName: 'elsewhere' }, 'ETCD_TLS_REFUSED', /Host: elsewhere/],
     ] as const;
     for (const [tls, code, message] of refusals) {
-      const client = new EtcdClient({ endpoints: [member.clientUrl], tls, deadlineMs: 5000 });
+      const client = patientClient({ endpoints: [member.clientUrl], tls });
       const put = client.put({ key: bytes('no'), value: bytes('1') });
       await expect(put).rejects.toMatchObject({ code, message: expect.stringMatching(message) });
       client.close();

@@ -22,7 +22,9 @@ import { createLog, type Log } from '../../src/log.ts';
 import { createOperator, type OperatorOptions } from '../../src/operator/operator.ts';
 import { type Clock, systemClock } from '../../src/runtime/clock.ts';
 import type { Patience } from '../../src/runtime/responsibility.ts';
+import { calmElections } from '../elections.ts';
 import { type ApiServer, apiServer, type Wanted } from '../kube/api-server.ts';
+import { until } from '../until.ts';
 import { type PodNetwork, type StandInNode, standInNode } from './stand-in-node.ts';
 
 export const kinds = {
@@ -50,9 +52,6 @@ export interface Plane extends ApiServer {
   /** Runs `work` in a namespace that is removed afterwards. */
   on(name: string, work: (ground: Ground) => Promise<void>, options?: GroundOptions): Promise<void>;
 }
-
-/** How long a test waits for a state. It is long, since the machine may be busy. */
-export const patienceMs = 300_000;
 
 /** The times of leader election in tests. */
 export const patience: Patience = {
@@ -107,7 +106,7 @@ export async function plane(name: string, wanted?: Wanted): Promise<Plane> {
   const folder = resolve(import.meta.dirname, '../../crds');
   for (const file of readdirSync(folder).filter((each) => each.endsWith('.yaml')))
     await server.client.apply(crdType, parse(readFileSync(join(folder, file), 'utf8')) as Manifest);
-  await waitFor(async () => {
+  await until(async () => {
     for (const kind of Object.values(kinds)) await server.client.list(kind as ResourceType, { namespace: 'default' });
     return true;
   });
@@ -165,15 +164,18 @@ async function ground(server: ApiServer, name: string, options: GroundOptions = 
 
   const get = <T extends KubeObject>(type: ResourceType<T>, wanted: string) =>
     client.find<T>(type, { namespace, name: wanted });
-  const until: Ground['until'] = async (type, wanted, holds, milliseconds = patienceMs) => {
+  const untilObject: Ground['until'] = async (type, wanted, holds, milliseconds) => {
     let last: Live | undefined;
-    await waitFor(
+    await until(
       async () => {
         last = (await get(type, wanted)) as Live | undefined;
         return holds(last as never);
       },
-      milliseconds,
-      () => `${type.kind} ${wanted} is ${JSON.stringify((last as { status?: unknown } | undefined)?.status ?? null)}`,
+      {
+        withinMs: milliseconds,
+        seen: () =>
+          `${type.kind} ${wanted} is ${JSON.stringify((last as { status?: unknown } | undefined)?.status ?? null)}`,
+      },
     );
     return last as never;
   };
@@ -183,17 +185,17 @@ async function ground(server: ApiServer, name: string, options: GroundOptions = 
     operatorClient,
     node,
     get,
-    until,
+    until: untilObject,
     startOperator,
     create: (type, wanted, spec, more = {}) =>
       client.create(type, {
         apiVersion,
         kind: type.kind,
         metadata: { name: wanted, namespace, ...more },
-        spec,
+        spec: calm(type, spec),
       } as unknown as never),
     async condition(type, wanted, condition, { status, reason }, milliseconds) {
-      const found = await until(
+      const found = await untilObject(
         type,
         wanted,
         (object) => {
@@ -257,23 +259,4 @@ export function adjustableClock() {
 }
 
 /** Without TLS, since certificates have their own test. */
-export const small = { storage: { size: '64Mi' }, tls: { mode: 'Disabled' } };
-
-export async function waitFor(
-  holds: () => Promise<boolean>,
-  milliseconds = patienceMs,
-  told: () => string = () => 'nothing else is known',
-): Promise<void> {
-  const deadline = performance.now() + milliseconds;
-  let failure: unknown;
-  for (;;) {
-    try {
-      if (await holds()) return;
-      failure = undefined;
-    } catch (error) {
-      failure = error;
-    }
-    if (performance.now() > deadline) throw new Error(`not within ${milliseconds} ms: ${told()}`, { cause: failure });
-    await new Promise((done) => setTimeout(done, 50));
-  }
-}
+export const small = { storage: { size: '64Mi' }, tls: { mode: 'Disabled' }, engine: electionSettings(calmElections) };

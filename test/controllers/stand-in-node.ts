@@ -5,7 +5,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
-import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { podEnded } from '../../src/controllers/pods.ts';
@@ -17,6 +16,7 @@ import type { Live } from '../../src/kube/objects.ts';
 import { createReflector } from '../../src/kube/reflector.ts';
 import { createLog } from '../../src/log.ts';
 import { KEYS_FOLDER } from '../../src/stores/store-spec.ts';
+import { newFolder } from '../folder.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
 import { type EtcdProgram, type EtcdVersion, etcdVersions, versions } from '../kubernetes/parts.ts';
 import { freePort } from '../ports.ts';
@@ -92,7 +92,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
   const badImages = new Set<string>();
   /** The final status, by uid, of pods in which only the proxy still runs. */
   const idle = new Map<string, Pod['status']>();
-  const folder = mkdtempSync(join(tmpdir(), 'raftsman-stand-in-'));
+  const folder = newFolder();
   const certificates = secretVolumes(client, namespace, folder);
   const stop = new AbortController();
   const pending = new Set<Promise<void>>();

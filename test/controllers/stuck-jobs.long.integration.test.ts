@@ -6,7 +6,8 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { SNAPSHOT, VERIFY } from '../../src/controllers/labels.ts';
 import { type Job, jobs, namespaces, type Pod, pods } from '../../src/kube/kinds.ts';
 import type { Live, Manifest, ResourceType } from '../../src/kube/objects.ts';
-import { adjustableClock, type Ground, kinds, type Plane, plane, small, volumeStore, waitFor } from './plane.ts';
+import { until } from '../until.ts';
+import { adjustableClock, type Ground, kinds, type Plane, plane, small, volumeStore } from './plane.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -27,7 +28,7 @@ const said = (object: { readonly status?: object } | undefined) => JSON.stringif
 
 async function podOf({ client, namespace }: Ground, snapshot: string): Promise<Live<Pod>> {
   let found: Live<Pod> | undefined;
-  await waitFor(async () => {
+  await until(async () => {
     const { items } = await client.listAll(pods, { namespace, labelSelector: `${SNAPSHOT}=${snapshot}` });
     found = items.find(({ metadata, status }) => status?.phase === 'Running' && !metadata.deletionTimestamp);
     return found !== undefined;
@@ -44,7 +45,7 @@ async function leftBehind(ground: Ground, name: string): Promise<Live<Pod>> {
   node.kill('c-0', 'SIGSTOP');
   await ground.create(kinds.snapshot, name, { clusterName: 'c', storeName: 'archives', deletionPolicy: 'Delete' });
   const pod = await podOf(ground, name);
-  await waitFor(async () => node.output(pod.metadata.name).includes('job begins'));
+  await until(async () => node.output(pod.metadata.name).includes('job begins'));
   node.kill(pod.metadata.name, 'SIGSTOP');
   node.kill('c-0', 'SIGCONT');
   await client.create(type('', 'Binding', 'bindings', true), {
@@ -100,7 +101,7 @@ test.concurrent('a snapshot whose node dies, and stays in the list of nodes, is 
     expect(archive()).toBe(done.status?.checksum);
 
     node.kill(pod.metadata.name, 'SIGCONT');
-    await waitFor(async () => /job (done|failed)/.test(node.output(pod.metadata.name)));
+    await until(async () => /job (done|failed)/.test(node.output(pod.metadata.name)));
     expect(archive()).toBe(done.status?.checksum);
   }));
 
@@ -215,7 +216,7 @@ async function askForLabel({ client, namespace }: Ground): Promise<void> {
   const metadata = { name: 'trial', namespace, labels: { app: 'trial' } };
   const trial = { apiVersion: 'v1', kind: 'Pod', metadata, spec: some!.spec };
   // The policy takes effect a moment after its creation.
-  await waitFor(() =>
+  await until(() =>
     client.apply(pods, trial, { dryRun: true }).then(
       () => false,
       (error: Error) => error.message.includes('team'),

@@ -3,11 +3,11 @@
  * IDs that the platform assigns. The commands come unchanged from the README and from the page about installation.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { version as raftsmanVersion } from '../../src/version.ts';
+import { newFolder } from '../folder.ts';
 import { type Cluster, startNode } from '../kubernetes/cluster.ts';
 import { run } from '../kubernetes/command.ts';
 import { tool } from '../kubernetes/go-build.ts';
@@ -22,7 +22,7 @@ import { commandsOf } from './pages.ts';
 import { onCluster } from './target.ts';
 
 const progress = toStderr();
-const clone = mkdtempSync(join(tmpdir(), 'raftsman-clone-'));
+const clone = newFolder();
 const place = { REGISTRY: registry.name, USER: registry.user, PASSWORD: registry.password };
 let company: Cluster;
 let kubectl: Kubectl;
@@ -51,7 +51,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await prometheus?.stop();
   await company?.stop();
-  rmSync(clone, { recursive: true, force: true });
 }, 120_000);
 
 /** The commands below a heading of a page. */

@@ -3,7 +3,7 @@
  * version. Values are derived from a seed, so that the expected data do not come from the cluster under test.
  */
 import { createHash } from 'node:crypto';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import { patientClient } from '../etcd/client.ts';
 import type { Target } from './target.ts';
 
 export interface KeyValue {
@@ -39,7 +39,7 @@ export function seededValue(seed: string, n: number, size: number): Uint8Array {
 
 /** Writes `count` keys, overwrites every third one and deletes every tenth, so that revisions and versions differ. */
 export async function writeData({ url, tls }: Target, seed: string, count: number, valueBytes = 256): Promise<Written> {
-  const client = new EtcdClient({ endpoints: [url], deadlineMs: 20_000, ...(tls ? { tls } : {}) });
+  const client = patientClient({ endpoints: [url], ...(tls ? { tls } : {}) });
   try {
     const expected = new Map<string, string>();
     let revision = 0;
@@ -79,7 +79,7 @@ export async function readData(
   { url, tls }: Target,
   [first, to] = ['\0', '\0'],
 ): Promise<{ items: KeyValue[]; revision: number }> {
-  const client = new EtcdClient({ endpoints: [url], deadlineMs: 20_000, ...(tls ? { tls } : {}) });
+  const client = patientClient({ endpoints: [url], ...(tls ? { tls } : {}) });
   try {
     const items: KeyValue[] = [];
     let from = Buffer.from(first!);

@@ -1,14 +1,10 @@
-/**
- * Follows the page about snapshot files of etcd, from the file to a look at the restored data. Manifest and commands come unchanged from
- * the page.
- */
-import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { beforeAll, expect, test } from '@jest/globals';
 import { Pods } from '../engines/etcd/pods.ts';
+import { etcdctl } from '../etcd/etcdctl.ts';
 import { etcdVersions } from '../kubernetes/parts.ts';
 import { s3 } from '../kubernetes/s3.ts';
 import { readData, writeData } from './data.ts';
@@ -47,7 +43,7 @@ test('a file that etcdctl saved elsewhere becomes a cluster with every key, valu
     const { items } = await readData({ url });
     expect(items).toHaveLength(expected.size);
     const file = join(theirs.folder, 'backup.db');
-    execFileSync(theirs.tools.etcdctl, ['--endpoints', url, 'snapshot', 'save', file], { stdio: 'ignore' });
+    await etcdctl(theirs.tools.etcdctl, url, ['snapshot', 'save', file]);
     const [, manifest = ''] = /^```yaml\n(.*?)^```/ms.exec(pageOf(page)) ?? [];
     const [, key = ''] = /^ *key: (.*)$/m.exec(manifest) ?? [];
     await upload(kubectl, key, gzipSync(readFileSync(file)));

@@ -3,8 +3,8 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { leafOf } from '../../src/clusters/tls/certificate-names.ts';
 import { issueLeaf, newAuthority, type Pair } from '../../src/clusters/tls/x509.ts';
 import { roles, secretNames } from '../../src/controllers/certificates.ts';
-import { EtcdClient } from '../../src/etcd/client.ts';
 import { EtcdError } from '../../src/etcd/errors.ts';
+import { patientClient } from '../etcd/client.ts';
 import { differences, readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
 import { newNamespace, ready, removeNamespace } from './namespace.ts';
@@ -34,7 +34,7 @@ function secretsOf(ca: Pair): readonly object[] {
 function reads(as: (valid: Target) => Target): Promise<unknown> {
   return onCluster(kubectl, name, async (valid) => {
     const { url, tls } = as(valid);
-    const client = new EtcdClient({ endpoints: [url], deadlineMs: 5_000, ...(tls ? { tls } : {}) });
+    const client = patientClient({ endpoints: [url], ...(tls ? { tls } : {}) });
     try {
       return await client.range({ key: Buffer.from('anything') });
     } finally {

@@ -1,28 +1,23 @@
 /** Tests the image that was built from the Dockerfile. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { version as raftsmanVersion } from '../../src/version.ts';
+import { newFolder } from '../folder.ts';
 import { openBuildah } from '../kubernetes/buildah.ts';
 import { silent } from '../kubernetes/progress.ts';
 import { newNamespace, removeNamespace } from './namespace.ts';
 import { image } from './setup.ts';
 
 test('the image has labels with its version, licence and base image', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'raftsman-image-'));
-  try {
-    const buildah = await openBuildah(folder, silent);
-    const { OCIv1 } = JSON.parse(await buildah(['inspect', '--type=image', image]));
-    expect(OCIv1.config.Labels).toMatchObject({
-      'org.opencontainers.image.title': 'raftsman',
-      'org.opencontainers.image.licenses': 'Apache-2.0',
-      'org.opencontainers.image.version': raftsmanVersion,
-      'org.opencontainers.image.base.name': expect.stringMatching(/./),
-    });
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const folder = newFolder();
+
+  const buildah = await openBuildah(folder, silent);
+  const { OCIv1 } = JSON.parse(await buildah(['inspect', '--type=image', image]));
+  expect(OCIv1.config.Labels).toMatchObject({
+    'org.opencontainers.image.title': 'raftsman',
+    'org.opencontainers.image.licenses': 'Apache-2.0',
+    'org.opencontainers.image.version': raftsmanVersion,
+    'org.opencontainers.image.base.name': expect.stringMatching(/./),
+  });
 });
 
 test('the image runs as any user, with few programs, its licences, and compiled modules', async () => {

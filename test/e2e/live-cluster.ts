@@ -7,7 +7,6 @@ import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import { raftCluster } from '../../src/api/kinds.ts';
 import { secretNames } from '../../src/controllers/certificates.ts';
 import { clusterNames, ordinalOf } from '../../src/controllers/names.ts';
-import { EtcdClient } from '../../src/etcd/client.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
 import { connect } from '../../src/kube/api-connection.ts';
 import { createClient } from '../../src/kube/client.ts';
@@ -21,6 +20,7 @@ import {
   services,
 } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
+import { patientClient } from '../etcd/client.ts';
 import type { Kubectl } from './kubectl.ts';
 import { clientTls } from './target.ts';
 
@@ -151,7 +151,7 @@ export class LiveCluster {
   async #leads(member: string): Promise<boolean> {
     const { podIP } = (await this.pod(member))?.status ?? {};
     if (podIP === undefined) return false;
-    const client = new EtcdClient({ endpoints: [this.#url(podIP)], deadlineMs: 2_000, ...this.connection() });
+    const client = patientClient({ endpoints: [this.#url(podIP)], deadlineMs: 2_000, ...this.connection() });
     try {
       const { header, leader } = await client.status();
       return header?.memberId === leader;

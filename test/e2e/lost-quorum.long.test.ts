@@ -13,13 +13,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { raftRecovery } from '../../src/api/kinds.ts';
 import type { RaftRecoveryStatus } from '../../src/api/recovery.ts';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
+import { patientClient } from '../etcd/client.ts';
 import { NODE_NAME } from '../kubernetes/credentials.ts';
 import { etcdArchive } from '../kubernetes/etcd-image.ts';
 import { FurtherNode, furtherTaint, PLACED, placeVolume } from '../kubernetes/further-nodes.ts';
 import { versions } from '../kubernetes/parts.ts';
 import { silent } from '../kubernetes/progress.ts';
-import { until } from '../node/members.ts';
+import { until } from '../until.ts';
 import { digestOfBulk, megabytes, pairs, writeBulk } from './bulk.ts';
 import { writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
@@ -116,10 +117,10 @@ class Disaster {
   /** A busy machine can cost a cluster its leader at any moment, so `work` is repeated until it succeeds. */
   #with<T>(what: string, url: string, work: (client: EtcdClient) => Promise<T>): Promise<T> {
     const once = async () => {
-      const client = new EtcdClient({ endpoints: [url], deadlineMs: 60_000, ...this.cluster.connection() });
+      const client = patientClient({ endpoints: [url], ...this.cluster.connection() });
       return work(client).finally(() => client.close());
     };
-    return until(what, once, patienceMs);
+    return until(what, once);
   }
 
   /** Resolves when the cluster has its data, and clients write. */
@@ -129,7 +130,7 @@ class Disaster {
     await cluster.calm(3);
     const url = (await cluster.urls())[1]!;
     const write = () => writeData({ url, ...cluster.connection() }, 'data', 300);
-    this.#data = (await until('the data to be written', write, patienceMs)).expected;
+    this.#data = (await until('the data to be written', write)).expected;
     this.#bulk = await this.#with('the bulk of the data to be written', url, writeBulk);
     this.#writers = new Writers(cluster);
     await this.moreWrites();
@@ -141,7 +142,7 @@ class Disaster {
   async moreWrites(): Promise<void> {
     const now = Date.now();
     const isDone = async () => this.#acknowledged.filter(({ sentAt }) => sentAt > now).length >= 20;
-    await until(`writes to ${this.cluster.name}`, isDone, patienceMs);
+    await until(`writes to ${this.cluster.name}`, isDone);
   }
 
   /**
@@ -149,7 +150,7 @@ class Disaster {
    * acknowledge writes that it lacks. Resolves to what undoes the separation.
    */
   async fallBehind(): Promise<readonly (() => Promise<void>)[]> {
-    await until(`${this.survivor} to lead`, () => this.#leads(), patienceMs);
+    await until(`${this.survivor} to lead`, () => this.#leads());
     const address = (await this.cluster.pod(this.survivor))!.status!.podIP!;
     const undo = await Promise.all(nodes.map((node) => node.separateFrom(address)));
     await this.moreWrites();
@@ -159,7 +160,7 @@ class Disaster {
   /** Whether the survivor leads. If not, the leader is asked to hand over to it. */
   async #leads(): Promise<boolean> {
     const connection = this.cluster.connection();
-    const clients = (await this.cluster.urls()).map((url) => new EtcdClient({ endpoints: [url], ...connection }));
+    const clients = (await this.cluster.urls()).map((url) => patientClient({ endpoints: [url], ...connection }));
     try {
       const { header, leader } = await clients[1]!.status();
       if (leader === header!.memberId) return true;
@@ -189,7 +190,7 @@ class Disaster {
       // On a busy machine the survivor can miss an answer between the last two commands.
       return text.includes('NeedsAcknowledgement') && text;
     };
-    const printed = await until('the recovery to ask', look, patienceMs);
+    const printed = await until('the recovery to ask', look);
     this.#say(`the recovery asks to accept the loss ${seconds(this.#cutAt, Date.now())} after the cut`);
     expect(printed).toMatch(/ (lose-\S+) .* To go on: kubectl patch raftrecovery .*"acknowledge":"\1"}}'$/m);
     for (const [at, member] of this.lost.entries())
@@ -198,23 +199,19 @@ class Disaster {
 
   async accept(): Promise<void> {
     const asked = () => this.#recovery().then((status) => status.acknowledge);
-    let value = await until('the value to acknowledge', asked, patienceMs);
+    let value = await until('the value to acknowledge', asked);
     const acceptedAt = Date.now();
     const withValue = (text: string) => text.replaceAll('lose-4s-9f3c1a', value);
-    const begun = until(
-      'the recovery to begin',
-      async () => {
-        const status = await this.#recovery();
-        if (status.startTime !== undefined) return status;
-        // On a busy machine the survivor can miss an answer, which changes the facts. The manual says to take the new value then.
-        if (status.acknowledge === undefined || status.acknowledge === value) return undefined;
-        value = status.acknowledge;
-        this.#say(`the value to acknowledge has changed to ${value}`);
-        await this.#reader.type(withValue(accept.split('\n')[0]!));
-        return undefined;
-      },
-      patienceMs,
-    );
+    const begun = until('the recovery to begin', async () => {
+      const status = await this.#recovery();
+      if (status.startTime !== undefined) return status;
+      // On a busy machine the survivor can miss an answer, which changes the facts. The manual says to take the new value then.
+      if (status.acknowledge === undefined || status.acknowledge === value) return undefined;
+      value = status.acknowledge;
+      this.#say(`the value to acknowledge has changed to ${value}`);
+      await this.#reader.type(withValue(accept.split('\n')[0]!));
+      return undefined;
+    });
     const steps = new Map<string | undefined, string>();
     const hasOpened = async () => {
       const { state } = await this.#recovery();
@@ -226,11 +223,11 @@ class Disaster {
     [this.#accepted] = await Promise.all([
       begun,
       this.#reader.type(withValue(accept)),
-      until('clients to be let in', hasOpened, patienceMs),
+      until('clients to be let in', hasOpened),
     ]);
     this.#say([...steps.values()].slice(1).join(', '));
     const first = async () => this.#acknowledged.find(({ clusterId }) => clusterId !== this.#oldId);
-    this.#firstWriteAt = (await until('a write after the recovery', first, patienceMs)).at;
+    this.#firstWriteAt = (await until('a write after the recovery', first)).at;
     this.#say(`the first write ${seconds(acceptedAt, this.#firstWriteAt)} after the loss was accepted`);
   }
 

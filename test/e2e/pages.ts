@@ -1,7 +1,7 @@
 /** Follows pages of the manual: types their commands into a shell, unchanged. */
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { newFolder } from '../folder.ts';
 import { run } from '../kubernetes/command.ts';
 import { tool } from '../kubernetes/go-build.ts';
 
@@ -40,7 +40,7 @@ export class Reader {
     files: readonly string[] = [],
   ): Promise<Reader> {
     const tools = await Promise.all([tool('kubectl'), tool('helm'), tool('etcdctl'), tool('etcdutl')]);
-    const folder = mkdtempSync(join(tmpdir(), 'raftsman-reader-'));
+    const folder = newFolder();
     const path = [...tools.map((file) => dirname(file)), process.env['PATH']].join(':');
     const reader = new Reader(folder, path, places);
     copyFileSync(kubeconfig, reader.kubeconfig);

@@ -8,8 +8,8 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { leafOf } from '../../src/clusters/tls/certificate-names.ts';
 import { issueLeaf, newAuthority } from '../../src/clusters/tls/x509.ts';
-import { until } from '../node/members.ts';
 import { openTab, startChromium } from '../page/browser.ts';
+import { until } from '../until.ts';
 import type { Kubectl } from './kubectl.ts';
 import { example, kubeconfig, newNamespace, ready, removeNamespace } from './namespace.ts';
 import { commandsOf, pageOf, Reader } from './pages.ts';
@@ -31,10 +31,9 @@ const inTerminal = async (line: string, keys = '') =>
     .split(/[\r\n]+/);
 const json = async (line: string) => JSON.parse(await type(`${line} -o json`));
 /** A busy machine can cost a cluster its leader at any moment. */
-const etcdctl = (words: string) =>
-  until(words, () => type(`kubectl raftsman connect demo -- etcdctl ${words}`), patienceMs);
+const etcdctl = (words: string) => until(words, () => type(`kubectl raftsman connect demo -- etcdctl ${words}`));
 const healthy = () =>
-  until('a healthy cluster', async () => (await json('kubectl raftsman status demo')).state === 'Healthy', patienceMs);
+  until('a healthy cluster', async () => (await json('kubectl raftsman status demo')).state === 'Healthy');
 
 /** A command that goes on, and all that it has printed so far. */
 function begin(...args: string[]): { readonly child: ChildProcess; said(): string } {
@@ -89,7 +88,7 @@ test('connect gives etcdctl, or a small client that prints the same, and leaves 
   await type('mkdir few; ln -s $(command -v kubectl node sh) few');
   const path = '$PWD/bin:$PWD/few';
   const small = (words: string) =>
-    until(words, () => type(`PATH=${path} kubectl raftsman connect demo -- etcdctl ${words}`), patienceMs);
+    until(words, () => type(`PATH=${path} kubectl raftsman connect demo -- etcdctl ${words}`));
   expect(await type(`PATH=${path} kubectl raftsman connect demo -- sh -c 'command -v etcdctl'`)).toContain(
     'raftsman-connect-',
   );
@@ -150,7 +149,7 @@ test('snapshot and compact print their object, or create it and wait', async () 
 test('move-leader lets another member lead, which status --watch follows', async () => {
   await healthy();
   const watch = begin('status', 'demo', '--watch', '-o', 'json');
-  const { leader, previousLeader } = await until('a move', () => json('kubectl raftsman move-leader demo'), patienceMs);
+  const { leader, previousLeader } = await until('a move', () => json('kubectl raftsman move-leader demo'));
   expect(leader).not.toBe(previousLeader);
   await until('the watch', async () => watch.said().includes(`"leader":"${leader}"`));
   watch.child.kill();
@@ -194,7 +193,7 @@ test('restore --into makes a second cluster, and one that is gone needs a size',
     keys: 2,
   });
   const read = () => type('kubectl raftsman connect copy -- etcdctl get / --prefix');
-  expect(await until('the copy', read, patienceMs)).toBe('/shop/a\n1\n/shop/b\ntwo words\n');
+  expect(await until('the copy', read)).toBe('/shop/a\n1\n/shop/b\ntwo words\n');
   await type('kubectl delete raftcluster copy');
 });
 
@@ -285,26 +284,21 @@ test('recover shows the loss, and goes on only with its value. Meanwhile logs --
   const line = await until(
     'the advice',
     async () => (await troubles()).find(({ title }: { title: string }) => title === 'The majority is lost')?.command,
-    patienceMs,
   );
   expect(line).toBe('kubectl raftsman recover demo -n e2e-plugin');
   expect(await tried(`${line} --acknowledge lose-1s-abcdef`)).toMatch(
     /demo-1 has .*stands for other facts than these/s,
   );
   // The facts change while the lost members' pods come and go.
-  await until(
-    'the recovery',
-    async () => {
-      const [again] = /kubectl raftsman recover .*--acknowledge \S+/.exec(await tried(line)) ?? [line];
-      return /takes writes|has all its/.test(await type(`COLUMNS=500 ${again}`));
-    },
-    patienceMs,
-  );
+  await until('the recovery', async () => {
+    const [again] = /kubectl raftsman recover .*--acknowledge \S+/.exec(await tried(line)) ?? [line];
+    return /takes writes|has all its/.test(await type(`COLUMNS=500 ${again}`));
+  });
   expect(await kubectl.list('raftrecoveries')).toHaveLength(1);
   const env = Object.entries(variables)
     .map((pair) => pair.join('='))
     .join(' ');
-  expect(await until('the same port', () => type(`${env} etcdctl get / --prefix`), patienceMs)).toBe(
+  expect(await until('the same port', () => type(`${env} etcdctl get / --prefix`))).toBe(
     '/later\n1\n/shop/b\ntwo words\n',
   );
   await until(

@@ -8,7 +8,7 @@ import { expect, test } from '@jest/globals';
 import { type Product, products } from '../../src/api/external.ts';
 import type { Admin } from '../engines/products/real-servers.ts';
 import { productPrograms, productVersions } from '../kubernetes/products.ts';
-import { until } from '../node/members.ts';
+import { until } from '../until.ts';
 import { operatorMetrics } from './install.ts';
 import { condition, type Kubectl } from './kubectl.ts';
 import { kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
@@ -81,7 +81,7 @@ test.concurrent.each([...products])(
       await pod.burn();
       // This is what the alert RaftClusterQuorumLost looks at.
       const isDown = `raftsman_cluster_available{namespace="${name}",raftcluster="theirs"} 0`;
-      await until('the metric of the alert', async () => (await operatorMetrics(kubectl)).includes(isDown), patienceMs);
+      await until('the metric of the alert', async () => (await operatorMetrics(kubectl)).includes(isDown));
 
       const second = await pod.begin();
       await second.put('only-in-the-new-one', 'is lost');

@@ -1,6 +1,7 @@
 /** Clients that write all the time, one to each address that a cluster ever had. They note every write that is acknowledged. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
+import { patientClient } from '../etcd/client.ts';
 import type { LiveCluster } from './live-cluster.ts';
 
 export interface Acknowledged {
@@ -41,7 +42,7 @@ export class Writers {
   async #write(url: string, writer: number): Promise<void> {
     let client: EtcdClient | undefined;
     for (let n = 0; this.#goesOn; n++) {
-      client ??= new EtcdClient({ endpoints: [url], deadlineMs: 3_000, ...this.#cluster.connection() });
+      client ??= patientClient({ endpoints: [url], deadlineMs: 3_000, ...this.#cluster.connection() });
       const key = `${WRITTEN}${writer}/${String(n).padStart(6, '0')}`;
       const sentAt = Date.now();
       const answer = await client.put({ key: Buffer.from(key), value: Buffer.from(key) }).catch(() => undefined);

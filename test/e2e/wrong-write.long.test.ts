@@ -5,10 +5,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { apiVersion } from '../../src/api/meta.ts';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
 import { accepts } from '../../src/jobs/start-order.ts';
-import { until } from '../node/members.ts';
+import { patientClient } from '../etcd/client.ts';
 import { type S3Server, startS3 } from '../stores/versitygw.ts';
+import { until } from '../until.ts';
 import { BULK, digestOfBulk, megabytes, writeBulk } from './bulk.ts';
 import { digest, type KeyValue, readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
@@ -68,7 +69,7 @@ class Writer {
     let client: EtcdClient | undefined;
     for (let n = 0; this.#goesOn; n++) {
       if (client === undefined && !(await isReached(cluster.endpoints(0)[0]))) continue;
-      client ??= new EtcdClient({ endpoints: cluster.endpoints(0), deadlineMs: 1_000, ...cluster.connection() });
+      client ??= patientClient({ endpoints: cluster.endpoints(0), deadlineMs: 1_000, ...cluster.connection() });
       const key = `all-the-time/${String(n).padStart(6, '0')}`;
       const answer = await client.put({ key: Buffer.from(key), value: Buffer.from('x') }).catch(() => undefined);
       if (answer) this.confirmed.push({ key, revision: answer.header!.revision, at: performance.now() });
@@ -140,17 +141,19 @@ test.each(['Embedded', 'Etcd'])(
     const writers: Writer[] = [];
     const say = (text: string) => process.stdout.write(`${type}${megabytes > 0 ? `, ${megabytes} MB` : ''}: ${text}\n`);
     const withClient = <T>(work: (client: EtcdClient) => Promise<T>) => {
-      const client = new EtcdClient({ endpoints: cluster.endpoints(0), deadlineMs: 60_000, ...cluster.connection() });
+      const client = patientClient({ endpoints: cluster.endpoints(0), ...cluster.connection() });
       return work(client).finally(() => client.close());
     };
     const bulkNow = () => until('the bulk of the data to be read', () => withClient(digestOfBulk));
     try {
       await reader.type(`kubectl config set-context --current --namespace ${kubectl.namespace}`);
       const [restore, undo] = commandsOf(pageOf('docs/recovery.md'), 'Keys were deleted or overwritten');
-      const bulk = await until('the bulk of the data to be written', () => withClient(writeBulk), 600_000);
+      const bulk = await until('the bulk of the data to be written', () => withClient(writeBulk), {
+        withinMs: 600_000,
+      });
       const known = await onCluster(kubectl, name, async (target) => {
         await writeData(target, 'data', 300);
-        const client = new EtcdClient({ endpoints: [target.url], ...(target.tls ? { tls: target.tls } : {}) });
+        const client = patientClient({ endpoints: [target.url], ...(target.tls ? { tls: target.tls } : {}) });
         await client.put({ key: Buffer.from(shop), value: Buffer.from('the shop') });
         const items = (await readAll(target)).items;
         await client.deleteRange({ key: Buffer.from(shop) });

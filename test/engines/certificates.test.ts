@@ -1,11 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { withCertificates, withCredentials } from '../../src/engines/endpoints.ts';
+import { newFolder } from '../folder.ts';
 
-const root = mkdtempSync(join(tmpdir(), 'raftsman-certificates-'));
-afterAll(() => rmSync(root, { recursive: true }));
+const root = newFolder();
 
 function folder(name: string): string {
   const path = join(root, name);

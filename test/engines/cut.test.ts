@@ -1,9 +1,7 @@
 /** States that are taken back to an earlier revision, against the store that had that revision. */
-import { mkdtempSync, rmSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { KeyHash } from '../../src/archive/key-hash.ts';
 import { writeAll } from '../../src/durable-files.ts';
@@ -16,10 +14,10 @@ import { restoreStore } from '../../src/mvcc/restore.ts';
 import { MvccStore } from '../../src/mvcc/store.ts';
 import { readEtcdState } from '../../src/node/state/etcd-state.ts';
 import { sampleMeta } from '../archive/samples.ts';
+import { newFolder } from '../folder.ts';
 import { all, anyDelete, anyPut, anyTxn, hashOf, put, range } from '../mvcc/operations.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-cut-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = newFolder();
 
 const anyLease = fc.constantFrom('7', '-8');
 const anyChange = fc.oneof(

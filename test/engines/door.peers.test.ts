@@ -10,7 +10,8 @@ import { methods } from '../../src/etcd/methods.ts';
 import { putOp } from '../../src/etcd/requests.ts';
 import { shutId } from '../../src/lineage.ts';
 import { patientClient } from '../etcd/client.ts';
-import { bytes, TestCluster, until } from '../node/members.ts';
+import { bytes, TestCluster } from '../node/members.ts';
+import { until } from '../until.ts';
 import { Pods } from './etcd/pods.ts';
 
 interface Members {

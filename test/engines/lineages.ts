@@ -1,6 +1,5 @@
 /** What holds for members of every engine when other data take the place of a cluster's, under clients that write on. */
-import { mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import type { Endpoint, Engine, EngineError } from '../../src/engines/engine.ts';
@@ -10,7 +9,9 @@ import { methods } from '../../src/etcd/methods.ts';
 import { runJob } from '../../src/jobs/job-command.ts';
 import { type Lineage, raisedAbove } from '../../src/lineage.ts';
 import { patientClient } from '../etcd/client.ts';
-import { bytes, textOf, until } from '../node/members.ts';
+import { newFolder } from '../folder.ts';
+import { bytes, textOf } from '../node/members.ts';
+import { until } from '../until.ts';
 import { volumeStore } from './etcd/pods.ts';
 
 /** Three members, each with a disk of its own. */
@@ -210,7 +211,7 @@ export async function joinWithoutData(members: Members, code: string): Promise<v
 export async function takeUpArchive(members: Members, number: number): Promise<void> {
   const { engine, names } = members;
   const client = clientOf(members);
-  const store = mkdtempSync(join(tmpdir(), 'raftsman-store-'));
+  const store = newFolder();
   try {
     const { header } = await client.put({ key: bytes('wanted'), value: bytes('1') });
     const wanted = header!.revision;

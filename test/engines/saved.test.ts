@@ -1,10 +1,9 @@
 /** Reads what `etcdctl snapshot save` wrote from embedded members, makes archives of it, and starts clusters from them. */
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { Fingerprint } from '../../src/engines/engine.ts';
 import { runJob } from '../../src/jobs/job-command.ts';
@@ -13,10 +12,11 @@ import { archive } from '../cli/run.ts';
 import { patientClient } from '../etcd/client.ts';
 import { saveAs } from '../etcd/saved.ts';
 import { startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { everyKey, openData } from '../node/data.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-saved-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = newFolder();
+
 const place = (name: string): string => join(folder, name);
 
 let held: Fingerprint;

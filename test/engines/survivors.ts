@@ -10,7 +10,8 @@ import type { EngineError, MemberStatus } from '../../src/engines/engine.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { type LastWords, type Lineage, raisedAbove, wordsIn } from '../../src/lineage.ts';
 import { patientClient } from '../etcd/client.ts';
-import { bytes, textOf, until } from '../node/members.ts';
+import { bytes, textOf } from '../node/members.ts';
+import { until } from '../until.ts';
 import type { Members } from './lineages.ts';
 
 const clientOf = (members: Members, names: readonly string[]): EtcdClient =>

@@ -1,14 +1,13 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { profileOf } from '../../src/engines/register.ts';
 import { runPrepare } from '../../src/jobs/prepare-command.ts';
 import { runNode } from '../../src/node/start/process.ts';
+import { newFolder } from '../folder.ts';
 import { tool } from '../kubernetes/go-build.ts';
 import { Chance } from '../soak/random.ts';
 import { kept } from './kept.ts';
@@ -33,8 +32,7 @@ function textOf(chance: Chance): string {
   return `${'x'.repeat(chance.below(3) * 700)}${parts.join('')}${chance.pick(glue)}`;
 }
 
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-words-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = newFolder();
 
 async function saidByNode(argv: readonly string[], environment: NodeJS.ProcessEnv = {}): Promise<string> {
   let said = '';

@@ -1,7 +1,5 @@
-import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
@@ -14,6 +12,8 @@ import { verifyFound } from '../../src/engines/verify-found.ts';
 import { archive } from '../cli/run.ts';
 import { buildProgram, perform } from '../compat/go-program.ts';
 import { patientClient } from '../etcd/client.ts';
+import { etcdctl } from '../etcd/etcdctl.ts';
+import { newFolder } from '../folder.ts';
 import { etcdVersions, oldestEtcd } from '../kubernetes/parts.ts';
 import { Pods, volumeStore } from './etcd/pods.ts';
 import { SecuredEtcd } from './etcd/secured.ts';
@@ -66,19 +66,15 @@ describe.each([five, newest, seven])('files of etcd %s', (version) => {
         ),
       );
     }
-    const ctl = (...args: string[]) =>
-      execFileSync(pods.tools.etcdctl, ['--endpoints', url, ...args], {
-        encoding: 'utf8',
-        stdio: ['ignore', 'pipe', 'ignore'],
-      });
-    ctl('del', '--prefix', '/registry/events/1');
-    const lease = /lease ([0-9a-f]+)/.exec(ctl('lease', 'grant', '3600'))![1]!;
-    ctl('put', `--lease=${lease}`, 'with a lease', 'x');
-    ctl('put', 'large', 'y'.repeat(100_000));
-    ctl('compact', '2000', '--physical');
+    const ctl = (...args: string[]) => etcdctl(pods.tools.etcdctl, url, args);
+    await ctl('del', '--prefix', '/registry/events/1');
+    const lease = /lease ([0-9a-f]+)/.exec(await ctl('lease', 'grant', '3600'))![1]!;
+    await ctl('put', `--lease=${lease}`, 'with a lease', 'x');
+    await ctl('put', 'large', 'y'.repeat(100_000));
+    await ctl('compact', '2000', '--physical');
     client.close();
     const file = join(pods.folder, 'saved.db');
-    ctl('snapshot', 'save', file);
+    await ctl('snapshot', 'save', file);
     saved = readFileSync(file);
     fingerprint = await pods.engine.fingerprint(pods.endpoint('e-0'));
     await pods.kill('e-0');
@@ -118,7 +114,7 @@ describe.each([five, newest, seven])('files of etcd %s', (version) => {
   });
 
   test('from a stopped member become an archive, and a cluster with the same data', async () => {
-    const store = mkdtempSync(join(tmpdir(), 'raftsman-store-'));
+    const store = newFolder();
     const { list } = volumeStore(store);
     const target = await Pods.of({ version, archive: { key: 'a.snap', env: list, volumeMounts: [], volumes: [] } });
     try {
@@ -139,7 +135,6 @@ describe.each([five, newest, seven])('files of etcd %s', (version) => {
       expect(again.facts).toMatchObject({ ...fingerprint, revision });
     } finally {
       await target.close();
-      rmSync(store, { recursive: true, force: true });
     }
   });
 

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
@@ -11,6 +10,7 @@ import { Seal } from '../../src/engines/etcd/snapshot-file.ts';
 import { openFoundFile } from '../../src/engines/found/found-file.ts';
 import { verifyFound } from '../../src/engines/verify-found.ts';
 import { archiveOf, goodPieces } from '../archive/samples.ts';
+import { newFolder } from '../folder.ts';
 
 async function verdict(bytes: Uint8Array): Promise<string> {
   try {
@@ -62,24 +62,21 @@ describe('a file that users mistake for a snapshot', () => {
 });
 
 test('a database that is written to while it is read is refused, with advice', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'raftsman-found-'));
-  try {
-    const path = join(folder, 'member/snap/db');
-    mkdirSync(dirname(path), { recursive: true });
-    const pages = Buffer.alloc(65_536);
-    pages.writeUInt32LE(0xed0cdaed, 16);
-    writeFileSync(path, pages);
-    const stopped = openFoundFile(folder);
-    await expect(stopped).rejects.toThrow(
-      `${path}: the snapshot is not a good bbolt file: neither of its meta pages is whole`,
-    );
-    const running = openFoundFile(folder, { onProgress: () => appendFileSync(path, 'more') });
-    await expect(running).rejects.toThrow(
-      `${path}: it was written to while it was read, so its etcd runs: take a snapshot`,
-    );
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const folder = newFolder();
+
+  const path = join(folder, 'member/snap/db');
+  mkdirSync(dirname(path), { recursive: true });
+  const pages = Buffer.alloc(65_536);
+  pages.writeUInt32LE(0xed0cdaed, 16);
+  writeFileSync(path, pages);
+  const stopped = openFoundFile(folder);
+  await expect(stopped).rejects.toThrow(
+    `${path}: the snapshot is not a good bbolt file: neither of its meta pages is whole`,
+  );
+  const running = openFoundFile(folder, { onProgress: () => appendFileSync(path, 'more') });
+  await expect(running).rejects.toThrow(
+    `${path}: it was written to while it was read, so its etcd runs: take a snapshot`,
+  );
 });
 
 test('a seal is found and checked however the bytes are divided', () => {

@@ -1,6 +1,6 @@
 /** Cancelled calls of a client do not disturb its other calls on the same connection. */
 import { afterEach, expect, test } from '@jest/globals';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import { patientClient } from './client.ts';
 import { startSingle } from './single.ts';
 
 const ending: (() => unknown)[] = [];
@@ -11,7 +11,7 @@ afterEach(async () => {
 test('thousands of cancelled reads do not disturb puts on the same connection', async () => {
   const member = await startSingle();
   ending.push(() => member.close());
-  const client = new EtcdClient({ endpoints: [member.url], deadlineMs: 60_000 });
+  const client = patientClient({ endpoints: [member.url] });
   ending.push(() => client.close());
   // Reads wait, as on a member that cannot reach a quorum.
   let [reading, awaited, onAll] = [0, 0, () => {}];

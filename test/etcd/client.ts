@@ -1,12 +1,8 @@
 import { EtcdClient, type EtcdClientOptions } from '../../src/etcd/client.ts';
 
-/**
- * For tests in which the answer matters and not the time. Other tests use the processors and the disk as well, and the cluster may need a
- * new leader.
- */
-export function patientClient(options: EtcdClientOptions): EtcdClient {
-  return new EtcdClient({ deadlineMs: 20_000, ...options });
-}
+/** Other tests use the processors and the disk as well, and a cluster may need a new leader. */
+export const answerWithinMs = 60_000;
 
-/** The same for etcdctl. It gives a user's sign-in only the time for dialing, which is 2 s by default. */
-export const patientFlags = ['--command-timeout=30s', '--dial-timeout=30s'];
+/** The client of all tests. Only a test that expects no answer, or that is about deadlines, sets `deadlineMs`. */
+export const patientClient = (options: EtcdClientOptions): EtcdClient =>
+  new EtcdClient({ deadlineMs: answerWithinMs, ...options });

@@ -1,8 +1,8 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { clampNumbers, generate } from '../../src/etcd/generate.ts';
+import { newFolder } from '../folder.ts';
 
 const committed = join(import.meta.dirname, '../../src/etcd/gen');
 
@@ -11,12 +11,9 @@ function files(folder: string): Record<string, string> {
 }
 
 function inFolder(use: (folder: string) => void): void {
-  const folder = mkdtempSync(join(tmpdir(), 'raftsman-gen-'));
-  try {
-    use(folder);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const folder = newFolder();
+
+  use(folder);
 }
 
 test('the committed code is the generator’s output for the protos', () =>

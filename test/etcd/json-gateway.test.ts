@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import { patientClient } from './client.ts';
 import { type Single, startSingle } from './single.ts';
 
 let single: Single;
@@ -18,7 +18,7 @@ async function post(path: string, body: unknown): Promise<{ status: number; body
 
 describe('JSON on the port of gRPC', () => {
   test('a key written over one protocol is read over the other', async () => {
-    const client = new EtcdClient({ endpoints: [single.url] });
+    const client = patientClient({ endpoints: [single.url] });
     try {
       const put = await post('/v3/kv/put', { key: base64('one'), value: base64('1') });
       expect(put).toMatchObject({

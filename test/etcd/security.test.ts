@@ -2,9 +2,10 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:tls';
 import { expect, test } from '@jest/globals';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
 import { newAuthority } from '../kubernetes/certificates.ts';
 import { clientOf, serving } from '../node/tls-files.ts';
+import { patientClient } from './client.ts';
 
 const range = (client: EtcdClient) => client.range({ key: Buffer.from('key') });
 const status = (client: EtcdClient) => client.status();
@@ -20,7 +21,7 @@ test.each([
   const server = createServer({ cert, key, ALPNProtocols: ['h2'], ecdhCurve }, (socket) => socket.destroy());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
-  const client = new EtcdClient({ endpoints: [`https://127.0.0.1:${port}`], tls: clientOf(authority) });
+  const client = patientClient({ endpoints: [`https://127.0.0.1:${port}`], tls: clientOf(authority) });
   const handshake = new Promise((resolve) => {
     server.once('secureConnection', () => resolve('done'));
     server.once('tlsClientError', resolve);

@@ -5,12 +5,13 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
 import type { RangeResponse } from '../../src/etcd/gen/rpc.ts';
 import { frameType } from '../../src/etcd/http2/frames.ts';
 import { healthMethods, methods } from '../../src/etcd/methods.ts';
 import { unary } from '../../src/etcd/routes.ts';
 import { type EtcdServer, serveEtcd } from '../../src/etcd/server.ts';
+import { patientClient } from './client.ts';
 import { ask, begin, callOf, clientOf, endAll, framed, frameOf, messageOf, rawOf, well } from './http2/clients.ts';
 
 const servers: EtcdServer[] = [];
@@ -29,7 +30,7 @@ async function serve(range: () => Promise<RangeResponse>, listener: 'own' | 'han
     secureServer: (onConnection) => createServer((socket: Socket) => onConnection(socket)),
   });
   servers.push(server);
-  const client = new EtcdClient({ endpoints: [server.urls[0]!.replace('https', 'http')], deadlineMs: 60_000 });
+  const client = patientClient({ endpoints: [server.urls[0]!.replace('https', 'http')] });
   clients.push(client);
   return client;
 }

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { Client, credentials, status } from '@grpc/grpc-js';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
 import { EtcdError, etcdError } from '../../src/etcd/errors.ts';
 import {
   type RequestOp,
@@ -11,6 +11,7 @@ import {
 } from '../../src/etcd/gen/rpc.ts';
 import { paddedSize, SealedState } from '../../src/etcd/maintenance-stream.ts';
 import { KeyValues } from '../../src/node/state/kv.ts';
+import { patientClient } from './client.ts';
 import { type Single, startSingle } from './single.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -21,7 +22,7 @@ let single: Single;
 let client: EtcdClient;
 beforeAll(async () => {
   single = await startSingle();
-  client = new EtcdClient({ endpoints: [single.url] });
+  client = patientClient({ endpoints: [single.url] });
 });
 afterEach(() => {
   single.refuse = undefined;
@@ -335,10 +336,10 @@ describe('the client', () => {
     const { port } = closed.address() as { port: number };
     closed.close();
     await once(closed, 'close');
-    const both = new EtcdClient({ endpoints: [`http://127.0.0.1:${port}`, single.url] });
+    const both = patientClient({ endpoints: [`http://127.0.0.1:${port}`, single.url] });
     expect((await both.put({ key: bytes('k'), value: bytes('v') })).header).toBeDefined();
     both.close();
-    const none = new EtcdClient({ endpoints: [`http://127.0.0.1:${port}`] });
+    const none = patientClient({ endpoints: [`http://127.0.0.1:${port}`] });
     expect((await failure(none.range({ key: bytes('k') }))).code).toBe('ETCD_UNREACHABLE');
     none.close();
   });
@@ -348,7 +349,7 @@ describe('the client', () => {
     const silent = createServer((socket) => sockets.add(socket)).listen(0, '127.0.0.1');
     await once(silent, 'listening');
     const url = `http://127.0.0.1:${(silent.address() as { port: number }).port}`;
-    const waiting = new EtcdClient({ endpoints: [url], deadlineMs: 150 });
+    const waiting = patientClient({ endpoints: [url], deadlineMs: 150 });
     expect((await failure(waiting.status())).code).toBe('ETCD_DEADLINE_EXCEEDED');
     expect((await failure(waiting.snapshot())).code).toBe('ETCD_DEADLINE_EXCEEDED');
     const signal = AbortSignal.timeout(20);
@@ -362,7 +363,7 @@ describe('the client', () => {
   test.each(['https://h', 'h:1', 'ftp://h:1', 'http://h', 'http://h:1/path', ''])(
     'refuses the endpoint "%s"',
     (url) => {
-      expect(() => new EtcdClient({ endpoints: [url] })).toThrow(
+      expect(() => patientClient({ endpoints: [url] })).toThrow(
         expect.objectContaining({ code: 'ETCD_INVALID_ENDPOINT' }),
       );
     },

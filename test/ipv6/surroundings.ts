@@ -1,9 +1,9 @@
 /** Runs a test program without IPv4, not even 127.0.0.1, as on a Kubernetes that has only IPv6. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { newFolder } from '../folder.ts';
 import { here } from './pods.ts';
 
 /** Mounts, network devices and processes belong to the namespaces, and disappear with their first process. */
@@ -27,7 +27,7 @@ exec "$@"
 
 /** Resolves to the exit status and the output. */
 export async function runWithoutIPv4(program: string): Promise<{ code: number | null; output: string }> {
-  const folder = await mkdtemp(join(tmpdir(), 'raftsman-ipv6-'));
+  const folder = newFolder();
   const words = [process.execPath, '--disable-warning=ExperimentalWarning', program];
   const child = spawn('unshare', [...apart, 'sh', '-c', prepare, folder, ...words], {
     // Clusters of the machine cannot be seen from there. With the usual folder, they would be taken for dead and removed.

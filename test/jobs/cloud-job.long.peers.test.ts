@@ -1,9 +1,7 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Environment, StoreSpec } from '../../src/stores/store.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { startAzurite } from '../stores/azurite.ts';
 import { startFakeGcs } from '../stores/fake-gcs.ts';
 import { startGoogleTokens } from '../stores/google-tokens.ts';
@@ -13,13 +11,12 @@ let member: Single;
 let folder: string;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-cloud-job-'));
+  folder = newFolder();
   member = await startSingle();
   await fill(member, 12);
 });
 afterAll(async () => {
   await member?.close();
-  await rm(folder, { recursive: true, force: true });
 });
 
 /** The whole life of an archive, through the Jobs of its store. */

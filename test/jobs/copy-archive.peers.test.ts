@@ -1,5 +1,4 @@
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 import type { TakenFacts } from '../../src/archive/types.ts';
@@ -7,6 +6,7 @@ import { runJob } from '../../src/jobs/job-command.ts';
 import { type ArchiveResult, type Outcome, parseOutcome } from '../../src/jobs/result.ts';
 import { S3Store } from '../../src/stores/s3.ts';
 import { collect, sampleMeta, sampleState, stream, written } from '../archive/samples.ts';
+import { newFolder } from '../folder.ts';
 import { type CuttingProxy, startCuttingProxy } from '../stores/cutting-proxy.ts';
 import { type S3Server, startS3 } from '../stores/versitygw.ts';
 import { startRefusingFront } from './refusing-front.ts';
@@ -35,7 +35,7 @@ async function sideOf(user: string): Promise<Side> {
 }
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-copy-'));
+  folder = newFolder();
   [near, away] = await Promise.all([sideOf('near'), sideOf('away')]);
   const facts = { ...(sampleMeta(0).raftsman as TakenFacts), hash: 'c0ffee'.repeat(8) };
   bytes = await written(sampleState(size), { raftsman: facts });
@@ -51,7 +51,6 @@ afterAll(async () => {
     await side?.way.close();
     await side?.server.close();
   }
-  await rm(folder, { recursive: true, force: true });
 });
 
 const environmentFor = ({ server }: Side, part: string, endpoint: string) => ({

@@ -1,7 +1,6 @@
-import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 import type { TakenFacts } from '../../src/archive/types.ts';
 import { copy as copyArchive } from '../../src/jobs/copy-archive.ts';
 import { runJob } from '../../src/jobs/job-command.ts';
@@ -10,6 +9,7 @@ import { type ArchiveResult, type Outcome, parseOutcome } from '../../src/jobs/r
 import { environmentOf } from '../../src/stores/source-and-target.ts';
 import { VolumeStore } from '../../src/stores/volume.ts';
 import { hex, mixedState, sampleMeta, written } from '../archive/samples.ts';
+import { newFolder } from '../folder.ts';
 
 let folder: string;
 let bytes: Uint8Array;
@@ -21,12 +21,11 @@ beforeAll(async () => {
   bytes = await written(mixedState(), { raftsman: facts });
 });
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-copy-'));
+  folder = newFolder();
   await put(join('source', first), bytes);
   await mkdir(join(folder, 'target'));
   keys = {};
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 async function put(name: string, content: Uint8Array): Promise<void> {
   await mkdir(dirname(join(folder, name)), { recursive: true });

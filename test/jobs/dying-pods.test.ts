@@ -1,5 +1,4 @@
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { runArchiveJob } from '../../src/jobs/archive-command.ts';
@@ -8,6 +7,7 @@ import { parseFacts } from '../../src/stores/archive-facts.ts';
 import { hex } from '../archive/samples.ts';
 import { patientClient } from '../etcd/client.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { Bucket, Pod } from './dying-pods.ts';
 
 /** If the pod of a Job dies, at any point, the Job creates another one. After that, the store looks as if no pod had died. */
@@ -22,11 +22,10 @@ let folder: string;
 let writes = 0;
 beforeAll(async () => {
   member = await startSingle();
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-dying-pods-'));
+  folder = newFolder();
 });
 afterAll(async () => {
   await member.close();
-  await rm(folder, { recursive: true, force: true });
 });
 
 interface Buckets {

@@ -1,7 +1,6 @@
 /** Snapshots of etcd that other tools have left in a bucket: Jobs verify them, and members start from them. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
@@ -12,11 +11,13 @@ import type { ArchiveResult, JobFailure } from '../../src/jobs/result.ts';
 import type { Environment, StoreSpec } from '../../src/stores/store.ts';
 import { Pods } from '../engines/etcd/pods.ts';
 import { patientClient } from '../etcd/client.ts';
+import { etcdctl } from '../etcd/etcdctl.ts';
+import { newFolder } from '../folder.ts';
 import { openData } from '../node/data.ts';
 import { type S3Server, startS3 } from '../stores/versitygw.ts';
 import { jobsOf, type StoreJob } from './store-jobs.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-found-'));
+const folder = newFolder();
 let source: Pods;
 let server: S3Server;
 let client: S3Client;
@@ -51,7 +52,7 @@ beforeAll(async () => {
   etcd.close();
   held = await source.engine.fingerprint(source.endpoint('e-0'));
   const file = join(folder, 'saved.db');
-  execFileSync(source.tools.etcdctl, ['--endpoints', url, 'snapshot', 'save', file], { stdio: 'ignore' });
+  await etcdctl(source.tools.etcdctl, url, ['snapshot', 'save', file]);
   saved = readFileSync(file);
 
   const { bucket, endpoint, credentials } = server;
@@ -70,7 +71,6 @@ beforeAll(async () => {
 afterAll(async () => {
   client?.destroy();
   await Promise.all([source?.close(), server?.close()]);
-  rmSync(folder, { recursive: true, force: true });
 });
 
 describe('a snapshot that another tool has left in a bucket', () => {

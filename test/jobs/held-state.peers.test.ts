@@ -1,5 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import fc from 'fast-check';
@@ -14,6 +13,7 @@ import { type ArchiveResult, parseOutcome } from '../../src/jobs/result.ts';
 import { collect, modifiedAt, stream, verify } from '../archive/samples.ts';
 import { SecuredEtcd } from '../engines/etcd/secured.ts';
 import { patientClient } from '../etcd/client.ts';
+import { newFolder } from '../folder.ts';
 import { versions } from '../kubernetes/parts.ts';
 
 let etcd: SecuredEtcd;
@@ -21,14 +21,13 @@ let folder: string;
 let memberId: string;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'raftsman-held-'));
+  folder = newFolder();
   etcd = await SecuredEtcd.start();
   for (const words of ['user add ann:secret', 'user add bob:secret', 'role add reader', 'user grant-role bob reader'])
     await etcd.ctl('anybody', ...words.split(' '));
 });
 afterAll(async () => {
   await etcd?.close();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 async function job(...argv: string[]) {

@@ -1,11 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { inHex } from '../../src/archive/checksum.ts';
 import { verifyArchiveFile } from '../../src/archive/file.ts';
 import type { TakenFacts } from '../../src/archive/types.ts';
@@ -22,6 +21,7 @@ import { version } from '../../src/version.ts';
 import { archiveOf, goodPieces, hex, sampleState, written } from '../archive/samples.ts';
 import { patientClient } from '../etcd/client.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 let member: Single;
@@ -40,7 +40,7 @@ beforeAll(async () => {
 afterAll(() => member.close());
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-job-'));
+  folder = newFolder();
   lines = [];
   env = {
     RAFTSMAN_STORE: JSON.stringify({ volume: { claimName: 'claim', path: 'prod' } }),
@@ -49,7 +49,6 @@ beforeEach(async () => {
     RAFTSMAN_PROGRESS_PORT: '0',
   };
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 async function job(...argv: string[]): Promise<{ status: number; outcome: Outcome | undefined }> {
   const status = await runJob(argv, env, { stdout: (text) => lines.push(text), stderr: (text) => lines.push(text) });

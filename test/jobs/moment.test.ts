@@ -1,6 +1,5 @@
 /** Jobs that find a moment of a cluster's past, in its archives or in a running member. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { encodeTimes } from '../../src/archive/revision-times.ts';
@@ -9,6 +8,7 @@ import { revisionAt } from '../../src/jobs/find-moment.ts';
 import type { JobFailure } from '../../src/jobs/result.ts';
 import { patientClient } from '../etcd/client.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { jobsOf, type StoreJob } from './store-jobs.ts';
 
 let folder: string;
@@ -33,7 +33,7 @@ const put = (key: string) => write(client.put({ key: Buffer.from(key), value: Bu
 const remove = (key: string) => write(client.deleteRange({ key: Buffer.from(key) }));
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-moment-'));
+  folder = newFolder();
   job = jobsOf({ volume: { claimName: 'claim' } }, { RAFTSMAN_STORE_MOUNT: folder }, folder);
   member = await startSingle();
   client = patientClient({ endpoints: [member.url] });
@@ -69,7 +69,6 @@ beforeAll(async () => {
 afterAll(async () => {
   client.close();
   await member.close();
-  await rm(folder, { recursive: true, force: true });
 });
 
 const find = (...flags: string[]) => job('moment', '--prefix=ns/demo/', ...flags);

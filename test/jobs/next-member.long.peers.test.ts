@@ -1,6 +1,5 @@
 /** If a member's machine dies while it sends a snapshot, another member sends it seconds later. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { runJob } from '../../src/jobs/job-command.ts';
@@ -10,6 +9,7 @@ import { archive } from '../cli/run.ts';
 import { Pods } from '../engines/etcd/pods.ts';
 import { patientClient } from '../etcd/client.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { startDyingWay } from './dying-way.ts';
 
 let embedded: Single;
@@ -17,7 +17,7 @@ let pods: Pods;
 let folder: string;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'raftsman-next-'));
+  folder = newFolder();
   embedded = await startSingle();
   pods = await Pods.of();
   await pods.form(1);
@@ -30,7 +30,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await pods?.close();
   await embedded?.close();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 async function save(engine: string, endpoints: readonly string[]) {

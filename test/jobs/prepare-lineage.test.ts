@@ -1,9 +1,8 @@
 /** The disk of an etcd member whose cluster gets other data: each state in which a start can find it, on real files. */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { cp, open } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { EtcdFile } from '../../src/engines/embedded/etcd-file.ts';
 import { openEtcdHistory } from '../../src/engines/etcd/etcd-history.ts';
 import { makeMember } from '../../src/engines/etcd/new-member.ts';
@@ -12,6 +11,7 @@ import { runJob } from '../../src/jobs/job-command.ts';
 import type { Lineage } from '../../src/lineage.ts';
 import { MvccStore } from '../../src/mvcc/store.ts';
 import { sampleMeta } from '../archive/samples.ts';
+import { newFolder } from '../folder.ts';
 import { put } from '../mvcc/operations.ts';
 
 const members = ['c-0', 'c-1', 'c-2'];
@@ -19,7 +19,7 @@ const initialCluster = members.map((name) => `${name}=http://${name}:2380`).join
 const last = 1_000_000_000;
 const later = 2_000_000_000;
 
-const samples = mkdtempSync(join(tmpdir(), 'raftsman-lineage-'));
+const samples = newFolder();
 let disk: string;
 /** Data of the first lineage with ten keys, as a member leaves them that clients were kept out of, and one that they were not. */
 beforeAll(async () => {
@@ -35,12 +35,11 @@ beforeAll(async () => {
     });
   }
 });
-afterAll(() => rmSync(samples, { recursive: true, force: true }));
+
 beforeEach(async () => {
-  disk = mkdtempSync(join(tmpdir(), 'raftsman-disk-'));
+  disk = newFolder();
   await cp(join(samples, 'shut'), join(disk, 'etcd'), { recursive: true });
 });
-afterEach(() => rmSync(disk, { recursive: true, force: true }));
 
 const second: Lineage = { number: 2, revision: later, members, origin: { aside: 1, until: last } };
 

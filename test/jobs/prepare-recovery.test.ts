@@ -1,18 +1,8 @@
 /** The disk of an etcd member whose cluster has lost its majority: each state in which a start can find it, on real files. */
-import {
-  appendFileSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { EtcdFile } from '../../src/engines/embedded/etcd-file.ts';
 import { othersIn } from '../../src/engines/etcd/etcd-log.ts';
 import { change, changeOf, entry, entryOf, LogRecords, record } from '../../src/engines/etcd/log-records.ts';
@@ -23,13 +13,14 @@ import { type Lineage, wordsIn } from '../../src/lineage.ts';
 import { MvccStore } from '../../src/mvcc/store.ts';
 import { sampleMeta } from '../archive/samples.ts';
 import { put as putRequest } from '../engines/etcd/log-samples.ts';
+import { newFolder } from '../folder.ts';
 import { put } from '../mvcc/operations.ts';
 
 const members = ['c-0', 'c-1', 'c-2'];
 const initialCluster = members.map((name) => `${name}=http://${name}:2380`).join(',');
 const revision = 1_000_000_000;
 
-const sample = mkdtempSync(join(tmpdir(), 'raftsman-survivor-'));
+const sample = newFolder();
 let disk: string;
 /** A member with ten keys in its database, and one more write in its log. */
 beforeAll(async () => {
@@ -49,12 +40,11 @@ beforeAll(async () => {
   appendFileSync(file, records.bytes());
   truncateSync(file, 100_000);
 });
-afterAll(() => rmSync(sample, { recursive: true, force: true }));
+
 beforeEach(async () => {
-  disk = mkdtempSync(join(tmpdir(), 'raftsman-disk-'));
+  disk = newFolder();
   await cp(sample, join(disk, 'etcd'), { recursive: true });
 });
-afterEach(() => rmSync(disk, { recursive: true, force: true }));
 
 const firstFile = `${'0'.repeat(16)}-${'0'.repeat(16)}.wal`;
 const secondFile = '0000000000000001-0000000000000005.wal';

@@ -1,14 +1,13 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 import { runJob } from '../../src/jobs/job-command.ts';
+import { newFolder } from '../folder.ts';
 
 let disk: string;
 beforeEach(() => {
-  disk = mkdtempSync(join(tmpdir(), 'raftsman-disk-'));
+  disk = newFolder();
 });
-afterEach(() => rmSync(disk, { recursive: true, force: true }));
 
 const data = () => join(disk, 'etcd');
 const restored = () => join(disk, 'restored');

@@ -1,6 +1,5 @@
 /** The Jobs, the command line and the operator's polls with real servers of Vault, Nomad and Consul. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
@@ -14,12 +13,14 @@ import type { Live } from '../../src/kube/objects.ts';
 import { meta } from '../controllers/objects.ts';
 import { type Passed, startFront } from '../engines/products/front.ts';
 import { RealServer } from '../engines/products/real-servers.ts';
+import { newFolder } from '../folder.ts';
 import { issue, newAuthority } from '../kubernetes/certificates.ts';
 import { run as runProgram } from '../kubernetes/command.ts';
 import { productPrograms, productVersions } from '../kubernetes/products.ts';
-import { run, until } from '../node/members.ts';
+import { run } from '../node/members.ts';
+import { until } from '../until.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-products-'));
+const folder = newFolder();
 const store = join(folder, 'store');
 const servers = {} as Record<Product, RealServer>;
 let programs: string;
@@ -37,7 +38,6 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await Promise.all(Object.values(servers).map((server) => server.stop()));
-  rmSync(folder, { recursive: true, force: true });
 });
 
 /** As Kubernetes mounts a Secret. */

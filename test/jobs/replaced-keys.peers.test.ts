@@ -1,12 +1,10 @@
 /** Tests what happens if the access keys of a store are replaced while an archive is written or read. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { ListMultipartUploadsCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { S3Store } from '../../src/stores/s3.ts';
 import type { S3Credentials } from '../../src/stores/store.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { type MoodyFront, startMoodyFront } from '../stores/moody-front.ts';
 import { type S3Server, startS3 } from '../stores/versitygw.ts';
 import { fill, jobsOf, type StoreJob } from './store-jobs.ts';
@@ -19,7 +17,7 @@ const before = { accessKeyId: 'before', secretAccessKey: 'of-last-year' };
 const after = { accessKeyId: 'after', secretAccessKey: 'of-this-year' };
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-keys-'));
+  folder = newFolder();
   [member, server] = await Promise.all([startSingle(), startS3()]);
   front = await startMoodyFront(server.port);
   await fill(member, 24);
@@ -28,7 +26,6 @@ afterAll(async () => {
   await front?.close();
   await server?.close();
   await member?.close();
-  await rm(folder, { recursive: true, force: true });
 });
 
 /** A pod has the access keys that the Secret had when the pod started. */

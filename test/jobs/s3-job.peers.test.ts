@@ -1,6 +1,4 @@
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
 import { refuseOthers } from '../../src/jobs/archives-by-name.ts';
 import type { ArchiveResult } from '../../src/jobs/result.ts';
@@ -8,6 +6,7 @@ import type { Log } from '../../src/log.ts';
 import { S3Store } from '../../src/stores/s3.ts';
 import { stream } from '../archive/samples.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { type CuttingProxy, startCuttingProxy } from '../stores/cutting-proxy.ts';
 import { type S3Server, startS3 } from '../stores/versitygw.ts';
 import { startRefusingFront } from './refusing-front.ts';
@@ -20,7 +19,7 @@ let folder: string;
 let direct: S3Store;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-s3-job-'));
+  folder = newFolder();
   member = await startSingle();
   server = await startS3();
   proxy = await startCuttingProxy(server.port);
@@ -34,7 +33,6 @@ afterAll(async () => {
   await proxy?.close();
   await server?.close();
   await member?.close();
-  await rm(folder, { recursive: true, force: true });
 });
 
 const job: StoreJob = (...argv) => jobAt(proxy.endpoint, ...argv);

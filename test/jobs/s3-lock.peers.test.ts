@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import {
   CreateBucketCommand,
   DeleteObjectCommand,
@@ -17,6 +14,7 @@ import type { ArchiveResult } from '../../src/jobs/result.ts';
 import { S3Store } from '../../src/stores/s3.ts';
 import { sampleState, stream } from '../archive/samples.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { type S3Server, startS3 } from '../stores/versitygw.ts';
 import { fill, jobsOf, type StoreJob } from './store-jobs.ts';
 
@@ -32,14 +30,13 @@ let refusing: S3Server;
 const clients: S3Client[] = [];
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-s3-lock-'));
+  folder = newFolder();
   [member, keeping, refusing] = await Promise.all([startSingle(), startS3({ versions: true }), startS3()]);
   await fill(member, 10);
 });
 afterAll(async () => {
   for (const client of clients) client.destroy();
   await Promise.all([member, keeping, refusing].map((one) => one?.close()));
-  await rm(folder, { recursive: true, force: true });
 });
 
 async function bucketOf({ endpoint, credentials }: S3Server, bucket: string, locked: boolean) {

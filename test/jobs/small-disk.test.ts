@@ -1,14 +1,14 @@
 /** Fetches archives onto a disk with little room. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { runJob } from '../../src/jobs/job-command.ts';
 import { isFailure, parseOutcome } from '../../src/jobs/result.ts';
 import { archiveOf, metaText, type Piece, sampleMeta, sumsText } from '../archive/samples.ts';
+import { newFolder } from '../folder.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-small-'));
+const folder = newFolder();
 const disk = join(folder, 'disk');
 let canMount = true;
 
@@ -22,7 +22,6 @@ beforeAll(() => {
 });
 afterAll(() => {
   if (canMount) execFileSync('umount', [disk]);
-  rmSync(folder, { recursive: true, force: true });
 });
 
 async function fetched(pieces: [Piece, Piece]) {

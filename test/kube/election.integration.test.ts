@@ -4,8 +4,8 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { createRecorder } from '../../src/kube/event-recorder.ts';
 import { configMaps, events, leases } from '../../src/kube/kinds.ts';
 import { createLog } from '../../src/log.ts';
+import { until } from '../until.ts';
 import { type ApiServer, apiServer } from './api-server.ts';
-import { until } from './until.ts';
 
 let server: ApiServer;
 let namespace: string;

@@ -6,9 +6,9 @@ import { compareVersions, keyOf, type Live } from '../../src/kube/objects.ts';
 import { createReflector, type ReflectorEvent } from '../../src/kube/reflector.ts';
 import { createLog } from '../../src/log.ts';
 import { createCache, type FilledCache } from '../../src/runtime/cache.ts';
+import { until } from '../until.ts';
 import { type ApiServer, apiServer } from './api-server.ts';
 import { type Asked, type Fault, type FaultProxy, faultProxy } from './fault-proxy.ts';
-import { until } from './until.ts';
 
 let server: ApiServer;
 let direct: KubeClient;
@@ -94,7 +94,9 @@ const shape = (objects: readonly Live<ConfigMap>[]) =>
 
 async function endsEqual({ cache }: Following, namespace: string): Promise<void> {
   const fresh = await direct.listAll(configMaps, { namespace, labelSelector: 'test=yes' });
-  await until(() => JSON.stringify(shape(cache.list())) === JSON.stringify(shape(fresh.items)), 20_000).catch(() =>
+  await until(() => JSON.stringify(shape(cache.list())) === JSON.stringify(shape(fresh.items)), {
+    withinMs: 20_000,
+  }).catch(() =>
     // This fails with the difference, where a timeout would not show it.
     expect(shape(cache.list())).toEqual(shape(fresh.items)),
   );
@@ -120,7 +122,7 @@ async function churnUnderFaults(t: Following, namespace: string, random: () => n
     const before = t.proxy.asked.length;
     await churn(namespace, random, 8);
     t.proxy.cutAll();
-    await until(() => t.proxy.asked.length > before, 5_000);
+    await until(() => t.proxy.asked.length > before, { withinMs: 5_000 });
   }
 }
 
@@ -247,7 +249,7 @@ describe('a reflector of a real API server', () => {
     const t = await follow(namespace, { watchSeconds: 2 });
     const watches = () => t.proxy.asked.filter((asked) => asked.kind === 'watch');
     // A watch is recorded when it begins, and reaches the proxy a moment later.
-    await until(() => watches().length >= 3, 30_000);
+    await until(() => watches().length >= 3, { withinMs: 30_000 });
     expect(t.notes.filter((note) => note === 'list')).toHaveLength(1);
     expect(t.proxy.asked.filter((asked) => asked.kind === 'list')).toHaveLength(1);
     for (const { query } of watches()) expect(Number(query.get('resourceVersion'))).toBeGreaterThan(0);

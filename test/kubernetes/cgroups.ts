@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from './command.ts';
+import { until } from '../until.ts';
 
 const ROOT = '/sys/fs/cgroup';
 
@@ -61,7 +61,7 @@ function passControllersOn(parent: string, folder: string): void {
 /** Removes the cluster's cgroups. Their processes have ended, but the kernel may still be removing the last one. */
 export async function removeCgroups(name: string): Promise<void> {
   const left = () => hierarchies().filter((hierarchy) => !removeTree(join(hierarchy, cgroupOf(name))));
-  await until(`the cgroups of ${name} to be empty`, () => left().length === 0, { timeoutMs: 15_000, everyMs: 20 });
+  await until(`the cgroups of ${name} to be empty`, () => left().length === 0, { withinMs: 15_000, everyMs: 20 });
 }
 
 function removeTree(folder: string): boolean {

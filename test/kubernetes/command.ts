@@ -1,7 +1,6 @@
 import { type SpawnOptions, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Failure, type FailureCode } from './failure.ts';
 
 export interface RunOptions {
@@ -75,24 +74,6 @@ export function which(command: string, path: string = process.env['PATH'] ?? '')
     .filter((folder) => folder !== '')
     .map((folder) => join(folder, command))
     .find((file) => existsSync(file));
-}
-
-/** Polls until `condition` holds. `check` runs each time, and throws if the condition can no longer be met. */
-export async function until(
-  what: string,
-  condition: () => Promise<boolean> | boolean,
-  options: { timeoutMs: number; everyMs?: number; check?: () => void; detail?: () => string },
-): Promise<void> {
-  const deadline = performance.now() + options.timeoutMs;
-  for (;;) {
-    options.check?.();
-    if (await condition()) return;
-    if (performance.now() > deadline) {
-      const detail = options.detail?.() ?? '';
-      throw new Failure('TIMED_OUT', `${what}: not within ${options.timeoutMs / 1000} s${detail && `\n${detail}`}`);
-    }
-    await sleep(options.everyMs ?? 50);
-  }
 }
 
 /**

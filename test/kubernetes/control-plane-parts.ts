@@ -1,7 +1,7 @@
 import { join } from 'node:path';
+import { until } from '../until.ts';
 import type { Addresses } from './addresses.ts';
 import type { Api } from './api.ts';
-import { until } from './command.ts';
 import { API_PORT, pki } from './credentials.ts';
 import { inside } from './places.ts';
 import type { Programs } from './programs.ts';
@@ -42,10 +42,10 @@ export async function startControlPlaneParts(
   const parts = [...storage.parts, apiserver, stubborn(() => startControllerManager(context))];
   await progress.step(`kube-apiserver ${programs.version} and its storage`, () =>
     until('kube-apiserver to be ready', () => api.answers('/readyz'), {
-      timeoutMs: 90_000,
+      withinMs: 90_000,
       everyMs: 30,
       check: () => checkAll([...storage.parts, apiserver]),
-      detail: () => `see ${join(folder, 'log')}`,
+      seen: () => `see ${join(folder, 'log')}`,
     }),
   );
   return parts;
@@ -70,14 +70,14 @@ function stubborn(start: () => Part): Part {
 }
 
 /** Resolves when a new namespace gets what its pods need. That shows that the controllers are running. */
-export const controllersReady = (api: Api, parts: readonly Part[], progress: Progress): Promise<void> =>
+export const controllersReady = (api: Api, parts: readonly Part[], progress: Progress): Promise<true> =>
   progress.step('kube-controller-manager', () =>
     until(
       'the default service account and the root certificates in namespace default',
       async () =>
         (await api.answers('/api/v1/namespaces/default/serviceaccounts/default')) &&
         (await api.answers('/api/v1/namespaces/default/configmaps/kube-root-ca.crt')),
-      { timeoutMs: 120_000, everyMs: 30, check: () => checkAll(parts) },
+      { withinMs: 120_000, everyMs: 30, check: () => checkAll(parts) },
     ),
   );
 

@@ -12,7 +12,6 @@ export type FailureCode =
   | 'DOWNLOAD_FAILED'
   | 'COMMAND_FAILED'
   | 'PART_DIED'
-  | 'TIMED_OUT'
   | 'BAD_ARGUMENT'
   | 'NO_CLUSTER'
   | 'API_FAILED';

@@ -5,10 +5,11 @@
  */
 import { chmodSync, existsSync, linkSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { until } from '../until.ts';
 import { addressesOf, type FurtherAddresses, furtherAddressesOf, hasIPv4, type NodeNumber } from './addresses.ts';
 import { Api } from './api.ts';
 import { removeCgroups } from './cgroups.ts';
-import { run, until } from './command.ts';
+import { run } from './command.ts';
 import { NODE_NAME, readAccess, writeNodeCredentials } from './credentials.ts';
 import { unpackDebian } from './debian.ts';
 import { Failure } from './failure.ts';
@@ -141,12 +142,12 @@ export class FurtherNode {
     const check = () => checkAll(parts);
     // The kubelet ends if containerd does not answer it within seconds.
     const answers = () => containerd(sandbox, debian, ['version']).then(Boolean, () => false);
-    await until(`containerd of ${this.name} to answer`, answers, { timeoutMs: READY_MS, everyMs: 100, check });
+    await until(`containerd of ${this.name} to answer`, answers, { withinMs: READY_MS, everyMs: 100, check });
     parts.push(...startAgents(machine, programsIn(ready), debian));
     for (const archive of archives) await importArchive(sandbox, debian, this.#visible(archive), check);
     await withApi(this.#cluster, (api) =>
       until(`${this.name} to be ready`, () => nodeIsReady(api, machine).catch(() => false), {
-        timeoutMs: READY_MS,
+        withinMs: READY_MS,
         everyMs: 200,
         check,
       }),

@@ -3,7 +3,7 @@ import { createReadStream, createWriteStream, existsSync, mkdirSync, renameSync,
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Pack, pack } from 'tar-stream';
-import { until } from './command.ts';
+import { until } from '../until.ts';
 import { debianEnvironment } from './debian.ts';
 import { withLock } from './lock.ts';
 import { cachedInside, cacheRoot, inside } from './places.ts';
@@ -127,7 +127,7 @@ export async function importArchive(
         () => true,
         () => false,
       ),
-    { timeoutMs: 30_000, everyMs: 30, check },
+    { withinMs: 30_000, everyMs: 30, check },
   );
   await containerd(sandbox, debian, ['images', 'import', visible]);
 }

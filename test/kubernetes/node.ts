@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
+import { until } from '../until.ts';
 import type { Addresses } from './addresses.ts';
 import type { Api } from './api.ts';
 import { cgroupOf, isVersion2, makeCgroups } from './cgroups.ts';
-import { until } from './command.ts';
 import { NODE_NAME, pki } from './credentials.ts';
 import { debianEnvironment, unpackDebian } from './debian.ts';
 import { importArchive, PAUSE_IMAGE, pauseArchive } from './images.ts';
@@ -141,11 +141,11 @@ export async function startNodeParts(context: NodeContext): Promise<StartedNode>
     },
     async ready() {
       await progress.step('node (containerd, kubelet)', () =>
-        until('the node to be ready', () => nodeIsReady(api, machine), { timeoutMs: 120_000, everyMs: 50, check }),
+        until('the node to be ready', () => nodeIsReady(api, machine), { withinMs: 120_000, everyMs: 50, check }),
       );
       await progress.step('DNS', () =>
         until('CoreDNS to be ready', () => answers(`http://${addresses.dns}:8181/ready`), {
-          timeoutMs: 60_000,
+          withinMs: 60_000,
           check,
         }),
       );

@@ -1,7 +1,7 @@
-import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { newFolder } from '../folder.ts';
 import { progressTo } from './progress.ts';
 import { chosenRelease, reasonOf, unpackReady } from './ready.ts';
 
@@ -14,7 +14,7 @@ describe('a prebuilt Kubernetes', () => {
   });
 
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'raftsman-ready-'));
+    folder = newFolder();
     process.env['XDG_CACHE_HOME'] = folder;
     said = '';
   });
@@ -22,7 +22,6 @@ describe('a prebuilt Kubernetes', () => {
   afterEach(() => {
     if (before === undefined) delete process.env['XDG_CACHE_HOME'];
     else process.env['XDG_CACHE_HOME'] = before;
-    rmSync(folder, { recursive: true });
   });
 
   /** A simulated conda that installs `count` of the programs, and then runs `end`. */

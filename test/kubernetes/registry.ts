@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
+import { until } from '../until.ts';
 import type { Cluster } from './cluster.ts';
-import { until } from './command.ts';
 import { Failure } from './failure.ts';
 import { tool } from './go-build.ts';
 import type { Registry } from './image-build.ts';
@@ -48,6 +48,6 @@ export async function startRegistry(cluster: Cluster, progress: Progress): Promi
       ({ status }) => status === 401,
       () => false,
     );
-  await until('the registry to ask for a password', refuses, { timeoutMs: 30_000, check: () => part.check() });
+  await until('the registry to ask for a password', refuses, { withinMs: 30_000, check: () => part.check() });
   return { address, user: registry.user, password: registry.password };
 }

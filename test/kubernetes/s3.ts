@@ -1,8 +1,8 @@
 import { mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { until } from '../until.ts';
 import type { Addresses } from './addresses.ts';
 import type { Api, Manifest } from './api.ts';
-import { until } from './command.ts';
 import { partFolder, toolPath } from './go-settings.ts';
 import { cachedImage, writeImage } from './images.ts';
 import { readyPackages, versions } from './parts.ts';
@@ -141,7 +141,7 @@ export const objectStoreReady = (
   addresses: Addresses,
   { health }: S3Server,
   check: () => void,
-): Promise<void> =>
+): Promise<true> =>
   until(
     'the S3 server to be ready',
     async () => {
@@ -154,5 +154,5 @@ export const objectStoreReady = (
         () => false,
       );
     },
-    { timeoutMs: 90_000, everyMs: 50, check },
+    { withinMs: 90_000, everyMs: 50, check },
   );

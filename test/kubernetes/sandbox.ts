@@ -1,8 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '../until.ts';
 import type { Addresses } from './addresses.ts';
-import { run, startTimeOf, tail, until, which } from './command.ts';
+import { run, startTimeOf, tail, which } from './command.ts';
 import { Failure } from './failure.ts';
 import { inside } from './places.ts';
 
@@ -123,7 +124,7 @@ export async function startSandbox(cache: string, state: string, ownerHolds: boo
   closeSync(fd);
   child.on('error', () => {});
   await until('the namespaces of the cluster', () => existsSync(join(state, 'sandbox.ready')), {
-    timeoutMs: 20_000,
+    withinMs: 20_000,
     everyMs: 5,
     check: () => {
       if (child.exitCode !== null || child.signalCode !== null) {
@@ -188,7 +189,7 @@ export function startPart(
 export async function stopSandbox(sandbox: Sandbox, addresses: Addresses | undefined): Promise<void> {
   if (isAlive(sandbox)) process.kill(sandbox.pid, 'SIGKILL');
   await until(`the end of the cluster's processes (first is ${sandbox.pid})`, () => !isAlive(sandbox), {
-    timeoutMs: 30_000,
+    withinMs: 30_000,
     everyMs: 10,
   });
   // The kernel removes the link with the network namespace, but takes a while. The next cluster may need the name now.

@@ -4,7 +4,7 @@ import { restoreStore } from '../../src/mvcc/restore.ts';
 import { MvccStore } from '../../src/mvcc/store.ts';
 import { type KeyRecord, MvccError, type Operation, type Result } from '../../src/mvcc/types.ts';
 import { ValueFile } from '../../src/storage/value-file.ts';
-import { newFolder } from '../storage/folder.ts';
+import { newFolder } from '../folder.ts';
 import { Model } from './model.ts';
 import { all, anyDelete, anyPut, anyRead, anyTxn, bytes, del, hashOf, one, put, range, txn } from './operations.ts';
 
@@ -133,7 +133,7 @@ describe('the store against a model that keeps every state', () => {
   test('does the same with its values in a file', async () => {
     const failures: unknown[] = [];
     const file = new ValueFile({
-      folder: await newFolder(),
+      folder: newFolder(),
       dataBytes: 2 ** 31,
       onFailure: (error) => failures.push(error),
     });
@@ -168,7 +168,7 @@ describe('the store against a model that keeps every state', () => {
 
 test('values beyond the newest 16 MiB are read from the file, whole and in part', async () => {
   const failures: unknown[] = [];
-  const folder = await newFolder();
+  const folder = newFolder();
   const file = new ValueFile({ folder, dataBytes: 2 ** 31, onFailure: (error) => failures.push(error) });
   const enough = Promise.withResolvers<void>();
   let left = 0;

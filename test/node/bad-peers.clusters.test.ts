@@ -10,7 +10,8 @@ import { encodeMessage, type WireMessage } from '../../src/node/peers/message-co
 import type { Channel } from '../../src/node/peers/peer-channel.ts';
 import { frameHeaderBytes, frameOf, maxFrameBytes } from '../../src/node/peers/peer-frames.ts';
 import { asIndex, asMemberId, asTerm, type MemberId } from '../../src/raft/types.ts';
-import { bytes, TestCluster, type TestMember, textOf, until } from './members.ts';
+import { until } from '../until.ts';
+import { bytes, TestCluster, type TestMember, textOf } from './members.ts';
 
 let cluster: TestCluster;
 let leader: TestMember;

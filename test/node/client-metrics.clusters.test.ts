@@ -1,6 +1,7 @@
 /** Checks the metrics that etcd's published alerts and dashboard use, on members with some load. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { bytes, TestCluster, until } from './members.ts';
+import { until } from '../until.ts';
+import { bytes, TestCluster } from './members.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {

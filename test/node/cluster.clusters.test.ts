@@ -1,6 +1,7 @@
 /** Three members as real processes. No acknowledged write is lost, whichever member dies. */
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { bytes, TestCluster, type TestMember, textOf, until } from './members.ts';
+import { until } from '../until.ts';
+import { bytes, TestCluster, type TestMember, textOf } from './members.ts';
 
 let cluster: TestCluster | undefined;
 afterEach(async () => {

@@ -3,7 +3,8 @@
  * member falls behind, the leader and another member are removed, and all restart. Clients write all the time.
  */
 import { afterEach, expect, test } from '@jest/globals';
-import { bytes, idOf, TestCluster, type TestMember, textOf, until } from './members.ts';
+import { until } from '../until.ts';
+import { bytes, idOf, TestCluster, type TestMember, textOf } from './members.ts';
 
 /** Long enough that a busy machine is not taken for a dead leader. */
 const heartbeatMs = 100;

@@ -2,7 +2,8 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { bytes, run, TestCluster, type TestMember, textOf, until } from './members.ts';
+import { until } from '../until.ts';
+import { bytes, run, TestCluster, type TestMember, textOf } from './members.ts';
 
 const clusters: TestCluster[] = [];
 afterEach(async () => {

@@ -1,7 +1,3 @@
-/** Starts a cluster of the embedded engine from the archive of an etcd. */
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
@@ -9,11 +5,13 @@ import { etcdProfile } from '../../src/engines/etcd/etcd-profile.ts';
 import { runJob } from '../../src/jobs/job-command.ts';
 import { Pods, volumeStore } from '../engines/etcd/pods.ts';
 import { patientClient } from '../etcd/client.ts';
+import { etcdctl } from '../etcd/etcdctl.ts';
 import { startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { openData } from './data.ts';
 
 test('has its keys with all that belongs to them, its leases and its users', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'raftsman-change-'));
+  const folder = newFolder();
   const { env } = volumeStore(folder);
   const source = await Pods.of({});
   const member = await startSingle();
@@ -21,20 +19,19 @@ test('has its keys with all that belongs to them, its leases and its users', asy
   try {
     await source.form(1);
     const endpoint = source.endpoint('e-0');
-    const ctl = (...args: string[]) =>
-      execFileSync(source.tools.etcdctl, ['--endpoints', endpoint.url, ...args], { encoding: 'utf8' });
+    const ctl = (...args: string[]) => etcdctl(source.tools.etcdctl, endpoint.url, args);
     const client = patientClient({ endpoints: [endpoint.url] });
     for (let at = 0; at < 300; at++)
       await client.put({ key: Buffer.from(`key ${at % 70}`), value: Buffer.alloc(at * 7, at) });
     client.close();
-    ctl('del', '--range', 'key 1', 'key 2');
-    ctl('put', 'key 12', 'there again');
-    const lease = /lease ([0-9a-f]+)/.exec(ctl('lease', 'grant', '3600'))![1]!;
-    ctl('put', `--lease=${lease}`, 'leased', 'x');
-    ctl('role', 'add', 'reader');
-    ctl('role', 'grant-permission', 'reader', 'read', 'key', 'kez');
-    ctl('user', 'add', 'anna:secret');
-    ctl('user', 'grant-role', 'anna', 'reader');
+    await ctl('del', '--range', 'key 1', 'key 2');
+    await ctl('put', 'key 12', 'there again');
+    const lease = /lease ([0-9a-f]+)/.exec(await ctl('lease', 'grant', '3600'))![1]!;
+    await ctl('put', `--lease=${lease}`, 'leased', 'x');
+    await ctl('role', 'add', 'reader');
+    await ctl('role', 'grant-permission', 'reader', 'read', 'key', 'kez');
+    await ctl('user', 'add', 'anna:secret');
+    await ctl('user', 'grant-role', 'anna', 'reader');
     const held = await source.engine.fingerprint(endpoint);
     const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(folder, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
     const flags = [`--endpoints=${endpoint.url}`, '--engine=Etcd', '--key=a.snap'];
@@ -56,6 +53,5 @@ test('has its keys with all that belongs to them, its leases and its users', asy
   } finally {
     engine.close();
     await Promise.all([source.close(), member.close()]);
-    rmSync(folder, { recursive: true, force: true });
   }
 });

@@ -1,13 +1,14 @@
 /** Command lines, variables and files that users have written for etcd start a member here. Only paths and ports are replaced. */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { EtcdClient } from '../../src/etcd/client.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
+import { patientClient } from '../etcd/client.ts';
+import { newFolder } from '../folder.ts';
 import { newAuthority } from '../kubernetes/certificates.ts';
 import { freePorts } from '../ports.ts';
-import { bytes, spawnNode, textOf, until } from './members.ts';
+import { until } from '../until.ts';
+import { bytes, spawnNode, textOf } from './members.ts';
 import { bundle, clientOf, serving } from './tls-files.ts';
 
 let folder: string;
@@ -15,13 +16,12 @@ let [client, peer, metrics] = [0, 0, 0];
 const members: ReturnType<typeof spawnNode>[] = [];
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-manifest-'));
+  folder = newFolder();
   [client, peer, metrics] = (await freePorts(3)) as [number, number, number];
 });
 
 afterEach(async () => {
   await Promise.all(members.splice(0).map((member) => member.stop('SIGKILL')));
-  await rm(folder, { recursive: true, force: true });
 });
 
 /** Starts the member, writes and reads through its client port, and returns its log. */
@@ -35,7 +35,7 @@ async function serves(
   const url = `${tlsOf ? 'https' : 'http'}://127.0.0.1:${client}`;
   await until(`an answer at ${url}`, async () => {
     if (!member.isRunning) throw new Error(member.output);
-    const etcd = new EtcdClient({ endpoints: [url], deadlineMs: 2000, tls: await tlsOf?.() });
+    const etcd = patientClient({ endpoints: [url], tls: await tlsOf?.() });
     try {
       await etcd.put({ key: bytes('a'), value: bytes('b') });
       return textOf((await etcd.range({ key: bytes('a') })).kvs[0]!.value) === 'b';
@@ -54,7 +54,7 @@ test('history is compacted automatically, as etcd’s flag says', async () => {
     ...[`--listen-peer-urls=${urls.peer}`, `--initial-advertise-peer-urls=${urls.peer}`],
     '--auto-compaction-retention=300ms',
   ]);
-  const etcd = new EtcdClient({ endpoints: [urls.client], deadlineMs: 10_000 });
+  const etcd = patientClient({ endpoints: [urls.client] });
   try {
     const { header } = await etcd.put({ key: bytes('a'), value: bytes('c') });
     const revision = header!.revision;

@@ -1,11 +1,10 @@
 /** A member with certificates. One port serves gRPC, HTTP/1.1 and HTTP/2, and TLS negotiates which. */
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { connect } from 'node:http2';
 import { request } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { newFolder } from '../folder.ts';
 import { newAuthority } from '../kubernetes/certificates.ts';
 import { bytes, TestCluster } from './members.ts';
 import { clientOf, MountedSecret, serving } from './tls-files.ts';
@@ -16,7 +15,7 @@ const { ca, cert, key } = clientOf(authority) as { ca: Buffer; cert: Buffer; key
 let folder: string;
 let cluster: TestCluster;
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-https-'));
+  folder = newFolder();
   const secret = await MountedSecret.create(join(folder, 'member'), {
     pair: serving(authority),
     authorities: [authority],
@@ -27,7 +26,6 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await cluster?.end();
-  await rm(folder, { recursive: true, force: true });
 });
 
 async function textOf(stream: AsyncIterable<unknown>): Promise<string> {

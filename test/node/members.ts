@@ -1,31 +1,16 @@
 /** Starts, kills and restarts members as real processes on 127.0.0.1. Their data are deleted after the test. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
+import { calmElections, electionFlags } from '../elections.ts';
+import { patientClient } from '../etcd/client.ts';
+import { newFolder } from '../folder.ts';
 import { freePorts } from '../ports.ts';
 import { compiled, mainFile } from '../program.ts';
-
-export async function until<T>(
-  what: string,
-  read: () => Promise<T | undefined | false>,
-  withinMs = 120_000,
-): Promise<T> {
-  const deadline = performance.now() + withinMs;
-  for (let last: unknown = 'it was not'; ; ) {
-    try {
-      const value = await read();
-      if (value !== undefined && value !== false) return value;
-    } catch (error) {
-      last = error;
-    }
-    if (performance.now() > deadline) throw new Error(`${what}: not within ${withinMs} ms`, { cause: last });
-    await new Promise((done) => setTimeout(done, 25));
-  }
-}
+import { until } from '../until.ts';
 
 /** Runs a program of this repository to its end. */
 export async function run(
@@ -125,7 +110,7 @@ export class TestMember {
 
   /** Makes a client with the certificates that the cluster asks for. */
   newClient(): EtcdClient {
-    return new EtcdClient({ endpoints: [this.clientUrl], deadlineMs: 15_000, tls: this.#tls?.client });
+    return patientClient({ endpoints: [this.clientUrl], tls: this.#tls?.client });
   }
 
   get isRunning(): boolean {
@@ -184,8 +169,8 @@ export class TestMember {
 
   /** Resolves when the member is ready and its client is connected. A client that found the port closed waits before it tries again. */
   async ready(withinMs?: number): Promise<true> {
-    await until(`${this.name} ready`, async () => (await this.http('/readyz')).status === 200, withinMs);
-    return until(`${this.name} answering`, async () => (await this.client.status()) !== undefined, withinMs);
+    await until(`${this.name} ready`, async () => (await this.http('/readyz')).status === 200, { withinMs });
+    return until(`${this.name} answering`, async () => (await this.client.status()) !== undefined, { withinMs });
   }
 }
 
@@ -204,11 +189,11 @@ export class TestCluster {
     token = 'test',
     tls?: TestTls,
   ): Promise<TestCluster> {
-    const folder = await mkdtemp(join(tmpdir(), 'raftsman-node-'));
+    const folder = newFolder();
     const ports = await freePorts(size * 3);
     const names = Array.from({ length: size }, (_, i) => `m${i}`);
     const initial = names.map((name, i) => `${name}=${urlOf(ports[i * 3 + 1]!, tls)}`).join(',');
-    const shared = [`--initial-cluster-token=${token}`, '--heartbeat-interval=50', '--election-timeout=500', ...flags];
+    const shared = [`--initial-cluster-token=${token}`, ...electionFlags(calmElections), ...flags];
     const members = names.map(
       (name, i) =>
         new TestMember(

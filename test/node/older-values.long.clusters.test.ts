@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
 import { diskRoom } from '../../src/storage/disk.ts';
 import { sampleState } from '../archive/samples.ts';
-import { bytes, TestCluster, type TestMember, textOf, until } from './members.ts';
+import { until } from '../until.ts';
+import { bytes, TestCluster, type TestMember, textOf } from './members.ts';
 
 let cluster: TestCluster | undefined;
 afterEach(() => cluster?.end());

@@ -4,10 +4,9 @@
  */
 import { execFileSync } from 'node:child_process';
 import { createReadStream } from 'node:fs';
-import { cp, mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import { verifyFound } from '../../src/engines/verify-found.ts';
 import { runJob } from '../../src/jobs/job-command.ts';
@@ -15,6 +14,7 @@ import { parseOutcome } from '../../src/jobs/result.ts';
 import { knownLevel } from '../../src/node/peers/member-level.ts';
 import type { KeyValues } from '../../src/node/state/kv.ts';
 import { startSingle } from '../etcd/single.ts';
+import { newFolder } from '../folder.ts';
 import { everyKey, openData } from './data.ts';
 
 const testdata = join(import.meta.dirname, 'testdata');
@@ -29,9 +29,8 @@ for (let at = 0; at < 10; at++) written.set(`later-${at}`, `value ${at}`);
 
 let folder: string;
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-released-'));
+  folder = newFolder();
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** The state in a copy of the member's folder. */
 async function releasedMember(name: string): Promise<KeyValues> {

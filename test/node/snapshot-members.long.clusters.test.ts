@@ -3,7 +3,8 @@ import { readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { freePorts } from '../ports.ts';
-import { bytes, TestCluster, type TestMember, until } from './members.ts';
+import { until } from '../until.ts';
+import { bytes, TestCluster, type TestMember } from './members.ts';
 import { PeerProxy } from './proxy.ts';
 
 let cluster: TestCluster | undefined;
@@ -180,7 +181,7 @@ describe('followers that lag', () => {
     }
     // Raft asks for both transfers again and again. The second must wait until the first has ended.
     const refused = () => leader.metric('raftsman_snapshots_unavailable_total');
-    await until('the other to be told three times', async () => (await refused()) >= 3, 60_000);
+    await until('the other to be told three times', async () => (await refused()) >= 3, { withinMs: 60_000 });
     for (const follower of [one, other]) slowDown(follower, 4_000_000);
     await Promise.all([one.ready(60_000), other.ready(60_000)]);
     for (const member of running.members) expect(await keysOf(member)).toBe(200);
@@ -242,7 +243,7 @@ describe('followers that lag', () => {
     await until('a part of it', async () => (await received()) > size / 4);
     proxied.get(member)!.cut();
     const all = async (): Promise<boolean> => (await member.metric('raftsman_snapshots_received_total')) === 1;
-    await until('all of it', all, 60_000);
+    await until('all of it', all, { withinMs: 60_000 });
     expect(await member.metric('raftsman_snapshot_streams_resumed_total')).toBeGreaterThanOrEqual(1);
     expect(await received()).toBeLessThan(size * 1.2);
     await member.ready();

@@ -1,24 +1,23 @@
 /** Members as processes whose space runs out, because of their quota or because the disk is really full. */
-import { execFile, execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmdirSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, rmdirSync } from 'node:fs';
 import { open, rm, statfs, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { afterEach, beforeAll, describe, expect, test } from '@jest/globals';
+import { etcdctl } from '../etcd/etcdctl.ts';
+import { newFolder } from '../folder.ts';
 import { tool } from '../kubernetes/index.ts';
-import { bytes, TestCluster, type TestMember, until } from './members.ts';
+import { until } from '../until.ts';
+import { bytes, TestCluster, type TestMember } from './members.ts';
 
-const exec = promisify(execFile);
 const mebibyte = 1 << 20;
 
-let etcdctl: string;
+let program: string;
 beforeAll(async () => {
-  etcdctl = await tool('etcdctl');
+  program = await tool('etcdctl');
 }, 10 * 60_000);
 
-const ctl = async (member: TestMember, ...args: string[]): Promise<string> =>
-  (await exec(etcdctl, [`--endpoints=${member.clientUrl}`, ...args])).stdout;
+const ctl = async (member: TestMember, ...args: string[]): Promise<string> => etcdctl(program, member.clientUrl, args);
 
 const put = (member: TestMember, key: string, size: number) =>
   member.client.put({ key: bytes(key), value: Buffer.alloc(size, key) });
@@ -61,7 +60,9 @@ async function stick(members: readonly TestMember[], via: TestMember, taken: str
   for (let tries = 0; tries < 10; tries++) {
     const ballast = await Promise.all(members.map(fillWholly));
     const key = `stick${tries}`;
-    const all = until('the logs waiting', async () => (await Promise.all(members.map(isStuck))).every(Boolean), 4000);
+    const all = until('the logs waiting', async () => (await Promise.all(members.map(isStuck))).every(Boolean), {
+      withinMs: 4000,
+    });
     const refused = put(via, key, 1_300_000).then(
       () => {
         taken.push(key);
@@ -190,7 +191,7 @@ describe('a small quota', () => {
 
 /** Whether this process may mount a file system. */
 const canMount = ((): boolean => {
-  const folder = mkdtempSync(join(tmpdir(), 'raftsman-mount-'));
+  const folder = newFolder();
   try {
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'raftsman-test', folder], { stdio: 'ignore' });
     execFileSync('umount', [folder]);

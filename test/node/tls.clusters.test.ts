@@ -1,16 +1,17 @@
 /** Three real members with TLS between them and towards clients, and the connections that they refuse. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { EtcdClient } from '../../src/etcd/client.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
 import { createLog } from '../../src/log.ts';
 import { dial, type Meeting } from '../../src/node/peers/hello.ts';
 import { Certificates } from '../../src/node/peers/member-certificates.ts';
 import { asMemberId } from '../../src/raft/types.ts';
+import { patientClient } from '../etcd/client.ts';
+import { newFolder } from '../folder.ts';
 import { newAuthority } from '../kubernetes/certificates.ts';
-import { bytes, TestCluster, type TestMember, type TestTls, textOf, until } from './members.ts';
+import { until } from '../until.ts';
+import { bytes, TestCluster, type TestMember, type TestTls, textOf } from './members.ts';
 import { clientOf, MountedSecret, serving } from './tls-files.ts';
 
 const [first, second, strange] = [newAuthority('first'), newAuthority('second'), newAuthority('strange')];
@@ -22,7 +23,7 @@ let secret: MountedSecret;
 let tls: TestTls;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-tls-'));
+  folder = newFolder();
   secret = await MountedSecret.create(join(folder, 'members'), { pair: serving(first), authorities: [first] });
   tls = { flags: [...secret.flags('client'), ...secret.flags('peer')], client: clientOf(first) };
   cluster = await TestCluster.create(3, ['--snapshot-count=50', '--snapshot-catchup-entries=5'], 'tls', tls);
@@ -34,11 +35,10 @@ const writers: { stop(): Promise<unknown> }[] = [];
 afterAll(async () => {
   await Promise.all(writers.map((writes) => writes.stop()));
   await cluster?.end();
-  await rm(folder, { recursive: true, force: true });
 });
 
 async function refusal(member: TestMember, url: string, tls?: ClientTls): Promise<unknown> {
-  const client = new EtcdClient({ endpoints: [url], deadlineMs: 5000, tls });
+  const client = patientClient({ endpoints: [url], tls });
   try {
     await client.put({ key: bytes('stranger'), value: bytes('1') });
     throw new Error(`${member.name} let it in`);
@@ -91,7 +91,7 @@ describe('clients', () => {
       code: 'ETCD_TLS_REFUSED',
       message: expect.stringMatching(/Host: elsewhere/),
     });
-    const named = new EtcdClient({ endpoints: [member.clientUrl], tls: { ...tls.client, serverName: 'localhost' } });
+    const named = patientClient({ endpoints: [member.clientUrl], tls: { ...tls.client, serverName: 'localhost' } });
     expect((await named.status()).header).toBeDefined();
     named.close();
   });
@@ -100,7 +100,7 @@ describe('clients', () => {
     ['a key without its certificate', { key: bytes('x') }, /given together, and the certificate is missing/],
     ['a malformed bundle', { ca: bytes('-----BEGIN CERTIFICATE-----\nx') }, /cannot be used/],
   ])('with %s are refused', (_, given, message) => {
-    const make = (): EtcdClient => new EtcdClient({ endpoints: ['https://127.0.0.1:1'], tls: given });
+    const make = (): EtcdClient => patientClient({ endpoints: ['https://127.0.0.1:1'], tls: given });
     expect(make).toThrow(
       expect.objectContaining({ code: 'ETCD_TLS_INVALID', message: expect.stringMatching(message) }),
     );
@@ -220,7 +220,7 @@ async function identity(member: TestMember) {
 /** Puts one key after another through all members, until it is stopped. */
 function keepWriting() {
   const endpoints = cluster.members.map(({ clientUrl }) => clientUrl);
-  const make = (given: ClientTls): EtcdClient => new EtcdClient({ endpoints, tls: given, deadlineMs: 5000 });
+  const make = (given: ClientTls): EtcdClient => patientClient({ endpoints, tls: given });
   let client = make(tls.client);
   const failed: string[] = [];
   let [longestMs, acknowledged, stopped] = [0, 0, false];

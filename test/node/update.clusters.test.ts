@@ -3,8 +3,9 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../src/etcd/gen/rpc.ts';
 import { methods } from '../../src/etcd/methods.ts';
 import { mainFile } from '../program.ts';
+import { until } from '../until.ts';
 import { firstRelease, isInHistory } from './first-release.ts';
-import { bytes, programIn, TestCluster, type TestMember, textOf, until } from './members.ts';
+import { bytes, programIn, TestCluster, type TestMember, textOf } from './members.ts';
 
 let cluster: TestCluster;
 let old: string;

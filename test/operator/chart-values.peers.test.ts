@@ -1,12 +1,12 @@
 /** Each value of the chart arrives in its field, also when a parent chart sets it. */
 import { execFile } from 'node:child_process';
-import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { Document, parse, parseAllDocuments, stringify } from 'yaml';
 import { podTemplate } from '../../src/api/pod.ts';
+import { newFolder } from '../folder.ts';
 import { tool } from '../kubernetes/go-build.ts';
 
 const run = promisify(execFile);
@@ -23,11 +23,7 @@ let folder: string;
 
 beforeAll(async () => {
   helm = await tool('helm');
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-chart-'));
-});
-
-afterAll(async () => {
-  await rm(folder, { recursive: true, force: true });
+  folder = newFolder();
 });
 
 let files = 0;

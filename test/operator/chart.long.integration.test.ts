@@ -1,7 +1,5 @@
 /** The operator with exactly the rights that its chart grants, on a real API server, installed by Helm. */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
@@ -16,9 +14,11 @@ import { createOperator } from '../../src/operator/operator.ts';
 import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../src/runtime/responsibility.ts';
 import { version as raftsmanVersion } from '../../src/version.ts';
 import { crds, installKinds } from '../api/install-kinds.ts';
-import { type Ground, kinds, type Plane, patience, plane, small, volumeStore, waitFor } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, patience, plane, small, volumeStore } from '../controllers/plane.ts';
 import { noting, type Rule, rightsIn } from '../controllers/used-rights.ts';
+import { newFolder } from '../folder.ts';
 import { tool } from '../kubernetes/go-build.ts';
+import { until } from '../until.ts';
 
 const run = promisify(execFile);
 const chart = join(resolve(import.meta.dirname, '../..'), 'charts/raftsman');
@@ -115,7 +115,7 @@ async function fleetOf(ground: Ground, labels: Record<string, string>): Promise<
   });
   const parts = async () =>
     (await client.listAll(kinds.policy, { namespace, labelSelector: 'raftsman.dev/fleet=all' })).items;
-  await waitFor(async () => (await parts()).length === 1);
+  await until(async () => (await parts()).length === 1);
   return (await parts())[0]!.metadata.name;
 }
 
@@ -150,7 +150,7 @@ async function life(ground: Ground): Promise<void> {
     { namespace, name: 'c' },
     { spec: { networkPolicy: { enabled: false }, podTemplate: { metadata: { annotations: { changed: 'yes' } } } } },
   );
-  await waitFor(async () => {
+  await until(async () => {
     const { items } = await client.listAll(networkPolicies, { namespace });
     return items.every(({ metadata }) => !metadata.name.startsWith('c'));
   });
@@ -214,7 +214,7 @@ describe('what the chart grants', () => {
     await underChart('named', home, async (ground, log, used) => {
       await install('raftsman', home, `watchNamespaces={${ground.namespace},${other}}`, 'admissionPolicy=true');
       // The operator started before its role existed. When it acts it has read every kind, and from then on no request may be refused.
-      await waitFor(async () => log.some((line) => line.includes('"message":"acts"')));
+      await until(async () => log.some((line) => line.includes('"message":"acts"')));
       log.splice(0);
       await life(ground);
       const lease = await server.client.get<Lease>(leases, { namespace: ground.namespace, name: NAMESPACE_LEASE });
@@ -260,9 +260,9 @@ describe('what the chart grants', () => {
         metadata: { namespace, name: 'all' },
         spec: { clusterSelector: { matchLabels }, storeName: 'archives', schedule: '@yearly' },
       } as never);
-      await waitFor(async () => (await server.client.find(statefulSets, { namespace, name: 'c' })) !== undefined);
+      await until(async () => (await server.client.find(statefulSets, { namespace, name: 'c' })) !== undefined);
       const parts = { namespace, labelSelector: 'raftsman.dev/fleet=all' };
-      await waitFor(async () => (await server.client.listAll(kinds.policy, parts)).items.length === 1);
+      await until(async () => (await server.client.listAll(kinds.policy, parts)).items.length === 1);
       expect(await server.client.find(leases, metadata)).toBeUndefined();
       expect((await server.client.get(leases, EVERYWHERE_LEASE)).spec?.holderIdentity).toBe(`${home}/raftsman`);
     } finally {
@@ -316,24 +316,22 @@ test('a chart without an image says what to do, in its notes and on the pod that
 
 test('installs from its package, with the given image', async () => {
   const home = await fresh('packaged');
-  const folder = mkdtempSync(join(tmpdir(), 'raftsman-chart-'));
-  try {
-    await run(helm, ['package', chart, '--destination', folder]);
-    const values = ['--set=image.repository=registry.example.com/raftsman', '--set=crds.install=false'];
-    const { stdout } = await run(helm, [
-      'install',
-      'raftsman',
-      join(folder, `raftsman-${raftsmanVersion}.tgz`),
-      ...where(home),
-      ...values,
-    ]);
-    releases.push(['raftsman', home]);
-    expect(stdout).not.toContain('cannot pull');
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
-  const { stdout } = await run(kubectl, ['get', 'deployments', '--output=wide', ...where(home)]);
-  expect(stdout).toContain(`registry.example.com/raftsman:${raftsmanVersion}`);
+  const folder = newFolder();
+
+  await run(helm, ['package', chart, '--destination', folder]);
+  const values = ['--set=image.repository=registry.example.com/raftsman', '--set=crds.install=false'];
+  const { stdout } = await run(helm, [
+    'install',
+    'raftsman',
+    join(folder, `raftsman-${raftsmanVersion}.tgz`),
+    ...where(home),
+    ...values,
+  ]);
+  releases.push(['raftsman', home]);
+  expect(stdout).not.toContain('cannot pull');
+
+  const deployments = await run(kubectl, ['get', 'deployments', '--output=wide', ...where(home)]);
+  expect(deployments.stdout).toContain(`registry.example.com/raftsman:${raftsmanVersion}`);
 });
 
 test('an admin of one namespace, who got the kinds and a role from an administrator, can install it', async () => {
@@ -375,7 +373,7 @@ describe('the admission policies of the chart', () => {
         (error: Error) => error.message,
       );
     // A new policy takes effect only after a moment.
-    await waitFor(async () =>
+    await until(async () =>
       (await refusal(configMap('kube-system', 'x', ours))).includes('must not change anything in'),
     );
     await server.client.create(configMaps, configMap(home, 'somebodys', {}));
@@ -425,7 +423,7 @@ describe('the admission policies of the chart', () => {
       );
     const existing = { cluster: { name: 'prod' } };
     // A new policy takes effect only after a moment.
-    await waitFor(async () => (await tried('restorer', existing)) !== 'done');
+    await until(async () => (await tried('restorer', existing)) !== 'done');
     expect(await tried('restorer', existing)).toContain(
       'replaces the data of RaftCluster prod, which you are not allowed',
     );
@@ -463,7 +461,7 @@ describe('the admission policies of the chart', () => {
         (error: Error) => error.message,
       );
     let count = 0;
-    await waitFor(async () => (await tried(`bad-${count++}`, 'elsewhere/etcd:v3.6.8')) !== 'done');
+    await until(async () => (await tried(`bad-${count++}`, 'elsewhere/etcd:v3.6.8')) !== 'done');
     expect(await tried('bad', 'elsewhere/etcd:v3.6.8')).toContain(
       'spec.engine.image: elsewhere/etcd:v3.6.8 is not allowed here. Use an image that begins with registry.example.com/, quay.io/coreos/etcd:',
     );

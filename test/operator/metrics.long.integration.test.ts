@@ -6,7 +6,8 @@ import { apiVersion } from '../../src/api/meta.ts';
 import { POLICY } from '../../src/controllers/labels.ts';
 import { jobs } from '../../src/kube/kinds.ts';
 import { clientOf, put } from '../controllers/data.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore, waitFor } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
+import { until } from '../until.ts';
 import { seriesOf } from './metrics/caches.ts';
 import { promtool } from './metrics/promtool.ts';
 
@@ -86,7 +87,7 @@ test('alerts and dashboard use only metrics that an operator serves, under names
       const scrape = async () => (await fetch(`${url}/metrics`)).text();
       const of = (object: string) => `{namespace="${ground.namespace}",${object}}`;
       const policy = of('raftcluster="c",policy="p"');
-      await waitFor(async () => {
+      await until(async () => {
         const series = seriesOf(await scrape());
         expect(series.get(`raftsman_snapshot_policy_consecutive_failures${policy}`)).toBe(1);
         expect(series.get(`raftsman_cluster_alarm${of('raftcluster="c",member="c-0",type="NoSpace"')}`)).toBe(1);
@@ -109,7 +110,7 @@ test('alerts and dashboard use only metrics that an operator serves, under names
       expect(check({}, ['check', 'metrics'], `${ours.join('\n')}\n`)).toEqual({ ok: true, said: '' });
 
       await ground.client.delete(kinds.policy, { namespace: ground.namespace, name: 'p' });
-      await waitFor(async () => !(await scrape()).includes('raftsman_snapshot_policy_ready{'));
+      await until(async () => !(await scrape()).includes('raftsman_snapshot_policy_ready{'));
     },
     { operator: { httpAddress: '127.0.0.1:0', listening } },
   );

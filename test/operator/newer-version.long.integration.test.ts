@@ -5,8 +5,9 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { apiVersion } from '../../src/api/meta.ts';
 import { POLICY } from '../../src/controllers/labels.ts';
 import { installKinds, without } from '../api/install-kinds.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore, waitFor } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
 import { tool } from '../kubernetes/go-build.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 let kubectl: string;
@@ -59,7 +60,7 @@ test('after a downgrade the operator takes snapshots as before, deletes none und
     await on.create(kinds.cluster, 'c', { replicas: 1, ...small });
     const folder = await volumeStore(on);
     for (const name of ['a', 'b', 'd']) await taken(on, name, {}, { [POLICY]: 'tiered' });
-    await waitFor(async () => {
+    await until(async () => {
       const spec = { clusterName: 'c', storeName: 'archives', schedule: '@yearly', retention: { last: 1, decades: 2 } };
       const made = await on.create(kinds.policy, 'tiered', spec);
       // The API server may not use the newer kinds yet.
@@ -70,7 +71,7 @@ test('after a downgrade the operator takes snapshots as before, deletes none und
     const wouldDelete = (count: number) =>
       on.until(kinds.policy, 'tiered', (one) => one?.status?.retention?.wouldDelete?.snapshots === count);
     await wouldDelete(2);
-    await waitFor(async () => (await on.events('tiered')).includes('SpecNotKnown'));
+    await until(async () => (await on.events('tiered')).includes('SpecNotKnown'));
 
     // `helm rollback` restores the older kinds, which drop the field from the object.
     await installKinds(server.client);
@@ -89,7 +90,7 @@ test('after a downgrade the operator takes snapshots as before, deletes none und
       '{"metadata":{"managedFields":[{}]}}',
     ];
     execFileSync(kubectl, ['--kubeconfig', server.kubeconfig, '-n', namespace, ...given]);
-    await waitFor(async () => archives(folder).length === 2);
+    await until(async () => archives(folder).length === 2);
   });
 });
 
@@ -133,7 +134,7 @@ test('a policy for many clusters that has lost its selector keeps the policies t
     await on.create(kinds.policy, 'all', spec);
     const parts = async () =>
       (await client.listAll(kinds.policy, { namespace, labelSelector: 'raftsman.dev/fleet=all' })).items;
-    await waitFor(async () => (await parts())[0]?.status?.nextScheduleTime !== undefined);
+    await until(async () => (await parts())[0]?.status?.nextScheduleTime !== undefined);
     const [part] = await parts();
 
     // As after a downgrade and an upgrade: the operator is replaced together with its kinds.
@@ -141,10 +142,10 @@ test('a policy for many clusters that has lost its selector keeps the policies t
     await installKinds(server.client, (crd) => without(crd, ['clusterSelector']));
     const change = (more: object) => client.patch(kinds.policy, { namespace, name: 'all' }, { spec: more });
     // Each write stores the object without the fields that the current kinds do not have.
-    await waitFor(async () => !('clusterSelector' in (await change({ failedHistoryLimit: Date.now() % 5 })).spec));
+    await until(async () => !('clusterSelector' in (await change({ failedHistoryLimit: Date.now() % 5 })).spec));
     await installKinds(server.client);
     const probe = { apiVersion, kind: kinds.policy.kind, metadata: { name: 'probe', namespace }, spec };
-    await waitFor(async () => {
+    await until(async () => {
       const taken = await client.apply(kinds.policy, probe as never, { dryRun: true });
       return 'clusterSelector' in taken.spec;
     });
@@ -153,7 +154,7 @@ test('a policy for many clusters that has lost its selector keeps the policies t
     expect(JSON.stringify(said.status)).toContain('spec.clusterSelector was dropped');
     expect((await parts()).map(({ metadata }) => metadata.uid)).toEqual([part?.metadata.uid]);
 
-    await waitFor(async () => 'clusterSelector' in (await change({ clusterSelector: { matchLabels } })).spec);
+    await until(async () => 'clusterSelector' in (await change({ clusterSelector: { matchLabels } })).spec);
     await on.condition(kinds.policy, 'all', 'Ready', { status: 'True', reason: 'Scheduled' });
     expect((await parts()).map(({ metadata }) => metadata.uid)).toEqual([part?.metadata.uid]);
   });

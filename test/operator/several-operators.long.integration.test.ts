@@ -8,9 +8,10 @@ import { createLog } from '../../src/log.ts';
 import { createOperator } from '../../src/operator/operator.ts';
 import { letGo } from '../../src/operator/uninstall.ts';
 import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../src/runtime/responsibility.ts';
-import { kinds, type Plane, patience, plane, small, waitFor } from '../controllers/plane.ts';
+import { kinds, type Plane, patience, plane, small } from '../controllers/plane.ts';
 import { type StandInNode, standInNode } from '../controllers/stand-in-node.ts';
 import { type FaultProxy, faultProxy } from '../kube/fault-proxy.ts';
+import { until } from '../until.ts';
 
 let server: Plane;
 let installations: Installation[] = [];
@@ -96,7 +97,7 @@ async function installation(home: string, name: string, image: string, namespace
     async look(where) {
       const before = await reconciles();
       operator.manager.enqueue('cluster', `${where}/demo`);
-      await waitFor(async () => (await reconciles()) > before);
+      await until(async () => (await reconciles()) > before);
     },
     writes: (where) =>
       proxy.asked
@@ -138,12 +139,11 @@ const members = async (namespace: string) => {
 };
 
 const runs = (namespace: string, image: string) =>
-  waitFor(
-    async () => (await members(namespace)).image === image,
-    60_000,
-    () =>
+  until(async () => (await members(namespace)).image === image, {
+    withinMs: 60_000,
+    seen: () =>
       `members of ${namespace} do not run ${image}\n${installations.map(({ name, log }) => [name, ...log.slice(-8)].join('\n')).join('\n')}`,
-  );
+  });
 
 const told = async (namespace: string) => {
   const { items } = await server.client.listAll<Event>(events, { namespace });
@@ -165,7 +165,7 @@ describe('two operators with different images over one cluster', () => {
     expect(await members(namespace)).toEqual({ image: 'raftsman:own', generation });
     expect(wide.writes(namespace)).toEqual([]);
     expect((await members(other)).image).toBe('raftsman:wide');
-    await waitFor(async () => (await told(namespace)).length > 0);
+    await until(async () => (await told(namespace)).length > 0);
     expect(await told(namespace)).toEqual([
       `The operator ${own.name} manages namespace ${namespace}. ${wide.name} changes nothing there until that one is gone.`,
     ]);
@@ -187,7 +187,7 @@ describe('two operators with different images over one cluster', () => {
     await wide.look(namespace);
     const again = await installation(home, 'own', 'raftsman:own', namespace);
     await again.look(namespace);
-    await waitFor(async () => again.log.some((line) => line.includes('"acts"')));
+    await until(async () => again.log.some((line) => line.includes('"acts"')));
     expect(wide.writes(namespace)).toEqual([]);
   });
 
@@ -216,9 +216,9 @@ describe('two operators with different images over one cluster', () => {
     const first = await installation(await fresh('ops-a'), 'first', 'raftsman:first');
     await runs(namespace, 'raftsman:first');
     const second = await installation(await fresh('ops-b'), 'second', 'raftsman:second');
-    await waitFor(async () => (await told(namespace)).length > 0);
+    await until(async () => (await told(namespace)).length > 0);
     const standsBy = `ok\n${first.name} manages all namespaces; this operator changes nothing there\n`;
-    await waitFor(async () => (await second.ready()) === standsBy);
+    await until(async () => (await second.ready()) === standsBy);
     expect(second.log.join('\n')).toContain('standing by: another operator acts');
     expect(second.writes(namespace)).toEqual([]);
     await first.stop();
@@ -232,7 +232,7 @@ test('an operator that is uninstalled first releases its snapshots and its names
   const leaving = await installation(home, 'leaving', 'raftsman:leaving');
   await runs(namespace, 'raftsman:leaving');
   const next = await installation(home, 'next', 'raftsman:next');
-  await waitFor(async () => (await next.ready()).includes('changes nothing there'));
+  await until(async () => (await next.ready()).includes('changes nothing there'));
   const metadata = { namespace, name: 'kept', finalizers: [ARCHIVE_FINALIZER] };
   const spec = { clusterName: 'demo', storeName: 'none', deletionPolicy: 'Delete' };
   await server.client.create(kinds.snapshot, {
@@ -259,7 +259,7 @@ test('after an uninstall no Lease is left, and a new installation begins at once
   const before = await installation(home, 'only', 'raftsman:before');
   await runs(namespace, 'raftsman:before');
   const standby = await installation(home, 'only', 'raftsman:before');
-  await waitFor(async () => standby.log.some((line) => line.includes('"holder":"only-pod-')));
+  await until(async () => standby.log.some((line) => line.includes('"holder":"only-pod-')));
   const client = createClient(server.connection);
   const lease = { namespace: home, name: 'only-operator' };
   const log = createLog({ write: () => {} });
@@ -270,7 +270,7 @@ test('after an uninstall no Lease is left, and a new installation begins at once
   const told = standby.log.find((line) => line.includes('"holder":"uninstall"'));
   expect(Date.parse(JSON.parse(told ?? '{}').unlessRenewedUntil)).toBeGreaterThan(Date.now());
   const after = await installation(home, 'only', 'raftsman:after');
-  await waitFor(async () => after.log.some((line) => line.includes('"message":"leading"')), 10_000);
+  await until(async () => after.log.some((line) => line.includes('"message":"leading"')), { withinMs: 10_000 });
   expect(standby.log.filter((line) => line.includes('"message":"leading"'))).toEqual([]);
   await runs(namespace, 'raftsman:after');
 });
@@ -286,7 +286,7 @@ test('an operator beside one of the first version, whose Lease has no label, wai
     spec,
   });
   const newer = await installation(home, 'second', 'raftsman:second', namespace);
-  await waitFor(async () => newer.log.some((line) => line.includes('waits for an operator of an earlier version')));
+  await until(async () => newer.log.some((line) => line.includes('waits for an operator of an earlier version')));
   await newer.look(namespace);
   expect(newer.writes(namespace)).toEqual([]);
   expect(await server.client.find(leases, { namespace, name: NAMESPACE_LEASE })).toBeUndefined();

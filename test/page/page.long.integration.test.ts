@@ -22,12 +22,12 @@ import { SAMPLE_MS } from '../../src/page/recent-samples.ts';
 import { tokensOf } from '../../src/plugin/ui.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import type { LeaderOptions } from '../../src/runtime/runtime-types.ts';
-import { adjustableClock, createClaim, kinds, type Plane, plane, small, waitFor } from '../controllers/plane.ts';
+import { adjustableClock, createClaim, kinds, type Plane, plane, small } from '../controllers/plane.ts';
 import { type StandInNode, standInNode } from '../controllers/stand-in-node.ts';
 import { runPrometheus } from '../e2e/company/prometheus.ts';
 import { patientClient } from '../etcd/client.ts';
-import { until } from '../node/members.ts';
 import { freePort } from '../ports.ts';
+import { until } from '../until.ts';
 import { openTab, startChromium, type Tab } from './browser.ts';
 
 const files = join(process.env['RAFTSMAN_TEST_BUNDLE']!, 'page/');
@@ -70,18 +70,16 @@ async function startOperator(prometheus?: string, leader?: LeaderOptions): Promi
     await ended;
     client.close();
   };
-  await waitFor(async () => operator.manager.leading || leader !== undefined);
+  await until(async () => operator.manager.leading || leader !== undefined);
 }
 
 const shop = (name: string) => ({ namespace: 'shop', name });
 const create = (type: ResourceType, name: string, spec: object, namespace = 'shop') =>
   server.client.create(type, { apiVersion, kind: type.kind, metadata: { name, namespace }, spec } as KubeObject);
 const once = <T extends KubeObject>(type: ResourceType<T>, name: string, holds: (object: Live<T>) => unknown) =>
-  until(
-    `${type.kind} ${name}`,
-    async () => server.client.get(type, shop(name)).then((one) => !!holds(one) && one),
-    300_000,
-  );
+  until(`${type.kind} ${name}`, async () => server.client.get(type, shop(name)).then((one) => !!holds(one) && one), {
+    withinMs: 300_000,
+  });
 const url = (hash = '') => `http://127.0.0.1:${port}/${hash}`;
 const asking = (path: string, token = tokens.all) => fetch(url(`api/${path}`), { headers: { [TOKEN_HEADER]: token } });
 const history = async () => ((await (await asking('history/shop/orders')).json()) as Answer<History>).data;
@@ -89,7 +87,8 @@ const history = async () => ((await (await asking('history/shop/orders')).json()
 /** As behind a proxy that signs users in. */
 const open = (hash = '', more: object = {}, token = tokens.all) =>
   openTab(browser, url(hash), { extraHTTPHeaders: { authorization: `Bearer ${token}` }, ...more });
-const shows = (what: string, check: () => Promise<void>) => until(what, () => check().then(() => true), 180_000);
+const shows = (what: string, check: () => Promise<void>) =>
+  until(what, () => check().then(() => true), { withinMs: 180_000 });
 const heading = ({ page }: Tab, name: string) => page.getByRole('heading', { name, level: 1 }).waitFor();
 
 async function photograph({ page }: Tab, name: string, fullPage = false): Promise<void> {
@@ -162,7 +161,7 @@ beforeAll(async () => {
     clock.aheadMs += 30 * 60_000;
     await client.patch(kinds.policy, shop('hourly'), { metadata: { annotations: { step: `${step}` } } });
     await once(kinds.policy, 'hourly', ({ status }) => Date.parse(status!.nextScheduleTime!) > clock.now());
-    await waitFor(async () => {
+    await until(async () => {
       const { items } = await client.listAll(kinds.snapshot, { namespace: 'shop' });
       const originals = items.filter(({ spec }) => spec.copyOf === undefined);
       const isCopied = ({ metadata }: KubeObject) =>

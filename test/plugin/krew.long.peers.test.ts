@@ -1,15 +1,14 @@
 import { execFile } from 'node:child_process';
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { version } from '../../src/version.ts';
+import { newFolder } from '../folder.ts';
 import { krewProgram } from '../kubernetes/products.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-krew-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = newFolder();
 
 test('the real Krew installs the plugin from its manifest and archive', async () => {
   const krew = await krewProgram();

@@ -7,7 +7,8 @@ import { kinds, raftCluster, raftRecovery } from '../../src/api/kinds.ts';
 import { apiVersion } from '../../src/api/meta.ts';
 import { services } from '../../src/kube/kinds.ts';
 import { type ApiServer, apiServer } from '../kube/api-server.ts';
-import { run, until } from '../node/members.ts';
+import { run } from '../node/members.ts';
+import { until } from '../until.ts';
 
 const definitions = {
   group: 'apiextensions.k8s.io',

@@ -8,7 +8,7 @@ import { createManager } from '../../src/runtime/manager.ts';
 import type { LeaderOptions } from '../../src/runtime/runtime-types.ts';
 import { type ApiServer, apiServer } from '../kube/api-server.ts';
 import { type FaultProxy, faultProxy } from '../kube/fault-proxy.ts';
-import { until } from '../kube/until.ts';
+import { until } from '../until.ts';
 
 let server: ApiServer;
 

@@ -2,9 +2,9 @@
 import { execFile } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { EtcdClient } from '../../src/etcd/client.ts';
 import { operatorReady, systemNamespace } from '../e2e/install.ts';
 import { LiveCluster, processesOf } from '../e2e/live-cluster.ts';
+import { patientClient } from '../etcd/client.ts';
 import type { Life } from './life.ts';
 
 export interface Deed {
@@ -138,7 +138,7 @@ const deeds: readonly Deed[] = [
     run: async ({ cluster, clients }) => {
       // Clients that have just begun know no revision yet, and an already compacted one would be refused.
       await clients.more(1, 60_000);
-      const client = new EtcdClient({ endpoints: await cluster.urls(), ...cluster.connection() });
+      const client = patientClient({ endpoints: await cluster.urls(), ...cluster.connection() });
       try {
         await client.compact(clients.revision, true);
       } finally {

@@ -5,7 +5,7 @@ import { dataPaths, holdsMember, lockDataDir } from '../../src/storage/data-dir.
 import { recoverSnapshot } from '../../src/storage/recover.ts';
 import { type FolderSnapshotStore, openSnapshotFolder } from '../../src/storage/snapshots.ts';
 import type { LogEntry, OpenSnapshot, SnapshotMark } from '../../src/storage/storage-types.ts';
-import { newFolder } from './folder.ts';
+import { newFolder } from '../folder.ts';
 
 const mark = (index: number, replacesLog = false): SnapshotMark => ({
   index,
@@ -29,7 +29,7 @@ async function stored(store: FolderSnapshotStore, index: number): Promise<string
 }
 
 async function newStore(indexes: number[], retain = 5) {
-  const folder = await newFolder();
+  const folder = newFolder();
   const again = () => openSnapshotFolder({ folder, retain, now: Date.now });
   const store = await again();
   const ids: string[] = [];
@@ -139,7 +139,7 @@ describe('the snapshot for a restart', () => {
 
 describe('the data directory', () => {
   test('is locked against a second process until it is released', async () => {
-    const paths = dataPaths(join(await newFolder(), 'data'));
+    const paths = dataPaths(join(newFolder(), 'data'));
     expect(await holdsMember(paths)).toBe(false);
     const lock = await lockDataDir(paths);
     await expect(lockDataDir(paths)).rejects.toMatchObject({
@@ -151,7 +151,7 @@ describe('the data directory', () => {
   });
 
   test('is named if it cannot be created', async () => {
-    const folder = await newFolder();
+    const folder = newFolder();
     await writeFile(join(folder, 'file'), '');
     await expect(lockDataDir(dataPaths(join(folder, 'file', 'data')))).rejects.toMatchObject({
       code: 'DATA_DIR_UNUSABLE',

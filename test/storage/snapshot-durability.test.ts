@@ -3,6 +3,7 @@ import * as callbacks from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { newFolder } from '../folder.ts';
 
 const done: string[] = [];
 /** The line in `done` whose operation fails. */
@@ -48,7 +49,6 @@ jest.unstable_mockModule('node:fs/promises', () => ({
 }));
 
 const { openSnapshotFolder } = await import('../../src/storage/snapshots.ts');
-const { newFolder } = await import('./folder.ts');
 
 beforeEach(() => {
   failing = '';
@@ -58,7 +58,7 @@ const about = (index: number) => ({ version: 1, index, term: 3, configuration: {
 const state = new Uint8Array(1000).fill(7);
 
 async function newStore(retain = 1) {
-  const folder = join(await newFolder(), 'snap');
+  const folder = join(newFolder(), 'snap');
   let clock = 1000;
   const store = await openSnapshotFolder({ folder, retain, now: () => clock++ });
   done.length = 0;

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { openSnapshotFolder } from '../../src/storage/snapshots.ts';
 import { StorageError } from '../../src/storage/storage-errors.ts';
 import type { StoredSnapshotMeta } from '../../src/storage/storage-types.ts';
-import { newFolder } from './folder.ts';
+import { newFolder } from '../folder.ts';
 
 const configuration = {
   voters: ['a1', 'b2'],
@@ -21,7 +21,7 @@ let original: string;
 let meta: StoredSnapshotMeta;
 
 beforeAll(async () => {
-  original = join(await newFolder(), 'snap');
+  original = join(newFolder(), 'snap');
   const store = await openSnapshotFolder({ folder: original, retain: 2, now: () => 1000 });
   const sink = await store.create({ version: 1, index: 17, term: 3, configuration, configurationIndex: 5 });
   await sink.write(state);
@@ -54,7 +54,7 @@ const more = fc.option(fc.uint8Array({ minLength: 1, maxLength: 30 }));
 
 describe.each(['meta.json', 'state.bin'] as const)('%s damaged', (name) => {
   test('HR-33 HR-34 by changed, missing or additional bytes: it gives the same snapshot or SNAPSHOT_CORRUPT', async () => {
-    const folder = join(await newFolder(), 'snap');
+    const folder = join(newFolder(), 'snap');
     const good = await readFile(join(original, meta.id, name));
     const seen = new Map<string, number>();
     await fc.assert(
@@ -77,7 +77,7 @@ describe.each(['meta.json', 'state.bin'] as const)('%s damaged', (name) => {
 });
 
 test('HR-33 by any JSON in place of its description: it is refused', async () => {
-  const folder = join(await newFolder(), 'snap');
+  const folder = join(newFolder(), 'snap');
   const good = JSON.parse(await readFile(join(original, meta.id, 'meta.json'), 'utf8')) as Record<string, unknown>;
   const text = fc.oneof(
     fc.json(),

@@ -4,14 +4,14 @@ import { describe, expect, test } from '@jest/globals';
 import { Crc64 } from '../../src/crc/crc64.ts';
 import { openSnapshotFolder } from '../../src/storage/snapshots.ts';
 import type { OpenSnapshot } from '../../src/storage/storage-types.ts';
-import { newFolder } from './folder.ts';
+import { newFolder } from '../folder.ts';
 
 const configuration = { voters: ['a', 'b'] };
 const about = (index: number, term = 3) => ({ version: 1, index, term, configuration, configurationIndex: 1 });
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 
 async function newStore(retain = 2, warn?: (message: string, pairs: Record<string, unknown>) => void) {
-  const folder = join(await newFolder(), 'snap');
+  const folder = join(newFolder(), 'snap');
   let clock = 1000;
   const options = { folder, retain, now: () => clock++, warn };
   return { folder, store: await openSnapshotFolder(options), again: () => openSnapshotFolder(options) };
@@ -201,7 +201,7 @@ describe('the folder', () => {
   });
 
   test('HR-34 is refused at the start if it cannot be written', async () => {
-    const folder = await newFolder();
+    const folder = newFolder();
     await writeFile(join(folder, 'snap'), '');
     await expect(openSnapshotFolder({ folder: join(folder, 'snap'), retain: 2, now: Date.now })).rejects.toMatchObject({
       code: 'DATA_DIR_UNUSABLE',

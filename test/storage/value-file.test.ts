@@ -6,11 +6,11 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { DiskRoom } from '../../src/storage/disk.ts';
 import { mostBytes, ValueFile } from '../../src/storage/value-file.ts';
-import { newFolder } from './folder.ts';
+import { newFolder } from '../folder.ts';
 
 async function newFile(look?: () => Promise<DiskRoom>) {
   const failures: unknown[] = [];
-  const folder = await newFolder();
+  const folder = newFolder();
   const onFailure = (error: unknown) => failures.push(error);
   return { folder, failures, file: new ValueFile({ folder, dataBytes: 2 ** 31, onFailure, ...(look && { look }) }) };
 }

@@ -9,7 +9,7 @@ import fc from 'fast-check';
 import { decodeRecord } from '../../src/storage/record.ts';
 import type { LogEntry, WalContents } from '../../src/storage/storage-types.ts';
 import { Wal } from '../../src/storage/wal.ts';
-import { newFolder } from './folder.ts';
+import { newFolder } from '../folder.ts';
 import { rot } from './rot.ts';
 
 const identity = { clusterId: 'c1', memberId: 'm1' };
@@ -20,7 +20,7 @@ const indexes = (contents: WalContents) => contents.entries.map((e) => e.index);
 
 /** Writes a log of these batches in one segment. Returns where each batch begins and the last one ends. */
 async function build(batches: LogEntry[][]) {
-  const folder = join(await newFolder(), 'wal');
+  const folder = join(newFolder(), 'wal');
   const wal = await Wal.create(folder, identity, { allocationBytes });
   for (const entries of batches) await wal.append({ hardState: { term: 2, vote: 'm1', commit: 0 }, entries });
   await wal.close();
@@ -42,7 +42,7 @@ async function build(batches: LogEntry[][]) {
 
 let scratch: string;
 beforeAll(async () => {
-  scratch = await newFolder();
+  scratch = newFolder();
 });
 
 /** Opens a log that consists of these bytes. */
@@ -120,7 +120,7 @@ describe('RS-21 damage to acknowledged records', () => {
 
   test('a log with damage in its first fifth is refused, however short it is', async () => {
     for (const count of [1, 2, 10, 100]) {
-      const folder = join(await newFolder(), 'wal');
+      const folder = join(newFolder(), 'wal');
       const wal = await Wal.create(folder, identity);
       for (let i = 1; i <= count; i++) await wal.append({ entries: [entry(i, bytesOf(40, i))] });
       await wal.close();
@@ -131,7 +131,7 @@ describe('RS-21 damage to acknowledged records', () => {
   });
 
   test('damage in a segment with later ones after it is refused, even if it looks unwritten', async () => {
-    const folder = join(await newFolder(), 'wal');
+    const folder = join(newFolder(), 'wal');
     const wal = await Wal.create(folder, identity, { allocationBytes, segmentBytes: 1000 });
     for (let i = 1; i <= 40; i++) await wal.append({ entries: [entry(i, bytesOf(60, i))] });
     await wal.close();

@@ -4,7 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import { type AppendFile, realDisk } from '../../src/storage/disk.ts';
 import type { LogEntry, WalBatch } from '../../src/storage/storage-types.ts';
 import { Wal, type WalInternals } from '../../src/storage/wal.ts';
-import { newFolder } from './folder.ts';
+import { newFolder } from '../folder.ts';
 
 const identity = { clusterId: 'cdf818194e3a8c32', memberId: '8e9e05c52164694d' };
 const entry = (index: number, term = 1, data = `entry ${index}`): LogEntry => ({
@@ -25,7 +25,7 @@ const mark = (index: number, term = 1, replacesLog = false) => ({
 const state = (term: number, commit: number, vote: string | null = null) => ({ term, commit, vote });
 
 async function newWal(options: WalInternals = {}) {
-  const folder = join(await newFolder(), 'wal');
+  const folder = join(newFolder(), 'wal');
   return { folder, wal: await Wal.create(folder, identity, { allocationBytes: 4096, ...options }) };
 }
 

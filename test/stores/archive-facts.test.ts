@@ -1,7 +1,6 @@
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import {
   type ArchiveFacts,
@@ -13,6 +12,7 @@ import {
   writeFacts,
 } from '../../src/stores/archive-facts.ts';
 import { VolumeStore } from '../../src/stores/volume.ts';
+import { newFolder } from '../folder.ts';
 
 const seeded = { seed: 20261221, numRuns: 500 };
 const size = fc.nat({ max: Number.MAX_SAFE_INTEGER });
@@ -78,10 +78,9 @@ describe('the facts beside an archive', () => {
     let store: VolumeStore;
     const key = 'ns/demo/one-1f3c9a20.snap';
     beforeAll(async () => {
-      folder = await mkdtemp(join(tmpdir(), 'raftsman-facts-'));
+      folder = newFolder();
       store = new VolumeStore(folder);
     });
-    afterAll(() => rm(folder, { recursive: true, force: true }));
 
     test('count only for an archive of that size', async () => {
       await writeFacts(store, key, { sizeBytes: 9, keys: 3 });

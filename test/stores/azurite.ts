@@ -1,10 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
 import { azureAccess } from '../../src/stores/azure-credentials.ts';
 import { Exchange } from '../../src/stores/http-exchange.ts';
+import { newFolder } from '../folder.ts';
 import { freePort } from '../ports.ts';
 import { azuriteProgram } from './azurite-build.ts';
 
@@ -23,7 +22,7 @@ const account = 'archives';
 
 export async function startAzurite(): Promise<Azurite> {
   const program = await azuriteProgram();
-  const folder = await mkdtemp(join(tmpdir(), 'raftsman-azurite-'));
+  const folder = newFolder();
   const port = await freePort();
   const key = Buffer.from('the key of an account in tests').toString('base64');
   const child = spawn(

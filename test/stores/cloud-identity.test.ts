@@ -1,8 +1,8 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { openStore } from '../../src/stores/open-store.ts';
+import { newFolder } from '../folder.ts';
 import { closeStandIns, type Seen, serve, serveUploads } from './s3-stand-in.ts';
 
 /** Tests the variables that EKS's webhooks put into a pod, with local servers in place of those that they name. */
@@ -12,7 +12,7 @@ let token: string;
 const before = { ...process.env };
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-identity-'));
+  folder = newFolder();
   token = join(folder, 'token');
   await writeFile(token, 'a-token-of-the-pod');
 });
@@ -27,7 +27,6 @@ afterEach(async () => {
   process.env = { ...before };
   await closeStandIns();
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 async function signedBy(): Promise<Seen> {
   const { endpoint, seen } = await serveUploads();

@@ -1,9 +1,9 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { openStore } from '../../src/stores/open-store.ts';
 import type { Environment, Store } from '../../src/stores/store.ts';
+import { newFolder } from '../folder.ts';
 import { closeStandIns, serve } from './s3-stand-in.ts';
 
 /**
@@ -14,13 +14,12 @@ import { closeStandIns, serve } from './s3-stand-in.ts';
 let folder: string;
 const stores: Store[] = [];
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-federation-'));
+  folder = newFolder();
 });
 afterEach(async () => {
   for (const store of stores.splice(0)) store.close();
   await closeStandIns();
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 const audience = '//iam.googleapis.com/projects/1/locations/global/workloadIdentityPools/kube/providers/prod';
 const account = 'backups@project.iam.gserviceaccount.com';

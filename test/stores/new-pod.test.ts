@@ -1,10 +1,10 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
+import { afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { openStore } from '../../src/stores/open-store.ts';
 import type { Environment, Store, StoreSpec } from '../../src/stores/store.ts';
+import { newFolder } from '../folder.ts';
 import { type Answer, closeStandIns, listing, says, serve } from './s3-stand-in.ts';
 
 /**
@@ -17,7 +17,7 @@ let token: string;
 const before = { ...process.env };
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-new-pod-'));
+  folder = newFolder();
   token = join(folder, 'token');
   await writeFile(token, 'a-token-of-the-pod');
 });
@@ -34,7 +34,6 @@ afterEach(async () => {
   for (const store of stores.splice(0)) store.close();
   await closeStandIns();
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 const until = new Date(Date.now() + 3_600_000).toISOString();
 const json = (status: number, value: unknown) =>

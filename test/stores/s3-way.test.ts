@@ -1,7 +1,6 @@
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { issueLeaf, newAuthority } from '../../src/clusters/tls/x509.ts';
@@ -10,6 +9,7 @@ import { parseOutcome } from '../../src/jobs/result.ts';
 import { S3Store } from '../../src/stores/s3.ts';
 import { proxyFrom } from '../../src/stores/store-proxy.ts';
 import { sampleState, stream } from '../archive/samples.ts';
+import { newFolder } from '../folder.ts';
 import { type ConnectProxy, startConnectProxy } from './connect-proxy.ts';
 import { listing } from './s3-stand-in.ts';
 
@@ -85,7 +85,7 @@ describe('a server with a certificate of a private CA', () => {
 });
 
 test('is trusted in a Job, which finds the certificates where its pod mounts them', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'raftsman-way-'));
+  const folder = newFolder();
   const log = join(folder, 'termination');
   const s3 = { bucket: 'snaps', endpoint: `https://localhost:${port}`, forcePathStyle: true, ...trust };
   const environment = {
@@ -100,15 +100,12 @@ test('is trusted in a Job, which finds the certificates where its pod mounts the
     await runJob(['check', '--prefix=team/'], environment, { stdout: () => {}, stderr: () => {} });
     return parseOutcome(await readFile(log, 'utf8'));
   };
-  try {
-    expect(await check()).toMatchObject({
-      error: { message: expect.stringContaining('spec.s3.ca: ConfigMap company-ca, key ca.crt, does not exist') },
-    });
-    await writeFile(join(folder, 'ca.crt'), ca.certificate);
-    expect(await check()).toEqual({ key: '', contents: { count: 0, bytes: 0, pages: 0 } });
-  } finally {
-    await rm(folder, { recursive: true });
-  }
+
+  expect(await check()).toMatchObject({
+    error: { message: expect.stringContaining('spec.s3.ca: ConfigMap company-ca, key ca.crt, does not exist') },
+  });
+  await writeFile(join(folder, 'ca.crt'), ca.certificate);
+  expect(await check()).toEqual({ key: '', contents: { count: 0, bytes: 0, pages: 0 } });
 });
 
 describe('a proxy', () => {

@@ -1,20 +1,19 @@
 import { mkdirSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, readdir, rename, rm, symlink, utimes, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, mkdir, readdir, rename, symlink, utimes, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 import { VolumeStore } from '../../src/stores/volume.ts';
 import { collect, sampleState, stream, verdict } from '../archive/samples.ts';
+import { newFolder } from '../folder.ts';
 import { everyStore } from './contract.ts';
 
 let mount: string;
 let store: VolumeStore;
 
 beforeEach(async () => {
-  mount = await mkdtemp(join(tmpdir(), 'raftsman-volume-'));
+  mount = newFolder();
   store = new VolumeStore(mount, 'backups/prod');
 });
-afterEach(() => rm(mount, { recursive: true, force: true }));
 
 everyStore(
   'a volume',
@@ -174,22 +173,19 @@ describe('a volume store', () => {
   });
 
   test('does not follow a link out of the volume', async () => {
-    const outside = await mkdtemp(join(tmpdir(), 'raftsman-outside-'));
-    try {
-      await writeFile(join(outside, 'secret'), 'secret');
-      await mkdir(join(mount, 'backups/prod'), { recursive: true });
-      await symlink(outside, join(mount, 'backups/prod/link'));
-      for (const action of [
-        store.put('link/new', stream(Buffer.from('x'))),
-        store.get('link/secret'),
-        store.delete('link/secret'),
-      ]) {
-        expect(await verdict(action)).toBe('STORE_KEY_INVALID');
-      }
-      expect(await readdir(outside)).toEqual(['secret']);
-    } finally {
-      await rm(outside, { recursive: true });
+    const outside = newFolder();
+
+    await writeFile(join(outside, 'secret'), 'secret');
+    await mkdir(join(mount, 'backups/prod'), { recursive: true });
+    await symlink(outside, join(mount, 'backups/prod/link'));
+    for (const action of [
+      store.put('link/new', stream(Buffer.from('x'))),
+      store.get('link/secret'),
+      store.delete('link/secret'),
+    ]) {
+      expect(await verdict(action)).toBe('STORE_KEY_INVALID');
     }
+    expect(await readdir(outside)).toEqual(['secret']);
   });
 
   test('is reported as missing if its mount does not exist, with advice', async () => {

@@ -1,8 +1,8 @@
 /** Tests the checker with small histories whose result is known. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
+import { newFolder } from '../folder.ts';
 import { buildChecker, check, checkOrder } from './checker.ts';
 import { type Answer, all, type Operation, type Result, type Seen, type Transaction } from './operations.ts';
 
@@ -11,9 +11,8 @@ let folder: string;
 
 beforeAll(async () => {
   program = await buildChecker();
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-checker-'));
+  folder = newFolder();
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 const at = (call: number, end: number, transaction: Transaction, answer: Answer): Operation => ({
   ...transaction,

@@ -1,19 +1,18 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 import { openFileStore, openStoredSnapshot } from '../../../src/archive/sources/file-store.ts';
 import { openSource } from '../../../src/archive/sources/open.ts';
+import { newFolder } from '../../folder.ts';
 import { sampleState } from '../samples.ts';
 import { crc64, stateOf, storedMeta, storeSnapshot } from './samples.ts';
 
 let base: string;
 let store: string;
 beforeEach(async () => {
-  base = await mkdtemp(join(tmpdir(), 'raftsman-store-'));
+  base = newFolder();
   store = join(base, 'snapshots');
 });
-afterEach(() => rm(base, { recursive: true, force: true }));
 
 describe("a snapshot of hashicorp/raft's file store", () => {
   test('HR-01 HR-33: meta.json and state.bin; all fields of the metadata and every byte of the state', async () => {

@@ -1,12 +1,12 @@
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { convertToFile } from '../../../src/archive/convert.ts';
 import { openSource } from '../../../src/archive/sources/open.ts';
 import type { SourceKind } from '../../../src/archive/sources/source.ts';
 import { readArchive } from '../../../src/archive/verify.ts';
+import { newFolder } from '../../folder.ts';
 import { archiveOf, collect, goodPieces, sampleState, stream, written } from '../samples.ts';
 import { goraftFile, goraftJson, stateOf, storedMeta, storeSnapshot } from './samples.ts';
 
@@ -17,9 +17,8 @@ import { goraftFile, goraftJson, stateOf, storedMeta, storeSnapshot } from './sa
 
 let folder: string;
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-fuzz-'));
+  folder = newFolder();
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 type Damage = (bytes: Uint8Array) => Uint8Array;
 

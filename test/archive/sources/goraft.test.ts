@@ -1,19 +1,18 @@
-import { chmod, mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, mkdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 import { openGoraftFile } from '../../../src/archive/sources/goraft.ts';
 import { GoraftJson } from '../../../src/archive/sources/goraft-json.ts';
 import { openSource } from '../../../src/archive/sources/open.ts';
+import { newFolder } from '../../folder.ts';
 import { sampleState } from '../samples.ts';
 import { goraftFile, goraftJson, goraftPeers, stateOf } from './samples.ts';
 
 let folder: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-goraft-'));
+  folder = newFolder();
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 async function file(bytes: Uint8Array | string, name = '2_17.ss'): Promise<string> {
   const path = join(folder, name);

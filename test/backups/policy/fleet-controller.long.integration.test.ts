@@ -14,7 +14,8 @@ import type { KubeObject, Live, ResourceType } from '../../../src/kube/objects.t
 import { createLog } from '../../../src/log.ts';
 import { createManager } from '../../../src/runtime/manager.ts';
 import { condition } from '../../controllers/objects.ts';
-import { adjustableClock, kinds, type Plane, plane, waitFor } from '../../controllers/plane.ts';
+import { adjustableClock, kinds, type Plane, plane } from '../../controllers/plane.ts';
+import { until } from '../../until.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -80,13 +81,13 @@ test('twenty clusters have their snapshots, eight at a time, and the policy summ
     const policyOf = async () => client.get(kinds.policy, { namespace, name: 'nightly' });
     const parts = async () =>
       (await client.listAll(kinds.policy, { namespace, labelSelector: 'raftsman.dev/fleet=nightly' })).items;
-    await waitFor(async () => (await policyOf()).status?.clusters?.matching === 20 && (await parts()).length === 20);
+    await until(async () => (await policyOf()).status?.clusters?.matching === 20 && (await parts()).length === 20);
 
     // From now on a run is due every minute, and the next one soon.
     clock.toTheMinute();
     await client.patch(kinds.policy, { namespace, name: 'nightly' }, { spec: { schedule: '* * * * *' } });
     const all = new Map<string, Live<RaftSnapshot>>();
-    await waitFor(async () => {
+    await until(async () => {
       const { items } = await client.listAll(kinds.snapshot, { namespace });
       for (const one of items) all.set(one.metadata.name, one);
       const running = items.filter(({ status }) => status?.completionTime === undefined);
@@ -107,13 +108,13 @@ test('twenty clusters have their snapshots, eight at a time, and the policy summ
 
     // A change of the policy reaches all of them. Afterwards the operator sends no more requests.
     await client.patch(kinds.policy, { namespace, name: 'nightly' }, { spec: { suspend: true } });
-    await waitFor(async () => (await parts()).every(({ spec }) => spec.suspend === true));
-    await waitFor(async () => {
+    await until(async () => (await parts()).every(({ spec }) => spec.suspend === true));
+    await until(async () => {
       const { status } = await policyOf();
       return status?.clusters?.backedUp === 19 && status.clusters.troubled[0]?.name === 'c07';
     });
     let before = -1;
-    await waitFor(async () => {
+    await until(async () => {
       const silent = operatorClient.requests === before;
       before = operatorClient.requests;
       if (!silent) await new Promise((wait) => setTimeout(wait, 1_000));
@@ -122,7 +123,7 @@ test('twenty clusters have their snapshots, eight at a time, and the policy summ
     // The policy may be changed to one for a single cluster.
     const spec = { clusterSelector: null, maxConcurrent: null, clusterName: 'c00' };
     await client.patch(kinds.policy, { namespace, name: 'nightly' }, { spec });
-    await waitFor(async () => (await parts()).length === 0 && (await policyOf()).status?.clusters === undefined);
+    await until(async () => (await parts()).length === 0 && (await policyOf()).status?.clusters === undefined);
   } finally {
     stop.abort();
     await done;

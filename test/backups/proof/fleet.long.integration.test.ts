@@ -13,11 +13,12 @@ import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
 import { secrets } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { put } from '../../controllers/data.ts';
-import { adjustableClock, type Ground, kinds, type Plane, plane, waitFor } from '../../controllers/plane.ts';
+import { adjustableClock, type Ground, kinds, type Plane, plane } from '../../controllers/plane.ts';
 import { TestCluster } from '../../node/members.ts';
 import { seriesOf } from '../../operator/metrics/caches.ts';
 import { type Promtool, promtool } from '../../operator/metrics/promtool.ts';
 import { type S3Server, startS3 } from '../../stores/versitygw.ts';
+import { until } from '../../until.ts';
 
 let server: Plane;
 let s3: S3Server;
@@ -130,7 +131,7 @@ test('the archives of twenty clusters are proven; one is damaged in the bucket, 
       const snapshots = async () => (await client.listAll(kinds.snapshot, { namespace })).items;
       const parts = async () =>
         (await client.listAll(kinds.policy, { namespace, labelSelector: 'raftsman.dev/fleet=nightly' })).items;
-      await waitFor(async () => {
+      await until(async () => {
         const known = (await parts()).filter(({ status }) => status?.verification?.lastScheduleTime !== undefined);
         return known.length === clusters.length;
       });
@@ -148,11 +149,11 @@ test('the archives of twenty clusters are proven; one is damaged in the bucket, 
       };
       const isComplete = (_: unknown, { status }: Live<RaftSnapshot>) => isTrue(status?.conditions, 'Complete');
       await become(0);
-      await waitFor(async () => (await saidOf(isComplete)).length === clusters.length);
+      await until(async () => (await saidOf(isComplete)).length === clusters.length);
       expect(await saidOf(isComplete)).toEqual(clusters);
 
       await become(1);
-      await waitFor(async () => (await saidOf((one) => one?.status === 'True')).length === clusters.length);
+      await until(async () => (await saidOf((one) => one?.status === 'True')).length === clusters.length);
       const before = await scrape();
 
       const all = await snapshots();
@@ -160,8 +161,8 @@ test('the archives of twenty clusters are proven; one is damaged in the bucket, 
       await become(2);
       const again = timestamp(new Date(clock.now()));
       const isProven = (_: unknown, { status }: Live<RaftSnapshot>) => (status?.verification?.time ?? '') >= again;
-      await waitFor(async () => (await saidOf(isProven)).length === clusters.length - 1);
-      await waitFor(async () => (await saidOf((one) => one?.status === 'False')).length > 0);
+      await until(async () => (await saidOf(isProven)).length === clusters.length - 1);
+      await until(async () => (await saidOf((one) => one?.status === 'False')).length > 0);
       expect(await saidOf((one) => one?.status === 'False')).toEqual([spoilt]);
       expect(
         await saidOf((one) =>

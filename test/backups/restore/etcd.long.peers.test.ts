@@ -14,7 +14,7 @@ import { restoreOf } from '../../controllers/objects.ts';
 import { SecuredEtcd } from '../../engines/etcd/secured.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { etcdVersions } from '../../kubernetes/parts.ts';
-import { until } from '../../node/members.ts';
+import { until } from '../../until.ts';
 
 const started: SecuredEtcd[] = [];
 const start = async (options: Parameters<typeof SecuredEtcd.start>[0]): Promise<SecuredEtcd> => {

@@ -1,7 +1,7 @@
 /** A terminal with etcdctl. It runs commands, keeps some of them running, and records their output. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { patientFlags } from '../../etcd/client.ts';
+import { patientFlags } from '../../etcd/etcdctl.ts';
 import type { TestCluster } from '../../node/members.ts';
 import { endpointsOf } from '../engines.ts';
 

@@ -8,7 +8,7 @@ import { tool } from '../../kubernetes/go-build.ts';
 import { raftsmanInside } from '../../kubernetes/own-programs.ts';
 import { cachedInside, inside } from '../../kubernetes/places.ts';
 import { runInside, type Sandbox } from '../../kubernetes/sandbox.ts';
-import { until } from '../../node/members.ts';
+import { until } from '../../until.ts';
 import type { EngineName } from '../engines.ts';
 
 const names = ['m0', 'm1', 'm2'] as const;

@@ -8,7 +8,7 @@ import { type ConfigMap, configMaps } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { createReflector } from '../../../src/kube/reflector.ts';
 import { createLog } from '../../../src/log.ts';
-import { until } from '../../node/members.ts';
+import { until } from '../../until.ts';
 import { Churn } from './churn.ts';
 import { PrintedWatch } from './printed-watch.ts';
 import type { StorageMembers } from './storage.ts';
@@ -68,12 +68,12 @@ export class Trial {
     await storage.killMember(leader);
     await this.#more(50);
     storage.startMember(leader);
-    await until('all members hold the same', () => storage.compared(), 120_000);
+    await until('all members hold the same', () => storage.compared(), { withinMs: 120_000 });
   }
 
   async #more(count: number): Promise<void> {
     const wanted = this.churn.writes + count;
-    await until(`${count} more writes`, async () => this.churn.writes >= wanted, 120_000);
+    await until(`${count} more writes`, async () => this.churn.writes >= wanted, { withinMs: 120_000 });
   }
 
   /** Ends the writers, and returns what is lost or stale. */

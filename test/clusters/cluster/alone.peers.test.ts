@@ -11,7 +11,7 @@ import type { ClusterAction } from '../../../src/clusters/cluster/cluster-plan.t
 import { diskOf, formedStatus } from '../../controllers/objects.ts';
 import { Pods } from '../../engines/etcd/pods.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { until } from '../../node/members.ts';
+import { until } from '../../until.ts';
 import { viewsFrom } from './real-members.ts';
 import { actionsOf, running, token } from './scene.ts';
 
@@ -61,7 +61,7 @@ test('their disks are kept, and with them a write that only they had confirmed',
           .put(late)
           .then(() => true)
           .catch(() => false),
-      30_000,
+      { withinMs: 30_000 },
     );
     others.close();
     for (const name of ['e-0', 'e-1', 'e-2']) await pods.kill(name);

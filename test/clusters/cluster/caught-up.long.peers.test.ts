@@ -8,7 +8,7 @@ import { clusterOf, memberPod } from '../../controllers/objects.ts';
 import { SecuredEtcd } from '../../engines/etcd/secured.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { type EtcdVersion, etcdVersions } from '../../kubernetes/parts.ts';
-import { until } from '../../node/members.ts';
+import { until } from '../../until.ts';
 
 let etcd: SecuredEtcd | undefined;
 afterEach(() => etcd?.close());
@@ -58,7 +58,9 @@ test.each(versions)('etcd %s: it reports the new member list, and accepts writes
     let status = before;
     while (status.revision < 6001) status = await engine.status(members[at]!).catch(() => status);
     // When its keys are there, its member list follows soon.
-    await until('it has the list', async () => (await engine.status(members[at]!)).members.length === 3, 5_000);
+    await until('it has the list', async () => (await engine.status(members[at]!)).members.length === 3, {
+      withinMs: 5_000,
+    });
     const cluster = clusterOf('c', { engine: { type: 'Etcd' } });
     const pods = members.map((_, ordinal) => memberPod('c', ordinal));
     polls.ask(cluster, pods);
@@ -68,7 +70,7 @@ test.each(versions)('etcd %s: it reports the new member list, and accepts writes
         const status = polls.answers(keyOf(cluster)).get(`c-${at}`)?.status;
         return status !== undefined && status.appliedIndex >= index && status.appliedIndex === status.index;
       },
-      30_000,
+      { withinMs: 30_000 },
     );
     await own.put({ key: Buffer.from('own') });
   } finally {

@@ -10,7 +10,7 @@ import { fakeDependencies } from '../../controllers/fake-dependencies.ts';
 import { condition, formedStatus } from '../../controllers/objects.ts';
 import { Pods } from '../../engines/etcd/pods.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { until } from '../../node/members.ts';
+import { until } from '../../until.ts';
 import { named } from './real-members.ts';
 import { running } from './scene.ts';
 
@@ -66,7 +66,7 @@ test.each(['the leader', 'a follower'])(
           // A claim is up to two polls old. The first one may be from before the first write.
           return acknowledged.length > 500 && names.every((name) => claimedOf(name).length > 100);
         },
-        60_000,
+        { withinMs: 60_000 },
       );
       const { leaderId } = await members.engine.status(members.endpoint('e-0'));
       const statuses = await Promise.all(names.map((name) => members.engine.status(members.endpoint(name))));
@@ -81,7 +81,7 @@ test.each(['the leader', 'a follower'])(
           { ...scene, views: polls.ask(scene.cluster, scene.pods), lastHeard: () => polls.lastHeard(key) },
           new Date(),
         ).actions.find((action) => action.kind === 'status')?.status.quorumLoss;
-      await until('the status says that a majority is gone', async () => plan() !== undefined, 30_000);
+      await until('the status says that a majority is gone', async () => plan() !== undefined, { withinMs: 30_000 });
       expect(
         plan()
           ?.members.filter(({ answers }) => answers)

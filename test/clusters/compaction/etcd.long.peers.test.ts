@@ -6,7 +6,6 @@ import { apiVersion } from '../../../src/api/meta.ts';
 import type { LiveMembers } from '../../../src/clusters/cluster/ask-members.ts';
 import { performStep } from '../../../src/clusters/compaction/compaction-actions.ts';
 import { planCompaction } from '../../../src/clusters/compaction/compaction-plan.ts';
-import { EtcdClient } from '../../../src/etcd/client.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
 import { verdict } from '../../archive/samples.ts';
@@ -80,7 +79,7 @@ describe('etcd', () => {
     const names = ['e-0', 'e-1', 'e-2'];
     try {
       await pods.form(3);
-      const client = new EtcdClient({ endpoints: names.map((name) => pods.endpoint(name).url), deadlineMs: 20_000 });
+      const client = patientClient({ endpoints: names.map((name) => pods.endpoint(name).url) });
       for (let at = 0; at < 25; at++) await client.put({ key: Buffer.from('large'), value: new Uint8Array(MiB) });
       const { leader } = await liveOf(pods, names);
 

@@ -11,7 +11,7 @@ import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { clusterOf, memberPod, meta } from '../../controllers/objects.ts';
 import { Pods } from '../../engines/etcd/pods.ts';
-import { until } from '../../node/members.ts';
+import { until } from '../../until.ts';
 
 test('does not make a cluster available whose voters are gone', async () => {
   const pods = await Pods.of();

@@ -4,14 +4,14 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { until } from '../../kubernetes/command.ts';
+import { newFolder } from '../../folder.ts';
 import { debianEnvironment, unpackDebian } from '../../kubernetes/debian.ts';
 import { silent } from '../../kubernetes/progress.ts';
 import { freePort } from '../../ports.ts';
+import { until } from '../../until.ts';
 import type { Kubectl } from '../kubectl.ts';
 
 interface Monitor {
@@ -74,7 +74,7 @@ export async function runPrometheus(
   rules: Rules = { groups: [] },
 ): Promise<Prometheus> {
   const root = await unpackDebian('prometheus', silent);
-  const folder = mkdtempSync(join(tmpdir(), 'prometheus-'));
+  const folder = newFolder();
   const scrape = {
     job_name: 'raftsman',
     honor_labels: honorsLabels,

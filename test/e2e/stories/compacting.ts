@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { raftCompaction } from '../../../src/api/kinds.ts';
-import { EtcdClient } from '../../../src/etcd/client.ts';
+import { patientClient } from '../../etcd/client.ts';
 import { type Day, storyMs } from '../day.ts';
 import { type LiveCluster, patienceMs } from '../live-cluster.ts';
 
@@ -10,7 +10,7 @@ const window = 40;
 
 /** Writes one key many times, several MB in all. Now and then, it writes a key that stays, so that old pages are not freed in one piece. */
 async function overwrite(cluster: LiveCluster): Promise<void> {
-  const client = new EtcdClient({ endpoints: await cluster.urls(), deadlineMs: patienceMs, ...cluster.connection() });
+  const client = patientClient({ endpoints: await cluster.urls(), deadlineMs: patienceMs, ...cluster.connection() });
   try {
     for (let n = 0; n < 8000; n += window)
       await Promise.all(

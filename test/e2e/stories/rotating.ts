@@ -4,8 +4,8 @@ import { expect, test } from '@jest/globals';
 import { SPREAD_MS } from '../../../src/clusters/tls/authority.ts';
 import { certificatesOf } from '../../../src/clusters/tls/inspect-secret.ts';
 import { secretNames } from '../../../src/controllers/certificates.ts';
-import { EtcdClient } from '../../../src/etcd/client.ts';
 import type { ClientTls } from '../../../src/etcd/security.ts';
+import { patientClient } from '../../etcd/client.ts';
 import { type Day, storyMs } from '../day.ts';
 import { patienceMs } from '../live-cluster.ts';
 
@@ -51,7 +51,7 @@ async function minutesLater({ cluster, kubectl }: Day): Promise<void> {
 /** Connects to each member with these certificates. */
 async function asksAll({ cluster }: Day, tls: ClientTls): Promise<void> {
   for (const url of await cluster.urls()) {
-    const client = new EtcdClient({ endpoints: [url], deadlineMs: 20_000, tls });
+    const client = patientClient({ endpoints: [url], tls });
     try {
       await client.range({ key: Buffer.from('anything') });
     } finally {
@@ -122,7 +122,7 @@ export function rotating(day: () => Day): void {
           if (!(await serves())) return false;
           const answers = await Promise.allSettled(
             (await day().cluster.urls()).map(async (url) => {
-              const client = new EtcdClient({ endpoints: [url], deadlineMs: 5_000, tls: late });
+              const client = patientClient({ endpoints: [url], tls: late });
               await client.range({ key: Buffer.from('anything') }).finally(() => client.close());
             }),
           );

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { EtcdClient } from '../../../src/etcd/client.ts';
+import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { type Day, storyMs } from '../day.ts';
 import { patienceMs } from '../live-cluster.ts';
@@ -98,7 +98,7 @@ async function lead(day: Day, member: string): Promise<void> {
   if (leader === member) return;
   const urls = await cluster.urls();
   const at = (await cluster.pods()).findIndex(({ metadata }) => metadata.name === leader);
-  const client = new EtcdClient({ endpoints: [urls[at]!], deadlineMs: 20_000, ...cluster.connection() });
+  const client = patientClient({ endpoints: [urls[at]!], ...cluster.connection() });
   try {
     await client.moveLeader(BigInt(`0x${id}`).toString());
   } finally {

@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { newAuthority } from '../../kubernetes/certificates.ts';
-import { until } from '../../kubernetes/command.ts';
 import { NODE_NAME } from '../../kubernetes/credentials.ts';
 import { etcdImageName } from '../../kubernetes/etcd-image.ts';
 import { tool } from '../../kubernetes/go-build.ts';
 import { versions } from '../../kubernetes/parts.ts';
 import { freePorts } from '../../ports.ts';
+import { until } from '../../until.ts';
 import type { Kubectl } from '../kubectl.ts';
 import type { Target } from '../target.ts';
 import { localNode, type Theirs, trusting, writePair } from './local.ts';
@@ -66,7 +66,7 @@ export async function onData<T>(folder: string, work: (target: Target) => Promis
         ({ ok }) => ok,
         () => false,
       );
-    await until('etcd over the restored folder', serves, { timeoutMs: 60_000 });
+    await until('etcd over the restored folder', serves, { withinMs: 60_000 });
     return await work({ url: clients });
   } finally {
     if (child.exitCode === null && child.kill()) await once(child, 'exit');

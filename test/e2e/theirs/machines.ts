@@ -1,20 +1,20 @@
 /** Starts three members of etcd outside of Kubernetes, with certificates. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { newFolder } from '../../folder.ts';
 import { newAuthority } from '../../kubernetes/certificates.ts';
-import { until } from '../../kubernetes/command.ts';
 import { tool } from '../../kubernetes/go-build.ts';
 import { freePorts } from '../../ports.ts';
+import { until } from '../../until.ts';
 import { localNode, type Theirs, trusting, writePair } from './local.ts';
 
 export async function startMachines(kubeconfig: string): Promise<Theirs> {
   // Pods reach the host at this address, like any other machine.
   const address = localNode(kubeconfig).addresses.host;
   const etcd = await tool('etcd');
-  const folder = mkdtempSync(join(tmpdir(), 'raftsman-machines-'));
+  const folder = newFolder();
   const ports = await freePorts(9);
   const authority = newAuthority('machines');
   writeFileSync(join(folder, 'ca.crt'), authority.certificate);
@@ -57,7 +57,7 @@ export async function startMachines(kubeconfig: string): Promise<Theirs> {
     );
     return (await Promise.all(answers)).every(Boolean);
   };
-  await until('three machines with etcd', ready, { timeoutMs: 60_000 }).catch(async (error: unknown) => {
+  await until('three machines with etcd', ready, { withinMs: 60_000 }).catch(async (error: unknown) => {
     await stop();
     throw error;
   });

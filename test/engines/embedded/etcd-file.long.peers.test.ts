@@ -1,17 +1,18 @@
 /** Starts etcd clusters from the archive of an embedded member. */
 import { execFile } from 'node:child_process';
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 import type { Fingerprint } from '../../../src/engines/engine.ts';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { openEngine } from '../../../src/engines/register.ts';
 import { runJob } from '../../../src/jobs/job-command.ts';
 import { type ArchiveResult, parseOutcome } from '../../../src/jobs/result.ts';
-import { patientClient, patientFlags } from '../../etcd/client.ts';
+import { patientClient } from '../../etcd/client.ts';
+import { etcdctl } from '../../etcd/etcdctl.ts';
 import { startSingle } from '../../etcd/single.ts';
+import { newFolder } from '../../folder.ts';
 import { etcdTools } from '../../kubernetes/go-build.ts';
 import { etcdVersions, oldestEtcd } from '../../kubernetes/parts.ts';
 import { Pods, volumeStore } from '../etcd/pods.ts';
@@ -19,7 +20,7 @@ import { SecuredEtcd } from '../etcd/secured.ts';
 
 const [six, , five, seven] = etcdVersions;
 const exec = promisify(execFile);
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-to-etcd-'));
+const folder = newFolder();
 const { env, list } = volumeStore(folder);
 const file = join(folder, 'state.db');
 const termination = join(folder, 'termination.json');
@@ -36,12 +37,10 @@ async function job(...argv: string[]): Promise<void> {
 }
 
 /** Calls etcdctl for one member. */
-function controlling(etcdctl: string, url: string) {
-  return async (...args: string[]): Promise<string> => {
-    const all = ['--endpoints', url, ...patientFlags, ...args];
-    return (await exec(etcdctl, all, { env: { ETCDCTL_API: '3' }, maxBuffer: 64 * 1024 * 1024 })).stdout;
-  };
-}
+const controlling =
+  (program: string, url: string) =>
+  (...args: string[]) =>
+    etcdctl(program, url, args);
 
 /** All keys with their metadata, the leases, users and roles. */
 async function contentOf(ctl: ReturnType<typeof controlling>): Promise<unknown> {
@@ -106,7 +105,6 @@ beforeAll(async () => {
     await member.close();
   }
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test('etcd’s own tools find the file valid, with the same history', async () => {
   const { etcdutl } = await etcdTools(seven);

@@ -1,11 +1,10 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { Bolt } from '../../../src/archive/etcd/bolt.ts';
 import { crc32c } from '../../../src/crc/crc32c.ts';
@@ -17,11 +16,12 @@ import type { KeyValues } from '../../../src/node/state/kv.ts';
 import { Users } from '../../../src/node/state/users/users.ts';
 import type { MemoryInUse } from '../../archive/memory.ts';
 import { sampleMeta } from '../../archive/samples.ts';
+import { newFolder } from '../../folder.ts';
 import { anyDelete, anyPut, anyTxn, bytes, del, hashOf, one, put } from '../../mvcc/operations.ts';
 import { everyKey } from '../../node/data.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-etcd-file-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = newFolder();
+
 let files = 0;
 
 /** The database file for this state, which is written in pieces of this size. */

@@ -2,8 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import type { DowngradeAction, Endpoint } from '../../../src/engines/engine.ts';
-import { EtcdClient } from '../../../src/etcd/client.ts';
+import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { collect } from '../../archive/samples.ts';
+import { patientClient } from '../../etcd/client.ts';
 import { issue, newAuthority } from '../../kubernetes/certificates.ts';
 import { versions } from '../../kubernetes/parts.ts';
 import { SecuredEtcd, type SecuredOptions } from './secured.ts';
@@ -14,7 +15,7 @@ const building = 600_000;
 async function withEtcd(options: SecuredOptions, use: (etcd: SecuredEtcd, client: EtcdClient) => Promise<void>) {
   const etcd = await SecuredEtcd.start(options);
   const [{ tls }] = etcd.as('somebody') as [ReturnType<SecuredEtcd['as']>[0]];
-  const client = new EtcdClient({ endpoints: etcd.urls, tls: tls!, deadlineMs: 60_000 });
+  const client = patientClient({ endpoints: etcd.urls, tls: tls! });
   try {
     await use(etcd, client);
   } finally {

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { patientClient } from '../../etcd/client.ts';
 import { type EtcdVersion, etcdVersions, oldestEtcd } from '../../kubernetes/parts.ts';
-import { until } from '../../node/members.ts';
+import { until } from '../../until.ts';
 import { SecuredEtcd } from './secured.ts';
 
 const values = 40;

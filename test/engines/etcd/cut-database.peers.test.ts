@@ -1,10 +1,9 @@
 /** An etcd that starts with a database that was taken back to an earlier revision, against the etcd that had that revision. */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 import { historyIn } from '../../../src/archive/etcd/backend-facts.ts';
 import { revisionKey } from '../../../src/archive/etcd/backend-writer.ts';
 import { readAt } from '../../../src/archive/file.ts';
@@ -18,10 +17,11 @@ import { makeMember } from '../../../src/engines/etcd/new-member.ts';
 import { expectRecords, recordsSum } from '../../../src/engines/etcd/renew-member.ts';
 import { methods } from '../../../src/etcd/methods.ts';
 import { type RealEtcd, startEtcd } from '../../compat/real-etcd.ts';
+import { newFolder } from '../../folder.ts';
 import { tool } from '../../kubernetes/go-build.ts';
 import { leaseSeconds, writeHistory } from '../random-history.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-cut-'));
+const folder = newFolder();
 const saved = join(folder, 'saved.db');
 const limits = () => ({ deadlineMs: 20_000 });
 /** What the first etcd said of each revision. */
@@ -47,7 +47,6 @@ beforeAll(async () => {
     await etcd.stop();
   }
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 async function cutAt(revision: number): Promise<{ path: string; fingerprint: Fingerprint }> {
   const path = join(folder, `${revision}.db`);

@@ -4,8 +4,8 @@ import type { Endpoint } from '../../../src/engines/engine.ts';
 import { archiveOfAny } from '../../../src/engines/snapshot-archive.ts';
 import { resultOf } from '../../../src/jobs/job-verbs.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { until } from '../../node/members.ts';
 import { PeerProxy } from '../../node/proxy.ts';
+import { until } from '../../until.ts';
 import { SecuredEtcd } from './secured.ts';
 
 test('a snapshot comes from a member that is cut off only if no other member has newer data', async () => {

@@ -5,7 +5,6 @@ import { once } from 'node:events';
 import {
   appendFileSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -13,26 +12,25 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { runJob } from '../../../src/jobs/job-command.ts';
 import { clusterOf } from '../../controllers/objects.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { until } from '../../kubernetes/command.ts';
+import { newFolder } from '../../folder.ts';
 import { etcdTools } from '../../kubernetes/go-build.ts';
 import { type EtcdVersion, etcdVersions, oldestEtcd } from '../../kubernetes/parts.ts';
 import { Chance } from '../../soak/random.ts';
 import { overwrite } from '../../storage/rot.ts';
+import { until } from '../../until.ts';
 import { kept } from '../kept.ts';
 import { type KeyTree, keyTreeIn } from './key-tree.ts';
 
 const run = promisify(execFile);
-const area = mkdtempSync(join(tmpdir(), 'raftsman-damaged-'));
-afterAll(() => rmSync(area, { recursive: true, force: true }));
+const area = newFolder();
 
 /** The environment of the members' pods, without the variables that say which member it is. */
 const environment = Object.fromEntries(
@@ -85,7 +83,7 @@ describe.each(minors)('a member of etcd %s', (version) => {
     const client = patientClient({ endpoints: [clients] });
     const put = (value: Uint8Array, at: number) => client.put({ key: Buffer.from(`k${at}`), value });
     const isUp = () => put(zeros(1), 0).then(Boolean, () => false);
-    await until('etcd serves', isUp, { timeoutMs: 60_000, everyMs: 50 });
+    await until('etcd serves', isUp, { withinMs: 60_000, everyMs: 50 });
     for (const [at, value] of values.entries()) await put(value, at);
     client.close();
   }

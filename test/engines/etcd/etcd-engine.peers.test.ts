@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { verifyArchiveFile } from '../../../src/archive/file.ts';
@@ -13,7 +12,9 @@ import { runJob } from '../../../src/jobs/job-command.ts';
 import { type ArchiveResult, parseOutcome } from '../../../src/jobs/result.ts';
 import { collect, verdict } from '../../archive/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
+import { etcdctl } from '../../etcd/etcdctl.ts';
 import { startSingle } from '../../etcd/single.ts';
+import { newFolder } from '../../folder.ts';
 import { versions } from '../../kubernetes/parts.ts';
 import { Pods, volumeStore } from './pods.ts';
 
@@ -87,7 +88,7 @@ describe('etcd as an engine', () => {
     await settled();
     const file = join(pods.folder, 'oracle.db');
     const { url } = pods.endpoint('e-0');
-    execFileSync(pods.tools.etcdctl, ['--endpoints', url, 'snapshot', 'save', file], { stdio: 'ignore' });
+    await etcdctl(pods.tools.etcdctl, url, ['snapshot', 'save', file]);
     const oracle = statusOfFile(file);
     const spooled: number[] = [];
     const snapshot = await pods.engine.openSnapshot(all(pods, members), {
@@ -232,13 +233,12 @@ describe('etcd as an engine', () => {
       return { status, outcome: parseOutcome(readFileSync(log, 'utf8')) };
     };
     beforeAll(async () => {
-      store = mkdtempSync(join(tmpdir(), 'raftsman-store-'));
+      store = newFolder();
       const urls = all(pods, members).map(({ url }) => url);
       const { status, outcome } = await job('save', `--endpoints=${urls.join(',')}`, '--engine=Etcd', '--key=a.snap');
       expect(status).toBe(0);
       saved = outcome as ArchiveResult;
     });
-    afterAll(() => rmSync(store, { recursive: true, force: true }));
 
     test('can also be made by the archive command', async () => {
       const file = join(store, 'by-hand.snap');

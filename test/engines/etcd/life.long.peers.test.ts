@@ -1,11 +1,11 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { runJob } from '../../../src/jobs/job-command.ts';
 import { verdict } from '../../archive/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
+import { newFolder } from '../../folder.ts';
 import { etcdVersions } from '../../kubernetes/parts.ts';
 import { Pods, volumeStore } from './pods.ts';
 
@@ -91,7 +91,7 @@ describe.each([etcdVersions[0], etcdVersions[2], etcdVersions[3]])('a member of 
   });
 
   test('without any write is saved and restored as empty', async () => {
-    const store = mkdtempSync(join(tmpdir(), 'raftsman-store-'));
+    const store = newFolder();
     const { env, list } = volumeStore(store);
     const pods = await Pods.of({ version });
     const target = await Pods.of({ version, archive: { key: 'none.snap', env: list, volumeMounts: [], volumes: [] } });
@@ -107,7 +107,6 @@ describe.each([etcdVersions[0], etcdVersions[2], etcdVersions[3]])('a member of 
       expect(empty.keys).toBe(0);
     } finally {
       await Promise.all([pods.close(), target.close()]);
-      rmSync(store, { recursive: true, force: true });
     }
   });
 });

@@ -1,10 +1,9 @@
 /** Compares members that begin with an archive with those that etcd's own tool makes. */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { Bolt } from '../../../src/archive/etcd/bolt.ts';
 import { readAt } from '../../../src/archive/file.ts';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
@@ -13,13 +12,14 @@ import { runJob } from '../../../src/jobs/job-command.ts';
 import { type ArchiveResult, parseOutcome } from '../../../src/jobs/result.ts';
 import { sampleState } from '../../archive/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { until } from '../../kubernetes/command.ts';
+import { newFolder } from '../../folder.ts';
 import { etcdTools } from '../../kubernetes/go-build.ts';
 import { type EtcdVersion, etcdVersions } from '../../kubernetes/parts.ts';
+import { until } from '../../until.ts';
 import { Pods, volumeStore } from './pods.ts';
 
 const [six, , five, seven] = etcdVersions;
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-new-member-'));
+const folder = newFolder();
 const store = join(folder, 'store');
 const { env, list } = volumeStore(store);
 /** The variables of a container whose store encrypts its archives. */
@@ -69,7 +69,6 @@ beforeAll(async () => {
     await source.close();
   }
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** The content of all buckets of a database. */
 async function contentOf(path: string): Promise<Record<string, string[]>> {

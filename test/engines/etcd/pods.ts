@@ -5,10 +5,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { RaftClusterSpec } from '../../../src/api/cluster.ts';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { EtcdEngine } from '../../../src/engines/etcd/etcd-engine.ts';
@@ -18,9 +16,12 @@ import type { Json, MemberArchive } from '../../../src/engines/profile.ts';
 import { runJob } from '../../../src/jobs/job-command.ts';
 import type { Lineage } from '../../../src/lineage.ts';
 import { clusterOf } from '../../controllers/objects.ts';
+import { calmElections } from '../../elections.ts';
+import { newFolder } from '../../folder.ts';
 import { etcdTools } from '../../kubernetes/go-build.ts';
 import { type EtcdVersion, versions } from '../../kubernetes/parts.ts';
 import { compiled, mainFile } from '../../program.ts';
+import { patienceMs, until } from '../../until.ts';
 
 interface Container {
   readonly name: string;
@@ -47,7 +48,7 @@ export interface Ended {
 }
 
 export class Pods {
-  readonly folder = mkdtempSync(join(tmpdir(), 'raftsman-pods-'));
+  readonly folder = newFolder();
   /** The values in the cluster's ConfigMap. */
   readonly config: Record<string, string> = { 'initial-cluster-state': 'new', joining: '', formed: 'false' };
   readonly engine = new EtcdEngine();
@@ -67,7 +68,7 @@ export class Pods {
     this.archive = options.archive;
     this.#ownProcesses = options.ownProcesses ?? false;
     const { version = versions.etcd, engine } = options;
-    this.#spec = clusterOf('e', { engine: { type: 'Etcd', version, ...engine } }).spec;
+    this.#spec = clusterOf('e', { engine: { type: 'Etcd', version, etcd: calmElections, ...engine } }).spec;
   }
 
   static async of(options: PodsOptions = {}): Promise<Pods> {
@@ -110,7 +111,7 @@ export class Pods {
     process.kill(pid, 'SIGSTOP');
     const threads = `/proc/${pid}/task`;
     const stands = (thread: string) => /^State:\tT/m.test(readFileSync(join(threads, thread, 'status'), 'utf8'));
-    while (!readdirSync(threads).every(stands)) await delay(5);
+    await until(`${name} to stand still`, () => readdirSync(threads).every(stands), { everyMs: 5 });
   }
 
   /** Runs all init containers of a pod in turn. The first one that fails ends the pod, as with a kubelet. */
@@ -171,18 +172,18 @@ export class Pods {
 
   /** Resolves when the probe is answered with this status. */
   async until(name: string, path: '/livez' | '/readyz', status: number): Promise<void> {
-    const end = performance.now() + 60_000;
-    while ((await this.probe(name, path)) !== status) {
-      if (performance.now() > end || this.#running.get(name)?.exitCode != null)
-        throw new Error(`${path} of ${name} does not become ${status}: ${this.log(name)}`);
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+    await until(`${path} of ${name} to become ${status}`, async () => (await this.probe(name, path)) === status, {
+      check: () => {
+        if (this.#running.get(name)?.exitCode != null) throw new Error(`${name} has ended: ${this.log(name)}`);
+      },
+      seen: () => this.log(name),
+    });
   }
 
-  /** Resolves to the exit status of a member that ends by itself within 30 seconds. */
+  /** Resolves to the exit status of a member that ends by itself. */
   async ended(name: string): Promise<number | null> {
     const child = this.#running.get(name)!;
-    if (child.exitCode === null) await once(child, 'exit', { signal: AbortSignal.timeout(30_000) });
+    if (child.exitCode === null) await once(child, 'exit', { signal: AbortSignal.timeout(patienceMs) });
     return child.exitCode;
   }
 

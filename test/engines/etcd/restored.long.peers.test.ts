@@ -1,19 +1,18 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { runJob } from '../../../src/jobs/job-command.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { until } from '../../kubernetes/command.ts';
+import { newFolder } from '../../folder.ts';
 import { type EtcdVersion, etcdVersions } from '../../kubernetes/parts.ts';
+import { until } from '../../until.ts';
 import { Pods, volumeStore } from './pods.ts';
 
 const [six, , five, seven] = etcdVersions;
 
 /** Saves three keys of a cluster of one version, and starts a cluster of another version from the archive. */
 async function restored(from: EtcdVersion, to: EtcdVersion, look: (source: Pods, target: Pods) => Promise<void>) {
-  const store = mkdtempSync(join(tmpdir(), 'raftsman-store-'));
+  const store = newFolder();
   const { env, list } = volumeStore(store);
   const source = await Pods.of({ version: from });
   const target = await Pods.of({ version: to, archive: { key: 'a.snap', env: list, volumeMounts: [], volumes: [] } });
@@ -27,7 +26,7 @@ async function restored(from: EtcdVersion, to: EtcdVersion, look: (source: Pods,
     await until(
       `the cluster speaks ${spoken}`,
       async () => from === five || (await source.engine.status(source.endpoint('e-0'))).storageVersion === spoken,
-      { timeoutMs: 30_000, everyMs: 100 },
+      { withinMs: 30_000, everyMs: 100 },
     );
     const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(store, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
     const flags = [`--endpoints=${source.endpoint('e-0').url}`, '--engine=Etcd', '--key=a.snap'];
@@ -35,7 +34,6 @@ async function restored(from: EtcdVersion, to: EtcdVersion, look: (source: Pods,
     await look(source, target);
   } finally {
     await Promise.all([source.close(), target.close()]);
-    rmSync(store, { recursive: true, force: true });
   }
 }
 

@@ -2,22 +2,19 @@
  * Runs real etcds for a test, with TLS. They identify users by their certificates unless flags say otherwise. `ctl` is etcd's own command
  * line.
  */
-import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { EtcdEngine } from '../../../src/engines/etcd/etcd-engine.ts';
-import { patientFlags } from '../../etcd/client.ts';
+import { etcdctl } from '../../etcd/etcdctl.ts';
+import { newFolder } from '../../folder.ts';
 import { type Authority, issue, newAuthority, type Pair } from '../../kubernetes/certificates.ts';
 import { etcdTools } from '../../kubernetes/go-build.ts';
 import { type EtcdVersion, versions } from '../../kubernetes/parts.ts';
-import { until } from '../../node/members.ts';
 import { freePorts } from '../../ports.ts';
-
-const exec = promisify(execFile);
+import { until } from '../../until.ts';
 
 export interface SecuredOptions {
   readonly version?: EtcdVersion;
@@ -41,7 +38,7 @@ interface Member {
 }
 
 export class SecuredEtcd {
-  readonly folder = mkdtempSync(join(tmpdir(), 'raftsman-secured-'));
+  readonly folder = newFolder();
   readonly authority: Authority = newAuthority('secured');
   readonly engine = new EtcdEngine();
   readonly #tools: Awaited<ReturnType<typeof etcdTools>>;
@@ -139,13 +136,7 @@ export class SecuredEtcd {
   /** Calls etcdctl with a certificate for `commonName`, and resolves to its output. */
   async ctl(commonName: string, ...args: readonly string[]): Promise<string> {
     const own = this.#isSecure ? this.#known(commonName) : [];
-    const { stdout } = await exec(this.tools.etcdctl, [
-      `--endpoints=${this.urls.join()}`,
-      ...patientFlags,
-      ...own,
-      ...args,
-    ]);
-    return stdout;
+    return etcdctl(this.tools.etcdctl, this.urls.join(), [...own, ...args]);
   }
 
   /** Turns users on with the commands that administrators type. */

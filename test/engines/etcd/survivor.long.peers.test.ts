@@ -2,8 +2,7 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, rmSync, truncateSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
@@ -12,21 +11,22 @@ import { EtcdEngine } from '../../../src/engines/etcd/etcd-engine.ts';
 import { DamagedLog } from '../../../src/engines/etcd/etcd-log.ts';
 import { continueAlone, readSurvivor } from '../../../src/engines/etcd/survivor.ts';
 import { patientClient } from '../../etcd/client.ts';
+import { newFolder } from '../../folder.ts';
 import { etcdTools } from '../../kubernetes/go-build.ts';
 import { type EtcdVersion, etcdVersions, oldestEtcd } from '../../kubernetes/parts.ts';
-import { bytes, until } from '../../node/members.ts';
+import { bytes } from '../../node/members.ts';
 import { Chance } from '../../soak/random.ts';
 import { overwrite } from '../../storage/rot.ts';
+import { until } from '../../until.ts';
 import { surviveAlone } from '../survivors.ts';
 import { formedEtcds } from './etcd-members.ts';
 import { Pods } from './pods.ts';
 
 const run = promisify(execFile);
 const engine = new EtcdEngine();
-const area = mkdtempSync(join(tmpdir(), 'raftsman-survivors-'));
+const area = newFolder();
 afterAll(() => {
   engine.close();
-  rmSync(area, { recursive: true, force: true });
 });
 
 const [, , five, seven] = etcdVersions;
@@ -159,8 +159,7 @@ describe.each(minors)('a member of etcd %s', (version) => {
     await alone('e-0', data, async ({ url: endpoint }) => {
       await engine.open([{ url: endpoint }]);
       const words = ['role add root', 'user add root:secret', 'user grant-role root root', 'auth enable'];
-      for (const each of words)
-        await run(etcdctl, [`--endpoints=${endpoint}`, ...each.split(' ')], { env: { ETCDCTL_API: '3' } });
+      for (const each of words) await etcdctl(program, endpoint, each.split(' '));
     });
     await alone('e-0', data);
   });

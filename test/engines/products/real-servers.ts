@@ -1,14 +1,14 @@
 /** Real servers of Vault, Nomad and Consul as processes, on the loopback address. Nomad runs no client, so it looks for no cloud. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Product } from '../../../src/api/external.ts';
 import { dialects } from '../../../src/engines/products/servers.ts';
+import { newFolder } from '../../folder.ts';
 import { productPrograms } from '../../kubernetes/products.ts';
-import { until } from '../../node/members.ts';
 import { freePorts } from '../../ports.ts';
+import { until } from '../../until.ts';
 
 /** The API of a server, as its administrator uses it. */
 export class Admin {
@@ -110,7 +110,7 @@ export class RealServer extends Admin {
   /** `more`: further settings. `autopilot`: those of Vault's autopilot. */
   static async start(product: Product, more: object = {}, autopilot?: object): Promise<RealServer> {
     const program = join(await productPrograms(), product.toLowerCase());
-    const folder = mkdtempSync(join(tmpdir(), 'raftsman-product-'));
+    const folder = newFolder();
     mkdirSync(join(folder, 'data'));
     const ports = await freePorts(3);
     const config = join(folder, 'server.json');

@@ -1,9 +1,8 @@
 /** Tests certificates in files, and connections that use them, without a process or a cluster. */
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect as connectSecurely, type TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
@@ -12,8 +11,9 @@ import { createLog } from '../../../src/log.ts';
 import type { TlsFiles } from '../../../src/node/flags/tls-flags.ts';
 import { Certificates } from '../../../src/node/peers/member-certificates.ts';
 import { dialUrl, secureServer } from '../../../src/node/peers/tls-connections.ts';
+import { newFolder } from '../../folder.ts';
 import { type Authority, issue, newAuthority, type Pair } from '../../kubernetes/certificates.ts';
-import { until } from '../members.ts';
+import { until } from '../../until.ts';
 import { MountedSecret, serving } from '../tls-files.ts';
 
 let folder: string;
@@ -24,14 +24,13 @@ const servers: Server[] = [];
 const sockets: Socket[] = [];
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-tls-'));
+  folder = newFolder();
   lines = [];
 });
 afterEach(async () => {
   for (const certificates of opened.splice(0)) certificates.stop();
   for (const socket of sockets.splice(0)) socket.destroy();
   await Promise.all(servers.splice(0).map((server) => new Promise((done) => server.close(done))));
-  await rm(folder, { recursive: true });
 });
 
 const ours = newAuthority('ours');

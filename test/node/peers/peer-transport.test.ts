@@ -11,7 +11,7 @@ import { type Peers, Transport, type TransportHandlers } from '../../../src/node
 import { dialUrl } from '../../../src/node/peers/tls-connections.ts';
 import { asIndex, asMemberId, asTerm, type MemberId } from '../../../src/raft/types.ts';
 import { freePorts } from '../../ports.ts';
-import { until } from '../members.ts';
+import { until } from '../../until.ts';
 
 const running: Transport[] = [];
 afterEach(async () => {

@@ -2,7 +2,8 @@
 import { rm } from 'node:fs/promises';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { freePorts } from '../../ports.ts';
-import { bytes, idOf, run, TestCluster, type TestMember, textOf, until } from '../members.ts';
+import { until } from '../../until.ts';
+import { bytes, idOf, run, TestCluster, type TestMember, textOf } from '../members.ts';
 
 let cluster: TestCluster | undefined;
 afterEach(async () => {

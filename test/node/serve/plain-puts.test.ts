@@ -5,11 +5,12 @@
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
-import { EtcdClient } from '../../../src/etcd/client.ts';
+import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { etcdError } from '../../../src/etcd/errors.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../src/etcd/methods.ts';
 import { defaultLimits } from '../../../src/etcd/validate.ts';
+import { patientClient } from '../../etcd/client.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';
 import { everyKey } from '../data.ts';
 import { TestWatches } from './watch/client.ts';
@@ -34,7 +35,7 @@ class World {
   constructor(single: Single, isPlain: boolean) {
     this.single = single;
     this.#isPlain = isPlain;
-    this.client = new EtcdClient({ endpoints: [single.url] });
+    this.client = patientClient({ endpoints: [single.url] });
     this.#raw = new Client(single.url.replace('http://', ''), credentials.createInsecure());
     this.watches = new TestWatches(single.url);
     this.short = jest.spyOn(single.keyValues, 'put');

@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
-import { TestCluster, until } from '../members.ts';
+import { until } from '../../until.ts';
+import { TestCluster } from '../members.ts';
 import { NotifySocket } from '../notify-socket.ts';
 
 let cluster: TestCluster;

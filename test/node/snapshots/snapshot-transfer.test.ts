@@ -16,7 +16,7 @@ import { type SendOptions, sendSnapshot } from '../../../src/node/snapshots/snap
 import { asIndex, asMemberId, asTerm, type SnapshotMessage } from '../../../src/raft/types.ts';
 import { type FolderSnapshotStore, openSnapshotFolder } from '../../../src/storage/snapshots.ts';
 import type { OpenSnapshot } from '../../../src/storage/storage-types.ts';
-import { newFolder } from '../../storage/folder.ts';
+import { newFolder } from '../../folder.ts';
 import { ManualClock } from '../manual-clock.ts';
 import { memoryLog } from '../memory-log.ts';
 
@@ -48,7 +48,7 @@ interface Side {
 }
 
 async function newSide(): Promise<Side> {
-  const folder = await newFolder();
+  const folder = newFolder();
   return { folder, store: await openSnapshotFolder({ folder, retain: 2, now: Date.now }) };
 }
 

@@ -37,7 +37,7 @@ import {
 } from '../../../src/raft/types.ts';
 import { openSnapshotFolder } from '../../../src/storage/snapshots.ts';
 import { Wal } from '../../../src/storage/wal.ts';
-import { newFolder } from '../../storage/folder.ts';
+import { newFolder } from '../../folder.ts';
 import { memoryLog } from '../memory-log.ts';
 
 const [a, b, c] = ['a', 'b', 'c'].map(asMemberId) as [never, never, never];
@@ -61,7 +61,7 @@ async function socketPair(): Promise<[Socket, Socket]> {
 
 /** A member with these voters. If it is the only one, it leads at once. After `hold`, entries wait until `apply`. */
 async function newMember(voters: readonly string[] = ['a'], { sendAgainAfterMs = 1 } = {}) {
-  const folder = await newFolder();
+  const folder = newFolder();
   const { log, messages, lines } = memoryLog();
   const wal = await Wal.create(join(folder, 'wal'), { clusterId: 'c1', memberId: 'a' });
   const store = await openSnapshotFolder({ folder: join(folder, 'snap'), retain: 2, now: Date.now });

@@ -1,7 +1,8 @@
 /** Tests `--force-new-cluster` on real processes, with and without a majority. */
 import { readdir } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { bytes, idOf, TestCluster, type TestMember, textOf, until } from '../members.ts';
+import { until } from '../../until.ts';
+import { bytes, idOf, TestCluster, type TestMember, textOf } from '../members.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {

@@ -1,20 +1,19 @@
 /** Tests a start after an earlier one died while it made a new cluster from a member's data. */
-import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, expect, test } from '@jest/globals';
 import { putAside, settleReplaced } from '../../../src/node/start/force-new-cluster.ts';
 import { type DataPaths, dataPaths } from '../../../src/storage/data-dir.ts';
 import { realDisk } from '../../../src/storage/disk.ts';
+import { newFolder } from '../../folder.ts';
 
 let root: string;
 let paths: DataPaths;
 beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), 'raftsman-forced-'));
+  root = newFolder();
   paths = dataPaths(root);
   await mkdir(join(paths.wal, 'old'), { recursive: true });
 });
-afterEach(() => rm(root, { recursive: true, force: true }));
 
 test('the data from before, when nothing has taken their place', async () => {
   await putAside(paths, realDisk);

@@ -1,20 +1,18 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, jest, test } from '@jest/globals';
-import { EtcdClient } from '../../../src/etcd/client.ts';
 import { createLog } from '../../../src/log.ts';
 import { parseFlags } from '../../../src/node/flags/node-options.ts';
 import { RunningMember } from '../../../src/node/start/member.ts';
 import { Wal } from '../../../src/storage/wal.ts';
+import { patientClient } from '../../etcd/client.ts';
+import { newFolder } from '../../folder.ts';
 import { freePorts } from '../../ports.ts';
 
 test('a member that runs does not keep the entries that it has read at its start', async () => {
   setFlagsFromString('--expose-gc');
   const gc = runInNewContext('gc') as () => void;
-  const folder = await mkdtemp(join(tmpdir(), 'raftsman-member-'));
+  const folder = newFolder();
   const [client, peer, metrics] = (await freePorts(3)).map((port) => `http://127.0.0.1:${port}`);
   const { options } = parseFlags(
     [
@@ -28,7 +26,7 @@ test('a member that runs does not keep the entries that it has read at its start
     {},
   ) as Extract<ReturnType<typeof parseFlags>, { options: unknown }>;
   const start = () => RunningMember.start(options, createLog({ write: () => {} }));
-  const etcd = new EtcdClient({ endpoints: [client!], deadlineMs: 60_000 });
+  const etcd = patientClient({ endpoints: [client!] });
   let member = await start();
   try {
     await member.joined;
@@ -51,6 +49,5 @@ test('a member that runs does not keep the entries that it has read at its start
   } finally {
     etcd.close();
     await member.stop();
-    await rm(folder, { recursive: true });
   }
 });

@@ -1,6 +1,5 @@
 /** The data of a member of the embedded engine whose cluster has lost its majority, on real files. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { PutRequest } from '../../../src/etcd/gen/rpc.ts';
@@ -14,6 +13,7 @@ import { makeDataDir, markRemoved, readDataDir } from '../../../src/node/start/b
 import { renewData } from '../../../src/node/start/renew-data.ts';
 import { encodeEntry } from '../../../src/node/state/kv-entries.ts';
 import { type DataPaths, dataPaths } from '../../../src/storage/data-dir.ts';
+import { newFolder } from '../../folder.ts';
 import { everyKey } from '../data.ts';
 
 const choosing: Lineage = { number: 2, members: ['m1', 'm2'], origin: { logEnd: true } };
@@ -43,7 +43,7 @@ const put = (key: string) =>
 let paths: DataPaths;
 /** Two writes, each in a batch of its own. The member knows only the first one as committed. */
 beforeEach(async () => {
-  paths = dataPaths(mkdtempSync(join(tmpdir(), 'raftsman-renewed-')));
+  paths = dataPaths(newFolder());
   const open = optionsOf();
   await makeDataDir(paths, identityOf(open.options), open);
   const { wal } = await readDataDir(paths, open);

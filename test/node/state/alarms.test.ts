@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import type { EtcdError } from '../../../src/etcd/errors.ts';
 import {
@@ -22,6 +19,7 @@ import { configurationOf } from '../../../src/raft/configuration.ts';
 import { encodeConfiguration } from '../../../src/raft/membership.ts';
 import { asMemberId } from '../../../src/raft/types.ts';
 import { ValueFile } from '../../../src/storage/value-file.ts';
+import { newFolder } from '../../folder.ts';
 
 const [a, b] = [asMemberId('a'), asMemberId('b')];
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -140,7 +138,7 @@ describe('entries while an alarm stands', () => {
   });
 
   test('while clients are kept out, values stay in memory: the state is about to be compared or replaced', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'raftsman-alarms-'));
+    const folder = newFolder();
     const file = new ValueFile({ folder, dataBytes: 0, onFailure: () => {} });
     const leaving = new Set<Promise<unknown>>();
     const values = {
@@ -166,7 +164,6 @@ describe('entries while an alarm stands', () => {
       await Promise.all(leaving);
     } finally {
       await file.close();
-      await rm(folder, { recursive: true });
     }
   });
 

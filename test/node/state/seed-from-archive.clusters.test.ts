@@ -9,7 +9,8 @@ import { methods } from '../../../src/etcd/methods.ts';
 import { runJob } from '../../../src/jobs/job-command.ts';
 import { archiveOf, goodPieces, sampleState } from '../../archive/samples.ts';
 import { goraftFile, goraftJson } from '../../archive/sources/samples.ts';
-import { bytes, run, TestCluster, type TestMember, until } from '../members.ts';
+import { until } from '../../until.ts';
+import { bytes, run, TestCluster, type TestMember } from '../members.ts';
 
 const clusters: TestCluster[] = [];
 afterEach(async () => {

@@ -1,7 +1,6 @@
 /** Tests the state that a new member makes from an archive, without a process. */
 import { createWriteStream } from 'node:fs';
-import { mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { afterEach, describe, expect, test } from '@jest/globals';
@@ -14,6 +13,7 @@ import { metaOf, takeState } from '../../../src/node/state/restored-state.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { saveAs } from '../../etcd/saved.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';
+import { newFolder } from '../../folder.ts';
 import { everyKey, openData } from '../data.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -21,12 +21,6 @@ const ends: (() => unknown)[] = [];
 afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end();
 });
-
-async function newFolder(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'raftsman-restore-'));
-  ends.push(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 async function newSource(): Promise<{ source: Single; client: EtcdClient }> {
   const source = await startSingle();
@@ -57,7 +51,7 @@ test('keys and leases are unchanged, above all revisions of the old cluster, and
   await client.deleteRange({ key: bytes('k3') });
   await client.compact(9);
   const [held, { revision }] = [everyKey(keyValues), keyValues];
-  const folder = await newFolder();
+  const folder = newFolder();
   const archive = join(folder, 'a.snap');
   await archiveOf(source, archive);
 
@@ -94,7 +88,7 @@ test.each(['newest', 'earlier'])(
     const { revision } = source.keyValues;
     await client.put({ key: bytes('b'), value: bytes('2') });
     await client.deleteRange({ key: bytes('b') });
-    const folder = await newFolder();
+    const folder = newFolder();
     const archive = join(folder, 'a.snap');
     await archiveOf(source, archive);
     const flags = ['--name=m1', '--initial-cluster=m1=http://m1:2380', `--restore-archive=${archive}`];
@@ -124,7 +118,7 @@ test('a member begins with an earlier revision of the archive, also of an etcd, 
   await keyValues.propose(driver, 'leaseRevoke', ended, LeaseRevokeRequest.encode(ended).finish());
   await client.deleteRange({ key: bytes('k'), rangeEnd: bytes('l') });
   expect(everyKey(keyValues)).toEqual([]);
-  const folder = await newFolder();
+  const folder = newFolder();
   const [archive, saved] = [join(folder, 'a.snap'), join(folder, 'saved.db')];
   await archiveOf(source, archive);
   await saveAs('etcdctl', source.url, saved);
@@ -148,7 +142,7 @@ test('a member begins with an earlier revision of the archive, also of an etcd, 
 test('an archive of a restored cluster is restored above that cluster’s revisions', async () => {
   const { source, client } = await newSource();
   await client.put({ key: bytes('a'), value: bytes('1') });
-  const folder = await newFolder();
+  const folder = newFolder();
   await archiveOf(source, join(folder, '1.snap'));
   const flags = ['--name=m1', '--initial-cluster=m1=http://m1:2380'];
   const first = await openData(join(folder, 'first'), [...flags, `--restore-archive=${join(folder, '1.snap')}`]);
@@ -164,7 +158,7 @@ test('an archive of a restored cluster is restored above that cluster’s revisi
 test('a disk that fails ends it: no write is running then, and none follows', async () => {
   const { source, client } = await newSource();
   for (const key of ['a', 'b', 'c', 'd']) await client.put({ key: bytes(key), value: Buffer.alloc(1_200_000, key) });
-  const folder = await newFolder();
+  const folder = newFolder();
   const archive = join(folder, 'a.snap');
   await archiveOf(source, archive);
   for (const failing of [0, 2]) {
@@ -195,7 +189,7 @@ describe('what etcdctl snapshot save wrote', () => {
     await client.put({ key: bytes('leased'), value: bytes('1'), lease: '7' });
     await client.deleteRange({ key: bytes('k3') });
     await client.compact(100);
-    const folder = await newFolder();
+    const folder = newFolder();
     const path = join(folder, 'saved.db');
     await saveAs(who, source.url, path);
     await change(path);

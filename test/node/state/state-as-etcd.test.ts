@@ -1,8 +1,7 @@
 /** Tests the database file of an etcd that a member makes while it sends it. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { Bolt } from '../../../src/archive/etcd/bolt.ts';
 import { crc32c } from '../../../src/crc/crc32c.ts';
@@ -11,11 +10,11 @@ import { heldFacts } from '../../../src/engines/etcd/users-and-alarms.ts';
 import { MvccStore } from '../../../src/mvcc/store.ts';
 import { readEtcdState } from '../../../src/node/state/etcd-state.ts';
 import { etcdFileOf } from '../../../src/node/state/state-as-etcd.ts';
+import { newFolder } from '../../folder.ts';
 import { anyDelete, anyPut, anyTxn, bytes, hashOf, put } from '../../mvcc/operations.ts';
 import { everyKey } from '../data.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'raftsman-as-etcd-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = newFolder();
 
 const members = [
   {

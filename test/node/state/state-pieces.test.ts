@@ -1,10 +1,9 @@
 /** Tests how a state is read into memory: directly, or by a thread if it is large. */
 import { createWriteStream } from 'node:fs';
-import { mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 import { Crc64 } from '../../../src/crc/crc64.ts';
 import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';
 import { snapshotArchive } from '../../../src/engines/snapshot-archive.ts';
@@ -18,13 +17,14 @@ import {
 } from '../../../src/node/state/state-pieces.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { startSingle } from '../../etcd/single.ts';
+import { newFolder } from '../../folder.ts';
 
 let folder: string;
 const place = (name: string): string => join(folder, name);
 
 /** Makes an archive with a snapshot of several pieces. */
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-pieces-'));
+  folder = newFolder();
   const source = await startSingle();
   const client = patientClient({ endpoints: [source.url] });
   const engine = new EmbeddedEngine();
@@ -39,7 +39,6 @@ beforeAll(async () => {
   client.close();
   await source.close();
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** The size of such a state in an archive. */
 const sealedBytes = (state: Uint8Array): number => paddedSize(state.length) + hashBytes;

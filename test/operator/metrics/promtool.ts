@@ -1,8 +1,8 @@
 /** Prometheus' own checker of rules and metrics, from its Debian package. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { newFolder } from '../../folder.ts';
 import { debianEnvironment, unpackDebian } from '../../kubernetes/debian.ts';
 import { silent } from '../../kubernetes/progress.ts';
 
@@ -18,7 +18,7 @@ export async function promtool(): Promise<Promtool> {
   const root = await unpackDebian('prometheus', silent);
   const env = { ...process.env, ...debianEnvironment(root) };
   return (files, args, input) => {
-    const folder = mkdtempSync(join(tmpdir(), 'promtool-'));
+    const folder = newFolder();
     try {
       for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
       const { status, stdout, stderr } = spawnSync(join(root, 'usr/bin/promtool'), args, {

@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from '@jest/globals';
 import { methods } from '../../../../src/etcd/methods.ts';
-import { bytes, TestCluster, type TestMember, textOf, until } from '../../members.ts';
+import { until } from '../../../until.ts';
+import { bytes, TestCluster, type TestMember, textOf } from '../../members.ts';
 import { KeepAliveStream } from './keep-alive-stream.ts';
 
 let cluster: TestCluster | undefined;

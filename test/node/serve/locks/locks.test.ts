@@ -8,7 +8,7 @@ import { electionMethods, lockMethods, methods } from '../../../../src/etcd/meth
 import { asUnknown } from '../../../../src/node/serve/locks/lock-queue.ts';
 import { patientClient } from '../../../etcd/client.ts';
 import { type Single, startSingle } from '../../../etcd/single.ts';
-import { until } from '../../members.ts';
+import { until } from '../../../until.ts';
 
 let single: Single;
 let client: EtcdClient;

@@ -3,15 +3,17 @@
  * certificates.
  */
 import { generateKeyPairSync } from 'node:crypto';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { EtcdClient } from '../../../../src/etcd/client.ts';
+import type { EtcdClient } from '../../../../src/etcd/client.ts';
 import { authMethods } from '../../../../src/etcd/methods.ts';
 import type { ClientTls } from '../../../../src/etcd/security.ts';
+import { patientClient } from '../../../etcd/client.ts';
+import { newFolder } from '../../../folder.ts';
 import { issue, newAuthority } from '../../../kubernetes/certificates.ts';
-import { bytes, TestCluster, type TestMember, until } from '../../members.ts';
+import { until } from '../../../until.ts';
+import { bytes, TestCluster, type TestMember } from '../../members.ts';
 import { clientOf, MountedSecret, serving } from '../../tls-files.ts';
 
 const authority = newAuthority('users');
@@ -30,7 +32,7 @@ function named(commonName: string, member: TestMember): EtcdClient {
     cert: Buffer.from(certificate),
     key: Buffer.from(key),
   };
-  const client = new EtcdClient({ endpoints: [member.clientUrl], deadlineMs: 15_000, tls });
+  const client = patientClient({ endpoints: [member.clientUrl], tls });
   clients.push(client);
   return client;
 }
@@ -42,7 +44,7 @@ async function turnOn(client: EtcdClient): Promise<void> {
 }
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'raftsman-users-'));
+  folder = newFolder();
   const secret = await MountedSecret.create(join(folder, 'members'), {
     pair: serving(authority),
     authorities: [authority],
@@ -65,7 +67,6 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const client of clients) client.close();
   await cluster?.end();
-  await rm(folder, { recursive: true, force: true });
 });
 
 test('a token is valid on every member at once, and a member that restarts asks for a new one', async () => {

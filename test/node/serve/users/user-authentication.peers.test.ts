@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Client, credentials, Metadata, type MethodDefinition } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { EtcdClient } from '../../../../src/etcd/client.ts';
+import type { EtcdClient } from '../../../../src/etcd/client.ts';
 import { EtcdError } from '../../../../src/etcd/errors.ts';
 import {
   AlarmRequest,
@@ -19,6 +19,7 @@ import {
 import { authMethods, methods } from '../../../../src/etcd/methods.ts';
 import { deleteOp, putOp, rangeOp, withDefaults } from '../../../../src/etcd/requests.ts';
 import { SecuredEtcd } from '../../../engines/etcd/secured.ts';
+import { patientClient } from '../../../etcd/client.ts';
 import { type Single, startSingle } from '../../../etcd/single.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -132,7 +133,7 @@ describe('users beside a real etcd', () => {
   beforeAll(async () => {
     real = await SecuredEtcd.start({ isSecure: false });
     ours = await startSingle();
-    const clientOf = (url: string): EtcdClient => new EtcdClient({ endpoints: [url], deadlineMs: 15_000 });
+    const clientOf = (url: string): EtcdClient => patientClient({ endpoints: [url] });
     clients = { real: clientOf(real.urls[0]!), ours: clientOf(ours.url) };
   });
   afterAll(async () => {

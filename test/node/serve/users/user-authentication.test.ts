@@ -1,7 +1,6 @@
 /** Tests what users may do, over real gRPC. `user-authentication.peers.test.ts` compares the same calls with etcd. */
 import { generateKeyPairSync } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { hashSync } from 'bcryptjs';
@@ -12,6 +11,7 @@ import { openTokens, parseTokenOptions } from '../../../../src/node/flags/token-
 import type { AuthOptions } from '../../../../src/node/serve/users/user-authentication.ts';
 import { patientClient } from '../../../etcd/client.ts';
 import { type Single, startSingle } from '../../../etcd/single.ts';
+import { newFolder } from '../../../folder.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const root = { name: 'root', password: 'secret' };
@@ -111,15 +111,13 @@ test('many wrong passwords do not slow down writes', async () => {
 });
 
 test('signed tokens: hold the revision of the users at which they were given, and need no entry in the log', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'raftsman-jwt-'));
-  try {
-    const file = join(folder, 'key.pem');
-    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    writeFileSync(file, privateKey.export({ type: 'pkcs8', format: 'pem' }));
-    await begin({ token: openTokens(parseTokenOptions(`jwt,sign-method=ES256,priv-key=${file}`)) });
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const folder = newFolder();
+
+  const file = join(folder, 'key.pem');
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  writeFileSync(file, privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  await begin({ token: openTokens(parseTokenOptions(`jwt,sign-method=ES256,priv-key=${file}`)) });
+
   const before = single.keyValues.appliedIndex;
   const { token } = await clientOf().call(authMethods.authenticate, alice);
   expect(single.keyValues.appliedIndex).toBe(before);
