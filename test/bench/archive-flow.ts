@@ -35,10 +35,11 @@ export interface Flow {
   /** Seconds to save and verify the archive, and to run `etcdctl snapshot save` and `sha256sum` on an etcd with the same data. */
   readonly ours: number;
   readonly theirs: number;
-  readonly ratio: number;
+  /** One for each round. */
+  readonly ratios: readonly number[];
 }
 
-/** `endpoints`: members with the same data. Runs everything in turn, and returns the medians of all rounds. */
+/** `endpoints`: members with the same data. Runs everything in turn, and returns the median times of all rounds. */
 export async function measureFlows(
   place: Place,
   endpoints: Readonly<Record<EngineName, string>>,
@@ -65,7 +66,7 @@ export async function measureFlows(
     ...kind,
     ours: median(taken.map(({ ours }) => ours[at]!)),
     theirs: median(taken.map(({ theirs }) => theirs)),
-    ratio: median(taken.map(({ ours, theirs }) => ours[at]! / theirs)),
+    ratios: taken.map(({ ours, theirs }) => ours[at]! / theirs),
   }));
 }
 
@@ -73,17 +74,18 @@ export interface Beside {
   /** In seconds, like `theirs`. */
   readonly ours: number;
   readonly theirs: number;
-  readonly ratio: number;
+  /** One for each round. */
+  readonly ratios: readonly number[];
 }
 
-/** Runs both in turn, and returns the medians of all rounds. */
+/** Runs both in turn, and returns the median times of all rounds. */
 async function beside(rounds: number, ours: () => Promise<unknown>, theirs: () => Promise<unknown>): Promise<Beside> {
   const taken: { ours: number; theirs: number }[] = [];
   for (let round = 0; round < rounds; round++) taken.push({ theirs: await timed(theirs), ours: await timed(ours) });
   return {
     ours: median(taken.map((one) => one.ours)),
     theirs: median(taken.map((one) => one.theirs)),
-    ratio: median(taken.map((one) => one.ours / one.theirs)),
+    ratios: taken.map((one) => one.ours / one.theirs),
   };
 }
 

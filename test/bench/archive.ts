@@ -20,28 +20,16 @@ import {
 } from './archive-flow.ts';
 import type { EngineName } from './bare.ts';
 import { type Content, withDatabase } from './database.ts';
-import { judged, type Verdict } from './limits.ts';
+import { archive, promises } from './figures.ts';
+import { judge, type Limit, type Verdict } from './limits.ts';
 import { output, removeFolder, temporaryFolder } from './owned.ts';
 import { median, row, title } from './table.ts';
 
 const withinMs = 1_800_000;
-/** Raftsman must be at least this many times as fast as HashiCorp's code. */
-const leastGain = { 'gzip write': 2.5, 'zstd write': 6, 'gzip verify': 1, 'zstd verify': 1 } as const;
-const atMost = 2.5;
-/**
- * The longest time for `etcdctl snapshot save` of an embedded member, and for an archive that is saved to a file and verified, compared
- * with etcd.
- */
-const [atMostSaved, atMostByHand] = [1.5, 2.2];
 /** The state is small enough that the start of a command takes a noticeable part of the time. */
 const byHandBytes = 256e6;
-/** The share of writes that must be answered if the member could answer twice as many. */
-const leastWrites = 0.9;
-/**
- * Sizes in megabytes: one fits into the first buffers, and two do not. The last one may take this much more memory than the one before, in
- * MiB, because V8 decides when to free memory.
- */
-const [memorySizes, moreMemory] = [[5, 500, 5_000], 64];
+/** In megabytes: one fits into the first buffers, and two do not. */
+const memorySizes = [5, 500, 5_000];
 
 /** Enough for the largest archive, and for the one that replaces it. */
 const storeBytes = 4e9;
@@ -62,12 +50,10 @@ export async function benchArchive(raftsman: string, rounds: number, megabytes =
   const place = { raftsman, etcdctl: tools.etcdctl, s3, folder };
   const servers = { Etcd: [tools.etcd], Embedded: [raftsman, 'node'] } as const;
   const verdicts: Verdict[] = [];
-  const judge = (figure: number, limit: number): Verdict => {
-    verdicts.push(judged(figure, limit));
-    return verdicts.at(-1)!;
+  const rowBeside = (names: readonly string[], { ours, theirs, ratios }: Beside, limit: Limit): void => {
+    row(...names, ...[ours, theirs, median(ratios)].map((figure) => figure.toFixed(2)));
+    verdicts.push(judge(limit, ratios));
   };
-  const rowBeside = (name: string, { ours, theirs, ratio }: Beside, limit: number): void =>
-    row(name, ...[ours, theirs, ratio].map((figure) => figure.toFixed(2)), limit, judge(ratio, limit));
   try {
     for (const content of ['shrinks', 'hardly shrinks'] as const satisfies readonly Content[]) {
       const withMember = (engine: EngineName, work: (endpoint: string) => Promise<unknown>) =>
@@ -75,41 +61,35 @@ export async function benchArchive(raftsman: string, rounds: number, megabytes =
       await withMember('Etcd', async (etcd) => {
         const database = join(folder, 'state.db');
         await output(tools.etcdctl, ['--endpoints', etcd, 'snapshot', 'save', database], withinMs);
-        await benchFormats(oracle, database, content, rounds, judge);
+        verdicts.push(...(await benchFormats(oracle, database, content, rounds)));
         rmSync(database);
         await withMember('Embedded', async (embedded) => {
           const endpoints = { Etcd: etcd, Embedded: embedded };
           title(`A member with state that ${content} into S3, and verified there: seconds, medians of ${rounds}`);
-          row('', '', 'raftsman', 'etcdctl + sum', 'ratio', 'at most', 'holds');
-          for (const { engine, compression, ours, theirs, ratio } of await measureFlows(place, endpoints, rounds))
-            row(
-              engine,
-              compression,
-              ...[ours, theirs, ratio].map((figure) => figure.toFixed(2)),
-              atMost,
-              judge(ratio, atMost),
-            );
+          row('', '', 'raftsman', 'etcdctl + sum', 'ratio');
+          for (const flow of await measureFlows(place, endpoints, rounds))
+            rowBeside([flow.engine, flow.compression], flow, archive.toS3[content][flow.engine][flow.compression]);
           title(`etcdctl snapshot save of state that ${content}: seconds, medians of ${rounds}`);
-          row('', 'Embedded', 'Etcd', 'ratio', 'at most', 'holds');
-          rowBeside('', await measureSaves(place, endpoints, rounds), atMostSaved);
+          row('', 'Embedded', 'Etcd', 'ratio');
+          rowBeside([''], await measureSaves(place, endpoints, rounds), archive.byEtcdctl[content]);
           if (content === 'shrinks') return;
           title('Writes that 16 clients get answered meanwhile, of half of what the member can, and of all');
-          row('', 'most per s', 'half', 'at least', 'holds', 'all', 'half, etcdctl', 'all, etcdctl');
+          row('', 'most per s', 'half', 'all', 'half, etcdctl', 'all, etcdctl');
           for (const engine of Object.keys(endpoints) as EngineName[]) {
             const { most, half, all } = await writesMeanwhile(place, engine, endpoints[engine]);
             const shares = [all.archived, half.saved, all.saved].map((share) => share.toFixed(2));
-            const verdict = judge(1 / half.archived, 1 / leastWrites);
-            row(engine, Math.round(most), half.archived.toFixed(2), leastWrites, verdict, ...shares);
+            verdicts.push(judge(archive.writes[engine], [half.archived]));
+            row(engine, Math.round(most), half.archived.toFixed(2), ...shares);
           }
         });
       });
     }
     title(`An archive in a file, saved and verified by hand: seconds, medians of ${rounds}`);
-    row('', 'raftsman', 'etcdctl + sum', 'ratio', 'at most', 'holds');
+    row('', 'raftsman', 'etcdctl + sum', 'ratio');
     await withDatabase(servers.Etcd, byHandBytes, 'hardly shrinks', (etcd) =>
       withDatabase(servers.Embedded, byHandBytes, 'hardly shrinks', async (embedded) => {
         for (const [engine, endpoint] of [['Etcd', etcd] as const, ['Embedded', embedded] as const])
-          rowBeside(engine, await measureByHand(place, engine, endpoint, etcd, rounds), atMostByHand);
+          rowBeside([engine], await measureByHand(place, engine, endpoint, etcd, rounds), archive.byHand[engine]);
       }),
     );
     title('The most memory that saving an archive takes');
@@ -121,8 +101,7 @@ export async function benchArchive(raftsman: string, rounds: number, megabytes =
       });
       row(size, Math.round(peaks.at(-1)!));
     }
-    const more = peaks.at(-1)! - peaks.at(-2)!;
-    console.log(`\n${Math.round(more)} MiB more, at most ${moreMemory}: ${judge(more, moreMemory)}`);
+    verdicts.push(judge(promises.savingMemory, [peaks.at(-1)! - peaks.at(-2)!]));
     return verdicts;
   } finally {
     await s3.close();
@@ -141,10 +120,11 @@ function besideDisk(): string {
 async function benchFormats(
   oracle: string,
   database: string,
-  content: Content,
+  content: keyof typeof archive.formats,
   rounds: number,
-  judge: (figure: number, limit: number) => Verdict,
-): Promise<void> {
+): Promise<readonly Verdict[]> {
+  const limits: Readonly<Record<string, Limit>> = archive.formats[content];
+  const verdicts: Verdict[] = [];
   const work = (...argv: string[]) =>
     measured(process.execPath, [
       '--disable-warning=ExperimentalWarning',
@@ -165,23 +145,23 @@ async function benchFormats(
   }
   const bytes = statSync(database).size;
   title(`An archive of ${Math.round(bytes / 1e6)} MB of state that ${content}: medians of ${rounds}`);
-  row('', 'MB', 's', 'MB/s', 'processor s', 'times as fast', 'at least', 'holds');
+  row('', 'MB', 's', 'MB/s', 'processor s', 'times as fast');
   const of = (name: string, figure: keyof Spent = 'seconds') => median(taken.map((one) => one[name]![figure]));
   for (const name of Object.keys(taken[0] ?? {})) {
     const their = `theirs ${name.split(' ')[1]}`;
-    const gain = median(taken.map((one) => one[their]!.seconds / one[name]!.seconds));
-    const least = leastGain[name as keyof typeof leastGain];
+    const gains = taken.map((one) => one[their]!.seconds / one[name]!.seconds);
+    if (name !== their) verdicts.push(judge(limits[name]!, gains));
     row(
       name,
       Math.round(statSync(at(name.split(' ')[0]!)).size / 1e6),
       of(name).toFixed(2),
       Math.round(bytes / 1e6 / of(name)),
       of(name, 'processor').toFixed(2),
-      gain.toFixed(2),
-      ...(least === undefined ? [] : [least, judge(1 / gain, 1 / least)]),
+      median(gains).toFixed(2),
     );
   }
   for (const name of ['theirs', 'gzip', 'zstd']) rmSync(at(name));
+  return verdicts;
 }
 
 /** The program measures itself, since it also has to prepare its work, such as starting a Raft. */

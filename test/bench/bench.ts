@@ -12,7 +12,7 @@ import { withGround } from './ground.ts';
 import { benchJoin } from './join.ts';
 import { engineNames, measureNames } from './life-measures.ts';
 import { benchCrowd, benchIdle, benchLife } from './life-table.ts';
-import { holds, summary, type Verdict } from './limits.ts';
+import { fails, lineOf, summary, type Verdict } from './limits.ts';
 import type { Kind } from './members.ts';
 import { benchMemory } from './memory.ts';
 import { benchOutage } from './outage.ts';
@@ -39,7 +39,7 @@ Three embedded members beside three of etcd, in turn, with the same flags:
   puts      puts/s, p99, processor time per put and memory at 1, 16, 64 and 256 clients under etcd's own benchmark tool;
             puts/s and p99 once more with 1 ms and with 10 ms added to each fsync of either
   cpu       processor time per put of leader and followers at 64 and 256 clients: means something on a busy machine, too
-  memory    of members at rest: new ones, after 250,000 puts of 256 bytes, and with 150,000 keys of 1 KiB; once
+  memory    of members at rest: new ones, after 250,000 puts of 256 bytes, and with 150,000 keys of 1 KiB; 3 rounds at most
   sizes     memory of a single member by the number of keys and the size of their values, at rest and while it starts; once
   ranges    linearizable and serializable ranges per second with 256 clients, and p99
   streams   events per second to 100 and to 10,000 watchers, and how late they come; keep-alives of 10,000 leases
@@ -65,7 +65,8 @@ On a local Kubernetes of its own (root):
             bare StatefulSet; data that shrink, and data that hardly do
   crowd     a new cluster's start alone, and while 40 others cannot be scheduled
 
-Ends with 1 when a limit does not hold or could not be measured.
+Ends with 1 if a promise is broken, if a ratio is clearly worse than docs/performance.md says in each of at least 3 rounds,
+or if a figure could not be measured. An aim that is missed is only printed.
 `;
 
 const ours = (delayMs = 0): Kind => {
@@ -108,8 +109,8 @@ type Benchmark = (
 const benchmarks: Readonly<Record<string, Benchmark>> = {
   puts: async (rounds) => benchPuts(await putOptions(rounds)),
   cpu: async (rounds) =>
-    unlimited(benchCpu(await tool('benchmark'), [ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds)),
-  memory: async () => benchMemory(await tool('benchmark'), await tool('etcd')),
+    benchCpu(await tool('benchmark'), [ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds),
+  memory: async (rounds) => benchMemory(await tool('benchmark'), await tool('etcd'), rounds),
   sizes: async () => unlimited(benchSizes(await tool('etcd'))),
   ranges: async (rounds) =>
     benchRanges(await tool('benchmark'), [ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds),
@@ -124,7 +125,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
       }),
     ),
   join: async (rounds) => unlimited(benchJoin([ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds)),
-  pause: () => unlimited(benchPause(ours())),
+  pause: () => benchPause(ours()),
   convert: (rounds) => benchConvert(join(root, 'bin/raftsman'), rounds),
   archive: (rounds) => benchArchive(join(root, 'bin/raftsman'), rounds),
   vault: (rounds) => benchVault(join(root, 'bin/raftsman'), rounds),
@@ -166,19 +167,21 @@ export async function bench(): Promise<number> {
     return 2;
   }
   const verdicts: Verdict[] = [];
-  let failed = false;
-  try {
-    for (const [name, run] of Object.entries(benchmarks)) {
-      if (!what.includes(name)) continue;
+  let stoppedIn: string | undefined;
+  for (const [name, run] of Object.entries(benchmarks)) {
+    if (!what.includes(name)) continue;
+    try {
       const stolen = watchStolen();
-      verdicts.push(...(await run(rounds, engines, measures)));
+      const found = await run(rounds, engines, measures);
+      verdicts.push(...found);
+      if (found.length > 0) console.log(`\n${found.map(lineOf).join('\n')}`);
       console.log(`\nof the processors' time, this machine's host kept ${Math.round(stolen() * 100)} % for others`);
+    } catch (error) {
+      process.stderr.write(`bench: ${error instanceof Failure ? error.message : (error as Error).stack}\n`);
+      stoppedIn = name;
+      break;
     }
-  } catch (error) {
-    process.stderr.write(`bench: ${error instanceof Failure ? error.message : (error as Error).stack}\n`);
-    failed = true;
   }
-  const said = summary(verdicts);
-  if (said !== undefined) console.log(`\n${said}`);
-  return failed || !holds(verdicts) ? 1 : 0;
+  console.log(`\n${summary(verdicts, stoppedIn)}`);
+  return stoppedIn !== undefined || fails(verdicts) ? 1 : 0;
 }

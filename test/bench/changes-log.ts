@@ -4,7 +4,8 @@ import { EtcdClient } from '../../src/etcd/client.ts';
 import { putOp } from '../../src/etcd/requests.ts';
 import { mainFile } from '../program.ts';
 import type { EngineName } from './bare.ts';
-import { judged, type Verdict } from './limits.ts';
+import { changesLog } from './figures.ts';
+import { judge, type Verdict } from './limits.ts';
 import { output, removeFolder, temporaryFolder } from './owned.ts';
 import { median, row, title } from './table.ts';
 import { watched } from './timed.ts';
@@ -12,7 +13,6 @@ import type { Members } from './undo-members.ts';
 
 const changes = 100_000;
 const [keys, valueBytes, perTransaction] = [10_000, 300, 100];
-const atMost = 2;
 const withinMs = 600_000;
 
 export async function benchChangesLog(
@@ -22,7 +22,7 @@ export async function benchChangesLog(
 ): Promise<readonly Verdict[]> {
   const verdicts: Verdict[] = [];
   title(`raftsman archive log lists ${changes.toLocaleString('en')} changes: seconds, medians of ${rounds}`);
-  row('', 'seconds', 'at most', 'holds');
+  row('', 'seconds');
   for (const engine of engines) {
     const folder = temporaryFolder('raftsman-bench-log-');
     const members = await startMembers(engine);
@@ -35,8 +35,8 @@ export async function benchChangesLog(
       const seconds: number[] = [];
       for (let round = 0; round < rounds; round++)
         seconds.push((await watched(process.execPath, [mainFile, 'archive', 'log', archive]))[0]);
-      verdicts.push(judged(median(seconds), atMost));
-      row(engine, median(seconds).toFixed(2), atMost, verdicts.at(-1)!);
+      verdicts.push(judge(changesLog[engine], seconds));
+      row(engine, median(seconds).toFixed(2));
     } finally {
       await members.close();
       removeFolder(folder);

@@ -4,14 +4,12 @@ import { join } from 'node:path';
 import { etcdTools } from '../kubernetes/go-build.ts';
 import { versions } from '../kubernetes/parts.ts';
 import { makeSnapshot } from './database.ts';
-import { judged, type Verdict } from './limits.ts';
+import { convert, promises } from './figures.ts';
+import { judge, type Verdict } from './limits.ts';
 import { output, removeFolder, temporaryFolder } from './owned.ts';
 import { median, row, title } from './table.ts';
 import { timed, watched } from './timed.ts';
 
-const atMost = 2.5;
-/** A file that is ten times as large may take this much more memory, in MiB, because V8 decides when to free memory. */
-const moreMemory = 64;
 const withinMs = 1_800_000;
 /** The first size only serves to compare the memory: the start of the program is a large part of its time. */
 const sizes = [200_000_000, 2_000_000_000] as const;
@@ -21,14 +19,10 @@ export async function benchConvert(raftsman: string, rounds: number): Promise<re
   const tools = await etcdTools(versions.etcd);
   const folder = temporaryFolder('raftsman-bench-convert-');
   const verdicts: Verdict[] = [];
-  const judge = (figure: number, limit: number): Verdict => {
-    verdicts.push(judged(figure, limit));
-    return verdicts.at(-1)!;
-  };
   const memory: number[] = [];
   try {
     title('A snapshot of etcdctl becomes a verified archive: seconds, medians');
-    row('MB', 'archive MB', 'convert', 'etcdutl', 'sha256sum', 'ratio', 'at most', 'holds', 'peak MiB');
+    row('MB', 'archive MB', 'convert', 'etcdutl', 'sha256sum', 'ratio', 'peak MiB');
     for (const size of sizes) {
       const database = join(folder, 'saved.db');
       await makeSnapshot(tools, size, database);
@@ -52,21 +46,18 @@ export async function benchConvert(raftsman: string, rounds: number): Promise<re
         else taken.push({ ...(await theirs()), ...(await ours()) });
       }
       const of = (figure: keyof (typeof taken)[number]) => median(taken.map((one) => one[figure]));
-      const ratio = median(taken.map(({ ours, etcdutl: restoring, sum }) => ours / (restoring + sum)));
+      const ratios = taken.map(({ ours, etcdutl: restoring, sum }) => ours / (restoring + sum));
+      if (size !== sizes[0]) verdicts.push(judge(convert, ratios));
       memory.push(of('peak'));
       row(
         Math.round(statSync(database).size / 1e6),
         Math.round(of('archive') / 1e6),
-        ...[of('ours'), of('etcdutl'), of('sum'), ratio].map((figure) => figure.toFixed(2)),
-        ...(size === sizes[0] ? ['', ''] : [atMost, judge(ratio, atMost)]),
+        ...[of('ours'), of('etcdutl'), of('sum'), median(ratios)].map((figure) => figure.toFixed(2)),
         Math.round(of('peak')),
       );
       rmSync(database);
     }
-    const more = memory.at(-1)! - memory[0]!;
-    console.log(
-      `\nthe larger one took ${Math.round(more)} MiB more memory, at most ${moreMemory}: ${judge(more, moreMemory)}`,
-    );
+    verdicts.push(judge(promises.convertingMemory, [memory.at(-1)! - memory[0]!]));
     return verdicts;
   } finally {
     removeFolder(folder);

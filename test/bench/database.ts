@@ -1,10 +1,11 @@
 /** Makes a snapshot of an etcd with realistic data. */
+
 import { createCipheriv } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { PutRequest, type RequestOp } from '../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../src/etcd/requests.ts';
 import { freePorts } from '../ports.ts';
+import { until } from '../until.ts';
 import { kill, output, removeFolder, start, temporaryFolder } from './owned.ts';
 
 /** The size of a transaction, below etcd's limit for requests. */
@@ -55,15 +56,10 @@ export async function withDatabase(
   });
   const connection = new EtcdClient({ endpoints: [client], deadlineMs });
   try {
-    const serves = () =>
-      connection.proveWrite().then(
-        () => true,
-        () => false,
-      );
-    while (!(await serves())) {
+    const check = () => {
       if (member.exitCode !== null) throw new Error(`${command} has ended with ${member.exitCode}`);
-      await delay(100);
-    }
+    };
+    await until(`${command} serves`, () => connection.proveWrite().then(() => true), { everyMs: 100, check });
     await fill(connection, bytes, content);
     await work(client);
   } finally {

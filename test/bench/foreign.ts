@@ -1,14 +1,17 @@
 /** Compares the operator's costs for a hundred external clusters with those for a hundred clusters of its own. The members are the same. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { findCondition } from '../../src/api/conditions.ts';
 import { CLUSTER_CREDENTIALS } from '../../src/api/external.ts';
 import { secrets } from '../../src/kube/kinds.ts';
-import { type Ground, plane, small, kinds as types, waitFor } from '../controllers/plane.ts';
+import { type Ground, plane, small, kinds as types } from '../controllers/plane.ts';
 import { RealServer } from '../engines/products/real-servers.ts';
 import { newAuthority } from '../kubernetes/certificates.ts';
-import { judged, type Verdict } from './limits.ts';
+import { until } from '../until.ts';
+import { foreign as limits } from './figures.ts';
+import { judge, type Verdict } from './limits.ts';
 import { type Account, serviceAccount, startOperator } from './operator-process.ts';
 import { removeFolder, temporaryFolder } from './owned.ts';
 import { memoryOf, processorMicroseconds } from './spent.ts';
@@ -32,13 +35,6 @@ interface Cost {
   readonly memberRequests: number;
 }
 const measures = ['processorMs', 'memoryMb', 'apiRequests', 'memberRequests'] as const;
-/**
- * The largest ratio between external clusters and own ones, after the costs of an idle operator were subtracted. Figures are whole numbers,
- * so small ones vary a lot.
- */
-const atMost = 1.2;
-/** The most for own clusters: 2 % of a processor. */
-const ownAtMost: Partial<Cost> = { processorMs: 0.02 * windowMs, memoryMb: 96 };
 
 export async function benchForeign(rounds: number): Promise<readonly Verdict[]> {
   // The timers of the client do not keep this process alive.
@@ -126,10 +122,14 @@ async function costOf({ client, namespace }: Ground, { account, hosts, urls }: P
     hosts,
   });
   try {
-    await waitFor(async () => {
-      const { items } = await client.listAll(types.cluster, { namespace });
-      return items.every(({ status }) => findCondition(status?.conditions, 'Ready')?.status === 'True');
-    }, readyWithinMs);
+    await until(
+      'all clusters are ready',
+      async () => {
+        const { items } = await client.listAll(types.cluster, { namespace });
+        return items.every(({ status }) => findCondition(status?.conditions, 'Ready')?.status === 'True');
+      },
+      { withinMs: readyWithinMs },
+    );
     await delay(settleMs);
     const look = async () => ({
       processorMs: processorMicroseconds(operator.pid) / 1000,
@@ -160,25 +160,26 @@ async function counted(url: string, pattern: RegExp): Promise<number> {
 /** Prints the medians. The costs of an operator without clusters are subtracted, except for memory, where the total counts. */
 function told(taken: Readonly<Record<Kind, readonly Cost[]>>): readonly Verdict[] {
   title(`The operator in a minute of calm, with ${clusters} clusters`);
-  row('', 'no clusters', 'own', 'foreign', 'ratio', 'at most', 'holds');
+  row('', 'no clusters', 'own', 'foreign', 'ratio', 'Vault', 'to foreign');
   return measures.flatMap((measure) => {
-    const [none, own, foreign, vault] = kinds.map((kind) => median(taken[kind].map((cost) => cost[measure]))) as [
-      number,
-      number,
-      number,
-      number,
+    const of = (kind: Kind) => taken[kind].map((cost) => cost[measure]);
+    // Costs may be zero, so a ratio uses at least 1.
+    const net = (kind: Kind, round: number) =>
+      Math.max(of(kind)[round]! - (measure === 'memoryMb' ? 0 : of('none')[round]!), 1);
+    const ratios = (kind: Kind, peer: Kind) => taken[kind].map((_, round) => net(kind, round) / net(peer, round));
+    const external = ratios('foreign', 'own');
+    const cells = [
+      measure,
+      ...(['none', 'own', 'foreign'] as const).map((kind) => Math.round(median(of(kind)))),
+      median(external).toFixed(2),
     ];
-    const idle = measure === 'memoryMb' ? 0 : none;
-    // Costs may be zero, so the ratio uses at least 1.
-    const ratio = Math.max(foreign - idle, 1) / Math.max(own - idle, 1);
-    const verdict = judged(ratio, atMost);
-    row(measure, ...[none, own, foreign].map(Math.round), ratio.toFixed(2), atMost, verdict);
-    const most = ownAtMost[measure];
-    if (most === undefined) return [verdict];
-    const alone = judged(own, most);
-    row(`${measure} of its own`, '', Math.round(own), '', '', most, alone);
-    const ofVault = (vault - idle) / (foreign - idle);
-    row('Vault, to foreign', '', '', Math.round(vault), ofVault.toFixed(2), atMost, judged(ofVault, atMost));
-    return [verdict, alone, judged(ofVault, atMost)];
+    const verdict = judge(limits.external[measure], external);
+    if (measure === 'apiRequests' || measure === 'memberRequests') {
+      row(...cells);
+      return [verdict];
+    }
+    const vault = ratios('vault', 'foreign');
+    row(...cells, Math.round(median(of('vault'))), median(vault).toFixed(2));
+    return [verdict, judge(limits.vault[measure], vault), judge(limits.own[measure], of('own'))];
   });
 }

@@ -1,17 +1,16 @@
-/** The measures of a cluster's life with their limits, and the rows of the table. Pure. */
+/** The measures of a cluster's life and the rows of the table with their verdicts. Pure. */
 import type { EngineName } from './bare.ts';
+import { life, promises } from './figures.ts';
 import type { Figures } from './life.ts';
-import { judged, medianOfAll, type Verdict } from './limits.ts';
+import { judge, medianOfAll, type Verdict } from './limits.ts';
 import { median } from './table.ts';
 
 export const engineNames: readonly EngineName[] = ['Embedded', 'Etcd'];
 
 interface Measure {
-  readonly key: string;
+  readonly key: keyof (typeof life)[EngineName];
   readonly words: string;
   readonly unit: 's' | 'ms';
-  /** The largest valid figure, absolute or as a multiple of the figure beside it. */
-  readonly limit: { readonly most: number } | { readonly times: number };
   /** The bare StatefulSet to compare with: one with the same engine, or with etcd. */
   readonly beside?: 'same' | 'Etcd';
 }
@@ -23,45 +22,15 @@ export interface Round {
 }
 
 const measures: readonly Measure[] = [
-  {
-    key: 'start',
-    words: 'apply to three Ready',
-    unit: 's',
-    limit: { times: 2 },
-    beside: 'same',
-  },
-  { key: 'up', words: '3 to 5', unit: 's', limit: { most: 6 } },
-  { key: 'down', words: '5 to 3', unit: 's', limit: { most: 3 } },
-  {
-    key: 'follower',
-    words: 'deleted follower back',
-    unit: 's',
-    limit: { times: 2 },
-    beside: 'same',
-  },
-  {
-    key: 'move',
-    words: 'outage: planned move',
-    unit: 'ms',
-    limit: { most: 50 },
-    beside: 'same',
-  },
-  {
-    key: 'delete',
-    words: 'outage: leader pod deleted',
-    unit: 'ms',
-    limit: { most: 50 },
-    beside: 'same',
-  },
-  {
-    key: 'kill',
-    words: "outage: leader's kill -9",
-    unit: 'ms',
-    limit: { times: 1 },
-    beside: 'Etcd',
-  },
-  { key: 'hung', words: 'hung member shown', unit: 's', limit: { most: 10 } },
-  { key: 'dead', words: 'dead member shown', unit: 's', limit: { most: 10 } },
+  { key: 'start', words: 'apply to three Ready', unit: 's', beside: 'same' },
+  { key: 'up', words: '3 to 5', unit: 's' },
+  { key: 'down', words: '5 to 3', unit: 's' },
+  { key: 'follower', words: 'deleted follower back', unit: 's', beside: 'same' },
+  { key: 'move', words: 'outage: planned move', unit: 'ms', beside: 'same' },
+  { key: 'delete', words: 'outage: leader pod deleted', unit: 'ms', beside: 'same' },
+  { key: 'kill', words: "outage: leader's kill -9", unit: 'ms', beside: 'Etcd' },
+  { key: 'hung', words: 'hung member shown', unit: 's' },
+  { key: 'dead', words: 'dead member shown', unit: 's' },
 ];
 
 export const measureNames: readonly string[] = measures.map(({ key }) => key);
@@ -84,7 +53,6 @@ export interface LifeRow {
   readonly ours: string;
   readonly beside: string;
   readonly ratio: string;
-  readonly atMost: string;
   readonly verdict: Verdict;
 }
 
@@ -99,10 +67,11 @@ export function lifeRows(
   );
 }
 
-function lifeRow(rounds: readonly Round[], engine: EngineName, { key, words, unit, limit, beside }: Measure): LifeRow {
+function lifeRow(rounds: readonly Round[], engine: EngineName, { key, words, unit, beside }: Measure): LifeRow {
   const own = rounds.map(({ ours }) => ours[engine]?.get(key));
   const others = rounds.map(({ bare }) => beside && bare[beside === 'same' ? engine : beside]?.get(key));
   const ratios = own.map((figure, n) => ratioOf(figure, others[n]));
+  const limit = life[engine][key];
   const show = (value: number) => (unit === 's' ? value.toFixed(2) : Math.round(value).toString());
   const known = own.filter((figure) => figure !== undefined);
   const knownRatios = ratios.filter((ratio) => ratio !== undefined);
@@ -113,13 +82,9 @@ function lifeRow(rounds: readonly Round[], engine: EngineName, { key, words, uni
     ours: known.length === 0 ? '' : `${show(median(known))} (${show(Math.max(...known))}) ${unit}`,
     beside: knownOthers.length === 0 ? '' : `${show(median(knownOthers))} ${unit}`,
     ratio: knownRatios.length === 0 ? '' : median(knownRatios).toFixed(2),
-    atMost: 'most' in limit ? `${limit.most} ${unit}` : `x ${limit.times}`,
-    verdict: 'most' in limit ? judged(medianOfAll(own), limit.most) : judged(medianOfAll(ratios), limit.times),
+    verdict: judge(limit, limit.kind === 'regression' ? ratios : own),
   };
 }
-
-/** A start beside many other clusters must take as long as a start alone. The limit allows for the usual variation between two starts. */
-export const crowdTimes = 1.2;
 
 /** Seconds of each round, or undefined if the start failed. */
 export interface Crowd {
@@ -133,24 +98,23 @@ export interface CrowdRow {
   readonly ratio: string;
   /** The ratio for the bare StatefulSet: Kubernetes itself, above all its scheduler, has work with the pods of forty clusters. */
   readonly beside: string;
-  readonly atMost: string;
   readonly verdict: Verdict;
 }
 
 /** The operator is only responsible for what goes beyond the ratio of the bare StatefulSet. */
-export function crowdRow(ours: Crowd, bare: Crowd): CrowdRow {
+export function crowdRow(engine: EngineName, ours: Crowd, bare: Crowd): CrowdRow {
   const [ratio, beside] = [ours, bare].map(({ alone, crowded }) =>
     medianOfAll(crowded.map((seconds, n) => ratioOf(seconds, alone[n]))),
   );
-  const atMost = beside === undefined ? undefined : crowdTimes * Math.max(1, beside);
+  // Single starts differ by seconds, so the medians count.
+  const beyond = ratioOf(ratio, beside && Math.max(1, beside));
   const show = (figure: number | undefined) => figure?.toFixed(2) ?? '';
   return {
     alone: show(medianOfAll(ours.alone)),
     crowded: show(medianOfAll(ours.crowded)),
     ratio: show(ratio),
     beside: show(beside),
-    atMost: atMost === undefined ? '' : `x ${atMost.toFixed(2)}`,
-    verdict: atMost === undefined ? 'failed' : judged(ratio, atMost),
+    verdict: judge({ ...promises.crowd, what: `${engine}, ${promises.crowd.what}` }, [beyond]),
   };
 }
 

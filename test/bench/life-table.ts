@@ -1,11 +1,12 @@
-/** Prints the table of a cluster's life: the figures, what they are compared with, and whether they are within their limits. */
+/** Prints the table of a cluster's life: the figures, and what they are compared with. */
 import { toStderr } from '../kubernetes/progress.ts';
 import type { EngineName } from './bare.ts';
+import { promises } from './figures.ts';
 import { makeNamespace, withGround } from './ground.ts';
 import { type Figures, Life } from './life.ts';
 import { idleRequests } from './life-idle.ts';
-import { bareEngines, type Crowd, crowdRow, crowdTimes, lifeRows, type Round } from './life-measures.ts';
-import { judged, type Verdict } from './limits.ts';
+import { bareEngines, type Crowd, crowdRow, lifeRows, type Round } from './life-measures.ts';
+import { judge, type Verdict } from './limits.ts';
 import { row, title } from './table.ts';
 
 /** Alternates between the engines. */
@@ -66,16 +67,15 @@ function print(
   wanted: ReadonlySet<string> | undefined,
 ): readonly Verdict[] {
   title(`a cluster's life beside a bare StatefulSet, medians (worst) of ${rounds.length} rounds in turn`);
-  const line = (engine: string, words: string, ...cells: readonly [string, string, string, string, string]) => {
-    const widths = [20, 12, 8, 10, 8];
+  const line = (engine: string, words: string, ...cells: readonly [string, string, string]) => {
+    const widths = [20, 12, 8];
     console.log(
       [engine.padEnd(10), words.padEnd(28), ...cells.map((cell, n) => cell.padStart(widths[n]!))].join('').trimEnd(),
     );
   };
-  line('', '', 'ours', 'beside it', 'ratio', 'at most', 'holds');
+  line('', '', 'ours', 'beside it', 'ratio');
   const rows = lifeRows(rounds, engines, wanted);
-  for (const { engine, words, ours, beside, ratio, atMost, verdict } of rows)
-    line(engine, words, ours, beside, ratio, atMost, verdict);
+  for (const { engine, words, ours, beside, ratio } of rows) line(engine, words, ours, beside, ratio);
   return rows.map(({ verdict }) => verdict);
 }
 
@@ -92,18 +92,17 @@ async function attempt(what: string, measure: () => Promise<number>): Promise<nu
 /** Counts the requests that idle clusters cause, with none and with ten of them. */
 export async function benchIdle(engines: readonly EngineName[]): Promise<readonly Verdict[]> {
   const verdicts: Verdict[] = [];
-  const atMost = 0;
   await withGround(async (ground) => {
     const life = await Life.start(ground, 'bench-idle');
     try {
       title('API requests of the operator in a minute, Lease and watches left out');
-      row('clusters', 'requests', 'at most', 'holds');
-      const judge = (clusters: number, requests: number | undefined) => {
-        const verdict = judged(requests, atMost);
-        row(clusters, requests ?? '', atMost, verdict);
-        verdicts.push(verdict);
+      row('clusters', 'requests');
+      const note = (clusters: number, requests: number | undefined) => {
+        const limit = promises.idleRequests;
+        row(clusters, requests ?? '');
+        verdicts.push(judge({ ...limit, what: `${limit.what}, ${clusters} clusters` }, [requests]));
       };
-      judge(0, await attempt('no clusters', () => idleRequests(ground)));
+      note(0, await attempt('no clusters', () => idleRequests(ground)));
       const names = Array.from({ length: 10 }, (_, n) => `idle-${n}`);
       // Thirty members must fit on one node with two cores.
       const small = { podTemplate: { resources: { requests: { cpu: '10m', memory: '32Mi' } } } };
@@ -112,7 +111,7 @@ export async function benchIdle(engines: readonly EngineName[]): Promise<readonl
         await life.untilReady(names, 3);
         return idleRequests(ground);
       };
-      judge(names.length, await attempt('ten clusters', ten));
+      note(names.length, await attempt('ten clusters', ten));
     } finally {
       await life.stop();
     }
@@ -179,14 +178,11 @@ type Taken = { readonly [When in keyof Crowd]: (number | undefined)[] };
 type CrowdTaken = ReadonlyMap<EngineName, { readonly ours: Taken; readonly bare: Taken }>;
 
 function printCrowd(taken: CrowdTaken, rounds: number): readonly Verdict[] {
-  title(
-    `from apply to three Ready while 40 others cannot be scheduled, medians of ${rounds} rounds in turn: at most ` +
-      `${crowdTimes} times as long as alone, besides what the crowd costs a bare StatefulSet`,
-  );
-  row('', 'alone s', 'crowded s', 'ratio', 'bare ratio', 'at most', 'holds');
+  title(`from apply to three Ready while 40 others cannot be scheduled, medians of ${rounds} rounds in turn`);
+  row('', 'alone s', 'crowded s', 'ratio', 'bare ratio');
   return [...taken].map(([engine, { ours, bare }]) => {
-    const found = crowdRow(ours, bare);
-    row(engine, found.alone, found.crowded, found.ratio, found.beside, found.atMost, found.verdict);
+    const found = crowdRow(engine, ours, bare);
+    row(engine, found.alone, found.crowded, found.ratio, found.beside);
     return found.verdict;
   });
 }

@@ -2,6 +2,7 @@
  * Compares the life of a cluster with that of a bare StatefulSet of the same image: how soon it is ready, grows and shrinks, gets a member
  * back, accepts writes again, and reports a member that does not serve. One round measures both, in turn.
  */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { RaftCluster } from '../../src/api/cluster.ts';
@@ -24,6 +25,7 @@ import {
 } from '../../src/kube/kinds.ts';
 import type { KubeObject, Live, ResourceType } from '../../src/kube/objects.ts';
 import { clientTls } from '../e2e/target.ts';
+import { until } from '../until.ts';
 import { bare, type EngineName } from './bare.ts';
 import { type Ground, makeNamespace, Watching } from './ground.ts';
 import { isWanted } from './life-measures.ts';
@@ -278,16 +280,8 @@ export class Life {
     await this.#watching.until(`a member of ${name} has an address`, within.startMs, has);
     await this.#introduce(name);
     const put = { key: Buffer.from('bench/written'), value: Buffer.from(name) };
-    const end = now() + within.startMs;
-    for (;;) {
-      try {
-        await this.#asked(name, (client) => client.put(put, { deadlineMs: writeMs }));
-        return;
-      } catch (error) {
-        if (now() > end) throw error;
-        await delay(againMs);
-      }
-    }
+    const write = () => this.#asked(name, (client) => client.put(put, { deadlineMs: writeMs })).then(() => true);
+    await until(`${name} answers a put`, write, { withinMs: within.startMs, everyMs: againMs });
   }
 
   /** The members confirm this number of voters, and accept a write. So the status is true. */

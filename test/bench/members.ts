@@ -1,11 +1,12 @@
 /** Three members as processes on this machine. They are embedded ones or etcds, with the same flags. */
+
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import type { StatusResponse } from '../../src/etcd/gen/rpc.ts';
 import { freePorts } from '../ports.ts';
+import { until } from '../until.ts';
 import { kill, removeFolder, start, temporaryFolder } from './owned.ts';
 import { memoryOf, processorMicroseconds } from './spent.ts';
 
@@ -223,21 +224,12 @@ export class Members {
     withinMs: number = startWithinMs,
     everyMs = 50,
   ): Promise<void> {
-    const end = performance.now() + withinMs;
-    let why = 'it never held';
-    for (;;) {
-      try {
-        if (await condition()) return;
-      } catch (error) {
-        why = (error as Error).message;
-      }
+    const endOf = ({ log }: { readonly log: string }) => readFileSync(log, 'utf8').slice(-2000);
+    const check = () => {
       const died = this.#members.find(({ process }) => process.exitCode !== null);
-      if (died || performance.now() > end) {
-        const log = readFileSync((died ?? this.#members[0]!).log, 'utf8').slice(-2000);
-        throw new Error(`${this.name}: waited ${withinMs / 1000} s until ${what}: ${why}\n${log}`);
-      }
-      await delay(everyMs);
-    }
+      if (died) throw new Error(`${this.name}: a member has ended before ${what}\n${endOf(died)}`);
+    };
+    await until(`${this.name}: ${what}`, condition, { withinMs, everyMs, check, seen: () => endOf(this.#members[0]!) });
   }
 }
 

@@ -5,20 +5,20 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { compiled, mainFile } from '../program.ts';
-import { judged, type Verdict } from './limits.ts';
+import { memory } from './figures.ts';
+import { judge, leastRounds, type Verdict } from './limits.ts';
 import { type Kind, withBoth } from './members.ts';
 import { output } from './owned.ts';
-import { row, title } from './table.ts';
+import { median, type Pair, ratiosOf, row, title } from './table.ts';
 
 const restMs = 30_000;
 const runWithinMs = 600_000;
-const atMost = 1.5;
 
 /** The variables of members in the image: see the Dockerfile. */
 export const memberEnvironment = { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '131072', NODE_ENV: 'production' };
 
 interface Load {
-  readonly name: string;
+  readonly name: 'idle' | 'many' | 'large';
   readonly flags: readonly string[];
 }
 
@@ -35,38 +35,38 @@ const loads: readonly Load[] = [
   },
 ];
 
-export async function benchMemory(benchmark: string, etcd: string): Promise<readonly Verdict[]> {
+export async function benchMemory(benchmark: string, etcd: string, rounds: number): Promise<readonly Verdict[]> {
   const ours: Kind = {
     name: 'raftsman',
     command: [process.execPath, mainFile, 'node'],
     environment: { ...memberEnvironment, ...compiled },
   };
-  return await measure(benchmark, [ours, { name: 'etcd', command: [etcd] }]);
+  // A round takes minutes, and memory varies little.
+  return await measure(benchmark, [ours, { name: 'etcd', command: [etcd] }], Math.min(rounds, leastRounds));
 }
 
-async function measure(benchmark: string, kinds: readonly [Kind, Kind]): Promise<readonly Verdict[]> {
-  title(`Resident memory of a member in MiB, mean of three, ${restMs / 1000} s after the load`);
-  row('load', 'ours', 'etcd', 'ratio', 'at most', 'holds');
+async function measure(benchmark: string, kinds: readonly [Kind, Kind], rounds: number): Promise<readonly Verdict[]> {
+  title(`Resident memory of a member in MiB, mean of three, ${restMs / 1000} s after the load: medians of ${rounds}`);
+  row('load', 'ours', 'etcd', 'ratio');
   const verdicts: Verdict[] = [];
   for (const { name, flags } of loads) {
-    await withBoth(kinds, async (ours, theirs) => {
-      if (flags.length > 0)
-        for (const members of [ours, theirs]) {
-          const endpoints = (await members.leaderFirst()).join(',');
-          const argv = [`--endpoints=${endpoints}`, '--conns=16', '--clients=64', 'put', '--key-size=16', ...flags];
-          await output(benchmark, argv, runWithinMs);
-        }
-      await delay(restMs);
-      const [own, other] = [ours, theirs].map((members) => members.residentBytes() / 3 / 2 ** 20) as [number, number];
-      const ratio = own / other;
-      if (flags.length === 0) {
-        row(name, Math.round(own), Math.round(other), ratio.toFixed(2));
-        return;
-      }
-      const verdict = judged(ratio, atMost);
-      verdicts.push(verdict);
-      row(name, Math.round(own), Math.round(other), ratio.toFixed(2), atMost, verdict);
-    });
+    const found: Pair<number>[] = [];
+    for (let round = 0; round < rounds; round++)
+      await withBoth(kinds, async (ours, theirs) => {
+        if (flags.length > 0)
+          for (const members of [ours, theirs]) {
+            const endpoints = (await members.leaderFirst()).join(',');
+            const argv = [`--endpoints=${endpoints}`, '--conns=16', '--clients=64', 'put', '--key-size=16', ...flags];
+            await output(benchmark, argv, runWithinMs);
+          }
+        await delay(restMs);
+        found.push({ ours: ours.residentBytes() / 3 / 2 ** 20, theirs: theirs.residentBytes() / 3 / 2 ** 20 });
+      });
+    const [own, other] = [found.map(({ ours }) => ours), found.map(({ theirs }) => theirs)];
+    const ratios = ratiosOf(found, (mebibytes) => mebibytes);
+    row(name, Math.round(median(own)), Math.round(median(other)), median(ratios).toFixed(2));
+    verdicts.push(judge(memory[name], ratios));
+    if (name === 'idle') verdicts.push(judge(memory.idleMebibytes, own));
   }
   return verdicts;
 }

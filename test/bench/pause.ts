@@ -1,12 +1,16 @@
 /**
  * Measures how long snapshots block a member's event loop (D17): taking one of a large state, sending it, receiving it, and installing it.
  */
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { putOp } from '../../src/etcd/requests.ts';
+import { until } from '../until.ts';
+import { pause as aims } from './figures.ts';
+import { judge, type Verdict } from './limits.ts';
 import { type Kind, Members } from './members.ts';
 import { row, title } from './table.ts';
 
@@ -15,6 +19,7 @@ const valueBytes = 256;
 const putsPerTxn = 128;
 const txnsAtOnce = 8;
 const withinMs = 600_000;
+const waiting = { withinMs, everyMs: 100 };
 
 interface Pause {
   readonly at: number;
@@ -67,14 +72,7 @@ async function fill(members: Members, leader: number): Promise<number> {
   return txns * putsPerTxn;
 }
 
-async function until(what: string, condition: () => Promise<boolean>): Promise<void> {
-  for (const end = performance.now() + withinMs; ; await delay(100)) {
-    if (await condition().catch(() => false)) return;
-    if (performance.now() > end) throw new Error(`waited ${withinMs / 1000} s until ${what}`);
-  }
-}
-
-export async function benchPause(ours: Kind): Promise<void> {
+export async function benchPause(ours: Kind): Promise<readonly Verdict[]> {
   const folder = mkdtempSync(join(tmpdir(), 'raftsman-bench-pauses-'));
   const preload = join(import.meta.dirname, 'pause-watch.ts');
   const members = await Members.start({
@@ -85,17 +83,14 @@ export async function benchPause(ours: Kind): Promise<void> {
   try {
     const leader = await members.leader();
     const follower = (leader + 1) % members.endpoints.length;
-    const line = async (what: string, member: number, from: number, to = Date.now()): Promise<void> => {
+    /** Prints a row, and returns the longest own work. */
+    const line = async (what: string, member: number, from: number, to = Date.now()): Promise<number> => {
       // The last pauses may not be in the file yet.
       await delay(500);
       const pauses = pausesOf(folder, members.pid(member), from, to);
-      const most = (of: (pause: Pause) => number): string => Math.max(0, ...pauses.map(of)).toFixed(1);
-      row(
-        what,
-        ((to - from) / 1000).toFixed(1),
-        most((pause) => pause.wallMs),
-        most((pause) => pause.cpuMs),
-      );
+      const most = (of: keyof Pause): number => Math.max(0, ...pauses.map((pause) => pause[of]));
+      row(what, ...[(to - from) / 1000, most('wallMs'), most('cpuMs')].map((figure) => figure.toFixed(1)));
+      return most('cpuMs');
     };
     await members.kill(follower);
     const records = await fill(members, leader);
@@ -108,19 +103,28 @@ export async function benchPause(ours: Kind): Promise<void> {
     from = Date.now();
     const taken = await fetch(`${members.metricsUrls[leader]!}/snapshot`, { method: 'POST' });
     if (!taken.ok) throw new Error(`no snapshot: ${await taken.text()}`);
-    await line('take', leader, from);
+    const take = await line('take', leader, from);
     from = Date.now();
     const restarted = members.restart(follower, withinMs);
     const url = members.metricsUrls[follower]!;
     // The start of a program blocks its event loop too, and is not measured here.
-    await until('it has started', async () => Number.isFinite(await metric(url, 'raftsman_raft_term')));
+    await until(
+      'the follower has started',
+      async () => Number.isFinite(await metric(url, 'raftsman_raft_term')),
+      waiting,
+    );
     const began = Date.now();
-    await until('it is received', async () => (await metric(url, 'raftsman_snapshots_received_total')) >= 1);
+    await until(
+      'the snapshot is received',
+      async () => (await metric(url, 'raftsman_snapshots_received_total')) >= 1,
+      waiting,
+    );
     const received = Date.now();
-    await line('send', leader, from, received);
+    const send = await line('send', leader, from, received);
     await line('receive', follower, began, received);
     await restarted;
-    await line('install', follower, received);
+    const install = await line('install', follower, received);
+    return [judge(aims.take, [take]), judge(aims.send, [send]), judge(aims.install, [install])];
   } finally {
     await members.stop();
     rmSync(folder, { recursive: true, force: true });

@@ -1,9 +1,11 @@
 /** Measures puts per second, p99 and processor time under etcd's own load generator, for three embedded members and three etcds. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Verdict } from './limits.ts';
+import { putCpu, puts } from './figures.ts';
+import { judge, leastRounds, type Verdict } from './limits.ts';
 import { type Load, type LoadFigures, pairs } from './load.ts';
 import { type Kind, type Members, withBoth } from './members.ts';
-import { median, medianOf, type Pair, ratioOf, row, title } from './table.ts';
+import { rateRow } from './rate.ts';
+import { median, medianOf, type Pair, ratioOf, ratiosOf, row, title } from './table.ts';
 
 export interface PutOptions {
   readonly benchmark: string;
@@ -14,20 +16,18 @@ export interface PutOptions {
 }
 
 /** Puts for each run. It takes about three seconds on two cores. With slow disks, there are fewer puts. */
-const loads: readonly { readonly delayMs: number; readonly loads: readonly Load[] }[] = [
+const loads = [
   { delayMs: 0, loads: loadsOf(3000, 10_000, 20_000, 30_000) },
   { delayMs: 1, loads: loadsOf(800, 6000, 12_000, 20_000) },
   { delayMs: 10, loads: loadsOf(150, 1500, 5000, 15_000) },
-];
+] as const;
 const warmUp: Load = { clients: 64, total: 20_000 };
 /** If the disk decides the speed, figures vary less. */
-const slowDiskRounds = 3;
+const slowDiskRounds = leastRounds;
 /** Garbage is collected only when the members are idle. */
 const restMs = 30_000;
-/** With this many clients, Raftsman must reach this share of etcd's puts per second. */
-const floor = { clients: 64, ratio: 0.5 } as const;
 
-function loadsOf(one: number, few: number, some: number, many: number): readonly Load[] {
+function loadsOf(one: number, few: number, some: number, many: number) {
   const clients = [1, 16, 64, 256] as const;
   return [one, few, some, many].map((total, n) => ({ clients: clients[n]!, total }));
 }
@@ -50,12 +50,11 @@ export async function benchPuts(options: PutOptions): Promise<readonly Verdict[]
       for (const load of some) {
         const found = { clients: load.clients, pairs: await pairs(options.benchmark, [ours, theirs], load, rounds) };
         if (load.clients === 1) checkDelay(found, delayMs);
-        printSpeed(found);
+        verdicts.push(...rateRow(load.clients, found.pairs, puts[delayMs][load.clients]));
         measured.push(found);
       }
       if (delayMs > 0) return;
-      verdicts.push(printFloor(measured));
-      printCpu(measured);
+      verdicts.push(...judgeCpu(measured));
       await delay(restMs);
       printMemory(ours, theirs);
     });
@@ -64,17 +63,21 @@ export async function benchPuts(options: PutOptions): Promise<readonly Verdict[]
 }
 
 /** Measures processor time only, in longer runs. These figures are useful on a busy machine, too. */
-export async function benchCpu(benchmark: string, kinds: readonly [Kind, Kind], rounds: number): Promise<void> {
+export async function benchCpu(
+  benchmark: string,
+  kinds: readonly [Kind, Kind],
+  rounds: number,
+): Promise<readonly Verdict[]> {
   title(`processor time at 64 and 256 clients, ${rounds} rounds of 40,000 puts in turn`);
+  const measured: Measured[] = [];
   await withBoth(kinds, async (ours, theirs) => {
     await pairs(benchmark, [ours, theirs], warmUp, 1);
-    const measured: Measured[] = [];
     for (const clients of [64, 256]) {
       const load: Load = { clients, total: 40_000 };
       measured.push({ clients, pairs: await pairs(benchmark, [ours, theirs], load, rounds) });
     }
-    printCpu(measured);
   });
+  return judgeCpu(measured);
 }
 
 /** A single client waits for at least one fsync on a majority. This checks that both kinds have the delay. */
@@ -85,46 +88,39 @@ function checkDelay({ pairs: found }: Measured, delayMs: number): void {
   }
 }
 
-function printSpeed({ clients, pairs: found }: Measured): void {
-  row(
-    clients,
-    Math.round(medianOf(found, 'ours', ({ perSecond }) => perSecond)),
-    Math.round(medianOf(found, 'theirs', ({ perSecond }) => perSecond)),
-    ratioOf(found, ({ perSecond }) => perSecond).toFixed(2),
-    medianOf(found, 'ours', ({ p99 }) => p99).toFixed(1),
-    medianOf(found, 'theirs', ({ p99 }) => p99).toFixed(1),
-    ratioOf(found, ({ p99 }) => p99).toFixed(2),
-  );
-}
+const roles = ['leader', 'follower'] as const;
 
-function printFloor(measured: readonly Measured[]): Verdict {
-  const at = measured.find(({ clients }) => clients === floor.clients)!;
-  const ratio = ratioOf(at.pairs, ({ perSecond }) => perSecond);
-  const holds = ratio >= floor.ratio;
-  console.log(
-    `\nfloor: at least ${floor.ratio.toFixed(2)} of etcd's puts at ${floor.clients} clients; measured ${ratio.toFixed(2)}: ${holds ? 'holds' : 'DOES NOT HOLD'}`,
-  );
-  return holds ? 'yes' : 'NO';
-}
-
-function printCpu(measured: readonly Measured[]): void {
+/** Only rounds in which both kept their leader count. */
+function judgeCpu(measured: readonly Measured[]): readonly Verdict[] {
+  const verdicts: Verdict[] = [];
   title('processor time per put in µs, user and system');
   row('clients', 'leader ours', 'etcd', 'ratio', 'follower ours', 'etcd', 'ratio');
   for (const { clients, pairs: found } of measured) {
     const settled = found.flatMap(({ ours, theirs }) =>
       ours.cpu && theirs.cpu ? [{ ours: ours.cpu, theirs: theirs.cpu }] : [],
     );
+    const limits = putCpu[clients];
+    if (limits !== undefined)
+      verdicts.push(
+        ...roles.map((role) =>
+          judge(
+            limits[role],
+            ratiosOf(settled, (cpu) => cpu[role]),
+          ),
+        ),
+      );
     if (settled.length === 0) {
       row(clients, 'the leader changed in every round');
       continue;
     }
-    const cells = (['leader', 'follower'] as const).flatMap((role) => [
+    const cells = roles.flatMap((role) => [
       Math.round(medianOf(settled, 'ours', (cpu) => cpu[role])),
       Math.round(medianOf(settled, 'theirs', (cpu) => cpu[role])),
       ratioOf(settled, (cpu) => cpu[role]).toFixed(2),
     ]);
     row(clients, ...cells);
   }
+  return verdicts;
 }
 
 function printMemory(ours: Members, theirs: Members): void {

@@ -1,15 +1,18 @@
 /** Measures reads of one key per second under etcd's own load generator, for three embedded members and three etcds. */
 import { EtcdClient } from '../../src/etcd/client.ts';
+import { ranges } from './figures.ts';
 import type { Verdict } from './limits.ts';
 import { pairs } from './load.ts';
 import { type Kind, type Members, withBoth } from './members.ts';
-import { perSecondRow, row, title } from './table.ts';
+import { rateRow } from './rate.ts';
+import { row, title } from './table.ts';
 
 const key = 'bench/range';
 const [clients, total] = [256, 100_000];
-/** The smallest valid ratio to etcd's reads per second. */
-const floor = 1.3;
-const consistencies = { linearizable: 'l', serializable: 's' } as const;
+const consistencies = [
+  ['linearizable', 'l'],
+  ['serializable', 's'],
+] as const;
 
 export async function benchRanges(
   benchmark: string,
@@ -20,13 +23,13 @@ export async function benchRanges(
   title(
     `ranges of one key with 256 bytes, ${clients} clients: 3 members and the load generator on one machine, ${rounds} rounds in turn`,
   );
-  row('', 'per s ours', 'etcd', 'ratio', 'p99 ms ours', 'etcd', 'ratio', 'at least', 'holds');
+  row('', 'per s ours', 'etcd', 'ratio', 'p99 ms ours', 'etcd', 'ratio');
   await withBoth(kinds, async (ours, theirs) => {
     for (const members of [ours, theirs]) await write(members);
-    for (const [name, consistency] of Object.entries(consistencies)) {
+    for (const [name, consistency] of consistencies) {
       const load = { clients, total, what: ['range', key, `--consistency=${consistency}`] };
       await pairs(benchmark, [ours, theirs], { ...load, total: total / 5 }, 1);
-      verdicts.push(perSecondRow(name, await pairs(benchmark, [ours, theirs], load, rounds), floor));
+      verdicts.push(...rateRow(name, await pairs(benchmark, [ours, theirs], load, rounds), ranges[name]));
     }
   });
   return verdicts;

@@ -9,14 +9,14 @@ import { toStderr } from '../kubernetes/progress.ts';
 import { s3 } from '../kubernetes/s3.ts';
 import type { EngineName } from './bare.ts';
 import { withDatabase } from './database.ts';
+import { restore } from './figures.ts';
 import { type Ground, withGround } from './ground.ts';
 import { Life } from './life.ts';
-import { judged, type Verdict } from './limits.ts';
+import { judge, type Verdict } from './limits.ts';
 import { output, removeFolder, temporaryFolder } from './owned.ts';
 import { median, row, title } from './table.ts';
 
 const raftsman = join(import.meta.dirname, '../../bin/raftsman');
-const atMost = 2;
 const withinMs = 600_000;
 const namespace = 'bench-restore';
 const storeName = 'backups';
@@ -99,7 +99,7 @@ export async function restores(
       title(
         `From a RaftRestore of ${megabytes} MB that ${content} to the first answered write: seconds, medians of ${rounds}`,
       );
-      row('', 'raftsman', 'etcdutl', 'bare start', 'ratio', 'at most', 'holds');
+      row('', 'raftsman', 'etcdutl', 'bare start', 'ratio');
       const theirs = ['snapshot', 'restore', database, `--data-dir=${join(folder, 'restored')}`];
       for (const engine of engines) {
         const taken: Taken[] = [];
@@ -111,10 +111,10 @@ export async function restores(
           if (bare === undefined) throw new Error('the bare StatefulSet did not start');
           taken.push({ ours: await restored(engine, clusterOf(engine), name), etcdutl, bare });
         }
-        const ratio = median(taken.map(({ ours, etcdutl, bare }) => ours / (etcdutl + bare)));
-        verdicts.push(judged(ratio, atMost));
+        const ratios = taken.map(({ ours, etcdutl, bare }) => ours / (etcdutl + bare));
+        verdicts.push(judge(restore[content][engine], ratios));
         const of = (figure: keyof Taken) => median(taken.map((one) => one[figure])).toFixed(2);
-        row(engine, of('ours'), of('etcdutl'), of('bare'), ratio.toFixed(2), atMost, verdicts.at(-1)!);
+        row(engine, of('ours'), of('etcdutl'), of('bare'), median(ratios).toFixed(2));
       }
     }
     return verdicts;

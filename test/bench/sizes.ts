@@ -11,6 +11,7 @@ import type { RequestOp } from '../../src/etcd/gen/rpc.ts';
 import { putOp } from '../../src/etcd/requests.ts';
 import { freePorts } from '../ports.ts';
 import { compiled, mainFile } from '../program.ts';
+import { until } from '../until.ts';
 import { memberEnvironment } from './memory.ts';
 import { kill, removeFolder, start, temporaryFolder } from './owned.ts';
 import { memoryOf } from './spent.ts';
@@ -108,14 +109,8 @@ async function fill(endpoint: string, keys: number, bytes: number): Promise<void
 async function serves(endpoint: string): Promise<void> {
   const client = new EtcdClient({ endpoints: [endpoint], deadlineMs: 10_000 });
   try {
-    for (const end = performance.now() + startWithinMs; ; await delay(50)) {
-      try {
-        await client.put({ key: Buffer.from('bench/ready'), value: Buffer.from('yes') });
-        return;
-      } catch (error) {
-        if (performance.now() > end) throw error;
-      }
-    }
+    const write = () => client.put({ key: Buffer.from('bench/ready'), value: Buffer.from('yes') });
+    await until('the member serves', write, { withinMs: startWithinMs, everyMs: 50 });
   } finally {
     client.close();
   }

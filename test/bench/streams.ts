@@ -1,13 +1,15 @@
 /** Measures watches and leases: events and keep-alives per second, for three embedded members and three etcds. */
 import { join } from 'node:path';
 import { buildProgram } from '../compat/go-program.ts';
+import { streams } from './figures.ts';
 import type { Verdict } from './limits.ts';
 import { type Kind, type Members, withBoth } from './members.ts';
 import { output } from './owned.ts';
-import { type Pair, perSecondRow, row, title } from './table.ts';
+import { rateRow } from './rate.ts';
+import { type Pair, row, title } from './table.ts';
 
 interface Load {
-  readonly name: string;
+  readonly name: keyof typeof streams;
   readonly kind: 'watch' | 'leases';
   /** The number of watchers or leases. */
   readonly count: number;
@@ -20,8 +22,6 @@ const loads: readonly Load[] = [
   { name: 'events to 10,000 watchers', kind: 'watch', count: 10_000, total: 100 },
   { name: 'keep-alives of 10,000 leases', kind: 'leases', count: 10_000, total: 100_000 },
 ];
-/** The smallest valid ratio to etcd's figures per second. */
-const floor = 1;
 const runWithinMs = 180_000;
 
 interface Figures {
@@ -33,7 +33,7 @@ interface Figures {
 export async function benchStreams(kinds: readonly [ours: Kind, theirs: Kind], rounds: number) {
   const program = await buildProgram(join(import.meta.dirname, 'streams'));
   title(`watches and leases: 3 members and the load generator on one machine, ${rounds} rounds in turn`);
-  row('', 'per s ours', 'etcd', 'ratio', 'p99 ms ours', 'etcd', 'ratio', 'at least', 'holds');
+  row('', 'per s ours', 'etcd', 'ratio', 'p99 ms ours', 'etcd', 'ratio');
   const verdicts: Verdict[] = [];
   await withBoth(kinds, async (ours, theirs) => {
     for (const load of loads) {
@@ -44,7 +44,7 @@ export async function benchStreams(kinds: readonly [ours: Kind, theirs: Kind], r
         found.push(round % 2 === 0 ? { ours: first, theirs: second } : { ours: second, theirs: first });
       }
       console.log(load.name);
-      verdicts.push(perSecondRow('', found, floor));
+      verdicts.push(...rateRow('', found, streams[load.name]));
     }
   });
   return verdicts;

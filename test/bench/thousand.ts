@@ -1,4 +1,5 @@
 /** Measures what a thousand clusters cost the operator: while it starts, at rest, and while snapshots of many clusters are taken. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -8,9 +9,11 @@ import type { KubeClient } from '../../src/kube/contract.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { createReflector } from '../../src/kube/reflector.ts';
 import { createLog } from '../../src/log.ts';
-import { createClaim, kinds as types, waitFor } from '../controllers/plane.ts';
+import { createClaim, kinds as types } from '../controllers/plane.ts';
 import { findChromium } from '../page/browser.ts';
-import { judged, type Verdict } from './limits.ts';
+import { until } from '../until.ts';
+import { promises, thousand } from './figures.ts';
+import { judge, type Limit, type Verdict } from './limits.ts';
 import { type Account, accountIn, type OperatorProcess, startOperator } from './operator-process.ts';
 import { removeFolder, temporaryFolder } from './owned.ts';
 import { looks } from './page.ts';
@@ -29,21 +32,6 @@ const jobMs = 1_000;
 const madeAtOnce = 32;
 const patienceMs = 3_600_000;
 const windowMs = 60_000;
-
-const atMost = {
-  pauseMs: 100,
-  settledSeconds: 8,
-  writes: 0,
-  memoryMb: 192,
-  processorSeconds: 2,
-  firstViewSeconds: 1,
-  pageMb: 20,
-  statusSeconds: 0.5,
-  /** The cost of a snapshot among many clusters, compared with one among few. */
-  snapshotRatio: 1.2,
-  /** The time of all snapshots, compared with the least that is possible with `places` Jobs at a time. */
-  placesRatio: 1.2,
-};
 
 interface Scene {
   readonly client: KubeClient;
@@ -73,41 +61,41 @@ export async function benchThousand(): Promise<readonly Verdict[]> {
     await operator.stop();
     await delay(5_000);
     title(`the operator with ${clusters} clusters of its own`);
-    row('', 'figure', 'at most', 'holds');
     const verdicts: Verdict[] = [];
-    const judge = (what: string, figure: number | undefined, most: number) => {
-      const verdict = judged(figure, most);
-      row(what, figure === undefined ? '' : Math.round(figure * 100) / 100, most, verdict);
-      verdicts.push(verdict);
+    const note = (what: string, figure: number | undefined, limit: Limit) => {
+      row(what, figure === undefined ? '' : Math.round(figure * 100) / 100);
+      verdicts.push(judge(limit, [figure]));
     };
     // The operator runs without the module that records pauses, which wakes up 500 times a second. At rest, that would be a third of its
     // processor time.
     const began = performance.now();
     operator = await begin(scene, [], []);
     const settled = await settledAt(operator);
-    judge('settled, s', settled && (settled - began) / 1000, atMost.settledSeconds);
+    note('settled, s', settled && (settled - began) / 1000, thousand.settled);
     const before = processorMicroseconds(operator.pid);
     await delay(windowMs);
-    judge('at rest, s/min', (processorMicroseconds(operator.pid) - before) / 1e6, atMost.processorSeconds);
-    judge('memory, MiB', memoryOf(operator.pid, 'VmRSS') / 2 ** 20, atMost.memoryMb);
+    note('at rest, s/min', (processorMicroseconds(operator.pid) - before) / 1e6, thousand.processor);
+    const atRestMb = memoryOf(operator.pid, 'VmRSS') / 2 ** 20;
+    note('memory, MiB', atRestMb, thousand.memory);
     const { firstViewSeconds, moreMb, statusSeconds } = await looks(operator, account, namespace, 'etcd-7');
-    judge('page, s', firstViewSeconds, atMost.firstViewSeconds);
-    judge('page, MiB more', moreMb, atMost.pageMb);
-    judge('status, s', statusSeconds, atMost.statusSeconds);
+    note('page, s', firstViewSeconds, thousand.firstView);
+    note('page, MiB more', moreMb, thousand.pageMemory);
+    note('with page, MiB', atRestMb + moreMb, promises.operatorMemory);
+    note('status, s', statusSeconds, thousand.status);
     await operator.stop();
 
     operator = await begin(scene);
     await settledAt(operator);
-    judge('writes', linesOf(scene, `${operator.pid}.writes`).length, atMost.writes);
+    note('writes', linesOf(scene, `${operator.pid}.writes`).length, promises.idleWrites);
     await (await fetch(`${operator.url}/metrics`)).text();
-    judge('pause, ms', longestPause(scene, operator), atMost.pauseMs);
+    note('pause, ms', longestPause(scene, operator), thousand.pause);
 
     await makeStore(scene);
     const [few, many] = [await snapshots(scene, operator, 'few'), await snapshots(scene, operator, 'many')];
-    row('ms a snapshot', few.processorMs.toFixed(1), many.processorMs.toFixed(1), '');
-    judge('of many clusters', many.processorMs / few.processorMs, atMost.snapshotRatio);
-    judge(`${places} places`, many.overPlaces, atMost.placesRatio);
-    judge('pause, ms', longestPause(scene, operator), atMost.pauseMs);
+    row('ms a snapshot', few.processorMs.toFixed(1), many.processorMs.toFixed(1));
+    note('of many clusters', many.processorMs / few.processorMs, promises.snapshotCost);
+    note(`${places} places`, many.overPlaces, thousand.places);
+    note('pause, ms', longestPause(scene, operator), thousand.pauseWithSnapshots);
     return verdicts;
   } finally {
     await operator?.kill();
@@ -134,7 +122,7 @@ async function begin({ account, folder }: Scene, flags: readonly string[] = [], 
       RAFTSMAN_BENCH_WRITES: folder,
     },
   });
-  await waitFor(async () => (await fetch(`${operator.url}/healthz`)).ok);
+  await until('the operator answers', async () => (await fetch(`${operator.url}/healthz`)).ok);
   return Object.assign(operator, { answeredAt: Date.now() });
 }
 
@@ -155,13 +143,16 @@ async function makeClusters({ client }: Scene): Promise<void> {
     }
   };
   await Promise.all(Array.from({ length: madeAtOnce }, make));
-  await waitFor(async () => {
-    const { items } = await client.listAll(types.cluster, { namespace });
-    const ready = items.filter(({ status }) => findCondition(status?.conditions, 'Ready')?.status === 'True').length;
-    process.stderr.write(`${ready} of ${clusters} clusters are ready\n`);
-    await delay(5_000);
-    return ready === clusters;
-  }, patienceMs);
+  await until(
+    'all clusters are ready',
+    async () => {
+      const { items } = await client.listAll(types.cluster, { namespace });
+      const ready = items.filter(({ status }) => findCondition(status?.conditions, 'Ready')?.status === 'True').length;
+      process.stderr.write(`${ready} of ${clusters} clusters are ready\n`);
+      return ready === clusters;
+    },
+    { withinMs: patienceMs, everyMs: 5_000 },
+  );
 }
 
 /** The end of the last second in which the operator was busy. Undefined if it has ended by itself. */
@@ -201,7 +192,7 @@ async function makeStore({ client }: Scene): Promise<void> {
     metadata,
     spec,
   } as never);
-  await waitFor(async () => {
+  await until('the store is ready', async () => {
     const store = await client.get(types.store, metadata);
     return findCondition(store.status?.conditions, 'Ready')?.status === 'True';
   });
@@ -247,16 +238,21 @@ async function snapshots(scene: Scene, operator: OperatorProcess, group: Group):
       timeZone: 'UTC',
     },
   } as never);
-  await waitFor(async () => life.size > 0, patienceMs);
+  await until('the first snapshot is due', () => life.size > 0, { withinMs: patienceMs });
   const [spent, began] = [processorMicroseconds(operator.pid), performance.now()];
-  await waitFor(async () => {
-    const ended = [...life.values()].filter(({ to }) => to !== undefined).length;
-    process.stderr.write(`${ended} of ${groups[group]} snapshots\n`);
-    await delay(1_000);
-    return ended === groups[group];
-  }, patienceMs);
+  await until(
+    'all snapshots have ended',
+    () => {
+      const ended = [...life.values()].filter(({ to }) => to !== undefined).length;
+      process.stderr.write(`${ended} of ${groups[group]} snapshots\n`);
+      return ended === groups[group];
+    },
+    { withinMs: patienceMs, everyMs: 1_000 },
+  );
   const all = [...life.values()];
   const took = Math.max(...all.map(({ to }) => to!)) - began;
+  // What the last snapshots cause after their end belongs to their cost.
+  await delay(1_000);
   const processorMs = (processorMicroseconds(operator.pid) - spent) / 1000 / groups[group];
   stop.abort();
   await watching;

@@ -22,7 +22,9 @@ export interface Members {
 export const startMembers = (engine: EngineName): Promise<Members> => (engine === 'Etcd' ? etcds() : embedded());
 
 async function etcds(): Promise<Members> {
-  const pods = await Pods.of({ ownProcesses: true });
+  // An election is part of what is measured, so the members must not have the long timeout of tests.
+  const etcd = { heartbeatMilliseconds: 100, electionMilliseconds: 1_000 };
+  const pods = await Pods.of({ ownProcesses: true, engine: { etcd } });
   await pods.form(3);
   Object.assign(pods.config, { 'initial-cluster-state': 'existing', formed: 'true' });
   const names = ['e-0', 'e-1', 'e-2'];
@@ -45,7 +47,7 @@ async function etcds(): Promise<Members> {
 }
 
 async function embedded(): Promise<Members> {
-  const cluster = await TestCluster.create(3);
+  const cluster = await TestCluster.create(3, ['--heartbeat-interval=50', '--election-timeout=500']);
   await cluster.start();
   const engine = new EmbeddedEngine();
   const { members } = cluster;

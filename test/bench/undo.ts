@@ -2,6 +2,7 @@
  * Measures for how long clients cannot write while a cluster gets an earlier state of its data, and while that is undone. The peer is the
  * time in which etcd's own tool restores the same data on one machine: three machines need at least that.
  */
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Endpoint } from '../../src/engines/engine.ts';
@@ -9,24 +10,20 @@ import { EtcdClient } from '../../src/etcd/client.ts';
 import { type Lineage, raisedAbove } from '../../src/lineage.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
 import { versions } from '../kubernetes/parts.ts';
+import { until } from '../until.ts';
 import type { EngineName } from './bare.ts';
 import { benchChangesLog } from './changes-log.ts';
 import { fill } from './database.ts';
-import { judged, type Verdict } from './limits.ts';
+import { undo as aims, floorSeconds } from './figures.ts';
+import { judge, type Verdict } from './limits.ts';
 import { output, removeFolder, temporaryFolder, withFarewell } from './owned.ts';
 import { median, row, title } from './table.ts';
 import { timed } from './timed.ts';
 import { type Members, startMembers } from './undo-members.ts';
 
 const withinMs = 600_000;
-/** How long a client waits at least on a real node if the cluster has few data, in seconds (`make disasters`). */
-const onKubernetes = 5;
-/** The first size shows how much of that is not due to Kubernetes. */
-const sizes = [
-  { megabytes: 1, atMost: onKubernetes },
-  { megabytes: 50, atMost: 6 },
-  { megabytes: 512, atMost: 15 },
-] as const;
+/** In megabytes. What the members need for the first size is part of the floor. What they need beyond that is our share. */
+const sizes = [1, 50, 512] as const;
 
 /** In seconds. */
 interface Taken {
@@ -43,22 +40,24 @@ export async function benchUndo(rounds: number, engines: readonly EngineName[]):
   title(
     `Clients cannot write while a cluster gets earlier data, and while that is undone: seconds, medians of ${rounds}`,
   );
-  row('', 'MB', 'shut', 'new data', 'write', 'Kubernetes', 'at most', 'holds', 'etcdutl', 'write/etcdutl');
+  row('', 'MB', 'shut', 'new data', 'write', 'floor', 'our share', 'etcdutl', 'write/etcdutl');
   for (const engine of engines) {
     const alone: number[] = [];
-    for (const { megabytes, atMost } of sizes) {
+    for (const megabytes of sizes) {
       const found: Awaited<ReturnType<typeof withMembers>>[] = [];
       for (let round = 0; round < rounds; round++)
         found.push(await withMembers(await startMembers(engine), megabytes * 1e6));
       for (const [at, what] of (['restore', 'undo'] as const).entries()) {
         const of = (figure: keyof Taken) => median(found.map((one) => one[what][figure]));
         alone[at] ??= of('write');
-        const whole = of('write') + Math.max(0, onKubernetes - alone[at]);
-        verdicts.push(judged(whole, atMost));
+        const share = Math.max(0, of('write') - Math.min(alone[at], floorSeconds));
+        verdicts.push(judge(aims[engine][megabytes][what], [floorSeconds + share]));
         const ratio = median(found.map((one) => one[what].write / one.etcdutl));
-        const figures = [of('shut'), of('renewed'), of('write'), whole].map((figure) => figure.toFixed(2));
+        const figures = [of('shut'), of('renewed'), of('write'), floorSeconds, share].map((figure) =>
+          figure.toFixed(2),
+        );
         const peer = [median(found.map(({ etcdutl }) => etcdutl)), ratio].map((figure) => figure.toFixed(2));
-        row(`${engine} ${what}`, megabytes, ...figures, atMost, verdicts.at(-1)!, ...peer);
+        row(`${engine} ${what}`, megabytes, ...figures, ...peer);
       }
     }
   }
@@ -89,9 +88,13 @@ async function restoreAndUndo(members: Members, bytes: number) {
     const restore = await replace(members, writer, (last) => {
       return { ...common, number: 2, revision: raisedAbove(wanted, last), origin: { aside: 1, until: wanted } };
     });
-    const until = restore.last;
     const undo = await replace(members, writer, (last) => {
-      return { ...common, number: 3, revision: raisedAbove(until, last), origin: { aside: 1, until } };
+      return {
+        ...common,
+        number: 3,
+        revision: raisedAbove(restore.last, last),
+        origin: { aside: 1, until: restore.last },
+      };
     });
     return { restore, undo, etcdutl };
   } finally {
@@ -145,15 +148,8 @@ async function replace(
 }
 
 /** Asks as often as the operator does, until there is an answer. */
-async function answered<T>(ask: () => Promise<T | undefined>): Promise<T> {
-  const end = performance.now() + withinMs;
-  for (;;) {
-    const answer = await ask().catch((error: unknown) => {
-      if (performance.now() > end) throw error;
-    });
-    if (answer !== undefined) return answer;
-    await new Promise((resolve) => setTimeout(resolve, 200));
-  }
+function answered<T>(ask: () => Promise<T | undefined>): Promise<T> {
+  return until('the members answer', ask, { withinMs, everyMs: 200 });
 }
 
 /** A client that writes all the time. */

@@ -5,15 +5,13 @@ import { join } from 'node:path';
 import { RealServer } from '../engines/products/real-servers.ts';
 import { productPrograms } from '../kubernetes/products.ts';
 import { toStderr } from '../kubernetes/progress.ts';
-import { judged, type Verdict } from './limits.ts';
+import { promises, vault as toVault } from './figures.ts';
+import { judge, type Verdict } from './limits.ts';
 import { removeFolder, temporaryFolder } from './owned.ts';
 import { median, row, title } from './table.ts';
 import { watched } from './timed.ts';
 
 const [secrets, secretBytes] = [2_000, 500_000];
-const atMost = 1.1;
-/** What a Job takes for a large etcd. */
-const mostMebibytes = 256;
 
 /** `raftsman`: the path of the command. */
 export async function benchVault(raftsman: string, rounds: number): Promise<readonly Verdict[]> {
@@ -49,21 +47,13 @@ export async function benchVault(raftsman: string, rounds: number): Promise<read
       taken.push({ ours: seconds, peak, theirs: (first ?? (await theirs()))[0] });
     }
     const of = (figure: keyof (typeof taken)[number]) => median(taken.map((one) => one[figure]));
-    const ratio = median(taken.map((one) => one.ours / one.theirs));
-    const verdicts = [judged(ratio, atMost), judged(of('peak'), mostMebibytes)];
+    const ratios = taken.map((one) => one.ours / one.theirs);
     title('A Job saves and verifies a Vault, beside vault operator raft snapshot save: seconds, medians');
-    row('MB', 'Job', 'vault', 'ratio', 'at most', 'holds', 'peak MiB', 'at most', 'holds');
-    const seconds = [of('ours'), of('theirs'), ratio].map((figure) => figure.toFixed(2));
-    row(
-      Math.round(statSync(file).size / 1e6),
-      ...seconds,
-      atMost,
-      verdicts[0]!,
-      Math.round(of('peak')),
-      mostMebibytes,
-      verdicts[1]!,
-    );
-    return verdicts;
+    row('MB', 'Job', 'vault', 'ratio', 'peak MiB');
+    const seconds = [of('ours'), of('theirs'), median(ratios)].map((figure) => figure.toFixed(2));
+    row(Math.round(statSync(file).size / 1e6), ...seconds, Math.round(of('peak')));
+    const peaks = taken.map(({ peak }) => peak);
+    return [judge(toVault, ratios), judge(promises.vaultMemory, peaks)];
   } finally {
     removeFolder(folder);
   }
