@@ -1,5 +1,5 @@
-# Raftsman. `make help` lists the targets. Every target installs what it needs: beside GNU make, a Linux machine needs
-# only Node (any, for npm), Go, and root for the targets that bring up a Kubernetes.
+# Raftsman. `make help` lists the targets. Every target installs the packages that it needs. `make test` needs only Node (any, for
+# npm) and GNU make. CONTRIBUTING.md says what the other targets need.
 SHELL := bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
@@ -8,13 +8,15 @@ MAKEFLAGS += --no-print-directory
 NODE := node_modules/.bin/node
 RUN := $(NODE) --disable-warning=ExperimentalWarning
 JEST := $(RUN) --experimental-vm-modules node_modules/jest/bin/jest.js
+SUITES := $(RUN) test/runner/main.ts
+, := ,
 INSTALLED := node_modules/.raftsman-installed
 
 # The name of the local cluster of `demo`, `cluster-up` and `run`; CONTEXT uses a cluster of your own instead.
 CLUSTER ?= raftsman
 CONTEXT ?=
 IMAGE ?= raftsman:dev
-# How long `soak`, `torture` and `fuzz` let things happen, and the seed of a run to repeat
+# How long `soak`, `torture` and `fuzz` let things happen, and the seed of a run to repeat, also of `test-stalled`
 MINUTES ?= 10
 SEED ?=
 # How many members `torture` has: 3 and 5 in turn unless told
@@ -27,6 +29,8 @@ SEEDS ?= 2000
 MEGABYTES ?=
 # Where the archive of `krew` will be for download
 URL ?=
+# The test files of `test-stalled`: parts of their paths
+FILE ?=
 # Jest's own arguments, such as ARGS='-t "HR-12"' or ARGS=test/raft
 ARGS ?=
 
@@ -37,7 +41,7 @@ $(INSTALLED): package.json package-lock.json
 	@command -v npm >/dev/null || { echo "make: npm is not on this machine: install Node.js (any version; the project brings its own Node 26)" >&2; exit 1; }
 	@echo "installing the project's packages (npm ci)"
 	@# Go modules come meanwhile, unless there is nothing to compile: Kubernetes comes ready built where there is a conda.
-	@if command -v go >/dev/null && ! { [ -n "$(filter demo cluster-up test,$(MAKECMDGOALS))" ] && command -v micromamba mamba conda >/dev/null; }; then (for folder in test/kubernetes/build* test/torture/porcupine; do (cd $$folder && GOFLAGS=-mod=readonly GOTOOLCHAIN=local go list -deps ./... tool); done >/dev/null 2>&1 &) fi
+	@if command -v go >/dev/null && ! { [ -n "$(filter demo cluster-up test test-stories test-stalled,$(MAKECMDGOALS))" ] && command -v micromamba mamba conda >/dev/null; }; then (for folder in test/kubernetes/build* test/torture/porcupine; do (cd $$folder && GOFLAGS=-mod=readonly GOTOOLCHAIN=local go list -deps ./... tool); done >/dev/null 2>&1 &) fi
 	@npm ci --silent --no-fund --no-audit
 	@touch $@
 
@@ -47,27 +51,22 @@ demo: $(INSTALLED) ## The whole story on a real Kubernetes, in two minutes: clus
 down: $(INSTALLED) ## Remove all that `demo` and `cluster-up` made (with CONTEXT=name: what the demo made in your own cluster)
 	@$(if $(CONTEXT),$(RUN) test/demo/demo.ts --context $(CONTEXT) --down,$(RUN) test/kubernetes/main.ts down --name $(CLUSTER))
 
-# `.long.` in a file's name says that it takes long. Most tests wait more than they compute: several at a time keep two processors busy.
-QUICK = RAFTSMAN_KUBERNETES=ready $(JEST) $(ARGS) --maxWorkers=3 --ignoreProjects clients --passWithNoTests --testPathIgnorePatterns '\.long\.'
-LONG = $(JEST) $(ARGS) --maxWorkers=3 --ignoreProjects clients --passWithNoTests --testPathIgnorePatterns '^(?!.*\.long\.)'
+test: lint ## Lint and the quick tests: units, members, peers, controllers, simulations. Leaves out what this machine cannot run, and says so
+	@$(SUITES) quick -- $(ARGS)
 
-test: $(INSTALLED) ## Lint, and tests of every kind but those that take long: twelve minutes on a new machine (root)
-	@$(MAKE) --jobs=2 lint programs
-	@$(QUICK)
+test-stories: $(INSTALLED) ## Five whole stories on one real node: the README, a wrong write, a lost majority, an upgrade, the page (root)
+	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) stories -- $(ARGS)
 
-test-all: $(INSTALLED) ## `test`, and then what takes long: thousands of simulations, days of clusters, five versions of etcd, the newest Kubernetes (root)
-	@$(MAKE) --jobs=2 lint programs
-	@# The second run counts what the first found. What only it needs is compiled beside the first.
-	@export RAFTSMAN_TEST_RESULTS=$$(mktemp); trap 'rm -f "$$RAFTSMAN_TEST_RESULTS"' EXIT; status=0; \
-	nice -n 19 $(MAKE) programs-of-long & programs=$$!; \
-	$(QUICK) || status=$$?; \
+test-all: lint ## Every test: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root)
+	@# What only the long tests need is compiled beside the quick ones, after their own programs.
+	@$(RUN) test/kubernetes/main.ts build etcd etcdctl etcdutl versitygw
+	@nice -n 19 $(MAKE) programs-of-long & programs=$$!; status=0; \
+	$(SUITES) quick,stories,long,timed -- $(ARGS) || status=$$?; \
 	wait $$programs || status=$$?; \
-	$(LONG) || status=$$?; \
 	exit $$status
 
-programs: $(INSTALLED)
-	@RAFTSMAN_KUBERNETES=ready $(RUN) test/kubernetes/main.ts build
-	@$(RUN) test/kubernetes/main.ts build etcd etcdctl etcdutl versitygw
+test-stalled: $(INSTALLED) ## The quick tests, or FILE=test/node, while single processes are stopped for 1.3 s at seeded times (SEED= to repeat)
+	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) $(if $(FILE),quick$(,)stories$(,)long,quick) $(FILE:%=--file %) --stalls $(or $(SEED),$$RANDOM) -- $(ARGS)
 
 programs-of-long: $(INSTALLED)
 	@$(RUN) test/kubernetes/main.ts build
@@ -154,4 +153,4 @@ run: $(INSTALLED) ## The operator on the host against $$KUBECONFIG, with readabl
 	@$$($(RUN) test/kubernetes/main.ts tool kubectl) apply --server-side -f crds/
 	@RAFTSMAN_IMAGE=$(IMAGE) bin/raftsman operator --leader-elect=false --log-format text $(ARGS)
 
-.PHONY: help demo down test test-all programs programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters torture sim fuzz mutants bench lint format generate dist krew image etcd-image cluster-up cluster-down run
+.PHONY: help demo down test test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters torture sim fuzz mutants bench lint format generate dist krew image etcd-image cluster-up cluster-down run

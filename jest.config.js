@@ -1,16 +1,16 @@
 /**
- * One run, five projects, chosen by a file's name or folder: unit (the others are not), clusters (`*.clusters.test.ts`: members as
- * processes, or simulated by the thousand), peers (`*.peers.test.ts`: beside real programs that Go builds first), integration
- * (`*.integration.test.ts`: a real kube-apiserver), e2e (a real node). A sixth runs by itself: clients (`*.clients.test.ts`: other
- * people's clients of etcd). A name with `.long.` says that the file takes long: `make test` leaves it to `make test-all`.
+ * Six projects, chosen by a file's name or folder: unit (the others are not), clusters (`*.clusters.test.ts`: members as processes, or
+ * simulated), peers (`*.peers.test.ts`: beside real programs of others), integration (`*.integration.test.ts`: a real kube-apiserver),
+ * clients (`*.clients.test.ts`: other people's clients of etcd), e2e (a real node). test/runner/suites.ts says which command runs a file,
+ * and how long its tests may take.
  */
 const project = (displayName, testMatch, extra = {}) => ({
   displayName,
   rootDir: import.meta.dirname,
   testMatch,
   extensionsToTreatAsEsm: ['.ts'],
-  testEnvironment: 'node',
-  runtime: '<rootDir>/test/concurrent-runtime.ts',
+  testEnvironment: '<rootDir>/test/runner/environment.ts',
+  runtime: '<rootDir>/test/runner/concurrent-runtime.ts',
   transform: {
     '^.+\\.ts$': [
       '@swc/jest',
@@ -31,14 +31,19 @@ const bundled = {
 };
 
 export default {
-  // Tests wait for what has to become true, on machines that are busy with others.
-  testTimeout: 900_000,
   reporters: [
     // What failed is told once more by ours, in few lines.
     ['default', { summaryThreshold: Number.MAX_SAFE_INTEGER }],
-    ['<rootDir>/test/reporter.ts', { earlier: process.env['RAFTSMAN_TEST_RESULTS'] }],
+    [
+      '<rootDir>/test/runner/reporter.ts',
+      {
+        earlier: process.env['RAFTSMAN_TEST_RESULTS'],
+        leftOut: process.env['RAFTSMAN_TEST_LEFT_OUT'],
+        isStrict: process.env['CI'] === 'true',
+      },
+    ],
   ],
-  testSequencer: '<rootDir>/test/sequencer.ts',
+  testSequencer: '<rootDir>/test/runner/sequencer.ts',
   projects: [
     project('unit', [
       '<rootDir>/test/**/*.test.ts',

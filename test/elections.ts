@@ -10,8 +10,8 @@ export interface Elections {
 /** The default of all tests. */
 export const calmElections: Elections = { heartbeatMilliseconds: 50, electionMilliseconds: 5_000 };
 
-/** For tests of elections and of short leases. They must hold whichever member leads at any moment. */
-export const quickElections: Elections = { heartbeatMilliseconds: 50, electionMilliseconds: 500 };
+/** For tests that wait for an election or for a lease to end. The shortest lease is 1.5 election timeouts, here 3 s. */
+export const quickElections: Elections = { heartbeatMilliseconds: 50, electionMilliseconds: 2_000 };
 
 /** The flags for a member of either engine. */
 export const electionFlags = ({ heartbeatMilliseconds, electionMilliseconds }: Elections): string[] => [

@@ -1,7 +1,7 @@
 /** The one way in which tests wait for something to become true. */
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** How long tests wait. It is long, since a machine may be busy. `environment.ts` shortens it for unit tests. */
+/** How long tests wait. It is long, since a machine may be busy. runner/suites.ts shortens it for quick tests. */
 export const patienceMs = Number(process.env['RAFTSMAN_TEST_PATIENCE_MS'] ?? 300_000);
 
 export interface Waiting {

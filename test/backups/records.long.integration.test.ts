@@ -10,7 +10,7 @@ import { jobs, namespaces } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { releaseAll } from '../../src/operator/uninstall.ts';
 import { clientOf, put } from '../controllers/data.ts';
-import { adjustableClock, type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
 import { until } from '../until.ts';
 
 let server: Plane;
@@ -143,71 +143,61 @@ async function taken(ground: Ground): Promise<string> {
 const deleting = (one: Live<RaftSnapshot> | undefined) => findCondition(one?.status?.conditions, 'Deleting');
 
 test.concurrent('an archive that cannot be deleted is tried again less and less often, and the object shows when, why, and the command that ends it', () => {
-  const clock = adjustableClock();
-  return server.on(
-    'locked',
-    async (ground) => {
-      const { client, namespace } = ground;
-      const archive = await taken(ground);
-      const ref = { namespace, name: 'n' };
-      // With a folder in the archive's place the store refuses to delete it.
-      rmSync(archive);
-      mkdirSync(archive);
-      await client.delete(kinds.snapshot, ref);
-      // Between two tries of its Job the message names no Job.
-      const stuck = await ground.until(
-        kinds.snapshot,
-        'n',
-        (one) => deleting(one)?.message.includes('tries again at') ?? false,
-      );
-      const { message } = deleting(stuck)!;
-      const [job] = (await client.listAll(jobs, { namespace })).items.filter(
-        ({ metadata }) => metadata.name === 'n-delete',
-      );
-      expect(job).toBeDefined();
+  return server.on('locked', async (ground) => {
+    const { client, namespace } = ground;
+    const archive = await taken(ground);
+    const ref = { namespace, name: 'n' };
+    // With a folder in the archive's place the store refuses to delete it.
+    rmSync(archive);
+    mkdirSync(archive);
+    await client.delete(kinds.snapshot, ref);
+    // Between two tries of its Job the message names no Job.
+    const stuck = await ground.until(
+      kinds.snapshot,
+      'n',
+      (one) => deleting(one)?.message.includes('tries again at') ?? false,
+    );
+    const { message } = deleting(stuck)!;
+    const [job] = (await client.listAll(jobs, { namespace })).items.filter(
+      ({ metadata }) => metadata.name === 'n-delete',
+    );
+    expect(job).toBeDefined();
 
-      // Hours later it is tried once more, and then not for as many hours.
-      clock.aheadMs = 5 * 3_600_000;
-      await client.patch(kinds.snapshot, ref, { metadata: { labels: { touched: 'yes' } } });
-      const again = await ground.until(
-        jobs,
-        'n-delete',
-        (one) => one !== undefined && one.metadata.uid !== job!.metadata.uid,
-      );
-      expect(again).toBeDefined();
+    // Hours later it is tried once more, and then not for as many hours.
+    ground.clock.aheadMs = 5 * 3_600_000;
+    await client.patch(kinds.snapshot, ref, { metadata: { labels: { touched: 'yes' } } });
+    const again = await ground.until(
+      jobs,
+      'n-delete',
+      (one) => one !== undefined && one.metadata.uid !== job!.metadata.uid,
+    );
+    expect(again).toBeDefined();
 
-      // The command from the message, as kubectl sends it.
-      const patch = /--type merge -p '(.*?)'/.exec(message)?.[1];
-      await client.patch(kinds.snapshot, ref, JSON.parse(patch!));
-      await ground.until(kinds.snapshot, 'n', (one) => one === undefined);
-      expect(existsSync(archive)).toBe(true);
-    },
-    { clock },
-  );
+    // The command from the message, as kubectl sends it.
+    const patch = /--type merge -p '(.*?)'/.exec(message)?.[1];
+    await client.patch(kinds.snapshot, ref, JSON.parse(patch!));
+    await ground.until(kinds.snapshot, 'n', (one) => one === undefined);
+    expect(existsSync(archive)).toBe(true);
+  });
 });
 
 test.concurrent('an archive whose store was deleted first stays, and the object is removed after a minute', () => {
-  const clock = adjustableClock();
-  return server.on(
-    'folder',
-    async (ground) => {
-      const { client, namespace } = ground;
-      const archive = await taken(ground);
-      // The policy shows when the operator knows that the store is gone. Until then it would delete the archive.
-      await ground.create(kinds.policy, 'p', { ...take, schedule: '@yearly' });
-      await ground.condition(kinds.policy, 'p', 'Ready', { status: 'True' });
-      await client.delete(kinds.store, { namespace, name: 'archives' });
-      await ground.condition(kinds.policy, 'p', 'Ready', { reason: 'StoreNotFound' });
-      await client.delete(kinds.snapshot, { namespace, name: 'n' });
-      await ground.condition(kinds.snapshot, 'n', 'Deleting', { status: 'Unknown', reason: 'StoreNotFound' });
-      clock.aheadMs = 61_000;
-      await client.patch(kinds.snapshot, { namespace, name: 'n' }, { metadata: { labels: { touched: 'yes' } } });
-      await ground.until(kinds.snapshot, 'n', (one) => one === undefined);
-      expect(existsSync(archive)).toBe(true);
-      await until(async () => (await ground.events('n')).includes('ArchiveLeft'));
-    },
-    { clock },
-  );
+  return server.on('folder', async (ground) => {
+    const { client, namespace } = ground;
+    const archive = await taken(ground);
+    // The policy shows when the operator knows that the store is gone. Until then it would delete the archive.
+    await ground.create(kinds.policy, 'p', { ...take, schedule: '@yearly' });
+    await ground.condition(kinds.policy, 'p', 'Ready', { status: 'True' });
+    await client.delete(kinds.store, { namespace, name: 'archives' });
+    await ground.condition(kinds.policy, 'p', 'Ready', { reason: 'StoreNotFound' });
+    await client.delete(kinds.snapshot, { namespace, name: 'n' });
+    await ground.condition(kinds.snapshot, 'n', 'Deleting', { status: 'Unknown', reason: 'StoreNotFound' });
+    ground.clock.aheadMs = 61_000;
+    await client.patch(kinds.snapshot, { namespace, name: 'n' }, { metadata: { labels: { touched: 'yes' } } });
+    await ground.until(kinds.snapshot, 'n', (one) => one === undefined);
+    expect(existsSync(archive)).toBe(true);
+    await until(async () => (await ground.events('n')).includes('ArchiveLeft'));
+  });
 });
 
 test.concurrent('an archive does not keep its object after the operator is uninstalled, which releases all snapshots first', () =>

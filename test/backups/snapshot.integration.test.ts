@@ -6,16 +6,7 @@ import { restoredRevision } from '../../src/archive/restored-revision.ts';
 import { ARCHIVE_FINALIZER } from '../../src/backups/store/archive-ownership.ts';
 import { jobs, namespaces, persistentVolumeClaims, secrets, statefulSets } from '../../src/kube/kinds.ts';
 import { clientOf, everythingOf, put } from '../controllers/data.ts';
-import {
-  adjustableClock,
-  createClaim,
-  type Ground,
-  kinds,
-  type Plane,
-  plane,
-  small,
-  volumeStore,
-} from '../controllers/plane.ts';
+import { createClaim, type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
 import { until } from '../until.ts';
 
 let server: Plane;
@@ -63,7 +54,11 @@ test.concurrent('a snapshot is complete in the store, with its facts in the stat
 test.concurrent('a snapshot waits for missing objects, names them, and completes by itself when they appear', () =>
   server.on('heal', async (ground) => {
     await ground.create(kinds.snapshot, 'n', take);
-    await ground.condition(kinds.snapshot, 'n', 'Complete', { status: 'False', reason: 'ClusterNotFound' });
+    const waiting = await ground.condition(kinds.snapshot, 'n', 'Complete', {
+      status: 'False',
+      reason: 'ClusterNotFound',
+    });
+    expect(JSON.stringify(waiting.status?.conditions)).toContain('RaftCluster \\"c\\"');
     await clusterWithData(ground);
     await ground.condition(kinds.snapshot, 'n', 'Complete', { reason: 'StoreNotFound' });
     await ground.create(kinds.store, 'archives', { volume: { claimName: 'archives' } });
@@ -74,7 +69,7 @@ test.concurrent('a snapshot waits for missing objects, names them, and completes
     expect(JSON.stringify(store.status)).toContain('PersistentVolumeClaim \\"archives\\" does not exist: create it');
     await ground.condition(kinds.snapshot, 'n', 'Complete', { reason: 'StoreNotReady' });
     await createClaim(ground, 'archives');
-    await ground.condition(kinds.snapshot, 'n', 'Complete', complete);
+    expect((await ground.condition(kinds.snapshot, 'n', 'Complete', complete)).status?.key).toBeDefined();
     // An event is written after the change that it reports.
     await until(async () => (await ground.events('n')).includes('SnapshotCompleted'));
     expect(await ground.events('n')).toEqual(
@@ -191,62 +186,52 @@ test.concurrent('two operators at once, which do not know each other, do everyth
   }));
 
 test.concurrent('a policy creates one snapshot at its minute, and shows the next, even when two operators act at once', () => {
-  const clock = adjustableClock();
-  return server.on(
-    'schedule',
-    async (ground) => {
-      await ground.startOperator();
-      await volumeStore(ground);
-      await clusterWithData(ground);
-      clock.toTheMinute();
-      await ground.create(kinds.policy, 'p', { ...take, schedule: '* * * * *' });
-      const policy = await ground.until(kinds.policy, 'p', (one) => one?.status?.lastSuccessfulTime !== undefined);
-      const { lastScheduleTime, lastSnapshotName } = policy!.status!;
-      expect(lastSnapshotName).toBe(`p-${Date.parse(lastScheduleTime!) / 60_000}`);
-      const cluster = await ground.until(kinds.cluster, 'c', (one) => one?.status?.nextSnapshotTime !== undefined);
-      expect(Date.parse(cluster!.status!.nextSnapshotTime!)).toBeGreaterThan(Date.parse(lastScheduleTime!));
-      // If a write of the status is lost, the policy finds the same snapshot again, and takes no other one.
-      await ground.client.patch(
-        kinds.policy,
-        { namespace: ground.namespace, name: 'p' },
-        { status: { lastScheduleTime: null } },
-        { subresource: 'status' },
-      );
-      await ground.until(kinds.policy, 'p', (one) => one?.status?.lastScheduleTime !== undefined);
-      const { items } = await ground.client.listAll(kinds.snapshot, { namespace: ground.namespace });
-      expect(new Set(items.map(({ metadata }) => metadata.name)).size).toBe(items.length);
-      expect(items.filter(({ metadata }) => metadata.name === lastSnapshotName)).toHaveLength(1);
+  return server.on('schedule', async (ground) => {
+    await ground.startOperator();
+    await volumeStore(ground);
+    await clusterWithData(ground);
+    ground.clock.toTheMinute();
+    await ground.create(kinds.policy, 'p', { ...take, schedule: '* * * * *' });
+    const policy = await ground.until(kinds.policy, 'p', (one) => one?.status?.lastSuccessfulTime !== undefined);
+    const { lastScheduleTime, lastSnapshotName } = policy!.status!;
+    expect(lastSnapshotName).toBe(`p-${Date.parse(lastScheduleTime!) / 60_000}`);
+    const cluster = await ground.until(kinds.cluster, 'c', (one) => one?.status?.nextSnapshotTime !== undefined);
+    expect(Date.parse(cluster!.status!.nextSnapshotTime!)).toBeGreaterThan(Date.parse(lastScheduleTime!));
+    // If a write of the status is lost, the policy finds the same snapshot again, and takes no other one.
+    await ground.client.patch(
+      kinds.policy,
+      { namespace: ground.namespace, name: 'p' },
+      { status: { lastScheduleTime: null } },
+      { subresource: 'status' },
+    );
+    await ground.until(kinds.policy, 'p', (one) => one?.status?.lastScheduleTime !== undefined);
+    const { items } = await ground.client.listAll(kinds.snapshot, { namespace: ground.namespace });
+    expect(new Set(items.map(({ metadata }) => metadata.name)).size).toBe(items.length);
+    expect(items.filter(({ metadata }) => metadata.name === lastSnapshotName)).toHaveLength(1);
 
-      // Without its policy no rule keeps the snapshot, and its status shows none.
-      await ground.until(kinds.snapshot, lastSnapshotName!, (one) => one?.status?.keptFor !== undefined);
-      await ground.client.delete(kinds.policy, { namespace: ground.namespace, name: 'p' });
-      await ground.until(kinds.snapshot, lastSnapshotName!, (one) => one?.status?.keptFor === undefined);
-      expect(await ground.get(kinds.snapshot, lastSnapshotName!)).toBeDefined();
-    },
-    { clock },
-  );
+    // Without its policy no rule keeps the snapshot, and its status shows none.
+    await ground.until(kinds.snapshot, lastSnapshotName!, (one) => one?.status?.keptFor !== undefined);
+    await ground.client.delete(kinds.policy, { namespace: ground.namespace, name: 'p' });
+    await ground.until(kinds.snapshot, lastSnapshotName!, (one) => one?.status?.keptFor === undefined);
+    expect(await ground.get(kinds.snapshot, lastSnapshotName!)).toBeDefined();
+  });
 });
 
 test.concurrent('an invalid field of a policy is named; without a cluster no snapshot is created', () => {
-  const clock = adjustableClock();
-  return server.on(
-    'wrong',
-    async (ground) => {
-      await volumeStore(ground);
-      await ground.create(kinds.policy, 'zone', { ...take, schedule: '0 2 * * *', timeZone: 'Europe/Atlantis' });
-      const zone = await ground.condition(kinds.policy, 'zone', 'Ready', {
-        status: 'False',
-        reason: 'InvalidSchedule',
-      });
-      expect(JSON.stringify(zone.status)).toContain('spec.timeZone');
-      clock.toTheMinute();
-      await ground.create(kinds.policy, 'alone', { ...take, schedule: '* * * * *' });
-      await ground.condition(kinds.policy, 'alone', 'Ready', { status: 'False', reason: 'ClusterNotFound' });
-      const { items } = await ground.client.listAll(kinds.snapshot, { namespace: ground.namespace });
-      expect(items).toEqual([]);
-    },
-    { clock },
-  );
+  return server.on('wrong', async (ground) => {
+    await volumeStore(ground);
+    await ground.create(kinds.policy, 'zone', { ...take, schedule: '0 2 * * *', timeZone: 'Europe/Atlantis' });
+    const zone = await ground.condition(kinds.policy, 'zone', 'Ready', {
+      status: 'False',
+      reason: 'InvalidSchedule',
+    });
+    expect(JSON.stringify(zone.status)).toContain('spec.timeZone');
+    ground.clock.toTheMinute();
+    await ground.create(kinds.policy, 'alone', { ...take, schedule: '* * * * *' });
+    await ground.condition(kinds.policy, 'alone', 'Ready', { status: 'False', reason: 'ClusterNotFound' });
+    const { items } = await ground.client.listAll(kinds.snapshot, { namespace: ground.namespace });
+    expect(items).toEqual([]);
+  });
 });
 
 test.concurrent('retention deletes the policy’s oldest snapshots with their archives, and no others; kept ones are copied as the policy says', () =>
@@ -369,9 +354,15 @@ test.concurrent('a restore never changes an existing cluster, and waits for a sn
     await clusterWithData(ground);
     await ground.create(kinds.snapshot, 'n', take);
     await ground.condition(kinds.snapshot, 'n', 'Complete', complete);
+    // The snapshot lacks this key, so a restore would show.
+    const client = clientOf(ground, 'c', 1);
+    await put(client, 'after', 'the snapshot');
+    client.close();
+    const before = await everythingOf(ground, 'c-0');
     await ground.create(kinds.restore, 'over', restoreTo('c', { snapshotName: 'n' }, 1));
     const restore = await ground.condition(kinds.restore, 'over', 'Complete', { reason: 'Rejected' });
     expect(JSON.stringify(restore.status?.conditions)).toContain('RaftCluster \\"c\\" exists');
+    expect(await everythingOf(ground, 'c-0')).toEqual(before);
     await ground.create(kinds.restore, 'early', restoreTo('d', { snapshotName: 'later' }, 1));
     await ground.condition(kinds.restore, 'early', 'Complete', { reason: 'SnapshotNotFound' });
     await ground.create(kinds.snapshot, 'later', take);

@@ -139,6 +139,10 @@ describe('a store', () => {
         });
         await ground.create(kinds.store, 'bucket', bucketAt(endpoint));
         await ground.condition(kinds.store, 'bucket', 'Ready', { reason: 'SecretNotFound' });
+        expect(await readyOf(ground, 'bucket')).toMatchObject({
+          status: 'False',
+          message: expect.stringContaining('"keys"'),
+        });
         await createSecret(ground, 'keys', { ...aws, AWS_ACCESS_KEY_ID: 'wrong' });
         await ground.condition(kinds.store, 'bucket', 'Ready', { reason: 'AccessDenied' });
         await client.patch(secrets, { namespace, name: 'keys' }, { stringData: aws });
@@ -147,8 +151,19 @@ describe('a store', () => {
         await client.delete(secrets, { namespace, name: 'keys' });
         await ground.condition(kinds.store, 'bucket', 'Ready', { reason: 'SecretNotFound' });
       },
-      { clock: patient },
+      { operator: { clock: patient } },
     ));
+
+  test('whose bucket is missing names it', () =>
+    server.on('no-bucket', async (ground) => {
+      await createSecret(ground, 'keys', aws);
+      const endpoint = await serve((_, response) =>
+        response.writeHead(404).end('<Error><Code>NoSuchBucket</Code></Error>'),
+      );
+      await ground.create(kinds.store, 'bucket', bucketAt(endpoint));
+      const { status } = await ground.condition(kinds.store, 'bucket', 'Ready', { status: 'False' });
+      expect(findCondition(status?.conditions, 'Ready')?.message).toContain('create the bucket "snaps"');
+    }));
 
   test('that did not work is checked again when a snapshot needs it', () =>
     server.on(
@@ -165,7 +180,7 @@ describe('a store', () => {
         await ground.create(kinds.snapshot, 'n', { clusterName: 'c', storeName: 'archives' });
         await ground.condition(kinds.store, 'archives', 'Ready', { status: 'True' });
       },
-      { clock: patient },
+      { operator: { clock: patient } },
     ));
 
   test('that is new, and has only archives of other namespaces, names these', () =>

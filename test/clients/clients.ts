@@ -9,6 +9,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient, type EtcdClientOptions } from '../../src/etcd/client.ts';
 import { EtcdError } from '../../src/etcd/errors.ts';
+import { until } from '../until.ts';
 
 export interface ClientsOptions {
   /** The endpoints for writer `n`, in the order in which to try them. Called again after each failure. */
@@ -97,17 +98,13 @@ export class Clients {
     return times.slice(1).reduce((longest, at, n) => Math.max(longest, at - times[n]!), 0);
   }
 
-  /** Resolves when `count` more puts have been acknowledged. Rejects after `withinMs`. */
-  async more(count: number, withinMs = 30_000): Promise<void> {
-    const wanted = this.acknowledged + count;
-    const end = performance.now() + withinMs;
-    while (this.acknowledged < wanted) {
-      if (performance.now() > end)
-        throw new Error(
-          `${this.acknowledged - wanted + count} of ${count} puts within ${withinMs / 1000} s (${this.failures})`,
-        );
-      await delay(10);
-    }
+  /** Resolves when `count` more puts have been acknowledged. */
+  async more(count: number, withinMs?: number): Promise<void> {
+    const before = this.acknowledged;
+    await until(`${count} more puts`, () => this.acknowledged >= before + count, {
+      withinMs,
+      seen: () => `only ${this.acknowledged - before} (${this.failures})`,
+    });
   }
 
   async stop(): Promise<void> {
@@ -218,14 +215,10 @@ const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b
 
 /** A member may have entries in its log that it has not applied yet. */
 async function caughtUp(client: EtcdClient, revision: number): Promise<void> {
-  const end = performance.now() + 60_000;
-  for (;;) {
+  await until(`a member to get to revision ${revision}`, async () => {
     const { header } = await client.range({ key: Uint8Array.of(0), countOnly: true, serializable: true });
-    if (header!.revision >= revision) return;
-    if (performance.now() > end)
-      throw new Error(`a member is at revision ${header!.revision} and does not get to ${revision}`);
-    await delay(50);
-  }
+    return header!.revision >= revision;
+  });
 }
 
 /** All keys below `seed` at one revision, from the member's own state. */

@@ -25,9 +25,8 @@ export async function startMembers(engine: EngineName, flags: readonly string[] 
   }
   try {
     for (const member of cluster.members) member.start();
-    // The time is not measured here, so a slow start is no failure.
     await Promise.race([
-      Promise.all(cluster.members.map((member) => member.ready(120_000))),
+      Promise.all(cluster.members.map((member) => member.ready())),
       ...cluster.members.map(async (member) => {
         throw new Error(`${member.name} ended with ${await member.ended()}`);
       }),

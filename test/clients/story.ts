@@ -28,7 +28,7 @@ export async function tell({ command, args, env }: Teller, cluster: TestCluster)
       if (what === 'kill') await member.stop('SIGKILL');
       else {
         member.start();
-        await member.ready(60_000);
+        await member.ready();
       }
       child.stdin.write('done\n');
     };
@@ -41,7 +41,7 @@ export async function tell({ command, args, env }: Teller, cluster: TestCluster)
   // A failed story may have left members dead.
   const dead = cluster.members.filter(({ isRunning }) => !isRunning);
   for (const member of dead) member.start();
-  await Promise.all(dead.map((member) => member.ready(60_000)));
+  await Promise.all(dead.map((member) => member.ready()));
   if (failure !== undefined) throw failure;
   if (code !== 0) throw new Error(`ended with ${code ?? signal}:\n${said.slice(-4000)}`);
 }

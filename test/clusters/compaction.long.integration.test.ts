@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { everythingOf } from '../controllers/data.ts';
-import { adjustableClock, type Ground, kinds, type Plane, plane, small } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small } from '../controllers/plane.ts';
 import { patientClient } from '../etcd/client.ts';
 import { until } from '../until.ts';
 
@@ -110,39 +110,34 @@ test.concurrent('a compaction continues after the operator died with the lock, a
   }));
 
 test.concurrent('a policy creates one when it is due, which knows the revision of some seconds ago, and keeps the result', () => {
-  const clock = adjustableClock();
-  return server.on(
-    'policy',
-    async (ground) => {
-      const client = await formed(ground);
-      await overwrite(client, 'a');
-      clock.toTheMinute();
-      await ground.create(kinds.compactionPolicy, 'p', {
-        clusterName: 'c',
-        schedule: '* * * * *',
-        keepSeconds: 5,
-        failedHistoryLimit: 1,
-      });
-      await ground.condition(kinds.compactionPolicy, 'p', 'Ready', { status: 'True', reason: 'Scheduled' });
-      // Its history of revisions may be up to a minute old, and so it compacts less.
-      const compacted = async () => {
-        const { items } = await ground.client.listAll(kinds.compaction, { namespace: ground.namespace });
-        return items.find(({ status }) => status?.compactedRevision !== undefined);
-      };
-      await until(async () => (await compacted()) !== undefined);
-      const run = (await compacted())!;
-      const policy = await ground.until(
-        kinds.compactionPolicy,
-        'p',
-        (one) => one?.status?.revisions?.some(({ revision }) => revision === run.status!.revision) ?? false,
-      );
-      const { clusterId } = policy!.status!;
-      expect(run.metadata.labels).toMatchObject({ 'raftsman.dev/policy': 'p' });
-      expect(run.status!.compactedRevision).toBeLessThanOrEqual(run.status!.revision!);
-      expect(run.status!.compactedRevision).toBeGreaterThan(1);
-      expect(clusterId).toBe((await ground.get(kinds.cluster, 'c'))!.status!.clusterId);
-      client.close();
-    },
-    { clock },
-  );
+  return server.on('policy', async (ground) => {
+    const client = await formed(ground);
+    await overwrite(client, 'a');
+    ground.clock.toTheMinute();
+    await ground.create(kinds.compactionPolicy, 'p', {
+      clusterName: 'c',
+      schedule: '* * * * *',
+      keepSeconds: 5,
+      failedHistoryLimit: 1,
+    });
+    await ground.condition(kinds.compactionPolicy, 'p', 'Ready', { status: 'True', reason: 'Scheduled' });
+    // Its history of revisions may be up to a minute old, and so it compacts less.
+    const compacted = async () => {
+      const { items } = await ground.client.listAll(kinds.compaction, { namespace: ground.namespace });
+      return items.find(({ status }) => status?.compactedRevision !== undefined);
+    };
+    await until(async () => (await compacted()) !== undefined);
+    const run = (await compacted())!;
+    const policy = await ground.until(
+      kinds.compactionPolicy,
+      'p',
+      (one) => one?.status?.revisions?.some(({ revision }) => revision === run.status!.revision) ?? false,
+    );
+    const { clusterId } = policy!.status!;
+    expect(run.metadata.labels).toMatchObject({ 'raftsman.dev/policy': 'p' });
+    expect(run.status!.compactedRevision).toBeLessThanOrEqual(run.status!.revision!);
+    expect(run.status!.compactedRevision).toBeGreaterThan(1);
+    expect(clusterId).toBe((await ground.get(kinds.cluster, 'c'))!.status!.clusterId);
+    client.close();
+  });
 });

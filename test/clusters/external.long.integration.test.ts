@@ -4,7 +4,7 @@ import { POLICY } from '../../src/controllers/labels.ts';
 import type { Endpoint } from '../../src/engines/engine.ts';
 import { pods, services, statefulSets } from '../../src/kube/kinds.ts';
 import { dataAt, everythingOf, put } from '../controllers/data.ts';
-import { adjustableClock, type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../controllers/plane.ts';
 import { SecuredEtcd, type SecuredOptions } from '../engines/etcd/secured.ts';
 import { patientClient } from '../etcd/client.ts';
 import { issue } from '../kubernetes/certificates.ts';
@@ -45,7 +45,6 @@ async function fill({ url, tls }: Endpoint): Promise<void> {
 }
 
 test.concurrent('etcd 3.4, without TLS and users: saved by schedule, and restored; Prometheus learns of a member that is down', () => {
-  const clock = adjustableClock();
   let url = '';
   const listening = (at: string) => {
     url = at;
@@ -63,7 +62,7 @@ test.concurrent('etcd 3.4, without TLS and users: saved by schedule, and restore
         expect(status!.alarms ?? []).toEqual([]);
 
         await volumeStore(ground);
-        clock.toTheMinute();
+        ground.clock.toTheMinute();
         await ground.create(kinds.policy, 'p', { clusterName: 'theirs', storeName: 'archives', schedule: '* * * * *' });
         const saved = await ground.until(kinds.cluster, 'theirs', (one) => one?.status?.lastSnapshot !== undefined);
         await ground.create(kinds.restore, 'r', {
@@ -86,7 +85,7 @@ test.concurrent('etcd 3.4, without TLS and users: saved by schedule, and restore
         await ground.condition(kinds.restore, 'r', 'Complete', complete);
         expect(await everythingOf(ground, 'ours-0')).toMatchObject({ key: 'value @2' });
       },
-      { clock, operator: { httpAddress: '127.0.0.1:0', listening } },
+      { operator: { httpAddress: '127.0.0.1:0', listening } },
     ),
   );
 });

@@ -144,7 +144,7 @@ test.concurrent('an update of the version waits for a snapshot, which is complet
         seen = JSON.stringify(first?.status);
         return complete;
       },
-      { withinMs: 180_000, seen: () => `the snapshot is ${seen}` },
+      { seen: () => `the snapshot is ${seen}` },
     );
     expect(early).toBe(false);
     await calm(ground);

@@ -18,23 +18,19 @@ const engines = [
 ] as const;
 
 let server: Plane;
-let ground: Ground;
-const folder = newFolder();
 beforeAll(async () => {
   server = await plane('controllers-users');
-  ground = await server.ground('users');
-  await volumeStore(ground);
 });
 afterAll(async () => {
-  await ground?.stop();
   await server?.stop();
 });
 
 /** Runs etcdctl with the certificate for clients, on the only member of a cluster. The names of members are in no DNS here. */
-async function ctl(cluster: string, ...words: readonly string[]): Promise<string> {
+async function ctl(ground: Ground, cluster: string, ...words: readonly string[]): Promise<string> {
   const given = await ground.client.get(secrets, { namespace: ground.namespace, name: `${cluster}-client-tls` });
+  const folder = newFolder();
   const file = (key: string): string => {
-    const path = join(folder, `${cluster}-${key}`);
+    const path = join(folder, key);
     writeFileSync(path, textAt(given, key)!);
     return path;
   };
@@ -47,55 +43,55 @@ async function ctl(cluster: string, ...words: readonly string[]): Promise<string
   ]);
 }
 
-const told = (cluster: string, reason: string) =>
+const told = (ground: Ground, cluster: string, reason: string) =>
   until(async () => (await ground.events(cluster)).includes(reason), {
-    withinMs: 60_000,
     seen: () => `no event ${reason} of ${cluster}`,
   });
 
-async function saved(cluster: string, name: string): Promise<void> {
+async function saved(ground: Ground, cluster: string, name: string): Promise<void> {
+  await volumeStore(ground);
   await ground.create(kinds.snapshot, name, { clusterName: cluster, storeName: 'archives' });
   await ground.condition(kinds.snapshot, name, 'Complete', { status: 'True' });
 }
 
-const uidOf = async (cluster: string): Promise<string> =>
+const uidOf = async (ground: Ground, cluster: string): Promise<string> =>
   (await ground.client.get(pods, { namespace: ground.namespace, name: `${cluster}-0` })).metadata.uid;
 
 test.concurrent.each(engines)(
   '$type: users that a person turned on: the operator says what is missing, changes no member, and works again after the one command',
-  async (engine) => {
-    const name = `hand-${engine.type.toLowerCase()}`;
-    await ground.create(kinds.cluster, name, { ...one, engine });
-    await ground.condition(kinds.cluster, name, 'Ready', { status: 'True' });
-    const member = await uidOf(name);
-    for (const words of ['role add root', 'user add root:secret', 'user grant-role root root', 'auth enable'])
-      await ctl(name, ...words.split(' '));
-    await told(name, 'AuthenticationRequired');
-    for (const words of lettingIn('raftsman-operator').split(' && '))
-      await ctl(name, '--user=root:secret', ...words.split(' ').slice(1));
-    await saved(name, `${name}-1`);
-    expect(await uidOf(name)).toBe(member);
-  },
+  (engine) =>
+    server.on(`hand-${engine.type.toLowerCase()}`, async (ground) => {
+      const name = `hand-${engine.type.toLowerCase()}`;
+      await ground.create(kinds.cluster, name, { ...one, engine });
+      await ground.condition(kinds.cluster, name, 'Ready', { status: 'True' });
+      const member = await uidOf(ground, name);
+      for (const words of ['role add root', 'user add root:secret', 'user grant-role root root', 'auth enable'])
+        await ctl(ground, name, ...words.split(' '));
+      await told(ground, name, 'AuthenticationRequired');
+      for (const words of lettingIn('raftsman-operator').split(' && '))
+        await ctl(ground, name, '--user=root:secret', ...words.split(' ').slice(1));
+      await saved(ground, name, `${name}-1`);
+      expect(await uidOf(ground, name)).toBe(member);
+    }),
 );
 
-test.concurrent.each(engines)(
-  '$type: users in the cluster’s spec: on, part of snapshots, and off again',
-  async (engine) => {
+test.concurrent.each(engines)('$type: users in the cluster’s spec: on, part of snapshots, and off again', (engine) =>
+  server.on(`field-${engine.type.toLowerCase()}`, async (ground) => {
     const field = engine.type.toLowerCase();
     const name = `field-${field}`;
     await ground.create(kinds.cluster, name, { ...one, engine: { ...engine, [field]: { users: { enabled: true } } } });
-    await told(name, 'UsersEnabled');
+    await told(ground, name, 'UsersEnabled');
     const root = await ground.client.get(secrets, { namespace: ground.namespace, name: `${name}-root` });
     expect(root).toMatchObject({ type: 'kubernetes.io/basic-auth' });
     expect(root.metadata.ownerReferences).toBeUndefined();
-    await expect(ctl(name, 'put', 'k', 'v')).rejects.toThrow(/permission denied/);
+    await expect(ctl(ground, name, 'put', 'k', 'v')).rejects.toThrow(/permission denied/);
     const asRoot = `--user=${textAt(root, 'username')}:${textAt(root, 'password')}`;
-    expect(await ctl(name, asRoot, 'put', 'k', 'v')).toBe('OK\n');
-    await saved(name, `${name}-1`);
+    expect(await ctl(ground, name, asRoot, 'put', 'k', 'v')).toBe('OK\n');
+    await saved(ground, name, `${name}-1`);
 
     const off = { spec: { engine: { [field]: { users: { enabled: false } } } } };
     await ground.client.patch(kinds.cluster, { namespace: ground.namespace, name }, off);
-    await told(name, 'UsersDisabled');
-    expect(await ctl(name, 'get', 'k', '--print-value-only')).toBe('v\n');
-  },
+    await told(ground, name, 'UsersDisabled');
+    expect(await ctl(ground, name, 'get', 'k', '--print-value-only')).toBe('v\n');
+  }),
 );

@@ -29,7 +29,7 @@ test.each([
     await away!.stop('SIGKILL');
     await until('noticed', async () => noticed[engine](size).test((await leader.http('/metrics')).text));
     // etcd only counts members that have been connected for 5 seconds.
-    await until(expected, async () => (await add()).includes(expected), { withinMs: 60_000 });
+    await until(expected, async () => (await add()).includes(expected));
     expect((await leader.client.memberList()).members).toHaveLength(expected === 'added' ? size + 1 : size);
   } finally {
     await cluster.end();

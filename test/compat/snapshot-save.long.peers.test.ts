@@ -1,9 +1,8 @@
 /** Tests `etcdctl snapshot save` with an embedded member. As with an etcd, the result is a file that etcd's own tools can restore. */
-import { execFile, execFileSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { Fingerprint } from '../../src/engines/engine.ts';
@@ -20,7 +19,6 @@ import { type EtcdVersion, etcdVersions } from '../kubernetes/parts.ts';
 import { everyKey, openData } from '../node/data.ts';
 
 const [newest, , five, seven] = etcdVersions;
-const run = promisify(execFile);
 const folder = newFolder();
 
 let tools: Awaited<ReturnType<typeof etcdTools>>;

@@ -20,7 +20,7 @@ import { type Event, events, namespaces, persistentVolumeClaims } from '../../sr
 import type { KubeObject, Live, Manifest, ResourceType } from '../../src/kube/objects.ts';
 import { createLog, type Log } from '../../src/log.ts';
 import { createOperator, type OperatorOptions } from '../../src/operator/operator.ts';
-import { type Clock, systemClock } from '../../src/runtime/clock.ts';
+import { systemClock } from '../../src/runtime/clock.ts';
 import type { Patience } from '../../src/runtime/responsibility.ts';
 import { calmElections } from '../elections.ts';
 import { type ApiServer, apiServer, type Wanted } from '../kube/api-server.ts';
@@ -63,7 +63,6 @@ export const patience: Patience = {
 };
 
 export interface GroundOptions {
-  readonly clock?: Clock;
   readonly withoutNode?: boolean;
   readonly podNetwork?: PodNetwork;
   /** Options that replace or complete the usual ones. */
@@ -76,6 +75,8 @@ export interface Ground {
   /** The operator's own client, which counts its requests. */
   readonly operatorClient: KubeClient;
   readonly node: StandInNode;
+  /** The clock of this ground's operator alone. */
+  readonly clock: ReturnType<typeof adjustableClock>;
   create<T extends KubeObject>(type: ResourceType<T>, name: string, spec: object, more?: object): Promise<Live<T>>;
   get<T extends KubeObject>(type: ResourceType<T>, name: string): Promise<Live<T> | undefined>;
   /** Waits until the object has this condition, and returns the object. */
@@ -135,6 +136,7 @@ async function ground(server: ApiServer, name: string, options: GroundOptions = 
     },
   );
   const { client } = server;
+  const clock = adjustableClock();
   const operatorClient = createClient(server.connection);
   const node = standInNode(client, namespace, options.podNetwork);
   const log: Log = createLog({
@@ -150,7 +152,7 @@ async function ground(server: ApiServer, name: string, options: GroundOptions = 
       log,
       namespace,
       settings: { image: 'raftsman:test', imagePullPolicy: 'Never' },
-      clock: options.clock ?? systemClock,
+      clock,
       fetchProgress: node.fetchProgress,
       ...options.operator,
     });
@@ -184,6 +186,7 @@ async function ground(server: ApiServer, name: string, options: GroundOptions = 
     client,
     operatorClient,
     node,
+    clock,
     get,
     until: untilObject,
     startOperator,
@@ -259,4 +262,27 @@ export function adjustableClock() {
 }
 
 /** Without TLS, since certificates have their own test. */
-export const small = { storage: { size: '64Mi' }, tls: { mode: 'Disabled' }, engine: electionSettings(calmElections) };
+export const small = { storage: { size: '64Mi' }, tls: { mode: 'Disabled' } };
+
+interface ClusterSpec {
+  readonly engine?: { readonly embedded?: object; readonly etcd?: object };
+}
+
+/** The spec with `calmElections` for the members that it describes, unless it names other times. */
+function calm(type: ResourceType<KubeObject>, spec: object): object {
+  const ofCluster = ({ engine, ...rest }: ClusterSpec): ClusterSpec => ({
+    ...rest,
+    engine: {
+      ...engine,
+      embedded: { ...calmElections, ...engine?.embedded },
+      etcd: { ...calmElections, ...engine?.etcd },
+    },
+  });
+  if (type.kind === kinds.cluster.kind) return 'external' in spec ? spec : ofCluster(spec);
+  const { target } = spec as { target?: { newCluster?: { spec?: ClusterSpec } } };
+  if (target?.newCluster?.spec === undefined) return spec;
+  return {
+    ...spec,
+    target: { ...target, newCluster: { ...target.newCluster, spec: ofCluster(target.newCluster.spec) } },
+  };
+}

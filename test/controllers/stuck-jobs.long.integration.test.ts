@@ -7,7 +7,7 @@ import { SNAPSHOT, VERIFY } from '../../src/controllers/labels.ts';
 import { type Job, jobs, namespaces, type Pod, pods } from '../../src/kube/kinds.ts';
 import type { Live, Manifest, ResourceType } from '../../src/kube/objects.ts';
 import { until } from '../until.ts';
-import { adjustableClock, type Ground, kinds, type Plane, plane, small, volumeStore } from './plane.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from './plane.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -63,12 +63,8 @@ async function leftBehind(ground: Ground, name: string): Promise<Live<Pod>> {
 const touch = ({ client, namespace }: Ground, name: string) =>
   client.patch(kinds.snapshot, { namespace, name }, { metadata: { annotations: { touched: `${Date.now()}` } } });
 
-/** A node that stays in the list of nodes when it dies, with a cluster, a store, and an own clock for the operator. */
-function onNode(
-  name: string,
-  work: (ground: Ground, clock: ReturnType<typeof adjustableClock>, folder: string) => Promise<void>,
-) {
-  const clock = adjustableClock();
+/** A node that stays in the list of nodes when it dies, with a cluster and a store. */
+function onNode(name: string, work: (ground: Ground, folder: string) => Promise<void>) {
   const begin = async (ground: Ground) => {
     const { client, namespace } = ground;
     await client.create(type('', 'Node', 'nodes', false), {
@@ -79,19 +75,19 @@ function onNode(
     const folder = await volumeStore(ground);
     await ground.create(kinds.cluster, 'c', { ...small, replicas: 1 });
     await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
-    await work(ground, clock, folder);
+    await work(ground, folder);
   };
-  return server.on(name, begin, { clock });
+  return server.on(name, begin);
 }
 
 /** The grace period of a pod, and the operator's additional minute. */
 const untilGoneMs = 95_000;
 
 test.concurrent('a snapshot whose node dies, and stays in the list of nodes, is taken by another Job; the node may come back', () =>
-  onNode('gone', async (ground, clock, folder) => {
+  onNode('gone', async (ground, folder) => {
     const { node } = ground;
     const pod = await leftBehind(ground, 'n');
-    clock.aheadMs += untilGoneMs;
+    ground.clock.aheadMs += untilGoneMs;
     await touch(ground, 'n');
     const done = await ground.condition(kinds.snapshot, 'n', 'Complete', { status: 'True' }, 120_000);
     const archive = () =>
@@ -106,7 +102,7 @@ test.concurrent('a snapshot whose node dies, and stays in the list of nodes, is 
   }));
 
 test.concurrent('a snapshot that fails while its node is dead gives the reason, and a deleted one is removed', () =>
-  onNode('late', async (ground, clock) => {
+  onNode('late', async (ground) => {
     const { client, namespace, node } = ground;
     // Kubernetes reports the deadline in a separate condition, and not yet that the Job has failed.
     const late = await leftBehind(ground, 'late');
@@ -114,14 +110,14 @@ test.concurrent('a snapshot that fails while its node is dead gives the reason, 
     const types = (job: Live<Job> | undefined) => job?.status?.conditions?.map((one) => one.type) ?? [];
     const given = await ground.until(jobs, 'late-save', (job) => types(job).includes('FailureTarget'));
     expect(types(given)).not.toContain('Failed');
-    clock.aheadMs += untilGoneMs;
+    ground.clock.aheadMs += untilGoneMs;
     await touch(ground, 'late');
     const failed = await ground.condition(kinds.snapshot, 'late', 'Complete', { reason: 'Failed' }, 120_000);
     expect(said(failed)).toContain('DeadlineExceeded');
 
     const other = await leftBehind(ground, 'm');
     await client.delete(kinds.snapshot, { namespace, name: 'm' });
-    clock.aheadMs += untilGoneMs;
+    ground.clock.aheadMs += untilGoneMs;
     await touch(ground, 'm');
     await ground.until(kinds.snapshot, 'm', (one) => one === undefined, 120_000);
     for (const { metadata } of [late, other]) node.kill(metadata.name);

@@ -9,6 +9,7 @@ import type { EtcdClient } from '../../src/etcd/client.ts';
 import { methods } from '../../src/etcd/methods.ts';
 import { putOp } from '../../src/etcd/requests.ts';
 import { shutId } from '../../src/lineage.ts';
+import { electionFlags, quickElections } from '../elections.ts';
 import { patientClient } from '../etcd/client.ts';
 import { bytes, TestCluster } from '../node/members.ts';
 import { until } from '../until.ts';
@@ -23,7 +24,7 @@ interface Members {
 }
 
 async function etcds(): Promise<Members> {
-  const pods = await Pods.of();
+  const pods = await Pods.of({ engine: { etcd: quickElections } });
   await pods.form(3);
   const names = ['e-0', 'e-1', 'e-2'];
   return {
@@ -35,7 +36,7 @@ async function etcds(): Promise<Members> {
 }
 
 async function ours(): Promise<Members> {
-  const cluster = await TestCluster.create(3);
+  const cluster = await TestCluster.create(3, electionFlags(quickElections));
   await cluster.start();
   const engine = new EmbeddedEngine();
   return {
@@ -50,7 +51,7 @@ async function ours(): Promise<Members> {
 }
 
 /** In seconds: the shortest that both engines grant. */
-const shortest = 2;
+const shortest = 3;
 const shut = { type: 'Shut', memberId: shutId };
 
 describe.each([

@@ -9,6 +9,7 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
+import { allTestFiles } from '../runner/suites.ts';
 import {
   differences,
   disagreements,
@@ -50,13 +51,9 @@ function filesBelow(folder: string, ending: string): readonly string[] {
 
 const textOf = (file: string): string => readFileSync(join(root, file), 'utf8');
 
-/** All test files of `make test-all`, relative to the root of the repository. */
-export const testFiles = (): readonly string[] =>
-  filesBelow('test', '.test.ts').filter((file) => !file.endsWith('.clients.test.ts'));
-
 /** All tests whose titles name an ID, and all stories whose first line does. */
 export function proofs(): readonly Proof[] {
-  const tests = testFiles().flatMap((file) =>
+  const tests = allTestFiles().flatMap((file) =>
     titlesIn(textOf(file)).map(({ within, title }) => ({ file, title: [...within, title].join(' › ') })),
   );
   const stories = filesBelow('test/raft/testdata', '.txt').map((file) => ({

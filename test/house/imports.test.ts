@@ -170,7 +170,7 @@ describe('the tests', () => {
     wayTo(file, (other) => /\('go',|\['ci',|\(productPackages,/.test(tests.texts.get(other) ?? ''), targets);
   const named = (ending: RegExp) => [...tests.texts.keys()].filter((file) => ending.test(file));
 
-  const unit = named(/^(?!e2e\/)[^.]*(\.long)?\.test\.ts$/);
+  const unit = named(/^(?!e2e\/)[^.]*(\.long|\.timed)?\.test\.ts$/);
 
   test('that start members are called *.clusters.test.ts, so that `make test-unit` takes no minutes', () => {
     expect(unit.filter((file) => /\bTestCluster\b/.test(tests.texts.get(file)!))).toEqual([]);
@@ -178,6 +178,24 @@ describe('the tests', () => {
 
   test('that reach a builder of programs are called *.peers.test.ts, so that `make test-unit` builds nothing', () => {
     expect(unit.flatMap((file) => toBuild(file)?.join(' -> ') ?? [])).toEqual([]);
+  });
+
+  test('give each property a seed, so that a failure can be repeated', () => {
+    const unseeded = [...tests.texts].flatMap(([file, text]) =>
+      // A call ends at the first closing bracket that is indented as its beginning is.
+      [...text.matchAll(/^( *)[^\n]*\bfc\.assert\((?:[^\n]*\);$|.*?^\1[)}][^\n]*)/gms)]
+        .filter(([call]) => !/seed/i.test(call))
+        .map(({ index }) => `${file}:${text.slice(0, index).split('\n').length}`),
+    );
+    expect(unseeded).toEqual([]);
+  });
+
+  test('make their folders and clients as the harness does', () => {
+    const own = named(/\.test\.ts$/).filter((file) => /mkdtemp(Sync)?\(join\(tmpdir/.test(tests.texts.get(file)!));
+    expect(own).toEqual([]);
+    const aboutDeadlines = /^etcd\/[^/]*$/;
+    const impatient = named(/\.test\.ts$/).filter((file) => /new EtcdClient\(/.test(tests.texts.get(file)!));
+    expect(impatient.filter((file) => !aboutDeadlines.test(file))).toEqual([]);
   });
 
   test('that build nothing have another name', () => {

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { run, which } from './command.ts';
+import type { Failure } from './failure.ts';
 import {
   checkDisk,
   compileSettings,
@@ -29,6 +30,12 @@ import { cacheRoot } from './places.ts';
 import { type Progress, toStderr } from './progress.ts';
 import { chosenRelease, unpackReady } from './ready.ts';
 
+/** Why this machine cannot build parts, or undefined. */
+export async function installedGoComplaint(): Promise<Failure | undefined> {
+  const go = which('go');
+  return goComplaint(go && (await run(go, ['version'], { env: compileSettings().environment })));
+}
+
 /**
  * Builds the missing parts. Those with the same go.mod are built by one `go build`, which compiles each package only once and uses both
  * cores.
@@ -38,8 +45,7 @@ export async function buildParts(parts: readonly GoPartName[], progress: Progres
   await withLock('go-build', async () => {
     const missing = parts.filter((part) => !isBuilt(part));
     if (missing.length === 0) return;
-    const go = which('go');
-    const complaint = goComplaint(go && (await run(go, ['version'], { env: compileSettings().environment })));
+    const complaint = await installedGoComplaint();
     if (complaint) throw complaint;
     checkDisk(cacheRoot(), DISK_TO_COMPILE);
     await progress.step(

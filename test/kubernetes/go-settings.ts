@@ -106,14 +106,14 @@ export function goComplaint(versionText: string | undefined): Failure | undefine
   if (versionText === undefined) {
     return new Failure(
       'NO_GO',
-      `Go ${needed} or newer is needed to build Kubernetes, and no \`go\` is on PATH: install it`,
+      `Go ${needed} or newer is needed to build etcd and the other programs of the tests, and no \`go\` is on PATH: install it`,
     );
   }
   const version = parseGoVersion(versionText);
   if (!version || version[0] < GO_NEEDED[0] || (version[0] === GO_NEEDED[0] && version[1] < GO_NEEDED[1])) {
     return new Failure(
       'GO_TOO_OLD',
-      `Go ${needed} or newer is needed to build Kubernetes; here is: ${versionText.trim()}`,
+      `Go ${needed} or newer is needed to build etcd and the other programs of the tests; here is: ${versionText.trim()}`,
     );
   }
   return undefined;

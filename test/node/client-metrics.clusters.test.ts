@@ -13,10 +13,10 @@ test('a leader counts calls, and measures how fast and whether it reaches the ot
   const leader = await cluster.leader();
   for (let n = 0; n < 5; n++) await leader.client.put({ key: bytes('k'), value: bytes(`${n}`) });
   const put = '{grpc_type="unary",grpc_service="etcdserverpb.KV",grpc_method="Put"';
-  expect(await leader.metric(`grpc_server_started_total${put}}`)).toBe(5);
-  expect(await leader.metric(`grpc_server_handled_total${put},grpc_code="OK"}`)).toBe(5);
-  expect(await leader.metric(`grpc_server_handling_seconds_count${put}}`)).toBe(5);
-  expect(await leader.metric('etcd_disk_backend_commit_duration_seconds_count')).toBeGreaterThan(0);
+  expect(await leader.metricReaches(`grpc_server_started_total${put}}`, 5)).toBe(5);
+  expect(await leader.metricReaches(`grpc_server_handled_total${put},grpc_code="OK"}`, 5)).toBe(5);
+  expect(await leader.metricReaches(`grpc_server_handling_seconds_count${put}}`, 5)).toBe(5);
+  await leader.metricReaches('etcd_disk_backend_commit_duration_seconds_count', 1);
   const told = async (pattern: RegExp): Promise<number> =>
     [...(await leader.http('/metrics')).text.matchAll(pattern)].filter(([, count]) => Number(count) > 0).length;
   const trips = /^etcd_network_peer_round_trip_time_seconds_count\{To="[0-9a-f]+"\} (.*)$/gm;

@@ -1,5 +1,6 @@
 /** Three members as real processes. No acknowledged write is lost, whichever member dies. */
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { electionFlags, quickElections } from '../elections.ts';
 import { until } from '../until.ts';
 import { bytes, TestCluster, type TestMember, textOf } from './members.ts';
 
@@ -46,11 +47,7 @@ function keepWriting(members: readonly TestMember[]) {
     },
     reaches: async (count: number) => {
       const goal = acknowledged.length + count;
-      const deadline = performance.now() + 25_000;
-      while (acknowledged.length < goal) {
-        if (performance.now() > deadline) throw new Error(`only ${acknowledged.length} of ${goal} writes went through`);
-        await new Promise((done) => setTimeout(done, 10));
-      }
+      await until(`${goal} writes`, () => acknowledged.length >= goal, { seen: () => `only ${acknowledged.length}` });
     },
   };
 }
@@ -100,7 +97,7 @@ describe('three members', () => {
     const [next] = await running.followers();
     await put(next!, 'before');
     await leader.stop('SIGKILL');
-    // Followers wait for up to 50 s before an election, and this client for only 10 s.
+    // Followers wait for 50 s or more before an election, and this client for only 10 s.
     await next!.client.put({ key: bytes('after'), value: bytes('v') }, { deadlineMs: 10_000 });
     expect([...(await all(next!)).keys()]).toEqual(['after', 'before']);
   });
@@ -134,7 +131,7 @@ describe('three members', () => {
     lagging!.start();
     await lagging!.ready();
     expect((await all(lagging!)).size).toBe(301);
-    expect(await lagging!.metric('raftsman_snapshots_received_total')).toBeGreaterThanOrEqual(1);
+    await lagging!.metricReaches('raftsman_snapshots_received_total', 1);
     const { header } = await leader.client.hashKv();
     const hashes = await Promise.all(running.members.map(({ client }) => client.hashKv(header!.revision)));
     expect(new Set(hashes.map(({ hash }) => hash)).size).toBe(1);
@@ -150,7 +147,7 @@ describe('three members', () => {
     const [member] = running.members as [TestMember];
     for (let i = 0; i < 250; i++) await put(member, `key-${i}`);
     // Puts do not wait for a snapshot.
-    await until('the second snapshot', async () => (await member.metric('raftsman_snapshots_taken_total')) >= 2);
+    await member.metricReaches('raftsman_snapshots_taken_total', 2);
     await until('a shorter log', async () => (await member.metric('raftsman_raft_first_index')) > 100);
     await member.stop('SIGKILL');
     member.output = '';
@@ -163,7 +160,7 @@ describe('three members', () => {
   });
 
   test('RS-12 GR-20 without a quorum a write fails with etcd’s words, a serializable read is answered, and health gives the reason', async () => {
-    const running = await started(3);
+    const running = await started(3, electionFlags(quickElections));
     const leader = await running.leader();
     await put(leader, 'kept');
     for (const follower of await running.followers()) await follower.stop('SIGKILL');
@@ -199,7 +196,7 @@ describe('three members', () => {
   });
 
   test('D11 RS-25 a leader that was paused and continues does not answer a linearizable read with an old value', async () => {
-    const running = await started(3);
+    const running = await started(3, electionFlags(quickElections));
     const old = await running.leader();
     await put(old, 'key', 'old');
     old.pause();

@@ -167,10 +167,20 @@ export class TestMember {
     return Number(new RegExp(`^${name} (.*)$`, 'm').exec(text)?.[1]);
   }
 
+  /** Resolves to the metric once it is `least` or more. A member may count an event after its effect can be seen. */
+  metricReaches(name: string, least: number): Promise<number> {
+    let value = Number.NaN;
+    const look = async () => {
+      value = await this.metric(name);
+      return value >= least && value;
+    };
+    return until(`${name} of ${this.name} to reach ${least}`, look, { seen: () => `it is ${value}` });
+  }
+
   /** Resolves when the member is ready and its client is connected. A client that found the port closed waits before it tries again. */
-  async ready(withinMs?: number): Promise<true> {
-    await until(`${this.name} ready`, async () => (await this.http('/readyz')).status === 200, { withinMs });
-    return until(`${this.name} answering`, async () => (await this.client.status()) !== undefined, { withinMs });
+  async ready(): Promise<true> {
+    await until(`${this.name} ready`, async () => (await this.http('/readyz')).status === 200);
+    return until(`${this.name} answering`, async () => (await this.client.status()) !== undefined);
   }
 }
 

@@ -68,7 +68,7 @@ describe('a snapshot on request', () => {
     expect((await readFile(join(folder, 'state.bin'))).length).toBe(body['sizeBytes']);
     expect(await member.metric('raftsman_snapshot_index')).toBe(body['index']);
     for (const step of ['take', 'create', 'persist', 'compact']) {
-      expect(await member.metric(`raftsman_snapshot_duration_seconds_count\\{step="${step}"\\}`)).toBe(1);
+      expect(await member.metricReaches(`raftsman_snapshot_duration_seconds_count\\{step="${step}"\\}`, 1)).toBe(1);
     }
     expect(linesOf(member).map(({ message }) => message)).toEqual(
       expect.arrayContaining(['taking a snapshot', 'took a snapshot']),
@@ -142,7 +142,7 @@ describe('followers that lag', () => {
   /** Members that reach each other through proxies. */
   async function behindProxies(size: number, flags: readonly string[]) {
     // Only the first leader takes the snapshot, and keeps the log for a follower. So a busy machine must not cause an election.
-    const running = await created(size, [...flags, '--election-timeout=2500']);
+    const running = await created(size, flags);
     const { members } = running;
     const taken = members.flatMap(({ args }) =>
       [...args.join(' ').matchAll(/127\.0\.0\.1:(\d+)/g)].map(([, port]) => port),
@@ -159,7 +159,7 @@ describe('followers that lag', () => {
       proxied.set(member, proxy);
       start(member);
     }
-    await Promise.all(members.map((member) => member.ready(60_000)));
+    await Promise.all(members.map((member) => member.ready()));
     const slowDown = (member: TestMember, bytesPerSecond: number): void => {
       proxied.get(member)!.bytesPerSecond = bytesPerSecond;
     };
@@ -181,9 +181,9 @@ describe('followers that lag', () => {
     }
     // Raft asks for both transfers again and again. The second must wait until the first has ended.
     const refused = () => leader.metric('raftsman_snapshots_unavailable_total');
-    await until('the other to be told three times', async () => (await refused()) >= 3, { withinMs: 60_000 });
+    await until('the other to be told three times', async () => (await refused()) >= 3);
     for (const follower of [one, other]) slowDown(follower, 4_000_000);
-    await Promise.all([one.ready(60_000), other.ready(60_000)]);
+    await Promise.all([one.ready(), other.ready()]);
     for (const member of running.members) expect(await keysOf(member)).toBe(200);
     await sameEverywhere(running.members);
     const [first, second] = [one, other]
@@ -225,7 +225,7 @@ describe('followers that lag', () => {
       await writing;
     }
     expect(written).toBeGreaterThan(300);
-    expect(await member.metric('raftsman_snapshots_received_total')).toBe(1);
+    expect(await member.metricReaches('raftsman_snapshots_received_total', 1)).toBe(1);
     await until('the same keys', async () => (await keysOf(member)) === written);
     await sameEverywhere(running.members);
   });
@@ -243,8 +243,8 @@ describe('followers that lag', () => {
     await until('a part of it', async () => (await received()) > size / 4);
     proxied.get(member)!.cut();
     const all = async (): Promise<boolean> => (await member.metric('raftsman_snapshots_received_total')) === 1;
-    await until('all of it', all, { withinMs: 60_000 });
-    expect(await member.metric('raftsman_snapshot_streams_resumed_total')).toBeGreaterThanOrEqual(1);
+    await until('all of it', all);
+    await member.metricReaches('raftsman_snapshot_streams_resumed_total', 1);
     expect(await received()).toBeLessThan(size * 1.2);
     await member.ready();
     expect(await keysOf(member)).toBe(200);

@@ -153,7 +153,7 @@ describe('a small quota', () => {
         expect((await member.http('/health?exclude=NOSPACE')).status).toBe(200);
         expect((await member.http('/readyz')).status).toBe(200);
         expect(await member.metric('etcd_server_quota_backend_bytes')).toBe(100_000);
-        expect(await member.metric('etcd_debugging_server_alarms{[^}]*alarm_type="NOSPACE"}')).toBe(1);
+        expect(await member.metricReaches('etcd_debugging_server_alarms{[^}]*alarm_type="NOSPACE"}', 1)).toBe(1);
       }
     };
     await refusing();

@@ -1,16 +1,19 @@
-/** Updates three members of the first release one by one, while a client asks for leases until it gets them. */
+/**
+ * Updates three members of the first release one by one, while a client asks for leases until it gets them.
+ *
+ * @needs history
+ */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../src/etcd/gen/rpc.ts';
 import { methods } from '../../src/etcd/methods.ts';
 import { mainFile } from '../program.ts';
 import { until } from '../until.ts';
-import { firstRelease, isInHistory } from './first-release.ts';
+import { firstRelease } from './first-release.ts';
 import { bytes, programIn, TestCluster, type TestMember, textOf } from './members.ts';
 
 let cluster: TestCluster;
 let old: string;
 beforeAll(async () => {
-  if (!isInHistory) return;
   old = await firstRelease();
   cluster = await TestCluster.create(3);
   for (const member of cluster.members) member.program = programIn(old);
@@ -61,50 +64,45 @@ function wantLeases(members: readonly TestMember[]): () => Promise<string[]> {
   };
 }
 
-const testWithHistory = isInHistory ? test : test.skip;
-
-testWithHistory(
-  'no member ends, leases are refused until all members know them, and until then an update can be undone',
-  async () => {
-    const [first, second, third] = cluster.members as [TestMember, TestMember, TestMember];
-    const everybodyHas = async (key: string) => {
-      await first.client.put({ key: bytes(key), value: bytes('v') });
-      for (const member of cluster.members)
-        expect(textOf((await member.client.range({ key: bytes(key) })).kvs[0]!.value)).toBe('v');
-    };
-
-    const answers = wantLeases([first, second]);
-    await restart(first, mainFile);
-    await restart(second, mainFile);
-    expect(await grant(first)).toMatch(/m2 runs a version that has none: update it/);
-    expect((await answers()).filter(isGranted)).toEqual([]);
-    expect(await alarm(first, ACTIVATE)).toMatch(/the alarm CORRUPT .* m2 runs a version that has none: update it/);
-    await everybodyHas('a');
-
-    await restart(third, mainFile);
-    await until('the new level', async () =>
-      cluster.members.some(({ output }) => output.includes('all members support')),
-    );
-    // The first release can read what the new version has written so far.
-    await restart(third, old);
-    await everybodyHas('b');
-    // Members tell each other their version when they connect.
-    await until('connected again', async () => (await second.metric('raftsman_peers_connected')) === 2);
-    expect(await grant(second)).toMatch(/m2 runs a version that has none/);
-
-    const later = wantLeases(cluster.members);
-    await restart(third, mainFile);
-    for (const member of cluster.members) await until('a lease', async () => isGranted(await grant(member)));
-    expect((await later()).some(isGranted)).toBe(true);
-    await everybodyHas('c');
-
-    expect(await alarm(first, ACTIVATE)).toBe('');
+test('no member ends, leases are refused until all members know them, and until then an update can be undone', async () => {
+  const [first, second, third] = cluster.members as [TestMember, TestMember, TestMember];
+  const everybodyHas = async (key: string) => {
+    await first.client.put({ key: bytes(key), value: bytes('v') });
     for (const member of cluster.members)
-      await expect(member.client.put({ key: bytes('d') })).rejects.toMatchObject({ code: 'ETCD_CORRUPT' });
-    expect(await alarm(second, DEACTIVATE)).toBe('');
-    await everybodyHas('d');
-    await third.stop();
-    expect(isGranted(await grant(first))).toBe(true);
-    expect([first, second].map(({ isRunning }) => isRunning)).toEqual([true, true]);
-  },
-);
+      expect(textOf((await member.client.range({ key: bytes(key) })).kvs[0]!.value)).toBe('v');
+  };
+
+  const answers = wantLeases([first, second]);
+  await restart(first, mainFile);
+  await restart(second, mainFile);
+  expect(await grant(first)).toMatch(/m2 runs a version that has none: update it/);
+  expect((await answers()).filter(isGranted)).toEqual([]);
+  expect(await alarm(first, ACTIVATE)).toMatch(/the alarm CORRUPT .* m2 runs a version that has none: update it/);
+  await everybodyHas('a');
+
+  await restart(third, mainFile);
+  await until('the new level', async () =>
+    cluster.members.some(({ output }) => output.includes('all members support')),
+  );
+  // The first release can read what the new version has written so far.
+  await restart(third, old);
+  await everybodyHas('b');
+  // Members tell each other their version when they connect.
+  await until('connected again', async () => (await second.metric('raftsman_peers_connected')) === 2);
+  expect(await grant(second)).toMatch(/m2 runs a version that has none/);
+
+  const later = wantLeases(cluster.members);
+  await restart(third, mainFile);
+  for (const member of cluster.members) await until('a lease', async () => isGranted(await grant(member)));
+  expect((await later()).some(isGranted)).toBe(true);
+  await everybodyHas('c');
+
+  expect(await alarm(first, ACTIVATE)).toBe('');
+  for (const member of cluster.members)
+    await expect(member.client.put({ key: bytes('d') })).rejects.toMatchObject({ code: 'ETCD_CORRUPT' });
+  expect(await alarm(second, DEACTIVATE)).toBe('');
+  await everybodyHas('d');
+  await third.stop();
+  expect(isGranted(await grant(first))).toBe(true);
+  expect([first, second].map(({ isRunning }) => isRunning)).toEqual([true, true]);
+});

@@ -1,4 +1,8 @@
-/** Each value of the chart arrives in its field, also when a parent chart sets it. */
+/**
+ * Each value of the chart arrives in its field, also when a parent chart sets it.
+ *
+ * @needs conda
+ */
 import { execFile } from 'node:child_process';
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -287,6 +291,8 @@ test('a value that is slightly wrong is refused by its name', async () => {
     ['replicas', '2', '/replicas'],
     ['replica', 2, "'replica'"],
     ['workers', 0, '/workers'],
+    ['workers', 'many', '/workers'],
+    ['imagee.tag', 'x', "'imagee'"],
     ['logLevel', 'verbose', '/logLevel'],
     ['storeSecrets', 'labeled', '/storeSecrets'],
     ['image', 'raftsman:dev', '/image'],

@@ -2,9 +2,16 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { mutants } from '../mutants/all.ts';
 import { copyOf } from '../mutants/mutant.ts';
+import { seedOfCommit } from '../seeds.ts';
 import { sim } from './process.ts';
+import { expectPromisesKept } from './promises.ts';
 
 describe('simulated clusters', () => {
+  test('RS-01 RS-03 RS-04 keep all promises through crashes, cuts, bad disks and changes of members: the first 100 seeds', () =>
+    expectPromisesKept(1, 100));
+
+  test('keep them with 100 seeds of this commit', () => expectPromisesKept(seedOfCommit(), 100));
+
   test('the same seed gives the same run', async () => {
     const once = await sim('--seeds', '12', '--processes', '1', '--digest');
     const again = await sim('--seeds', '12', '--processes', '1', '--digest');

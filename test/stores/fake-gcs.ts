@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { tool } from '../kubernetes/go-build.ts';
 import { freePort } from '../ports.ts';
+import { until } from '../until.ts';
 
 /** The emulator of Google Cloud Storage on a free port of 127.0.0.1. It keeps all data in memory, and accepts any token. */
 export interface FakeGcs {
@@ -25,11 +26,12 @@ export async function startFakeGcs(): Promise<FakeGcs> {
     await once(child, 'exit');
   };
   const bucket = 'archives';
-  for (;;) {
-    if (child.exitCode !== null) throw new Error(`fake-gcs-server ended with status ${child.exitCode}: ${said}`);
-    const body = JSON.stringify({ name: bucket });
-    const made = await fetch(`${endpoint}/storage/v1/b?project=tests`, { method: 'POST', body }).catch(() => undefined);
-    if (made?.ok) return { port, endpoint, bucket, close };
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+  const body = JSON.stringify({ name: bucket });
+  const create = async () => (await fetch(`${endpoint}/storage/v1/b?project=tests`, { method: 'POST', body })).ok;
+  await until('fake-gcs-server to create a bucket', create, {
+    check: () => {
+      if (child.exitCode !== null) throw new Error(`fake-gcs-server ended with status ${child.exitCode}: ${said}`);
+    },
+  });
+  return { port, endpoint, bucket, close };
 }

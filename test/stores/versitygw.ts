@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { S3Credentials } from '../../src/stores/store.ts';
 import { tool } from '../kubernetes/go-build.ts';
 import { freePort } from '../ports.ts';
+import { until } from '../until.ts';
 
 /** A real S3 server (versitygw with its posix backend) on a free port. */
 export interface S3Server {
@@ -72,17 +73,14 @@ export async function startS3({
     }
     await rm(folder, { recursive: true, force: true });
   };
-  for (;;) {
-    if (child.exitCode !== null) {
+  const check = (): void => {
+    if (child.exitCode !== null) throw new Error(`versitygw ended with status ${child.exitCode}: ${said}`);
+  };
+  await until('versitygw to serve', async () => (await fetch(`${endpoint}/health`)).ok, { check }).catch(
+    async (error: unknown) => {
       await close();
-      throw new Error(`versitygw ended with status ${child.exitCode}: ${said}`);
-    }
-    const ready = await fetch(`${endpoint}/health`).then(
-      (response) => response.ok,
-      () => false,
-    );
-    if (ready) break;
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+      throw error;
+    },
+  );
   return { endpoint, port, bucket, credentials, know, close };
 }

@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Member as Listed } from '../../src/etcd/gen/rpc.ts';
 import type { Lineage } from '../../src/lineage.ts';
 import type { Chance } from '../soak/random.ts';
+import { until } from '../until.ts';
 import type { Place } from './load.ts';
 import { compile, Member } from './member.ts';
 import type { Network } from './network.ts';
@@ -149,15 +150,7 @@ export class Cluster {
   }
 
   async until(what: string, withinMs: number, condition: () => Promise<boolean>): Promise<void> {
-    let why = 'it never held';
-    for (const end = performance.now() + withinMs; ; await delay(retryMs)) {
-      try {
-        if (await condition()) return;
-      } catch (error) {
-        why = (error as Error).message;
-      }
-      if (performance.now() > end) throw new Error(`not within ${withinMs / 1000} s: ${what} (${why})`);
-    }
+    await until(what, condition, { withinMs, everyMs: retryMs });
   }
 
   /** Ends all processes. Their data stay on the disks. */

@@ -13,7 +13,7 @@ import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
 import { secrets } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { put } from '../../controllers/data.ts';
-import { adjustableClock, type Ground, kinds, type Plane, plane } from '../../controllers/plane.ts';
+import { type Ground, kinds, type Plane, plane } from '../../controllers/plane.ts';
 import { TestCluster } from '../../node/members.ts';
 import { seriesOf } from '../../operator/metrics/caches.ts';
 import { type Promtool, promtool } from '../../operator/metrics/promtool.ts';
@@ -109,7 +109,6 @@ function alerts(before: Map<string, number>, after: Map<string, number>, expecte
 }
 
 test('the archives of twenty clusters are proven; one is damaged in the bucket, and only its cluster has an alert', () => {
-  const clock = adjustableClock();
   let url = '';
   const listening = (at: string) => {
     url = at;
@@ -138,7 +137,7 @@ test('the archives of twenty clusters are proven; one is damaged in the bucket, 
 
       /** Sets the clock to a later hour. The change makes the policies look again, since their timers do not notice the new time. */
       const become = async (hour: number) => {
-        clock.aheadMs = first + hour * hourMs + 1_000 - Date.now();
+        ground.clock.aheadMs = first + hour * hourMs + 1_000 - Date.now();
         const spec = { verification: { timeoutMinutes: 61 + hour } };
         await client.patch(kinds.policy, { namespace, name: 'nightly' }, { spec });
       };
@@ -159,7 +158,7 @@ test('the archives of twenty clusters are proven; one is damaged in the bucket, 
       const all = await snapshots();
       await spoil(all.find(({ spec }) => spec.clusterName === spoilt)!.status!.key!);
       await become(2);
-      const again = timestamp(new Date(clock.now()));
+      const again = timestamp(new Date(ground.clock.now()));
       const isProven = (_: unknown, { status }: Live<RaftSnapshot>) => (status?.verification?.time ?? '') >= again;
       await until(async () => (await saidOf(isProven)).length === clusters.length - 1);
       await until(async () => (await saidOf((one) => one?.status === 'False')).length > 0);
@@ -174,6 +173,6 @@ test('the archives of twenty clusters are proven; one is damaged in the bucket, 
       const after = await scrape();
       expect(alerts(before, after, { 1: [], 4: [spoilt] })).toMatchObject({ ok: true });
     },
-    { clock, operator: { httpAddress: '127.0.0.1:0', listening } },
+    { operator: { httpAddress: '127.0.0.1:0', listening } },
   );
 });

@@ -68,12 +68,12 @@ export class Trial {
     await storage.killMember(leader);
     await this.#more(50);
     storage.startMember(leader);
-    await until('all members hold the same', () => storage.compared(), { withinMs: 120_000 });
+    await until('all members hold the same', () => storage.compared());
   }
 
   async #more(count: number): Promise<void> {
     const wanted = this.churn.writes + count;
-    await until(`${count} more writes`, async () => this.churn.writes >= wanted, { withinMs: 120_000 });
+    await until(`${count} more writes`, async () => this.churn.writes >= wanted);
   }
 
   /** Ends the writers, and returns what is lost or stale. */

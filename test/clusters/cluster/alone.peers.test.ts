@@ -54,14 +54,11 @@ test('their disks are kept, and with them a write that only they had confirmed',
     const others = client('e-1', 'e-2');
     const late = { key: Buffer.from('late'), value: Buffer.from('confirmed') };
     // If it led, another leader must be elected first.
-    await until(
-      'a write is confirmed',
-      () =>
-        others
-          .put(late)
-          .then(() => true)
-          .catch(() => false),
-      { withinMs: 30_000 },
+    await until('a write is confirmed', () =>
+      others
+        .put(late)
+        .then(() => true)
+        .catch(() => false),
     );
     others.close();
     for (const name of ['e-0', 'e-1', 'e-2']) await pods.kill(name);

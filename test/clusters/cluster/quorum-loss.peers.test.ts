@@ -59,15 +59,11 @@ test.each(['the leader', 'a follower'])(
         const ago = polls.lastHeard(key).get(name.replace('e-', 'c-'))?.hasAllMs ?? Infinity;
         return acknowledged.flatMap((at, number) => (at < now - ago ? [`k${number}`] : []));
       };
-      await until(
-        'all members are known to have writes',
-        async () => {
-          polls.ask(scene.cluster, scene.pods);
-          // A claim is up to two polls old. The first one may be from before the first write.
-          return acknowledged.length > 500 && names.every((name) => claimedOf(name).length > 100);
-        },
-        { withinMs: 60_000 },
-      );
+      await until('all members are known to have writes', async () => {
+        polls.ask(scene.cluster, scene.pods);
+        // A claim is up to two polls old. The first one may be from before the first write.
+        return acknowledged.length > 500 && names.every((name) => claimedOf(name).length > 100);
+      });
       const { leaderId } = await members.engine.status(members.endpoint('e-0'));
       const statuses = await Promise.all(names.map((name) => members.engine.status(members.endpoint(name))));
       const leader = names[statuses.findIndex(({ memberId }) => memberId === leaderId)]!;
@@ -81,7 +77,7 @@ test.each(['the leader', 'a follower'])(
           { ...scene, views: polls.ask(scene.cluster, scene.pods), lastHeard: () => polls.lastHeard(key) },
           new Date(),
         ).actions.find((action) => action.kind === 'status')?.status.quorumLoss;
-      await until('the status says that a majority is gone', async () => plan() !== undefined, { withinMs: 30_000 });
+      await until('the status says that a majority is gone', async () => plan() !== undefined);
       expect(
         plan()
           ?.members.filter(({ answers }) => answers)

@@ -10,11 +10,12 @@ import { seenIn } from '../../../src/controllers/external-members/external-membe
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { clusterOf, memberPod, meta } from '../../controllers/objects.ts';
+import { quickElections } from '../../elections.ts';
 import { Pods } from '../../engines/etcd/pods.ts';
 import { until } from '../../until.ts';
 
 test('does not make a cluster available whose voters are gone', async () => {
-  const pods = await Pods.of();
+  const pods = await Pods.of({ engine: { etcd: quickElections } });
   const { engine } = pods;
   const [voter, learner] = [pods.endpoint('e-0'), pods.endpoint('e-1')];
   try {
@@ -26,7 +27,7 @@ test('does not make a cluster available whose voters are gone', async () => {
     await until('it learns', async () => (await engine.status(learner)).isLearner);
     await pods.kill('e-0');
     // Longer than any other member needs to notice it.
-    await new Promise((done) => setTimeout(done, 5_000));
+    await new Promise((done) => setTimeout(done, 2.5 * quickElections.electionMilliseconds));
     const status = await engine.status(learner);
     const answers = new Map([
       [voter.url, { failures: 9, error: new Error('no connection') }],

@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { archiveOfAny } from '../../../src/engines/snapshot-archive.ts';
 import { resultOf } from '../../../src/jobs/job-verbs.ts';
+import { electionFlags, quickElections } from '../../elections.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { PeerProxy } from '../../node/proxy.ts';
 import { until } from '../../until.ts';
@@ -11,7 +12,7 @@ import { SecuredEtcd } from './secured.ts';
 test('a snapshot comes from a member that is cut off only if no other member has newer data', async () => {
   const ways: PeerProxy[] = [];
   const way = async (from: number, to: number) => ways.push(await PeerProxy.listen(from, to));
-  const flags = ['--heartbeat-interval=100', '--election-timeout=1000'];
+  const flags = electionFlags(quickElections);
   const etcd = await SecuredEtcd.start({ isSecure: false, count: 3, flags, way });
   const { engine, urls } = etcd;
   const members = urls.map((url) => ({ url }));

@@ -83,7 +83,7 @@ describe.each(minors)('a member of etcd %s', (version) => {
     const client = patientClient({ endpoints: [clients] });
     const put = (value: Uint8Array, at: number) => client.put({ key: Buffer.from(`k${at}`), value });
     const isUp = () => put(zeros(1), 0).then(Boolean, () => false);
-    await until('etcd serves', isUp, { withinMs: 60_000, everyMs: 50 });
+    await until('etcd serves', isUp);
     for (const [at, value] of values.entries()) await put(value, at);
     client.close();
   }
@@ -113,7 +113,7 @@ describe.each(minors)('a member of etcd %s', (version) => {
     member.stderr.resume();
     await write(Array.from({ length: 60 }, (_, at) => noise(at % 10 === 0 ? 100_000 : at * 50, at)));
     // The database does not have the last values yet: only the log has them.
-    while (readdirSync(join(seed, 'member/snap')).length < 3) await delay(20);
+    await until('two snapshots', () => readdirSync(join(seed, 'member/snap')).length >= 3);
     await delay(200);
     member.kill('SIGKILL');
     await once(member, 'exit');
@@ -142,7 +142,7 @@ describe.each(minors)('a member of etcd %s', (version) => {
     member.stderr.setEncoding('utf8').on('data', say);
     const ended = once(member, 'close');
     const serves = () => said.includes('ready to serve client requests');
-    while (member.exitCode === null && member.signalCode === null && !serves()) await delay(10);
+    await until('etcd to serve or to end', () => member.exitCode !== null || member.signalCode !== null || serves());
     if (serves()) member.kill('SIGKILL');
     await ended;
     return serves() ? ('serves' as const) : etcdProfile.crash(kept(said));

@@ -16,6 +16,7 @@ import { etcdctl } from '../../etcd/etcdctl.ts';
 import { startSingle } from '../../etcd/single.ts';
 import { newFolder } from '../../folder.ts';
 import { versions } from '../../kubernetes/parts.ts';
+import { until } from '../../until.ts';
 import { Pods, volumeStore } from './pods.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -57,14 +58,13 @@ describe('etcd as an engine', () => {
   }
 
   /** Resolves when all members have applied what the leader has. */
-  async function settled(): Promise<MemberStatus[]> {
-    for (;;) {
+  const settled = (): Promise<MemberStatus[]> =>
+    until('all members to have the same revision and a leader', async () => {
       const found = await Promise.all(members.map(statusOf));
-      if (new Set(found.map(({ revision }) => revision)).size === 1 && found.every(({ leaderId }) => leaderId))
-        return found;
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
-  }
+      return (
+        new Set(found.map(({ revision }) => revision)).size === 1 && found.every(({ leaderId }) => leaderId) && found
+      );
+    });
 
   test('each member reports its ID, its member list and its data', async () => {
     const found = await settled();
@@ -337,14 +337,6 @@ describe('etcd as an engine', () => {
   });
 });
 
-async function patiently<T>(action: () => Promise<T>): Promise<T> {
-  const end = performance.now() + 20_000;
-  for (;;) {
-    try {
-      return await action();
-    } catch (error) {
-      if (performance.now() > end) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 100));
-    }
-  }
-}
+/** etcd refuses some changes of members until all have been connected for a while. */
+const patiently = async <T>(action: () => Promise<T>): Promise<T> =>
+  (await until(async () => [await action()] as const))[0];

@@ -26,7 +26,7 @@ async function restored(from: EtcdVersion, to: EtcdVersion, look: (source: Pods,
     await until(
       `the cluster speaks ${spoken}`,
       async () => from === five || (await source.engine.status(source.endpoint('e-0'))).storageVersion === spoken,
-      { withinMs: 30_000, everyMs: 100 },
+      { everyMs: 100 },
     );
     const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(store, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
     const flags = [`--endpoints=${source.endpoint('e-0').url}`, '--engine=Etcd', '--key=a.snap'];

@@ -11,6 +11,7 @@ import { EtcdEngine } from '../../../src/engines/etcd/etcd-engine.ts';
 import { DamagedLog } from '../../../src/engines/etcd/etcd-log.ts';
 import { continueAlone, readSurvivor } from '../../../src/engines/etcd/survivor.ts';
 import { patientClient } from '../../etcd/client.ts';
+import { etcdctl } from '../../etcd/etcdctl.ts';
 import { newFolder } from '../../folder.ts';
 import { etcdTools } from '../../kubernetes/go-build.ts';
 import { type EtcdVersion, etcdVersions, oldestEtcd } from '../../kubernetes/parts.ts';
@@ -50,7 +51,7 @@ describe.each(minors)('a member of etcd %s', (version) => {
   const url = (name: string, port: number) => `http://${net}.${names.indexOf(name) + 1}:${port}`;
   const running = new Map<string, ChildProcess>();
   const seed = (name: string) => join(area, version, name);
-  let [etcd, etcdctl] = ['', ''];
+  let [etcd, program] = ['', ''];
 
   function start(name: string, data: string, members: readonly string[], state: 'new' | 'existing'): void {
     const args = [
@@ -83,7 +84,7 @@ describe.each(minors)('a member of etcd %s', (version) => {
   }
 
   beforeAll(async () => {
-    ({ etcd, etcdctl } = await etcdTools(version));
+    ({ etcd, etcdctl: program } = await etcdTools(version));
     const voters = names.slice(0, 3);
     for (const name of voters) start(name, seed(name), voters, 'new');
     const client = patientClient({ endpoints: voters.map((name) => url(name, 2379)) });

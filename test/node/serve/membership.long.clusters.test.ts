@@ -64,7 +64,7 @@ describe('growing', () => {
     expect(await members(first)).toEqual(['m0', 'm1 learns']);
     expect(await get(learner, 'before', true)).toBe('value of before');
     expect((await learner.client.status()).isLearner).toBe(true);
-    expect(await learner.metric('etcd_server_is_learner')).toBe(1);
+    expect(await learner.metricReaches('etcd_server_is_learner', 1)).toBe(1);
     for (const call of [put(learner, 'x'), get(learner, 'before'), learner.client.memberList()])
       await expect(call).rejects.toThrow('etcdserver: rpc not supported for learner');
     // A learner has no vote, so the only voter does not need it.
@@ -109,7 +109,7 @@ describe('growing', () => {
     for (let i = 0; i < 60; i++) await put(first, `key-${i}`);
     const second = await running.grow(first, 'voter');
     await until('two vote', async () => !(await members(first)).join().includes('learns'));
-    expect(await second.metric('raftsman_snapshots_received_total')).toBeGreaterThanOrEqual(1);
+    await second.metricReaches('raftsman_snapshots_received_total', 1);
     expect(await members(second)).toEqual(['m0', 'm1']);
     await second.stop('SIGKILL');
     second.start();
@@ -304,7 +304,7 @@ describe('moving', () => {
     );
     await leader.client.moveLeader(await idOf(next));
     expect(await running.leader()).toBe(next);
-    expect(await leader.metric('raftsman_leader_transfers_total')).toBe(1);
+    expect(await leader.metricReaches('raftsman_leader_transfers_total', 1)).toBe(1);
     // The leader already leads, so nothing has to be done.
     await next.client.moveLeader(await idOf(next));
   });

@@ -17,6 +17,7 @@ import { asIndex, asMemberId, asTerm, type SnapshotMessage } from '../../../src/
 import { type FolderSnapshotStore, openSnapshotFolder } from '../../../src/storage/snapshots.ts';
 import type { OpenSnapshot } from '../../../src/storage/storage-types.ts';
 import { newFolder } from '../../folder.ts';
+import { until } from '../../until.ts';
 import { ManualClock } from '../manual-clock.ts';
 import { memoryLog } from '../memory-log.ts';
 
@@ -153,10 +154,6 @@ function trouble(socket: Socket, { cutAfter, changeByte }: Trouble = {}): void {
     return true;
   }) as typeof socket.emit;
 }
-
-const until = async (what: () => boolean | Promise<boolean>): Promise<void> => {
-  while (!(await what())) await new Promise((done) => setTimeout(done, 5));
-};
 
 describe('a snapshot goes from one member to another', () => {
   test('ES-15 ES-20 in chunks from the disk, and arrives complete and durable with its metadata', async () => {

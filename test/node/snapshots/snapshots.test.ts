@@ -38,6 +38,7 @@ import {
 import { openSnapshotFolder } from '../../../src/storage/snapshots.ts';
 import { Wal } from '../../../src/storage/wal.ts';
 import { newFolder } from '../../folder.ts';
+import { until } from '../../until.ts';
 import { memoryLog } from '../memory-log.ts';
 
 const [a, b, c] = ['a', 'b', 'c'].map(asMemberId) as [never, never, never];
@@ -46,9 +47,6 @@ afterEach(async () => {
   for (const end of ends.splice(0)) await end();
 });
 const settled = (): Promise<void> => new Promise((done) => setImmediate(done));
-const until = async (what: () => boolean): Promise<void> => {
-  while (!what()) await settled();
-};
 
 async function socketPair(): Promise<[Socket, Socket]> {
   const server = createServer().listen(0, '127.0.0.1');

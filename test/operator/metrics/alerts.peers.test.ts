@@ -1,4 +1,8 @@
-/** Prometheus evaluates the chart's alert rules on the operator's metrics, while the state of objects changes. */
+/**
+ * Prometheus evaluates the chart's alert rules on the operator's metrics, while the state of objects changes.
+ *
+ * @needs apt-get
+ */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

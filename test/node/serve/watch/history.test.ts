@@ -311,7 +311,7 @@ describe('the history of every watcher', () => {
         }
         world.hub.stop();
       }),
-      { numRuns: 150 },
+      { numRuns: 150, seed: 29 },
     );
   });
 });

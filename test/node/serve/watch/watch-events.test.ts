@@ -55,6 +55,7 @@ describe('events', () => {
         const response = withDefaults(WatchResponse, { events: eventsOf(changes) });
         expect(Buffer.from(bytes)).toEqual(Buffer.from(WatchResponse.encode(response).finish()));
       }),
+      { seed: 31 },
     );
   });
 
@@ -69,6 +70,7 @@ describe('events', () => {
         }
         expect(Buffer.concat(parts.map(({ bytes }) => bytes))).toEqual(Buffer.from(events.bytes));
       }),
+      { seed: 32 },
     );
   });
 });

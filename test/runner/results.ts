@@ -1,5 +1,6 @@
-/** The results of a run of Jest. `make test-all` runs it twice, and the second run adds the results of the first. */
-import { readFileSync, writeFileSync } from 'node:fs';
+/** The results of a run of Jest. `make test-all` and CI run it several times, and each run adds the results of those before it. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { relative } from 'node:path';
 
 export interface Results {
   readonly numPassedTests: number;
@@ -11,6 +12,7 @@ export interface Results {
 
 export interface FileResult {
   readonly testFilePath: string;
+  readonly perfStats?: { readonly runtime: number } | undefined;
   readonly testExecError?: { readonly message: string; readonly stack?: string } | null | undefined;
   readonly testResults: readonly {
     readonly fullName: string;
@@ -21,8 +23,7 @@ export interface FileResult {
 
 /** Adds the results of earlier runs, which are in `file`, and stores the sum there for the next run. */
 export function withEarlier(now: Results, file: string): Results {
-  const text = readFileSync(file, 'utf8');
-  const earlier = text === '' ? [] : [JSON.parse(text) as Results];
+  const earlier = existsSync(file) ? [JSON.parse(readFileSync(file, 'utf8')) as Results] : [];
   const runs = [...earlier, now];
   const sum = (count: (run: Results) => number): number => runs.reduce((total, run) => total + count(run), 0);
   const all: Results = {
@@ -35,11 +36,31 @@ export function withEarlier(now: Results, file: string): Results {
   return all;
 }
 
-const kept = ({ testFilePath, testExecError, testResults }: FileResult): FileResult => ({
+const kept = ({ testFilePath, perfStats, testExecError, testResults }: FileResult): FileResult => ({
   testFilePath,
+  perfStats: perfStats && { runtime: perfStats.runtime },
   testExecError: testExecError && { message: testExecError.message, stack: testExecError.stack ?? '' },
   testResults: testResults.map(({ fullName, status, failureMessages = [] }) => ({ fullName, status, failureMessages })),
 });
+
+/** The ten files that took longest. Empty for a run of no more than ten files, where Jest's own lines say enough. */
+export function slowestIn({ testResults }: Results, rootDir: string): readonly string[] {
+  const timed = testResults.flatMap(({ testFilePath, perfStats }) =>
+    perfStats ? [{ file: relative(rootDir, testFilePath), seconds: perfStats.runtime / 1000 }] : [],
+  );
+  if (timed.length <= 10) return [];
+  return timed
+    .sort((a, b) => b.seconds - a.seconds)
+    .slice(0, 10)
+    .map(({ file, seconds }) => `${seconds.toFixed(0).padStart(5)} s  ${file}`);
+}
+
+export const skippedIn = ({ testResults }: Results, rootDir: string): readonly string[] =>
+  testResults.flatMap(({ testFilePath, testResults: tests }) =>
+    tests
+      .filter(({ status }) => status !== 'passed' && status !== 'failed')
+      .map(({ fullName }) => `○ ${relative(rootDir, testFilePath)} › ${fullName}`),
+  );
 
 /** The most lines for failures. With the lines after them, they fit into the last hundred lines, which a CI keeps. */
 const room = 80;

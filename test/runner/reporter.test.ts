@@ -1,19 +1,18 @@
 /** Tests the summary at the end of a run of Jest. */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, jest, test } from '@jest/globals';
-import { newFolder } from './folder.ts';
-import { ids, testFiles } from './house/conformance.ts';
+import { newFolder } from '../folder.ts';
+import { ids } from '../house/conformance.ts';
 import Reporter from './reporter.ts';
 import { type FileResult, failuresIn } from './results.ts';
-
-const root = resolve(import.meta.dirname, '..');
+import { allTestFiles, root } from './suites.ts';
 
 const result = (fullName: string, status = 'passed', testFilePath = join(root, 'test/a.test.ts')): FileResult => ({
   testFilePath,
   testResults: [{ fullName, status, failureMessages: status === 'failed' ? [`Error: ${fullName} is not so`] : [] }],
 });
-const everyFile = testFiles().map((file) => result('', 'passed', join(root, file)));
+const everyFile = allTestFiles().map((file) => result('', 'passed', join(root, file)));
 const everyStatement = ids.map((id) => result(`something ${id} does`));
 
 interface Ended {
@@ -22,11 +21,11 @@ interface Ended {
 }
 
 /** A run with seven passed tests, one failed test, and `testResults`. */
-function ended(testResults: readonly FileResult[], config: object = {}, earlier?: string): Ended {
+function ended(testResults: readonly FileResult[], config: object = {}, options: object = {}): Ended {
   const printed: string[] = [];
   const write = jest.spyOn(process.stdout, 'write').mockImplementation((text) => printed.push(String(text)) > 0);
   try {
-    const reporter = new Reporter({ rootDir: root, ...config }, { earlier });
+    const reporter = new Reporter({ rootDir: root, ...config }, options);
     const counts = { numPassedTests: 7, numFailedTests: 1, numRuntimeErrorTestSuites: 1 };
     reporter.onRunComplete(new Set(), { ...counts, testResults });
     return { printed: printed.join(''), failed: reporter.getLastError() !== undefined };
@@ -54,7 +53,34 @@ describe('the last lines of a run', () => {
     expect(failed).toBe(true);
     expect(printed).toContain(`conformance: ${ids.length - 1} of ${ids.length} statements proven\n`);
     expect(printed).toContain('No test that names them passed: GR-08\n');
-    expect(printed.endsWith('\n7 passed, 3 failed\n')).toBe(true);
+    expect(printed.endsWith('\n7 passed, 3 failed, 1 skipped\n')).toBe(true);
+  });
+
+  test('name and count skipped tests, which fail the run in CI', () => {
+    const results = [result('it mounts', 'pending'), result('it counts')];
+    expect(ended(results)).toEqual({
+      printed: '\nSkipped:\n○ test/a.test.ts › it mounts\n\n7 passed, 2 failed, 1 skipped\n',
+      failed: false,
+    });
+    expect(ended(results, {}, { isStrict: true }).failed).toBe(true);
+    expect(ended(results, { testNamePattern: 'counts' }, { isStrict: true })).toEqual({
+      printed: '\n7 passed, 2 failed\n',
+      failed: false,
+    });
+  });
+
+  test('say what was left out, just before the count', () => {
+    expect(ended([], {}, { leftOut: 'Left out 3.' }).printed).toBe('\nLeft out 3.\n7 passed, 2 failed\n');
+  });
+
+  test('name the ten slowest files, the slowest first', () => {
+    const files = [3, 12, 1, 7, 9, 2, 11, 4, 8, 10, 6, 5].map((seconds) => ({
+      ...result('it works', 'passed', join(root, `test/${seconds}.test.ts`)),
+      perfStats: { runtime: seconds * 1000 },
+    }));
+    const lines = ended(files).printed.split('\n');
+    expect(lines.slice(1, 3)).toEqual(['The slowest files:', '   12 s  test/12.test.ts']);
+    expect(lines.slice(11, 13)).toEqual(['    3 s  test/3.test.ts', '']);
   });
 
   test('name the failed tests', () => {
@@ -70,12 +96,15 @@ describe('two runs', () => {
   const file = join(folder, 'results');
 
   test('are counted together, with the failures of the first and the statements that both have proven', () => {
-    writeFileSync(file, '');
     const half = everyFile.length >> 1;
-    const first = ended([...everyStatement, result('early', 'failed'), ...everyFile.slice(0, half)], {}, file);
+    const first = ended(
+      [...everyStatement, result('early', 'failed'), ...everyFile.slice(0, half)],
+      {},
+      { earlier: file },
+    );
     expect(first.printed).not.toContain('conformance');
     expect(first.printed.endsWith('\n7 passed, 2 failed\n')).toBe(true);
-    const second = ended(everyFile.slice(half), {}, file);
+    const second = ended(everyFile.slice(half), {}, { earlier: file });
     expect(second.failed).toBe(false);
     expect(second.printed).toContain('● test/a.test.ts › early\n');
     expect(second.printed).toContain(`conformance: ${ids.length} of ${ids.length} statements proven\n`);

@@ -107,10 +107,10 @@ test('D1 D10 a scripted day: every acknowledged write is there at its end, and n
     return (await next.metric('etcd_server_proposals_committed_total')) > seen + 100;
   });
   expect((await fetch(`${next.httpUrl}/snapshot`, { method: 'POST' })).status).toBe(200);
-  expect(await next.metric('raftsman_raft_first_index')).toBeGreaterThan(seen + 1);
+  await next.metricReaches('raftsman_raft_first_index', seen + 2);
   late.start();
   await late.ready();
-  expect(await late.metric('raftsman_snapshots_received_total')).toBeGreaterThanOrEqual(1);
+  await late.metricReaches('raftsman_snapshots_received_total', 1);
   day.serving = [...day.serving, late];
 
   // The cluster shrinks to three members: first the leader leaves, and then a follower.

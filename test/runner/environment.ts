@@ -1,0 +1,42 @@
+/** What each test file gets from the harness: a folder of its own, and the time limits of its kind. */
+import { rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { relative } from 'node:path';
+import type { EnvironmentContext, JestEnvironmentConfig } from '@jest/environment';
+import type { Circus } from '@jest/types';
+import { newFolder } from '../folder.ts';
+import { limitsOf, root } from './suites.ts';
+import { watch } from './watchdog.ts';
+
+// The package's types describe its CommonJS module, so that one is loaded.
+const { TestEnvironment } = createRequire(import.meta.url)(
+  'jest-environment-node',
+) as typeof import('jest-environment-node');
+
+export default class Environment extends TestEnvironment {
+  readonly #folder = newFolder();
+  readonly #testMs: number;
+  readonly #unwatch: () => void;
+
+  constructor(config: JestEnvironmentConfig, context: EnvironmentContext) {
+    super(config, context);
+    const file = relative(root, context.testPath);
+    const { testMs, patienceMs } = limitsOf(file, config.projectConfig.displayName?.name ?? '');
+    this.#testMs = testMs;
+    this.#unwatch = watch(file, testMs);
+    Object.assign(this.global.process.env, {
+      RAFTSMAN_TEST_FOLDER: this.#folder,
+      RAFTSMAN_TEST_PATIENCE_MS: String(patienceMs),
+    });
+  }
+
+  handleTestEvent(event: Circus.Event, state: Circus.State): void {
+    if (event.name === 'setup') state.testTimeout = this.#testMs;
+  }
+
+  override async teardown(): Promise<void> {
+    this.#unwatch();
+    await super.teardown();
+    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * What `make test`, `make test-stories`, `make test-all` and `make test-stalled` run:
+ *
+ *     main.ts SUITE[,SUITE…] [--file PART OF A PATH]… [--stalls SEED] [-- ARGUMENTS OF JEST]
+ *
+ * It looks at the machine first, and then runs Jest once for each suite. The last line counts all of them.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, rmSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { newFolder } from '../folder.ts';
+import { Failure } from '../kubernetes/failure.ts';
+import { toStderr } from '../kubernetes/progress.ts';
+import { choose, needsOf } from './needs.ts';
+import { keepStalling, stallMs } from './stalls.ts';
+import { allTestFiles, root, type Suite, suiteOf } from './suites.ts';
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { stalls: { type: 'string' }, file: { type: 'string', multiple: true } },
+});
+const [names = 'quick', ...forJest] = positionals;
+const suites = names.split(',') as Suite[];
+
+async function jest(suite: Suite, files: readonly string[], env: NodeJS.ProcessEnv): Promise<boolean> {
+  const isAlone = suite === 'stories' || suite === 'timed';
+  const words = [
+    ...['--disable-warning=ExperimentalWarning', '--experimental-vm-modules', 'node_modules/jest/bin/jest.js'],
+    ...forJest,
+    isAlone ? '--runInBand' : `--maxWorkers=${availableParallelism()}`,
+    '--passWithNoTests',
+    // The other files are ignored, so that a pattern in ARGS chooses among these.
+    `--testPathIgnorePatterns=^(?!.*/(${files.map((file) => file.replaceAll('.', '\\.')).join('|')})$)`,
+  ];
+  // Quick tests never compile a Kubernetes.
+  const release = suite === 'quick' ? { RAFTSMAN_KUBERNETES: 'ready' } : {};
+  const child = spawn(process.execPath, words, { cwd: root, stdio: 'inherit', env: { ...env, ...release } });
+  const ended = new AbortController();
+  const stalls =
+    values.stalls === undefined ? undefined : keepStalling(child.pid!, Number(values.stalls), ended.signal);
+  // A stalled process must go on before this one ends, or it would not see the interruption.
+  const interrupt = () => {
+    ended.abort();
+    child.kill('SIGINT');
+  };
+  process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
+  const [status, signal] = (await once(child, 'exit')) as [number | null, string | null];
+  process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
+  const wasInterrupted = ended.signal.aborted;
+  ended.abort();
+  if (stalls) process.stderr.write(`${await stalls} stalls of ${stallMs / 1000} s, with SEED=${values.stalls}\n`);
+  if (wasInterrupted || signal !== null)
+    throw new Failure('COMMAND_FAILED', `Jest was ended by ${signal ?? 'a signal'}`);
+  return status === 0;
+}
+
+async function main(): Promise<boolean> {
+  if (values.stalls !== undefined && !/^\d+$/.test(values.stalls))
+    throw new Failure('BAD_ARGUMENT', `SEED=${values.stalls}: must be a whole number`);
+  const files = allTestFiles()
+    .filter((file) => suites.includes(suiteOf(file)))
+    .filter((file) => values.file?.some((part) => file.includes(part)) ?? true);
+  if (files.length === 0)
+    throw new Failure('BAD_ARGUMENT', `FILE=${values.file?.join(' ')}: no test file has that in its path`);
+  const wanted = new Map(files.map((file) => [file, needsOf(file, readFileSync(join(root, file), 'utf8'))]));
+  const { runnable, leftOut } = await choose(wanted, toStderr());
+  // Only `make test` on a person's machine may run a part.
+  if (leftOut !== undefined && (names !== 'quick' || process.env['CI'] === 'true')) {
+    const why = names === 'quick' ? 'With CI=true, nothing may be left out.' : 'Only `make test` runs without them.';
+    throw new Failure('MISSING_COMMAND', `${leftOut} ${why}`);
+  }
+  const folder = newFolder();
+  const env = { RAFTSMAN_TEST_RESULTS: join(folder, 'results'), ...process.env, RAFTSMAN_TEST_LEFT_OUT: leftOut };
+  try {
+    let passed = true;
+    for (const suite of suites) {
+      const ofSuite = runnable.filter((file) => suiteOf(file) === suite);
+      if (ofSuite.length > 0) passed = (await jest(suite, ofSuite, env)) && passed;
+    }
+    return passed;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+try {
+  process.exitCode = (await main()) ? 0 : 1;
+} catch (error) {
+  if (!(error instanceof Failure)) throw error;
+  process.stderr.write(`${error.message}\n`);
+  process.exitCode = 1;
+}
