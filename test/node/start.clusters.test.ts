@@ -111,7 +111,7 @@ describe('one line and a non-zero exit', () => {
     expect(await readdir(lost.dataDir)).not.toContain('member');
   });
 
-  test('empty disks of a majority: the remaining member needs no quorum to see that they are lost', async () => {
+  test('empty disks of a majority: the remaining member needs no quorum to see that they are lost, also with a long election timeout', async () => {
     const cluster = await newCluster(3);
     await cluster.start();
     const [left, ...lost] = cluster.members as [TestMember, ...TestMember[]];

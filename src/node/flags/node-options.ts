@@ -340,3 +340,6 @@ function featuresOn(text: string): ReadonlySet<string> {
   }
   return on;
 }
+
+/** As in etcd: five seconds, and time for two elections. */
+export const requestTimeoutOf = (electionMs: number): number => 5000 + 2 * electionMs;

@@ -5,15 +5,15 @@
 import type { Log } from '../../log.ts';
 import { isVoter } from '../../raft/configuration.ts';
 import { NodeError } from '../flags/node-error.ts';
-import type { NodeOptions } from '../flags/node-options.ts';
+import { type NodeOptions, requestTimeoutOf } from '../flags/node-options.ts';
 import { askToJoin, type JoinAnswer, type JoinRequest, RefusedError } from '../peers/hello.ts';
 import type { Certificates } from '../peers/member-certificates.ts';
 import type { MemberIdentity } from '../peers/member-ids.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
 import type { KeyValues } from '../state/kv.ts';
 
-/** A member without a quorum notices that after seven seconds, and then answers from its own state. */
-const answerWithinMs = 10_000;
+/** A member without a quorum notices that when a request times out, and then answers from its own state. */
+const answerWithinMs = ({ electionMs }: NodeOptions): number => requestTimeoutOf(electionMs) + 3_000;
 const askEveryMs = 250;
 /** Names of pods that have just been created may not resolve yet. */
 const askForMs = 60_000;
@@ -42,7 +42,7 @@ export async function joinCluster(
   if (urls.length === 0) throw lostMember('the cluster exists', dataDir);
   const until = performance.now() + askForMs;
   for (let said = ''; ; ) {
-    const found = await firstToKnow(urls, { purpose: 'join', name, peerUrls }, certificates);
+    const found = await firstToKnow(urls, { purpose: 'join', name, peerUrls }, answerWithinMs(options), certificates);
     if (!(found instanceof Error)) return found;
     if (found instanceof RefusedError && found.why === 'started') throw lostMember(found.message, dataDir);
     if (found instanceof RefusedError && found.why === 'unknown') {
@@ -69,11 +69,12 @@ export async function joinCluster(
 async function firstToKnow(
   urls: readonly string[],
   request: JoinRequest,
+  withinMs: number,
   certificates: Certificates | undefined,
 ): Promise<MemberIdentity | Error> {
   const asked = urls.map(async (url) => {
     try {
-      return await askToJoin(url, request, answerWithinMs, certificates);
+      return await askToJoin(url, request, withinMs, certificates);
     } catch (error) {
       if (error instanceof RefusedError && error.why !== undefined) return error;
       throw error;

@@ -9,7 +9,7 @@ import { diskRoom } from '../../storage/disk.ts';
 import { deleteAside, embeddedFolders } from '../../storage/lineage-folders.ts';
 import { ValueFile } from '../../storage/value-file.ts';
 import { NodeError } from '../flags/node-error.ts';
-import type { NodeOptions } from '../flags/node-options.ts';
+import { type NodeOptions, requestTimeoutOf } from '../flags/node-options.ts';
 import { openTokens, type TokenKind } from '../flags/token-options.ts';
 import { type MemberCertificates, openCertificates } from '../peers/member-certificates.ts';
 import type { MemberIdentity } from '../peers/member-ids.ts';
@@ -32,8 +32,6 @@ import { markRemoved } from './bootstrap.ts';
 import { answerJoin, lostMember, removedMember } from './join.ts';
 import { type OpenedMember, openMember } from './open-member.ts';
 
-/** As in etcd: five seconds, and time for two elections. */
-const requestTimeoutOf = (electionMs: number): number => 5000 + 2 * electionMs;
 /** How long calls may still take when the member stops. `shut`: all members stop to get other data, and clients wait for that. */
 const callsGraceMs = { usual: 1000, shut: 100 } as const;
 /** With more committed entries than this to apply, the member is not ready: other members serve clients better. */
