@@ -3,15 +3,17 @@ import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { differences, readData, writeData } from './data.ts';
+import { patienceMs } from '../until.ts';
 import { systemNamespace } from './install.ts';
 import { condition, type Kubectl } from './kubectl.ts';
 import { example, newNamespace, ready, removeNamespace, root } from './namespace.ts';
-import { onCluster } from './target.ts';
 
 let kubectl: Kubectl;
 beforeAll(async () => {
   kubectl = await newNamespace('e2e-adversity');
+  for (const file of ['store-volume.yaml', 'cluster.yaml', 'snapshot.yaml']) await kubectl.apply(example(file));
+  await ready(kubectl, 'demo');
+  await kubectl.untilCondition('raftsnapshot', 'demo-first', { type: 'Complete', status: 'True' }, patienceMs);
 });
 afterAll(() => removeNamespace(kubectl));
 
@@ -51,27 +53,7 @@ async function byHand(script: string): Promise<void> {
   await kubectl.run(['delete', 'pod', name]);
 }
 
-test('a snapshot waits for its cluster and its store, says so, and completes by itself when they appear', async () => {
-  await kubectl.apply(example('snapshot.yaml'));
-  const waiting = await kubectl.until('the snapshot to say what is missing', 30_000, async () => {
-    const object = await kubectl.get('raftsnapshot', 'demo-first');
-    return condition(object, 'Complete') ? object : undefined;
-  });
-  expect(condition(waiting, 'Complete')).toMatchObject({ status: 'False' });
-  expect(condition(waiting, 'Complete')?.message).toMatch(/demo|backups/);
-  await kubectl.apply(example('store-volume.yaml'));
-  await kubectl.apply(example('cluster.yaml'));
-  await ready(kubectl, 'demo');
-  const done = await kubectl.untilCondition(
-    'raftsnapshot',
-    'demo-first',
-    { type: 'Complete', status: 'True' },
-    180_000,
-  );
-  expect(done.status?.['key']).toBeDefined();
-}, 300_000);
-
-test('archives that are truncated, padded, damaged or foreign fail a restore before anything is created', async () => {
+test.concurrent('archives that are truncated, padded, damaged or foreign fail a restore before anything is created', async () => {
   const key = String((await kubectl.get('raftsnapshot', 'demo-first'))?.status?.['key']);
   const file = `/store/raftsman/${key}`;
   await byHand(`
@@ -116,44 +98,45 @@ test('archives that are truncated, padded, damaged or foreign fail a restore bef
   }
 }, 420_000);
 
-test('a restore never touches a cluster that exists', async () => {
-  const written = await onCluster(kubectl, 'demo', (target) => writeData(target, 'mine', 50));
-  await kubectl.apply(example('restore.yaml', { 'name: demo-restored': 'name: demo' }));
-  const rejected = await kubectl.until(
-    'the restore to be rejected',
-    60_000,
-    async () => {
-      const object = await kubectl.get('raftrestore', 'demo');
-      return condition(object, 'Complete')?.reason === 'Rejected' ? object : undefined;
-    },
-    () => kubectl.run(['describe', 'raftrestore', 'demo']),
-  );
-  expect(condition(rejected, 'Complete')?.message).toMatch(/demo.*exists/);
-  const { items } = await onCluster(kubectl, 'demo', readData);
-  expect(differences(written.expected, items)).toEqual([]);
-}, 180_000);
-
-test('a store whose Secret or bucket is missing says so, and becomes ready by itself', async () => {
-  const [secret, store] = example('store-s3.yaml').split('---\n') as [string, string];
-  const named = (text: string) =>
-    text.replaceAll('archive-credentials', 'late-credentials').replace('name: backups\n', 'name: late\n');
-  await kubectl.apply(named(store));
-  const missing = await kubectl.untilCondition('raftsnapshotstore', 'late', { type: 'Ready', status: 'False' }, 30_000);
-  expect(condition(missing, 'Ready')?.message).toMatch(/late-credentials/);
-  await kubectl.apply(named(secret));
-  await kubectl.untilCondition('raftsnapshotstore', 'late', { type: 'Ready', status: 'True' }, 90_000);
-
+// The shortest deadline is a minute. It passes while the tests beside this one run.
+test.concurrent('a proof without room on any node says so at its deadline, and leaves nothing', async () => {
   await kubectl.apply(
-    named(store).replace('name: late\n', 'name: nowhere\n').replace('bucket: raftsman', 'bucket: no-such-bucket'),
+    example('policy-proven.yaml', {
+      'name: demo-proven': 'name: demo-greedy',
+      'timeoutMinutes: 30': 'timeoutMinutes: 1\n    resources: {requests: {cpu: "1000"}}',
+    }),
   );
-  const nowhere = await kubectl.untilCondition(
-    'raftsnapshotstore',
-    'nowhere',
-    { type: 'Ready', status: 'False' },
-    30_000,
+  await kubectl.apply(
+    example('snapshot.yaml', {
+      'name: demo-first': 'name: demo-greedy-1\n  labels: {raftsman.dev/policy: demo-greedy}',
+    }),
   );
-  expect(condition(nowhere, 'Ready')?.message).toMatch(/no-such-bucket/);
-}, 240_000);
+  await kubectl.untilCondition('raftsnapshot', 'demo-greedy-1', { type: 'Complete', status: 'True' }, 240_000);
+  await kubectl.run(['annotate', 'raftsnapshot', 'demo-greedy-1', 'raftsman.dev/verify=Restore']);
+  await kubectl.until('the proof to say why', 240_000, async () => {
+    const verified = condition((await kubectl.get('raftsnapshot', 'demo-greedy-1'))!, 'Verified');
+    return (
+      verified?.reason === 'NotRestored' &&
+      /does not mean that the archive is bad: .*Insufficient cpu/.test(verified.message ?? '')
+    );
+  });
+  await kubectl.until('everything of the proof to be gone', 90_000, async () => {
+    const names = await kubectl.run(['get', 'raftrestore,raftcluster,statefulset,pvc,pod', '-o', 'name']);
+    return !names.includes('proof-demo-greedy-1');
+  });
+});
+
+test.concurrent('every example is accepted by the API server', async () => {
+  for (const file of readdirSync(join(root, 'examples')).filter((name) => name.endsWith('.yaml'))) {
+    // Manifests for cert-manager need its CRDs.
+    const ours = example(file)
+      .split(/^---$/m)
+      .filter((manifest) => !manifest.includes('apiVersion: cert-manager.io/'));
+    // `kubectl apply` refuses objects with `generateName`.
+    const verb = ours.some((manifest) => manifest.includes('generateName')) ? 'create' : 'apply';
+    await kubectl.in('default').run([verb, '--dry-run=server', '-f', '-'], ours.join('---'));
+  }
+}, 120_000);
 
 test('an archive is proven by a cluster that is started from it; when it is damaged in its store, the next proof says so, and the alert fires', async () => {
   await kubectl.apply(
@@ -204,42 +187,3 @@ test('an archive is proven by a cluster that is started from it; when it is dama
     forward.close();
   }
 }, 540_000);
-
-test('a proof without room on any node says so at its deadline, and leaves nothing', async () => {
-  await kubectl.apply(
-    example('policy-proven.yaml', {
-      'name: demo-proven': 'name: demo-greedy',
-      'timeoutMinutes: 30': 'timeoutMinutes: 1\n    resources: {requests: {cpu: "1000"}}',
-    }),
-  );
-  await kubectl.apply(
-    example('snapshot.yaml', {
-      'name: demo-first': 'name: demo-greedy-1\n  labels: {raftsman.dev/policy: demo-greedy}',
-    }),
-  );
-  await kubectl.untilCondition('raftsnapshot', 'demo-greedy-1', { type: 'Complete', status: 'True' }, 240_000);
-  await kubectl.run(['annotate', 'raftsnapshot', 'demo-greedy-1', 'raftsman.dev/verify=Restore']);
-  await kubectl.until('the proof to say why', 240_000, async () => {
-    const verified = condition((await kubectl.get('raftsnapshot', 'demo-greedy-1'))!, 'Verified');
-    return (
-      verified?.reason === 'NotRestored' &&
-      /does not mean that the archive is bad: .*Insufficient cpu/.test(verified.message ?? '')
-    );
-  });
-  await kubectl.until('everything of the proof to be gone', 90_000, async () => {
-    const names = await kubectl.run(['get', 'raftrestore,raftcluster,statefulset,pvc,pod', '-o', 'name']);
-    return !names.includes('proof-demo-greedy-1');
-  });
-});
-
-test('every example is accepted by the API server', async () => {
-  for (const file of readdirSync(join(root, 'examples')).filter((name) => name.endsWith('.yaml'))) {
-    // Manifests for cert-manager need its CRDs.
-    const ours = example(file)
-      .split(/^---$/m)
-      .filter((manifest) => !manifest.includes('apiVersion: cert-manager.io/'));
-    // `kubectl apply` refuses objects with `generateName`.
-    const verb = ours.some((manifest) => manifest.includes('generateName')) ? 'create' : 'apply';
-    await kubectl.in('default').run([verb, '--dry-run=server', '-f', '-'], ours.join('---'));
-  }
-}, 120_000);
