@@ -1,4 +1,4 @@
-/** Starts a second Kubernetes without Raftsman. Its node already has the images, as if it had pulled them. */
+/** For pages that install Raftsman: a node already has the images that they name, as if it had pulled them. */
 import { linkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { defaultVersion } from '../../src/engines/etcd/releases.ts';
@@ -9,24 +9,30 @@ import { importImage, tagImage } from '../kubernetes/image-build.ts';
 import type { EtcdVersion } from '../kubernetes/parts.ts';
 import { clusterFolder, inside } from '../kubernetes/places.ts';
 import { toStderr } from '../kubernetes/progress.ts';
-import { kubeconfig } from './namespace.ts';
+import { localName } from './namespace.ts';
 import { image, imageArchive } from './setup.ts';
-import { localNode } from './theirs/local.ts';
 
 /** The registry in the images' names. */
 export const registry = 'registry.example.com';
 
+/** Gives a node's images the names that the manual and the chart have for them. */
+export async function nameImages(cluster: string): Promise<void> {
+  const progress = toStderr();
+  await tagImage(cluster, image, `${registry}/raftsman:${raftsmanVersion}`, progress);
+  const etcd = await etcdImage(cluster, defaultVersion as EtcdVersion, progress);
+  await tagImage(cluster, etcd, `quay.io/coreos/${etcd}`, progress);
+}
+
+/** Starts a second Kubernetes, without Raftsman. */
 export async function newKubernetes(): Promise<Cluster> {
   const progress = toStderr();
   const cluster = await startNode(`anew-${process.pid}`, progress);
   const { name } = cluster;
   try {
-    const archive = imageArchive(basename(localNode(kubeconfig()).folder));
+    const archive = imageArchive(localName());
     linkSync(archive, join(clusterFolder(name), basename(archive)));
     await importImage(name, `${inside.state}/${basename(archive)}`, progress);
-    await tagImage(name, image, `${registry}/raftsman:${raftsmanVersion}`, progress);
-    const etcd = await etcdImage(name, defaultVersion as EtcdVersion, progress);
-    await tagImage(name, etcd, `quay.io/coreos/${etcd}`, progress);
+    await nameImages(name);
     return cluster;
   } catch (error) {
     await cluster.stop();

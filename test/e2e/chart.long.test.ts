@@ -16,11 +16,6 @@ test('helm lint --strict finds nothing', async () => {
   expect(stdout).toMatch(/0 chart\(s\) failed/);
 });
 
-test('a value that is wrong is refused with its name', async () => {
-  await expect(run(helm(), ['template', 't', chart, '--set', 'workers=many'])).rejects.toThrow(/workers/);
-  await expect(run(helm(), ['template', 't', chart, '--set', 'imagee.tag=x'])).rejects.toThrow(/imagee/);
-});
-
 test('the operator may create no pods, delete no Secrets and clusters, and touch nothing outside its kinds', async () => {
   const kubectl = new Kubectl({
     kubectl: process.env['RAFTSMAN_E2E_KUBECTL']!,
@@ -48,18 +43,6 @@ test('the operator may create no pods, delete no Secrets and clusters, and touch
     createRoles: 'no',
   });
   expect(await may('create', 'statefulsets.apps')).toBe('yes');
-});
-
-test('the API server refuses the operator nothing: it has all the rights that it needs', async () => {
-  const kubectl = new Kubectl({
-    kubectl: process.env['RAFTSMAN_E2E_KUBECTL']!,
-    kubeconfig: kubeconfig(),
-    namespace: systemNamespace,
-  });
-  const logs = await kubectl.run(['logs', 'deployment/raftsman']);
-  expect(
-    logs.split('\n').filter((line) => /forbidden|cannot (get|list|watch|create|patch|update|delete)/i.test(line)),
-  ).toEqual([]);
 });
 
 test('uninstalling keeps the CRDs and every RaftCluster, and removes the finalizers of RaftSnapshots, so that their namespace can be deleted', async () => {

@@ -2,11 +2,13 @@
  * The life of a cluster on a real node, step by step, while clients write. Each step prints how long it took, how long no write was
  * acknowledged meanwhile, and how many were. These figures are for readers. The limits are generous.
  */
+
 import type { RaftCluster } from '../../src/api/cluster.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { Clients } from '../clients/clients.ts';
+import { patienceMs } from '../until.ts';
 import type { Kubectl } from './kubectl.ts';
-import { LiveCluster, patienceMs } from './live-cluster.ts';
+import { LiveCluster } from './live-cluster.ts';
 
 /** The differences between the engines that the stories need to know. */
 export interface EngineUnderTest {

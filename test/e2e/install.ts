@@ -1,6 +1,5 @@
 /** Installs the operator from its chart, as a user does. */
 import { execFile } from 'node:child_process';
-import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Kubectl } from './kubectl.ts';
@@ -20,6 +19,8 @@ export interface Release {
 export interface Installation extends Release {
   /** `name:tag` */
   readonly image: string;
+  /** The chart's folder. Default: that of this work tree. */
+  readonly chart?: string;
   /** Further values for `--set`. */
   readonly values?: readonly string[];
 }
@@ -36,20 +37,20 @@ function helm({ helm, kubeconfig, context }: Release, args: readonly string[]): 
 }
 
 /** Installs or upgrades the chart, and waits until the operator is ready. */
-export async function install(installation: Installation): Promise<void> {
-  await upgrade(installation);
-  await operatorReady(installation.kubectl);
+export async function install(installation: Installation, withinMs?: number): Promise<void> {
+  await upgrade(installation, withinMs);
+  await operatorReady(installation.kubectl, withinMs);
 }
 
 /** Installs or upgrades the chart, and waits until the API server serves the CRDs. Returns the chart's NOTES. */
-export async function upgrade(installation: Installation): Promise<string> {
-  const { kubectl, image, values = [] } = installation;
+export async function upgrade(installation: Installation, withinMs = 60_000): Promise<string> {
+  const { kubectl, image, chart = join(root, 'charts/raftsman'), values = [] } = installation;
   const colon = image.lastIndexOf(':');
   const { stdout } = await helm(installation, [
     'upgrade',
     '--install',
     'raftsman',
-    join(root, 'charts/raftsman'),
+    chart,
     '--create-namespace',
     `--set=image.repository=${image.slice(0, colon)}`,
     `--set=image.tag=${image.slice(colon + 1)}`,
@@ -61,15 +62,15 @@ export async function upgrade(installation: Installation): Promise<string> {
     'crd',
     '-l',
     'app.kubernetes.io/name=raftsman',
-    '--timeout=60s',
+    `--timeout=${withinMs}ms`,
   ]);
   return stdout;
 }
 
-export async function operatorReady(kubectl: Kubectl): Promise<void> {
+export async function operatorReady(kubectl: Kubectl, withinMs = 120_000): Promise<void> {
   await kubectl
     .in(systemNamespace)
-    .run(['rollout', 'status', 'deployment/raftsman', '--timeout=120s'])
+    .run(['rollout', 'status', 'deployment/raftsman', `--timeout=${withinMs}ms`])
     .catch(async (error: Error) => {
       const logs = await kubectl
         .in(systemNamespace)
@@ -79,13 +80,20 @@ export async function operatorReady(kubectl: Kubectl): Promise<void> {
     });
 }
 
-/** Removes the release, and then the CRDs, which Helm keeps. */
-export async function uninstall(release: Release): Promise<void> {
-  await helm(release, ['uninstall', 'raftsman', '--ignore-not-found', '--wait']);
-  for (const file of readdirSync(join(root, 'crds'))) {
-    await release.kubectl.run(['delete', '-f', join(root, 'crds', file), '--ignore-not-found']);
-  }
+/** Removes the release, and then the CRDs, which Helm keeps. Without `hooks`, this does the work of the chart's Job, which takes half a minute. */
+export async function uninstall(release: Release, { hooks = true } = {}): Promise<void> {
+  await helm(release, ['uninstall', 'raftsman', '--ignore-not-found', '--wait', ...(hooks ? [] : ['--no-hooks'])]);
+  if (!hooks) await removeFinalizers(release.kubectl);
+  await release.kubectl.run(['delete', '-f', join(root, 'crds'), '--ignore-not-found']);
   await release.kubectl.run(['delete', 'namespace', systemNamespace, '--ignore-not-found']);
+}
+
+async function removeFinalizers(kubectl: Kubectl): Promise<void> {
+  if ((await kubectl.get('crd', 'raftsnapshots.raftsman.dev')) === undefined) return;
+  const patch = ['--type=merge', '--patch={"metadata":{"finalizers":null}}'];
+  for (const { metadata } of await kubectl.list('raftsnapshots', '--all-namespaces'))
+    if (metadata.finalizers !== undefined)
+      await kubectl.in(metadata.namespace!).run(['patch', 'raftsnapshot', metadata.name, ...patch]);
 }
 
 /** The lines of the operator's page for Prometheus. */

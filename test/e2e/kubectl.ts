@@ -1,11 +1,20 @@
 /** Calls kubectl, so that tests see the same output as users. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { setTimeout as delay } from 'node:timers/promises';
+import { until } from '../until.ts';
+
+/** Most looks start a kubectl, which takes processor time from the members. */
+const lookEveryMs = 200;
 
 /** An object as kubectl prints it, with the fields that the tests read. */
 export interface Printed {
   readonly kind: string;
-  readonly metadata: { readonly name: string; readonly uid: string; readonly labels?: Record<string, string> };
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace?: string;
+    readonly uid: string;
+    readonly finalizers?: readonly string[];
+    readonly labels?: Record<string, string>;
+  };
   readonly spec?: Record<string, unknown>;
   /** For a Secret, in Base64. */
   readonly data?: Record<string, string>;
@@ -98,24 +107,28 @@ export class Kubectl {
     return (JSON.parse(await this.run(['get', kind, ...args, '-o', 'json'])) as { items: Printed[] }).items;
   }
 
-  /** Repeats `holds` until it returns something. After `timeoutMs`, the error has the last state. */
+  /** Repeats `holds` until it returns something. If it throws, the waiting ends at once. After `timeoutMs`, the error has the last state. */
   async until<T>(
     what: string,
     timeoutMs: number,
     holds: () => Promise<T | undefined | false>,
     lastSeen: () => Promise<string> = async () => '',
   ): Promise<T> {
-    const end = performance.now() + timeoutMs;
-    for (;;) {
-      const value = await holds();
-      if (value !== undefined && value !== false) return value;
-      if (performance.now() > end)
-        throw new Error(`waited ${Math.round(timeoutMs / 1000)} s for ${what}\n${await lastSeen()}`);
-      await delay(250);
-    }
+    // To `until`, a look that throws only means "not yet".
+    const look = async () => {
+      try {
+        const value = await holds();
+        return value !== undefined && value !== false && { value };
+      } catch (error) {
+        return { error };
+      }
+    };
+    const found = await until(what, look, { withinMs: timeoutMs, everyMs: lookEveryMs, seen: lastSeen });
+    if ('error' in found) throw found.error;
+    return found.value;
   }
 
-  /** Waits for a condition of an object, and returns the object. `orFail`: another condition, which ends this with an error. */
+  /** Waits for a condition of an object, and returns the object. An object that has failed ends this with an error. */
   untilCondition(
     kind: string,
     name: string,

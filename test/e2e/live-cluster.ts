@@ -21,16 +21,9 @@ import {
 } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { patientClient } from '../etcd/client.ts';
+import { patienceMs } from '../until.ts';
 import type { Kubectl } from './kubectl.ts';
 import { clientTls } from './target.ts';
-
-const lookEveryMs = 200;
-/** If a container has ended twice, the kubelet waits ten seconds or more before it restarts it. */
-const startsWithinMs = 60_000;
-/** Events come some time after what they report. */
-const toldWithinMs = 20_000;
-/** A busy machine needs time. Only a failure takes this long, in milliseconds. */
-export const patienceMs = 300_000;
 
 export class LiveCluster {
   readonly name: string;
@@ -179,18 +172,14 @@ export class LiveCluster {
     milliseconds: number,
     holds: (cluster: Live<RaftCluster>) => boolean | Promise<boolean>,
   ): Promise<Live<RaftCluster>> {
-    const end = performance.now() + milliseconds;
-    for (;;) {
-      const cluster = await this.get();
-      if (await holds(cluster)) return cluster;
-      if (performance.now() > end) {
-        const seen = await this.kubectl.run(['get', 'pods,pvc', '-o', 'wide']);
-        throw new Error(
-          `waited ${Math.round(milliseconds / 1000)} s for ${this.name} ${what}\n${JSON.stringify(cluster.status, null, 1)}\n${seen}`,
-        );
-      }
-      await delay(lookEveryMs);
-    }
+    let cluster: Live<RaftCluster>;
+    const look = async () => {
+      cluster = await this.get();
+      return (await holds(cluster)) && cluster;
+    };
+    const seen = async () =>
+      `${JSON.stringify(cluster.status, null, 1)}\n${await this.kubectl.run(['get', 'pods,pvc', '-o', 'wide'])}`;
+    return this.kubectl.until(`${this.name} ${what}`, milliseconds, look, seen);
   }
 
   /** Waits until the cluster has this number of members, all of them serve, and no change is under way. */
@@ -227,7 +216,7 @@ export class LiveCluster {
   /** Waits for an event with this reason whose message begins with `words`. */
   async untilTold(reason: string, words: string): Promise<void> {
     const about = `--field-selector=reason=${reason},involvedObject.kind=RaftCluster,involvedObject.name=${this.name}`;
-    await this.until(`to tell "${words}" by an event ${reason}`, toldWithinMs, async () => {
+    await this.until(`to tell "${words}" by an event ${reason}`, patienceMs, async () => {
       const text = await this.kubectl.run(['get', 'events', about, '-o', 'json']);
       return (JSON.parse(text) as { items: { message: string }[] }).items.some(({ message }) =>
         message.startsWith(words),
@@ -250,16 +239,14 @@ export class LiveCluster {
    * ended, this waits until the kubelet has restarted it.
    */
   async signal(member: string, signal: NodeJS.Signals): Promise<void> {
-    const end = performance.now() + startsWithinMs;
-    for (;;) {
+    const look = async () => {
       const pod = await this.pod(member);
       const found = pod === undefined ? [] : processesOf(pod.metadata.uid);
-      for (const pid of found) process.kill(pid, signal);
-      if (found.length > 0) return;
-      if (performance.now() > end)
-        throw new Error(pod === undefined ? `there is no pod ${member}` : `pod ${member} has no process`);
-      await delay(lookEveryMs);
-    }
+      return found.length > 0 && found;
+    };
+    const seen = () => this.kubectl.run(['get', 'pods', '-o', 'wide']);
+    for (const pid of await this.kubectl.until(`a process of ${member}`, patienceMs, look, seen))
+      process.kill(pid, signal);
   }
 
   /** Stops the member's process, lets `damage` change its files, and kills it, so that it cannot write good data over them. */

@@ -1,6 +1,7 @@
 /** Creates a namespace for a test, with the strictest rules for pods and a store in the local S3 server. */
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { patienceMs } from '../until.ts';
 import { Kubectl } from './kubectl.ts';
 
 export const root = join(import.meta.dirname, '../..');
@@ -12,6 +13,8 @@ function env(name: string): string {
 }
 
 export const kubeconfig = () => env('RAFTSMAN_E2E_KUBECONFIG');
+/** The name of the local Kubernetes that the tests share. */
+export const localName = () => basename(dirname(kubeconfig()));
 export const helm = () => env('RAFTSMAN_E2E_HELM');
 
 export const anywhere = (): Kubectl =>
@@ -30,7 +33,7 @@ metadata:
 }
 
 export async function removeNamespace(kubectl: Kubectl): Promise<void> {
-  await kubectl.run(['delete', 'namespace', kubectl.namespace, '--wait=true', '--timeout=120s']);
+  await kubectl.run(['delete', 'namespace', kubectl.namespace, '--wait=true', `--timeout=${patienceMs}ms`]);
 }
 
 /** A manifest from examples/ with some texts replaced. Throws if it does not contain one of them. */
@@ -43,6 +46,6 @@ export function example(file: string, replacements: Readonly<Record<string, stri
   return text;
 }
 
-export async function ready(kubectl: Kubectl, cluster: string, timeoutMs = 120_000): Promise<void> {
+export async function ready(kubectl: Kubectl, cluster: string, timeoutMs = patienceMs): Promise<void> {
   await kubectl.untilCondition('raftcluster', cluster, { type: 'Ready', status: 'True' }, timeoutMs);
 }

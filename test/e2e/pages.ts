@@ -16,6 +16,9 @@ export function commandsOf(page: string, heading: string): string[] {
   return [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(([, text]) => text!);
 }
 
+/** The lines without docker, for a node that already has the image. */
+export const withoutDocker = (block: string): string => block.replace(/^docker .*\n/gm, '');
+
 /** A user with a shell, a kubeconfig and a clone of this repository, who follows pages. */
 export class Reader {
   readonly folder: string;
@@ -49,11 +52,15 @@ export class Reader {
     return reader;
   }
 
+  /** The variables of the reader's shell. */
+  get env(): NodeJS.ProcessEnv {
+    return { ...process.env, PATH: this.#path, KUBECONFIG: this.kubeconfig };
+  }
+
   /** Types a whole block at once, as users paste it. */
   type(block: string): Promise<string> {
     const own = Object.entries(this.#places).reduce((text, [place, here]) => text.replaceAll(place, here), block);
-    const env = { ...process.env, PATH: this.#path, KUBECONFIG: this.kubeconfig };
-    return run('bash', ['-euc', own], { cwd: this.folder, env });
+    return run('bash', ['-euc', own], { cwd: this.folder, env: this.env });
   }
 
   /** Types the blocks below these headings of a page. Returns the output of the last command. */

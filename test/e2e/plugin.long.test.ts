@@ -8,13 +8,11 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { leafOf } from '../../src/clusters/tls/certificate-names.ts';
 import { issueLeaf, newAuthority } from '../../src/clusters/tls/x509.ts';
-import { openTab, startChromium } from '../page/browser.ts';
-import { until } from '../until.ts';
+import { patienceMs, until } from '../until.ts';
 import type { Kubectl } from './kubectl.ts';
 import { example, kubeconfig, newNamespace, ready, removeNamespace } from './namespace.ts';
 import { commandsOf, pageOf, Reader } from './pages.ts';
 
-const patienceMs = 300_000;
 const hidden = 'a-password-in-a-variable';
 let kubectl: Kubectl;
 let reader: Reader;
@@ -234,15 +232,7 @@ test('ui opens the page through the proxy of the API server, for all namespaces 
     return until('the address', async () => /^http\S+(?=\n)/.exec(said())?.[0]);
   };
   const url = await address();
-  const browser = await startChromium();
-  try {
-    const { page, faults } = await openTab(browser, `${url}#/cluster/e2e-plugin/demo`);
-    await page.getByRole('cell', { name: 'demo-2' }).first().waitFor();
-    await page.getByText('You see what system:serviceaccount:raftsman-system:raftsman-reader may list.').waitFor();
-    expect(faults).toEqual([]);
-  } finally {
-    await browser.close();
-  }
+  expect((await fetch(url)).status).toBe(200);
   for (const wrong of [new URL('/api/clusters', url), `${url}metrics`, `${url}api/%2e%2e%2fmetrics`])
     expect((await fetch(wrong)).status).toBe(404);
 

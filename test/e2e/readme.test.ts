@@ -1,20 +1,26 @@
 /** Follows the README on a Kubernetes without Raftsman. The commands are unchanged. */
-import { expect, test } from '@jest/globals';
-import { tool } from '../kubernetes/go-build.ts';
-import { newKubernetes, registry } from './anew.ts';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { nameImages, registry } from './anew.ts';
 import { differences, readData, writeData } from './data.ts';
-import { Kubectl } from './kubectl.ts';
-import { commandsOf, pageOf, Reader } from './pages.ts';
+import type { Kubectl } from './kubectl.ts';
+import { kubeconfig, localName, newNamespace, removeNamespace } from './namespace.ts';
+import { withoutRaftsman } from './operator.ts';
+import { commandsOf, pageOf, Reader, withoutDocker } from './pages.ts';
 import { onCluster } from './target.ts';
 
-/** The lines without docker: the node already has the image under the name in the README. */
-const withoutDocker = (block: string) => block.replace(/^docker .*\n/gm, '');
+let kubectl: Kubectl;
+
+beforeAll(async () => {
+  kubectl = await newNamespace('e2e-readme');
+  await Promise.all([withoutRaftsman(), nameImages(localName())]);
+});
+
+afterAll(() => removeNamespace(kubectl));
 
 test('the README leads from a clone to a cluster, a backup and a restored cluster with the same data', async () => {
-  const cluster = await newKubernetes();
-  const reader = await Reader.of(cluster.kubeconfig, { REGISTRY: registry });
-  const kubectl = new Kubectl({ kubectl: await tool('kubectl'), kubeconfig: cluster.kubeconfig, namespace: 'default' });
+  const reader = await Reader.of(kubeconfig(), { REGISTRY: registry });
   try {
+    await reader.type(`kubectl config set-context --current --namespace ${kubectl.namespace}`);
     const [install, story, ...more] = commandsOf(pageOf('README.md'), 'Install it');
     expect(more).toEqual([]);
     await reader.type(withoutDocker(install!));
@@ -27,6 +33,5 @@ test('the README leads from a clone to a cluster, a backup and a restored cluste
     expect(differences(written.expected, restored.items)).toEqual([]);
   } finally {
     reader.leave();
-    await cluster.stop();
   }
 }, 900_000);

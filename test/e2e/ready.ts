@@ -1,10 +1,12 @@
-/** Makes an end-to-end test file wait for the node that `setup.ts` starts, and tells it where that is. */
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
+/** Runs before each end-to-end test file. It waits for the node that `setup.ts` starts, installs the operator, and reads its log afterwards. */
+import { basename } from 'node:path';
+import { afterAll, beforeAll, expect } from '@jest/globals';
+import { nothingWasRefused, withOperator } from './operator.ts';
+import { findNode } from './setup.ts';
 
-const said = join(process.env['RAFTSMAN_E2E_FOLDER']!, 'node.json');
-while (!existsSync(said)) await delay(200);
-const { failed, ...found } = JSON.parse(readFileSync(said, 'utf8')) as Record<string, string>;
-if (failed !== undefined) throw new Error(`the node for all end-to-end tests does not start: ${failed}`);
-Object.assign(process.env, found);
+/** They begin with a Kubernetes without Raftsman. */
+const installByThemselves = ['readme.test.ts', 'upgrade.test.ts', 'company.long.test.ts'];
+
+await findNode();
+if (!installByThemselves.includes(basename(expect.getState().testPath!))) beforeAll(withOperator);
+afterAll(nothingWasRefused);

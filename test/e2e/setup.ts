@@ -1,10 +1,10 @@
 /**
- * Starts one node with the operator for all end-to-end tests of a run. Each test file has its own namespaces. Only tests that need the node
- * wait for it, in `ready.ts`.
+ * Starts one node for all end-to-end tests of a run, and loads the images into it. Each test file has its own namespaces. Only tests that
+ * need the node wait for it, in `ready.ts`.
  */
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { newFolder } from '../folder.ts';
 import { startCluster, stopCluster } from '../kubernetes/cluster.ts';
 import { etcdImage } from '../kubernetes/etcd-image.ts';
 import { tool } from '../kubernetes/go-build.ts';
@@ -12,8 +12,7 @@ import { buildImage } from '../kubernetes/image-build.ts';
 import { versions } from '../kubernetes/parts.ts';
 import { clusterFolder } from '../kubernetes/places.ts';
 import { toStderr } from '../kubernetes/progress.ts';
-import { install } from './install.ts';
-import { Kubectl } from './kubectl.ts';
+import { until } from '../until.ts';
 
 const root = join(import.meta.dirname, '../..');
 export const image = 'raftsman:e2e';
@@ -24,7 +23,7 @@ export const imageArchive = (cluster: string): string => join(clusterFolder(clus
 export default function setup(): void {
   // The name belongs to this run, so that a demo and other runs can have clusters at the same time.
   const name = `e2e-${process.pid}`;
-  const folder = mkdtempSync(join(tmpdir(), 'raftsman-e2e-'));
+  const folder = newFolder();
   const say = (text: object): void => {
     writeFileSync(join(folder, 'saying'), JSON.stringify(text));
     renameSync(join(folder, 'saying'), join(folder, 'node.json'));
@@ -38,17 +37,27 @@ export default function setup(): void {
   };
 }
 
+/** A new machine compiles Kubernetes first, beside other tests. */
+const startsWithinMs = 3_600_000;
+
+/** Waits for the node, and tells this process where it is. */
+export async function findNode(): Promise<void> {
+  const said = join(process.env['RAFTSMAN_E2E_FOLDER']!, 'node.json');
+  await until('the node for all end-to-end tests', () => existsSync(said), { withinMs: startsWithinMs, everyMs: 200 });
+  const { failed, ...found } = JSON.parse(readFileSync(said, 'utf8')) as Record<string, string>;
+  if (failed !== undefined) throw new Error(`the node for all end-to-end tests does not start: ${failed}`);
+  Object.assign(process.env, found);
+}
+
 /** Resolves to the environment variables for the tests. */
 async function start(name: string): Promise<Readonly<Record<string, string>>> {
   const progress = toStderr();
   const { kubeconfig } = await startCluster(name, { depth: 'node', ephemeral: true, progress });
   const kubectlPath = await tool('kubectl');
   const helm = await tool('helm');
-  const kubectl = new Kubectl({ kubectl: kubectlPath, kubeconfig, namespace: 'default' });
-  const operator = async (): Promise<void> => {
-    await buildImage({ name, file: join(root, 'Dockerfile'), tag: image, output: imageArchive(name) }, progress);
-    await install({ helm, kubeconfig, kubectl, image, values: ['etcd.repository=etcd'] });
-  };
-  await Promise.all([operator(), etcdImage(name, versions.etcd, progress)]);
+  await Promise.all([
+    buildImage({ name, file: join(root, 'Dockerfile'), tag: image, output: imageArchive(name) }, progress),
+    etcdImage(name, versions.etcd, progress),
+  ]);
   return { RAFTSMAN_E2E_KUBECONFIG: kubeconfig, RAFTSMAN_E2E_KUBECTL: kubectlPath, RAFTSMAN_E2E_HELM: helm };
 }

@@ -2,8 +2,9 @@ import { expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { raftCompaction } from '../../../src/api/kinds.ts';
 import { patientClient } from '../../etcd/client.ts';
+import { patienceMs } from '../../until.ts';
 import { type Day, storyMs } from '../day.ts';
-import { type LiveCluster, patienceMs } from '../live-cluster.ts';
+import type { LiveCluster } from '../live-cluster.ts';
 
 const mebibyte = 1024 ** 2;
 const window = 40;

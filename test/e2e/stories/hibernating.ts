@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
+import { patienceMs } from '../../until.ts';
 import { type Day, storyMs } from '../day.ts';
-import { patienceMs } from '../live-cluster.ts';
 
 export function hibernating(day: () => Day): void {
   test(

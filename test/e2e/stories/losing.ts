@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { Pod } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import { patienceMs } from '../../until.ts';
 import { Day, storyMs } from '../day.ts';
-import { patienceMs } from '../live-cluster.ts';
 
 const restarts = (pod: Live<Pod> | undefined) => pod?.status?.containerStatuses?.[0]?.restartCount ?? 0;
 const idOf = (cluster: Live<RaftCluster>, member: string) => Day.ids(cluster).get(member);

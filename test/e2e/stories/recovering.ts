@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals';
+import { patienceMs } from '../../until.ts';
 import { type Day, print, storyMs } from '../day.ts';
 import { condition, type Printed } from '../kubectl.ts';
-import { LiveCluster, patienceMs } from '../live-cluster.ts';
+import { LiveCluster } from '../live-cluster.ts';
 import { example } from '../namespace.ts';
 
 const key = Buffer.alloc(32, 'kept elsewhere ').toString('base64');

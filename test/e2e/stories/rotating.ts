@@ -6,8 +6,8 @@ import { certificatesOf } from '../../../src/clusters/tls/inspect-secret.ts';
 import { secretNames } from '../../../src/controllers/certificates.ts';
 import type { ClientTls } from '../../../src/etcd/security.ts';
 import { patientClient } from '../../etcd/client.ts';
+import { patienceMs } from '../../until.ts';
 import { type Day, storyMs } from '../day.ts';
-import { patienceMs } from '../live-cluster.ts';
 
 /** A pod that is about to end may not answer. */
 const shownWithinMs = 10_000;

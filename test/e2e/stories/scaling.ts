@@ -2,8 +2,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { patientClient } from '../../etcd/client.ts';
+import { patienceMs } from '../../until.ts';
 import { type Day, storyMs } from '../day.ts';
-import { patienceMs } from '../live-cluster.ts';
 
 const lookEveryMs = 50;
 /** On a busy machine, a state between two looks may be missed if they are further apart than this. */

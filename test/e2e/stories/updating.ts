@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { podReady } from '../../../src/controllers/pods.ts';
+import { patienceMs } from '../../until.ts';
 import { type Day, storyMs } from '../day.ts';
 import { condition } from '../kubectl.ts';
-import { patienceMs } from '../live-cluster.ts';
 
 /** The pods by name, with their creation times. After an update, all pods are newer than its beginning. */
 async function made(day: Day): Promise<Map<string, { uid: string; at: string }>> {

@@ -8,7 +8,7 @@
  * `make disasters` runs this, and prints how long each part takes.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { raftRecovery } from '../../src/api/kinds.ts';
@@ -20,12 +20,12 @@ import { etcdArchive } from '../kubernetes/etcd-image.ts';
 import { FurtherNode, furtherTaint, PLACED, placeVolume } from '../kubernetes/further-nodes.ts';
 import { versions } from '../kubernetes/parts.ts';
 import { silent } from '../kubernetes/progress.ts';
-import { until } from '../until.ts';
+import { patienceMs, until } from '../until.ts';
 import { digestOfBulk, megabytes, pairs, writeBulk } from './bulk.ts';
 import { writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
-import { LiveCluster, patienceMs } from './live-cluster.ts';
-import { example, kubeconfig, newNamespace } from './namespace.ts';
+import { LiveCluster } from './live-cluster.ts';
+import { example, kubeconfig, localName, newNamespace } from './namespace.ts';
 import { commandsOf, pageOf, Reader } from './pages.ts';
 import { imageArchive } from './setup.ts';
 import { type Acknowledged, WRITTEN, Writers } from './writers.ts';
@@ -35,7 +35,7 @@ type Engine = 'Embedded' | 'Etcd';
 /** One cut for both engines takes half the time. With much data each has its own, or they would take each other's processors. */
 const cuts: Engine[][] = megabytes > 0 ? [['Embedded'], ['Etcd']] : [['Embedded', 'Etcd']];
 
-const local = basename(dirname(kubeconfig()));
+const local = localName();
 const [ask, accept] = commandsOf(pageOf('docs/recovery.md'), 'Most members are lost') as [string, string];
 const seconds = (from: number, to: number) => `${((to - from) / 1000).toFixed(1)} s`;
 

@@ -9,10 +9,10 @@ import type { EtcdClient } from '../../src/etcd/client.ts';
 import { accepts } from '../../src/jobs/start-order.ts';
 import { patientClient } from '../etcd/client.ts';
 import { type S3Server, startS3 } from '../stores/versitygw.ts';
-import { until } from '../until.ts';
+import { patienceMs, until } from '../until.ts';
 import { BULK, digestOfBulk, megabytes, writeBulk } from './bulk.ts';
 import { digest, type KeyValue, readData, writeData } from './data.ts';
-import type { Kubectl } from './kubectl.ts';
+import { condition, type Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { example, kubeconfig, newNamespace, ready, removeNamespace } from './namespace.ts';
 import { commandsOf, pageOf, Reader } from './pages.ts';
@@ -34,11 +34,11 @@ beforeAll(async () => {
       'http://s3.s3.svc:7070': bucket.endpoint,
     }),
   );
-}, 120_000);
+});
 afterAll(async () => {
   await removeNamespace(kubectl);
   await bucket.close();
-}, 120_000);
+});
 
 interface Confirmed {
   readonly key: string;
@@ -116,7 +116,7 @@ const written = (items: readonly KeyValue[]) =>
 const complete = { type: 'Complete', status: 'True' } as const;
 
 test.each(['Embedded', 'Etcd'])(
-  '%s',
+  '%s: deleted keys come back while a client writes, that is undone, and a snapshot takes the place of the data',
   async (type) => {
     const name = `demo-${type.toLowerCase()}`;
     const [oops, notOops] = [`oops-${name}`, `not-oops-${name}`];
@@ -193,12 +193,12 @@ test.each(['Embedded', 'Etcd'])(
       const of = (kind: string, spec: object) =>
         kubectl.apply(JSON.stringify({ apiVersion, kind, metadata: { name }, spec }));
       await of('RaftSnapshot', { clusterName: name, storeName: 'backups' });
-      await kubectl.untilCondition('raftsnapshot', name, complete, 120_000);
+      await kubectl.untilCondition('raftsnapshot', name, complete, patienceMs);
       await onCluster(kubectl, name, (target) => writeData(target, 'later', 50));
       const target = { cluster: { name, safetyStoreName: 'backups' } };
       await of('RaftRestore', { source: { snapshotName: name }, target });
-      await kubectl.untilCondition('raftrestore', name, complete, 300_000);
-      await kubectl.untilCondition('raftsnapshot', `${name}-before`, complete, 1_000);
+      await kubectl.untilCondition('raftrestore', name, complete, patienceMs);
+      expect(condition(await kubectl.get('raftsnapshot', `${name}-before`), 'Complete')).toMatchObject(complete);
       expect(digest((await onCluster(kubectl, name, readAll)).items)).toBe(digest(undone.items));
 
       await ready(kubectl, name);

@@ -1,0 +1,55 @@
+/**
+ * The operator on the node that the tests share. A file gets the one that it needs, whatever the file before it has left. So a file that
+ * installs Raftsman itself must not run beside another one.
+ */
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { withLock } from '../kubernetes/lock.ts';
+import { patienceMs } from '../until.ts';
+import { install, operatorReady, type Release, systemNamespace, uninstall } from './install.ts';
+import { anywhere, helm, kubeconfig, localName } from './namespace.ts';
+import { image } from './setup.ts';
+
+/** The node has its images of etcd under this name. */
+export const localValues = ['etcd.repository=etcd'];
+
+export const release = (): Release => ({ helm: helm(), kubeconfig: kubeconfig(), kubectl: anywhere() });
+
+/** Empty if no operator is installed. */
+export function operatorImage(): Promise<string> {
+  const output = '--output=jsonpath={.spec.template.spec.containers[0].image}';
+  return anywhere().in(systemNamespace).run(['get', 'deployment/raftsman', '--ignore-not-found', output]);
+}
+
+/** Installs the chart and the image of this work tree, unless they are there. */
+export function withOperator(): Promise<void> {
+  return withLock(`operator-${localName()}`, async () => {
+    if ((await operatorImage()) === image) return operatorReady(anywhere(), patienceMs);
+    await nothingWasRefused();
+    await install({ ...release(), image, values: localValues }, patienceMs);
+  });
+}
+
+/** Removes Raftsman, with its CRDs and all their objects. */
+export async function withoutRaftsman(): Promise<void> {
+  await nothingWasRefused();
+  await uninstall(release(), { hooks: false });
+}
+
+/**
+ * Throws if the operator's log says that the API server has refused it something: then the chart lacks a right. Each line is reported once,
+ * so that it fails the file that has caused it and not all later ones. A log ends with its pod, so call this before replacing the operator.
+ */
+export async function nothingWasRefused(): Promise<void> {
+  if ((await operatorImage()) === '') return;
+  const log = await anywhere().in(systemNamespace).run(['logs', 'deployment/raftsman']);
+  const file = join(process.env['RAFTSMAN_E2E_FOLDER']!, 'refused.log');
+  const reported = new Set(existsSync(file) ? readFileSync(file, 'utf8').split('\n') : []);
+  const refused = log
+    .split('\n')
+    .filter((line) => /forbidden|cannot (get|list|watch|create|patch|update|delete)/i.test(line))
+    .filter((line) => !reported.has(line));
+  if (refused.length === 0) return;
+  appendFileSync(file, `${refused.join('\n')}\n`);
+  throw new Error(`the API server has refused the operator something:\n${refused.join('\n')}`);
+}
