@@ -8,10 +8,10 @@ export interface Elections {
 }
 
 /** The default of all tests. */
-export const calmElections: Elections = { heartbeatMilliseconds: 50, electionMilliseconds: 5_000 };
+export const calmElections: Elections = { heartbeatMilliseconds: 100, electionMilliseconds: 5_000 };
 
 /** For tests that wait for an election or for a lease to end. The shortest lease is 1.5 election timeouts, here 3 s. */
-export const quickElections: Elections = { heartbeatMilliseconds: 50, electionMilliseconds: 2_000 };
+export const quickElections: Elections = { heartbeatMilliseconds: 100, electionMilliseconds: 2_000 };
 
 /** The flags for a member of either engine. */
 export const electionFlags = ({ heartbeatMilliseconds, electionMilliseconds }: Elections): string[] => [

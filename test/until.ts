@@ -7,7 +7,7 @@ export const patienceMs = Number(process.env['RAFTSMAN_TEST_PATIENCE_MS'] ?? 300
 export interface Waiting {
   /** Only for a time that the product promises, or that a step needs beyond the usual patience. */
   readonly withinMs?: number | undefined;
-  /** The pause between two looks. */
+  /** The pause between two looks. By default it grows with the wait, since looks take processor time from what they wait for. */
   readonly everyMs?: number;
   /** Runs before each look, and throws if waiting has become useless: a process has ended, for example. */
   readonly check?: () => void;
@@ -31,12 +31,12 @@ export async function until<T>(
     Look<T>,
     Waiting?,
   ];
-  const { withinMs = patienceMs, everyMs = 25, check, seen } = waiting;
-  const deadline = performance.now() + withinMs;
+  const { withinMs = patienceMs, everyMs, check, seen } = waiting;
+  const began = performance.now();
   for (;;) {
     check?.();
     // A look that began in time may be stale if this process stood still. So the last look begins after the deadline.
-    const isLast = performance.now() > deadline;
+    const isLast = performance.now() - began > withinMs;
     let cause: unknown;
     try {
       const value = await look();
@@ -48,6 +48,6 @@ export async function until<T>(
       const more = [await seen?.(), cause instanceof Error ? cause.message : undefined].filter(Boolean);
       throw new Error([`${what}: not within ${withinMs / 1000} s`, ...more].join('\n'), { cause });
     }
-    await delay(everyMs);
+    await delay(everyMs ?? Math.min(250, 5 + (performance.now() - began) / 10));
   }
 }

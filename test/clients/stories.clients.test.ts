@@ -7,20 +7,19 @@ import { endpointsOf, startMembers, tried } from './engines.ts';
 import { nodePackages, pythonPackages } from './packages.ts';
 import { type Teller, tell } from './story.ts';
 
-const building = 10 * 60_000;
 const sources = (language: string, ...file: string[]): string => join(import.meta.dirname, language, ...file);
 
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await startMembers(tried);
-}, building);
+});
 afterAll(() => cluster?.end());
 
 describe("Go's clientv3", () => {
   let program: string;
   beforeAll(async () => {
     program = await buildProgram(sources('clientv3'));
-  }, building);
+  });
 
   test.each([
     ['mutex', 'locks of several holders'],
@@ -53,7 +52,7 @@ describe('Python', () => {
       args: [sources('python', 'stories.py'), story, new URL(cluster.members[0]!.clientUrl).host],
       env,
     });
-  }, building);
+  });
 
   test.each([
     ['keys', 'etcd3: reads, writes, transactions'],
@@ -68,7 +67,7 @@ describe('etcd3 for Node', () => {
   let packages: string;
   beforeAll(async () => {
     packages = await nodePackages();
-  }, building);
+  });
 
   test.each(['keys', 'watches', 'leases', 'locks', 'elections', 'killed-members'])(
     '%s',

@@ -7,8 +7,6 @@ import { tool } from '../kubernetes/index.ts';
 import { TestCluster } from '../node/members.ts';
 import { until } from '../until.ts';
 
-const building = 10 * 60_000;
-
 let program: string;
 let cluster: TestCluster;
 
@@ -16,7 +14,7 @@ beforeAll(async () => {
   program = await tool('etcdctl');
   cluster = await TestCluster.create(3);
   await cluster.start();
-}, building);
+});
 
 afterAll(() => cluster?.end());
 

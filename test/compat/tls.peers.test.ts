@@ -14,7 +14,6 @@ import { bytes, TestCluster, type TestMember, type TestTls, textOf } from '../no
 import { clientOf, MountedSecret, serving } from '../node/tls-files.ts';
 import { until } from '../until.ts';
 
-const building = 10 * 60_000;
 const [ours, strange] = [newAuthority('ours'), newAuthority('strange')];
 
 describe.each(['raftsman node', 'etcd'] as const)('%s with TLS', (kind) => {
@@ -41,7 +40,7 @@ describe.each(['raftsman node', 'etcd'] as const)('%s with TLS', (kind) => {
     if (kind === 'etcd') etcd = spawn(await tool('etcd'), [...member.args, ...flags, known], { stdio: 'ignore' });
     else member.start(...flags);
     await until('it serves', async () => (await member.client.status()).leader !== '0');
-  }, building);
+  });
 
   afterAll(async () => {
     if (etcd?.exitCode === null) {

@@ -21,6 +21,7 @@ import { etcdTools } from '../kubernetes/go-build.ts';
 import { type EtcdProgram, type EtcdVersion, etcdVersions, versions } from '../kubernetes/parts.ts';
 import { freePort } from '../ports.ts';
 import { compiled, mainFile, standInNames } from '../program.ts';
+import { until } from '../until.ts';
 import { secretVolumes } from './stand-in-secrets.ts';
 import { standInVolumes } from './stand-in-volumes.ts';
 
@@ -324,13 +325,14 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
   };
 
   const becomesReady = async (state: Running, ended: () => boolean): Promise<boolean> => {
-    while (!state.stopped && !ended()) {
-      const answer = await fetch(`http://${hostOf(state.ip)}:2381/readyz`).catch(() => undefined);
-      await answer?.text();
-      if (answer?.ok) return true;
-      await new Promise((done) => setTimeout(done, 50));
-    }
-    return false;
+    const probe = async () => {
+      if (state.stopped || ended()) return 'ended';
+      const answer = await fetch(`http://${hostOf(state.ip)}:2381/readyz`);
+      await answer.text();
+      return answer.ok && 'ready';
+    };
+    // A kubelet never gives up.
+    return (await until(probe, { withinMs: Number.POSITIVE_INFINITY })) === 'ready';
   };
 
   const halt = (name: string): void => {

@@ -60,7 +60,7 @@ export function standInVolumes(client: KubeClient, namespace: string, signal: Ab
         const { storageClassName = '' } = claim?.spec ?? {};
         const isMade = storageClassName === '' || (await client.find(storageClasses, { name: storageClassName }));
         if (claim && isMade) await provision(claim);
-        await delay(20, undefined, { signal }).catch(() => {});
+        await delay(100, undefined, { signal }).catch(() => {});
       }
     },
     async stop() {

@@ -1,6 +1,8 @@
 /**
  * The page in a real Chromium, served by an operator with real members. The tests tell one story, in their order. `UPDATE_GOLDEN=1` writes
  * the screenshots of the manual.
+ *
+ * @needs root conda chromium
  */
 
 import { randomBytes } from 'node:crypto';
@@ -77,9 +79,7 @@ const shop = (name: string) => ({ namespace: 'shop', name });
 const create = (type: ResourceType, name: string, spec: object, namespace = 'shop') =>
   server.client.create(type, { apiVersion, kind: type.kind, metadata: { name, namespace }, spec } as KubeObject);
 const once = <T extends KubeObject>(type: ResourceType<T>, name: string, holds: (object: Live<T>) => unknown) =>
-  until(`${type.kind} ${name}`, async () => server.client.get(type, shop(name)).then((one) => !!holds(one) && one), {
-    withinMs: 300_000,
-  });
+  until(`${type.kind} ${name}`, async () => server.client.get(type, shop(name)).then((one) => !!holds(one) && one));
 const url = (hash = '') => `http://127.0.0.1:${port}/${hash}`;
 const asking = (path: string, token = tokens.all) => fetch(url(`api/${path}`), { headers: { [TOKEN_HEADER]: token } });
 const history = async () => ((await (await asking('history/shop/orders')).json()) as Answer<History>).data;
@@ -87,8 +87,7 @@ const history = async () => ((await (await asking('history/shop/orders')).json()
 /** As behind a proxy that signs users in. */
 const open = (hash = '', more: object = {}, token = tokens.all) =>
   openTab(browser, url(hash), { extraHTTPHeaders: { authorization: `Bearer ${token}` }, ...more });
-const shows = (what: string, check: () => Promise<void>) =>
-  until(what, () => check().then(() => true), { withinMs: 180_000 });
+const shows = (what: string, check: () => Promise<void>) => until(what, () => check().then(() => true));
 const heading = ({ page }: Tab, name: string) => page.getByRole('heading', { name, level: 1 }).waitFor();
 
 async function photograph({ page }: Tab, name: string, fullPage = false): Promise<void> {

@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util';
 import { newFolder } from '../folder.ts';
 import { Failure } from '../kubernetes/failure.ts';
 import { toStderr } from '../kubernetes/progress.ts';
+import { thisMachine } from './machine.ts';
 import { choose, needsOf } from './needs.ts';
 import { keepStalling, stallMs } from './stalls.ts';
 import { allTestFiles, root, type Suite, suiteOf } from './suites.ts';
@@ -66,7 +67,7 @@ async function main(): Promise<boolean> {
   if (files.length === 0)
     throw new Failure('BAD_ARGUMENT', `FILE=${values.file?.join(' ')}: no test file has that in its path`);
   const wanted = new Map(files.map((file) => [file, needsOf(file, readFileSync(join(root, file), 'utf8'))]));
-  const { runnable, leftOut } = await choose(wanted, toStderr());
+  const { runnable, leftOut } = await choose(wanted, toStderr(), thisMachine);
   // Only `make test` on a person's machine may run a part.
   if (leftOut !== undefined && (names !== 'quick' || process.env['CI'] === 'true')) {
     const why = names === 'quick' ? 'With CI=true, nothing may be left out.' : 'Only `make test` runs without them.';

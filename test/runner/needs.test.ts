@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { silent } from '../kubernetes/progress.ts';
-import { choose, type NeedName, needs, needsOf } from './needs.ts';
+import { choose, type NeedName, needNames, needsOf } from './needs.ts';
 import { allTestFiles, limitsOf, root, suiteOf } from './suites.ts';
 
 describe('a file’s name', () => {
@@ -49,7 +49,7 @@ describe('the look at a machine', () => {
 
   async function on({ lacks = [], refused = [] }: { lacks?: NeedName[]; refused?: NeedName[] }) {
     const prepared: string[] = [];
-    const machine = (Object.keys(needs) as NeedName[]).map((name) => {
+    const machine = needNames.map((name) => {
       const prepare = async () => prepared.push(name) > 0 && !refused.includes(name);
       return [name, { words: name.toUpperCase(), isThere: () => !lacks.includes(name), prepare }];
     });

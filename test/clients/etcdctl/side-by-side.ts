@@ -6,8 +6,6 @@ import { startMembers, tried } from '../engines.ts';
 import { comparable } from './comparable.ts';
 import { type Said, Terminal } from './terminal.ts';
 
-const building = 10 * 60_000;
-
 export type Session = (terminal: Terminal) => Promise<void>;
 
 export interface Sides {
@@ -28,7 +26,7 @@ export function sideBySide({
     // One after the other, so that the first is ended even if the second does not start.
     clusters = [await startMembers('etcd', flags, realMembers)];
     clusters = [...clusters, await startMembers(tried, flags)];
-  }, building);
+  });
   afterAll(() => Promise.all(clusters.map((cluster) => cluster.end())));
 
   return (title, session, withinMs) =>

@@ -15,7 +15,6 @@ import { SecuredEtcd } from '../../engines/etcd/secured.ts';
 import { type ManualClock, manualClock } from '../../kube/manual-clock.ts';
 
 const key = keyOf({ namespace, name: 'c' });
-const building = 600_000;
 
 class UsersWorld {
   readonly clock: ManualClock = manualClock();
@@ -110,7 +109,7 @@ describe('users of a cluster of etcd', () => {
   let etcd: SecuredEtcd;
   beforeEach(async () => {
     etcd = await SecuredEtcd.start();
-  }, building);
+  });
   afterEach(() => etcd.close());
 
   test('the operator does and reports nothing until a person turns them on: then it shows the command that adds it', async () => {

@@ -10,7 +10,6 @@ import type { EtcdVersion } from '../../kubernetes/parts.ts';
 import { etcdVersions, oldestEtcd } from '../../kubernetes/parts.ts';
 import { SecuredEtcd } from './secured.ts';
 
-const building = 600_000;
 const forbidden = { code: 'ENGINE_FORBIDDEN', reason: undefined };
 
 let strangers = 0;
@@ -42,7 +41,7 @@ describe.each([...etcdVersions, oldestEtcd] as const)('etcd %s', (version: EtcdV
   let etcd: SecuredEtcd;
   beforeAll(async () => {
     etcd = await SecuredEtcd.start({ version });
-  }, building);
+  });
   afterAll(() => etcd?.close());
 
   test('without users, every client with a certificate may do everything', async () => {
@@ -128,22 +127,18 @@ describe.each([...etcdVersions, oldestEtcd] as const)('etcd %s', (version: EtcdV
   });
 });
 
-test(
-  'the operator turns users on in a new cluster, also after an interruption',
-  async () => {
-    const etcd = await SecuredEtcd.start({});
-    try {
-      const { users } = etcd.engine;
-      const endpoints = etcd.as(OPERATOR_USER);
-      expect(await users.has(endpoints, 'root')).toBe(false);
-      await etcd.ctl('anybody', 'user', 'add', 'root:made');
-      expect(await users.has(endpoints, 'root')).toBe(true);
-      await users.turnOn(endpoints, { name: OPERATOR_USER, rootPassword: 'made' });
-      expect(await etcd.ctl('anybody', '--user=root:made', 'role', 'list')).toBe('root\n');
-      await work(etcd, OPERATOR_USER);
-    } finally {
-      await etcd.close();
-    }
-  },
-  building,
-);
+test('the operator turns users on in a new cluster, also after an interruption', async () => {
+  const etcd = await SecuredEtcd.start({});
+  try {
+    const { users } = etcd.engine;
+    const endpoints = etcd.as(OPERATOR_USER);
+    expect(await users.has(endpoints, 'root')).toBe(false);
+    await etcd.ctl('anybody', 'user', 'add', 'root:made');
+    expect(await users.has(endpoints, 'root')).toBe(true);
+    await users.turnOn(endpoints, { name: OPERATOR_USER, rootPassword: 'made' });
+    expect(await etcd.ctl('anybody', '--user=root:made', 'role', 'list')).toBe('root\n');
+    await work(etcd, OPERATOR_USER);
+  } finally {
+    await etcd.close();
+  }
+});
