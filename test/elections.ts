@@ -13,6 +13,9 @@ export const calmElections: Elections = { heartbeatMilliseconds: 100, electionMi
 /** For tests that wait for an election or for a lease to end. The shortest lease is 1.5 election timeouts, here 3 s. */
 export const quickElections: Elections = { heartbeatMilliseconds: 100, electionMilliseconds: 2_000 };
 
+/** For an etcd that stays the only member. No other member can depose it, and it serves only after its election timeout. */
+export const loneElections: Elections = { heartbeatMilliseconds: 50, electionMilliseconds: 250 };
+
 /** The flags for a member of either engine. */
 export const electionFlags = ({ heartbeatMilliseconds, electionMilliseconds }: Elections): string[] => [
   `--heartbeat-interval=${heartbeatMilliseconds}`,

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import type { EtcdClient } from '../../src/etcd/client.ts';
+import { electionFlags, loneElections } from '../elections.ts';
 import { patientClient } from '../etcd/client.ts';
 import { newFolder } from '../folder.ts';
 import { tool } from '../kubernetes/go-build.ts';
@@ -34,7 +35,7 @@ export async function startEtcd(more: Readonly<Record<string, string>> = {}, pro
   };
   const child: ChildProcess = spawn(
     program ?? (await tool('etcd')),
-    Object.entries(flags).map(([name, value]) => `--${name}=${value}`),
+    [...electionFlags(loneElections), ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`)],
     { stdio: 'ignore' },
   );
   const exited = once(child, 'exit');

@@ -49,7 +49,7 @@ const crdType: ResourceType<Manifest> = {
 export interface Plane extends ApiServer {
   /** A namespace with an operator of its own that watches only this namespace, and a stand-in node that runs its pods. */
   ground(name: string, options?: GroundOptions): Promise<Ground>;
-  /** Runs `work` in a namespace that is removed afterwards. */
+  /** Runs `work` on a ground that is stopped afterwards. */
   on(name: string, work: (ground: Ground) => Promise<void>, options?: GroundOptions): Promise<void>;
 }
 

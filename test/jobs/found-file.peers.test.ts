@@ -9,6 +9,7 @@ import type { Fingerprint } from '../../src/engines/engine.ts';
 import { etcdProfile } from '../../src/engines/etcd/etcd-profile.ts';
 import type { ArchiveResult, JobFailure } from '../../src/jobs/result.ts';
 import type { Environment, StoreSpec } from '../../src/stores/store.ts';
+import { loneElections } from '../elections.ts';
 import { Pods } from '../engines/etcd/pods.ts';
 import { patientClient } from '../etcd/client.ts';
 import { etcdctl } from '../etcd/etcdctl.ts';
@@ -41,7 +42,7 @@ const put = (Key: string, Body: Uint8Array | string) =>
   client.send(new PutObjectCommand({ Bucket: server.bucket, Key, Body }));
 
 beforeAll(async () => {
-  [source, server] = await Promise.all([Pods.of(), startS3()]);
+  [source, server] = await Promise.all([Pods.of({ engine: { etcd: loneElections } }), startS3()]);
   await source.form(1);
   const { url } = source.endpoint('e-0');
   const etcd = patientClient({ endpoints: [url] });

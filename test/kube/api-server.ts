@@ -26,7 +26,6 @@ export async function apiServer(name: string, { alone = false }: Wanted = {}): P
   const connection = await connect({ kubeconfig: plane.kubeconfig });
   const client = createClient(connection);
   const run = randomBytes(3).toString('hex');
-  const made: string[] = [];
   return {
     kubeconfig: plane.kubeconfig,
     connection,
@@ -34,11 +33,10 @@ export async function apiServer(name: string, { alone = false }: Wanted = {}): P
     async namespace(wanted) {
       const full = `${wanted}-${run}`;
       await client.create(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: full } });
-      made.push(full);
       return full;
     },
     async stop() {
-      for (const one of made) await client.delete(namespaces, { name: one }).catch(() => false);
+      // Namespaces stay until the API server ends. Deleting one costs more than a hundred requests, again and again while a finalizer is left.
       client.close();
       await plane.stop();
     },

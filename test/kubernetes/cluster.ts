@@ -134,7 +134,7 @@ async function start(name: string, programs: Programs, options: StartOptions, pr
 async function startAll(context: NodeContext, { depth, storage }: StartOptions): Promise<void> {
   const { api, progress } = context;
   const node = depth === 'node' ? await startNodeParts(context) : undefined;
-  const parts = await startControlPlaneParts(context, storage);
+  const parts = await startControlPlaneParts(context, depth, storage);
   if (node) await node.join();
   await controllersReady(api, parts, progress);
   if (node) await node.ready();

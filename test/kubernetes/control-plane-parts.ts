@@ -3,6 +3,7 @@ import { until } from '../until.ts';
 import type { Addresses } from './addresses.ts';
 import type { Api } from './api.ts';
 import { API_PORT, pki } from './credentials.ts';
+import type { Depth } from './parts.ts';
 import { inside } from './places.ts';
 import type { Programs } from './programs.ts';
 import type { Progress } from './progress.ts';
@@ -33,13 +34,14 @@ interface Context {
 /** Starts the storage, kube-apiserver and kube-controller-manager. Resolves when the API serves and namespaces can be used. */
 export async function startControlPlaneParts(
   context: Context,
+  depth: Depth,
   startStorage: StartStorage = startEtcd,
 ): Promise<Part[]> {
   const { sandbox, folder, programs, api, progress } = context;
   const storage = await startStorage(sandbox, folder, programs);
   const apiserver = startApiServer(context, storage);
   // The controller manager retries until the API serves. Its flags and certificates are read meanwhile.
-  const parts = [...storage.parts, apiserver, stubborn(() => startControllerManager(context))];
+  const parts = [...storage.parts, apiserver, stubborn(() => startControllerManager(context, depth))];
   await progress.step(`kube-apiserver ${programs.version} and its storage`, () =>
     until('kube-apiserver to be ready', () => api.answers('/readyz'), {
       withinMs: 90_000,
@@ -126,7 +128,7 @@ function startApiServer({ sandbox, folder, addresses, programs }: Context, { end
   ]);
 }
 
-function startControllerManager({ sandbox, folder, addresses, programs }: Context): Part {
+function startControllerManager({ sandbox, folder, addresses, programs }: Context, depth: Depth): Part {
   const kubeconfig = pki.kubeconfig('controller-manager');
   return startPart(sandbox, folder, 'kube-controller-manager', [
     programs.inside('kube-controller-manager'),
@@ -138,6 +140,8 @@ function startControllerManager({ sandbox, folder, addresses, programs }: Contex
     `--root-ca-file=${pki.authority}`,
     `--service-account-private-key-file=${pki.serviceAccountKey}`,
     `--cluster-cidr=${addresses.pods}`,
+    // Without a node, pods have loopback addresses. The API server refuses those as endpoints, and these controllers would try for ever.
+    ...(depth === 'node' ? [] : ['--controllers=*,-endpoints-controller,-endpointslice-controller']),
     '--leader-elect=false',
     '--profiling=false',
   ]);

@@ -75,7 +75,7 @@ describe('three members', () => {
   });
 
   test('D10 kill -9 of the leader under load: every acknowledged write is there, and the old leader catches up', async () => {
-    const running = await started(3);
+    const running = await started(3, electionFlags(quickElections));
     const writing = keepWriting(running.members);
     await writing.reaches(200);
     const leader = await running.leader();

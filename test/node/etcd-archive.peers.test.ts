@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import { etcdProfile } from '../../src/engines/etcd/etcd-profile.ts';
 import { runJob } from '../../src/jobs/job-command.ts';
+import { loneElections } from '../elections.ts';
 import { Pods, volumeStore } from '../engines/etcd/pods.ts';
 import { patientClient } from '../etcd/client.ts';
 import { etcdctl } from '../etcd/etcdctl.ts';
@@ -13,7 +14,7 @@ import { openData } from './data.ts';
 test('has its keys with all that belongs to them, its leases and its users', async () => {
   const folder = newFolder();
   const { env } = volumeStore(folder);
-  const source = await Pods.of({});
+  const source = await Pods.of({ engine: { etcd: loneElections } });
   const member = await startSingle();
   const engine = new EmbeddedEngine();
   try {

@@ -1,5 +1,5 @@
 /** What each test file gets from the harness: a folder of its own, and the time limits of its kind. */
-import { rmSync } from 'node:fs';
+import { chmodSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { relative } from 'node:path';
 import type { EnvironmentContext, JestEnvironmentConfig } from '@jest/environment';
@@ -24,6 +24,8 @@ export default class Environment extends TestEnvironment {
     const { testMs, patienceMs } = limitsOf(file, config.projectConfig.displayName?.name ?? '');
     this.#testMs = testMs;
     this.#unwatch = watch(file, testMs);
+    // Some tests act as another user, in a folder that they open to that user.
+    chmodSync(this.#folder, 0o711);
     Object.assign(this.global.process.env, {
       RAFTSMAN_TEST_FOLDER: this.#folder,
       RAFTSMAN_TEST_PATIENCE_MS: String(patienceMs),

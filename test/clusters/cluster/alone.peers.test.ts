@@ -9,6 +9,7 @@ import { expect, test } from '@jest/globals';
 import type { ClusterObserved } from '../../../src/clusters/cluster/cluster-observe.ts';
 import type { ClusterAction } from '../../../src/clusters/cluster/cluster-plan.ts';
 import { diskOf, formedStatus } from '../../controllers/objects.ts';
+import { quickElections } from '../../elections.ts';
 import { Pods } from '../../engines/etcd/pods.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { until } from '../../until.ts';
@@ -18,7 +19,7 @@ import { actionsOf, running, token } from './scene.ts';
 const stepOf = (actions: readonly ClusterAction[]) => actions.find((action) => action.kind === 'step')?.step;
 
 test('their disks are kept, and with them a write that only they had confirmed', async () => {
-  const pods = await Pods.of();
+  const pods = await Pods.of({ engine: { etcd: quickElections } });
   const client = (...names: string[]) => patientClient({ endpoints: names.map((name) => pods.endpoint(name).url) });
   let forced: ChildProcess | undefined;
   try {

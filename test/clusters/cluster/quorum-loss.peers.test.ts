@@ -8,6 +8,7 @@ import { keyOf, type Live } from '../../../src/kube/objects.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
 import { fakeDependencies } from '../../controllers/fake-dependencies.ts';
 import { condition, formedStatus } from '../../controllers/objects.ts';
+import { quickElections } from '../../elections.ts';
 import { Pods } from '../../engines/etcd/pods.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { until } from '../../until.ts';
@@ -19,7 +20,7 @@ const names = ['e-0', 'e-1', 'e-2'];
 test.each(['the leader', 'a follower'])(
   '%s is left with everything from before the time that the status names',
   async (left) => {
-    const members = await Pods.of();
+    const members = await Pods.of({ engine: { etcd: quickElections } });
     const endpoint = (_: unknown, pod: Live<Pod>) => members.endpoint(pod.metadata.name.replace('c-', 'e-'));
     const engine: Partial<Engine> = {
       status: async (...asked) => named(members, await members.engine.status(...asked)),

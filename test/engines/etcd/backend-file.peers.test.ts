@@ -5,6 +5,7 @@ import { Bolt } from '../../../src/archive/etcd/bolt.ts';
 import { EngineError } from '../../../src/engines/engine.ts';
 import { backendFacts } from '../../../src/engines/etcd/backend-file.ts';
 import { collect } from '../../archive/samples.ts';
+import { loneElections } from '../../elections.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { Pods } from './pods.ts';
 
@@ -15,7 +16,7 @@ describe('the backend file of etcd', () => {
   let file: Uint8Array;
   let facts: BackendFacts;
   beforeAll(async () => {
-    const pods = await Pods.of();
+    const pods = await Pods.of({ engine: { etcd: loneElections } });
     try {
       await pods.form(1);
       const client = patientClient({ endpoints: [pods.endpoint('e-0').url] });

@@ -8,7 +8,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { EtcdEngine } from '../../../src/engines/etcd/etcd-engine.ts';
-import { calmElections, electionFlags } from '../../elections.ts';
+import { calmElections, electionFlags, loneElections } from '../../elections.ts';
 import { etcdctl } from '../../etcd/etcdctl.ts';
 import { newFolder } from '../../folder.ts';
 import { type Authority, issue, newAuthority, type Pair } from '../../kubernetes/certificates.ts';
@@ -82,7 +82,7 @@ export class SecuredEtcd {
         '--unsafe-no-fsync',
         // On a busy machine, a leader may not run for a second. With etcd's defaults, it would then lose its leadership, and requests with
         // it.
-        ...electionFlags(calmElections),
+        ...electionFlags(count === 1 ? loneElections : calmElections),
         // At the default cost, hashing a password takes a second here, and no test is about that.
         '--bcrypt-cost=4',
         ...flags,

@@ -9,6 +9,7 @@ import { methods } from '../../../src/etcd/methods.ts';
 import { runJob } from '../../../src/jobs/job-command.ts';
 import { archiveOf, goodPieces, sampleState } from '../../archive/samples.ts';
 import { goraftFile, goraftJson } from '../../archive/sources/samples.ts';
+import { electionFlags, quickElections } from '../../elections.ts';
 import { until } from '../../until.ts';
 import { bytes, run, TestCluster, type TestMember } from '../members.ts';
 
@@ -18,7 +19,7 @@ afterEach(async () => {
 });
 
 async function newCluster(size: number, token?: string): Promise<TestCluster> {
-  const cluster = await TestCluster.create(size, [], token);
+  const cluster = await TestCluster.create(size, electionFlags(quickElections), token);
   clusters.push(cluster);
   return cluster;
 }
