@@ -43,6 +43,8 @@ export default {
       },
     ],
   ],
+  // Node keeps the modules of every file that a worker has run. With gigabytes of them, garbage collection takes most of its time.
+  workerIdleMemoryLimit: '600MB',
   testSequencer: '<rootDir>/test/runner/sequencer.ts',
   projects: [
     project('unit', [

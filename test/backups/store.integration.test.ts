@@ -12,6 +12,7 @@ import { controllerOf } from '../../src/kube/objects.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import { factsText } from '../../src/stores/archive-facts.ts';
 import { createClaim, type Ground, kinds, type Plane, plane } from '../controllers/plane.ts';
+import { mountDisk } from '../mounts.ts';
 import { until } from '../until.ts';
 
 let server: Plane;
@@ -232,7 +233,7 @@ describe('a store', () => {
       await ground.create(kinds.store, 'archives', { volume: { claimName: 'archives', path: 'ours' } });
       await ground.condition(kinds.store, 'archives', 'Ready', { reason: 'ClaimNotFound' });
       const disk = node.disk('archives');
-      execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', disk]);
+      mountDisk(disk, '1m');
       try {
         mkdirSync(join(disk, 'ours'));
         writeFileSync(join(disk, 'ours', 'old.snap'), Buffer.alloc(1024 * 1024));

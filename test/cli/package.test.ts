@@ -1,4 +1,8 @@
-/** Builds the npm package from a git URL, and installs it where no file of this checkout can be found. */
+/**
+ * Builds the npm package from a git URL, and installs it where no file of this checkout can be found.
+ *
+ * @needs git
+ */
 import { execFile } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';

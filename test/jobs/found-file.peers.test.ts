@@ -14,6 +14,7 @@ import { Pods } from '../engines/etcd/pods.ts';
 import { patientClient } from '../etcd/client.ts';
 import { etcdctl } from '../etcd/etcdctl.ts';
 import { newFolder } from '../folder.ts';
+import { canMount, mountDisk } from '../mounts.ts';
 import { openData } from '../node/data.ts';
 import { type S3Server, startS3 } from '../stores/versitygw.ts';
 import { jobsOf, type StoreJob } from './store-jobs.ts';
@@ -94,16 +95,11 @@ describe('a snapshot that another tool has left in a bucket', () => {
     },
   );
 
-  test('needs no more room on a member’s disk than its data', async () => {
+  (canMount() ? test : test.skip)('needs no more room on a member’s disk than its data', async () => {
     const disk = join(folder, 'disk');
     mkdirSync(disk);
     const size = Math.ceil(saved.length / 4096) * 4096;
-    try {
-      execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${size}`, 'raftsman-test', disk], { stdio: 'ignore' });
-    } catch {
-      // Only root can mount a file system.
-      return;
-    }
+    mountDisk(disk, size);
     try {
       const flags = ['--engine=Etcd', '--extract', `--output=${join(disk, 'restore.db')}`];
       const { outcome } = await job('verify', `--key=${places.druid}`, '--engine=Etcd');

@@ -15,6 +15,7 @@ import { SecuredEtcd } from '../engines/etcd/secured.ts';
 import { patientClient } from '../etcd/client.ts';
 import { newFolder } from '../folder.ts';
 import { versions } from '../kubernetes/parts.ts';
+import { until } from '../until.ts';
 
 let etcd: SecuredEtcd;
 let folder: string;
@@ -23,6 +24,8 @@ let memberId: string;
 beforeAll(async () => {
   folder = newFolder();
   etcd = await SecuredEtcd.start();
+  // etcd writes the version of its storage up to four seconds after it begins to serve.
+  await until(async () => /"storageVersion":"3/.test(await etcd.ctl('anybody', 'endpoint', 'status', '-w', 'json')));
   for (const words of ['user add ann:secret', 'user add bob:secret', 'role add reader', 'user grant-role bob reader'])
     await etcd.ctl('anybody', ...words.split(' '));
 });

@@ -1,4 +1,8 @@
-/** Fetches archives onto a disk with little room. */
+/**
+ * Fetches archives onto a disk with little room.
+ *
+ * @needs root
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,21 +11,17 @@ import { runJob } from '../../src/jobs/job-command.ts';
 import { isFailure, parseOutcome } from '../../src/jobs/result.ts';
 import { archiveOf, metaText, type Piece, sampleMeta, sumsText } from '../archive/samples.ts';
 import { newFolder } from '../folder.ts';
+import { mountDisk } from '../mounts.ts';
 
 const folder = newFolder();
 const disk = join(folder, 'disk');
-let canMount = true;
 
 beforeAll(() => {
   mkdirSync(disk);
-  try {
-    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'raftsman-test', disk], { stdio: 'ignore' });
-  } catch {
-    canMount = false;
-  }
+  mountDisk(disk, '1m');
 });
 afterAll(() => {
-  if (canMount) execFileSync('umount', [disk]);
+  execFileSync('umount', [disk]);
 });
 
 async function fetched(pieces: [Piece, Piece]) {
@@ -51,7 +51,6 @@ const metaOf = (size: number): Piece => {
 const state = (size: number): Piece => ({ name: 'state.bin', bytes: new Uint8Array(size) });
 
 test('a state that is larger than its archive says, or comes before its size is known, cannot fill a disk', async (): Promise<void> => {
-  if (!canMount) return;
   for (const [pieces, code] of [
     [[metaOf(100), state(30_000_000)], 'ARCHIVE_SIZE_MISMATCH'],
     [[metaOf(29_999_999), state(30_000_000)], 'ARCHIVE_SIZE_MISMATCH'],
@@ -63,7 +62,6 @@ test('a state that is larger than its archive says, or comes before its size is 
 });
 
 test('a state without enough room fails with the name of the file, and leaves nothing of it', async () => {
-  if (!canMount) return;
   const { error, left } = await fetched([metaOf(30_000_000), state(30_000_000)]);
   expect(error).toMatchObject({ code: 'ENOSPC', permanent: false });
   expect(error?.message).toMatch(/^there is no room for .*disk\/state: free space on its disk, or make it larger/);

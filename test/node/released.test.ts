@@ -1,6 +1,8 @@
 /**
  * Opens the data that the first released version has written. Its own program, of commit d2f7ab2, has made `testdata/released-*`: the
  * folder of a member that was killed, and an archive from just before.
+ *
+ * @needs tar
  */
 import { execFileSync } from 'node:child_process';
 import { createReadStream } from 'node:fs';

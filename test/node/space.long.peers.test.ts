@@ -1,12 +1,12 @@
 /** Members as processes whose space runs out, because of their quota or because the disk is really full. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, rmdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { open, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { etcdctl } from '../etcd/etcdctl.ts';
-import { newFolder } from '../folder.ts';
 import { tool } from '../kubernetes/index.ts';
+import { canMount, mountDisk } from '../mounts.ts';
 import { until } from '../until.ts';
 import { bytes, TestCluster, type TestMember } from './members.ts';
 
@@ -189,28 +189,14 @@ describe('a small quota', () => {
   });
 });
 
-/** Whether this process may mount a file system. */
-const canMount = ((): boolean => {
-  const folder = newFolder();
-  try {
-    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'raftsman-test', folder], { stdio: 'ignore' });
-    execFileSync('umount', [folder]);
-    return true;
-  } catch {
-    return false;
-  } finally {
-    rmdirSync(folder);
-  }
-})();
-
 /** Gives a member a disk of its own before its first start. */
 function giveDisk(member: TestMember, megabytes: number): void {
   mkdirSync(member.dataDir);
-  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${megabytes}m`, 'raftsman-test', member.dataDir]);
+  mountDisk(member.dataDir, `${megabytes}m`);
   mounts.push(member.dataDir);
 }
 
-(canMount ? describe : describe.skip)('a disk that fills', () => {
+(canMount() ? describe : describe.skip)('a disk that fills', () => {
   test('RS-24 one member’s full disk stops the puts of all; when there is room again, they go on by themselves', async () => {
     const cluster = await created(3);
     const [first, second, third] = cluster.members as [TestMember, TestMember, TestMember];

@@ -39,6 +39,8 @@ export const thisMachine: Machine = {
     isThere: () => has('flock', 'apt-get', 'dpkg', 'dpkg-deb'),
     prepare: (progress) => unpackDebian('prometheus', progress).then(() => true),
   },
+  git: { words: 'git', isThere: () => has('git') },
+  tar: { words: 'tar and gzip', isThere: () => has('tar', 'gzip') },
   history: { words: 'git, tar and a clone with its whole history', isThere: () => has('git', 'tar') && isInHistory },
   linux: { words: 'Linux', isThere: () => process.platform === 'linux' },
   chromium: { words: 'chromium', isThere: () => has('chromium') },

@@ -1,7 +1,18 @@
 /** What test files need of a machine beside Node, and which of them can run on it. */
 import type { Progress } from '../kubernetes/progress.ts';
 
-export const needNames = ['go', 'root', 'conda', 'apt-get', 'history', 'linux', 'chromium', 'clients'] as const;
+export const needNames = [
+  'go',
+  'root',
+  'conda',
+  'apt-get',
+  'git',
+  'tar',
+  'history',
+  'linux',
+  'chromium',
+  'clients',
+] as const;
 
 export type NeedName = (typeof needNames)[number];
 

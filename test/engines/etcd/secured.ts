@@ -80,8 +80,6 @@ export class SecuredEtcd {
         `--advertise-client-urls=${isFound ? url.replace('127.0.0.1', '[::ffff:127.0.0.1]') : url}`,
         ...secure,
         '--unsafe-no-fsync',
-        // On a busy machine, a leader may not run for a second. With etcd's defaults, it would then lose its leadership, and requests with
-        // it.
         ...electionFlags(count === 1 ? loneElections : calmElections),
         // At the default cost, hashing a password takes a second here, and no test is about that.
         '--bcrypt-cost=4',

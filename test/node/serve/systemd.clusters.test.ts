@@ -1,4 +1,8 @@
-/** Runs members as units of `Type=notify`. systemd kills a member that does not report in time that it serves. */
+/**
+ * Runs members as units of `Type=notify`. systemd kills a member that does not report in time that it serves.
+ *
+ * @needs linux
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
