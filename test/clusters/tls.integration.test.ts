@@ -9,7 +9,7 @@ import type { Manifest, ResourceType } from '../../src/kube/objects.ts';
 import { put } from '../controllers/data.ts';
 import { type Ground, kinds, type Plane, plane, small } from '../controllers/plane.ts';
 import { until } from '../until.ts';
-import { certificatesReady, DAY, freshClient, MINUTE, rotateWhileWriting, secretOf, shown } from './tls/rotation.ts';
+import { certificatesReady, DAY, freshClient, MINUTE, secretOf, shown } from './tls/served.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -23,10 +23,6 @@ const saidOf = (cluster: { status?: { conditions?: [] } } | undefined) =>
   findCondition(cluster?.status?.conditions, 'CertificatesReady')?.message;
 
 describe('a cluster with managed certificates', () => {
-  test('serves only clients with a certificate; certificates and CA are replaced while no write is refused; a snapshot is taken', async () => {
-    await rotateWhileWriting(server);
-  });
-
   test('does not change a foreign Secret with a needed name, and starts when it is gone', () =>
     server.on('taken', async (ground) => {
       const { client, namespace } = ground;
