@@ -9,7 +9,8 @@ import { isInHistory } from '../node/first-release.ts';
 
 import type { Machine } from './needs.ts';
 
-const has = (...commands: string[]): boolean => commands.every((command) => which(command) !== undefined);
+const has = (...names: string[]): boolean => names.every((name) => which(name) !== undefined);
+const command = (name: string) => ({ words: name, isThere: () => has(name) });
 const quickParts = ['etcd', 'etcdctl', 'etcdutl', 'versitygw'] as const;
 
 /** Programs go into the cache under a lock, which `flock` takes. */
@@ -31,7 +32,7 @@ export const thisMachine: Machine = {
   },
   conda: {
     words: 'micromamba, mamba or conda with access to conda-forge',
-    isThere: () => has('flock') && ['micromamba', 'mamba', 'conda'].some((command) => has(command)),
+    isThere: () => has('flock') && ['micromamba', 'mamba', 'conda'].some((name) => has(name)),
     prepare: async (progress) => (await unpackReady(progress)) !== undefined,
   },
   'apt-get': {
@@ -39,10 +40,12 @@ export const thisMachine: Machine = {
     isThere: () => has('flock', 'apt-get', 'dpkg', 'dpkg-deb'),
     prepare: (progress) => unpackDebian('prometheus', progress).then(() => true),
   },
-  git: { words: 'git', isThere: () => has('git') },
+  git: command('git'),
+  flock: command('flock'),
+  openssl: command('openssl'),
   tar: { words: 'tar and gzip', isThere: () => has('tar', 'gzip') },
   history: { words: 'git, tar and a clone with its whole history', isThere: () => has('git', 'tar') && isInHistory },
   linux: { words: 'Linux', isThere: () => process.platform === 'linux' },
-  chromium: { words: 'chromium', isThere: () => has('chromium') },
+  chromium: command('chromium'),
   clients: { words: 'Python, Java and Maven', isThere: () => has('python3', 'java', 'mvn') },
 };

@@ -8,6 +8,8 @@ export const needNames = [
   'apt-get',
   'git',
   'tar',
+  'flock',
+  'openssl',
   'history',
   'linux',
   'chromium',

@@ -1,3 +1,6 @@
+/**
+ * @needs openssl
+ */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
 import { lackingKey } from '../../../src/backups/store/encryption-keys.ts';
