@@ -52,18 +52,23 @@ async function stateOf(members: Members, name: string): Promise<ReadonlyMap<stri
   }
 }
 
+function pathsIn(folder: string): string[] {
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
+  return files.map(({ parentPath, name }) => join(parentPath, name)).sort();
+}
+
 /** A checksum for each file below a folder. */
 function filesIn(folder: string): Record<string, string> {
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
-  const paths = files.map(({ parentPath, name }) => join(parentPath, name)).sort();
-  return Object.fromEntries(paths.map((path) => [path, createHash('sha256').update(readFileSync(path)).digest('hex')]));
+  return Object.fromEntries(
+    pathsIn(folder).map((path) => [path, createHash('sha256').update(readFileSync(path)).digest('hex')]),
+  );
 }
 
 const lastWords = async (members: Members, name: string): Promise<LastWords | undefined> =>
   wordsIn(await members.refused(name));
 
-/** Brings all members down. Resolves with what clients were told, and with who led. */
-export async function loseAll(members: Members, wanted: 'leader' | 'follower') {
+/** Brings all members down. Resolves with what clients were told, and with the member that is to survive. */
+async function loseAll(members: Members, wanted: 'leader' | 'follower') {
   const { engine, names } = members;
   const client = clientOf(members, names);
   const busy = writers(client);
@@ -76,19 +81,22 @@ export async function loseAll(members: Members, wanted: 'leader' | 'follower') {
     await Promise.all(followers.map((name) => members.kill(name)));
     // The leader's log has it, and nobody can say that it counts.
     const late = clientOf(members, [leader]);
-    await late.put({ key: bytes('unanswered'), value: bytes('1') }, { deadlineMs: 300 }).catch(() => undefined);
+    late.put({ key: bytes('unanswered'), value: bytes('1') }).catch(() => {});
+    await until('the write to be on the leader’s disk', () =>
+      pathsIn(members.disk(leader)).some((path) => readFileSync(path).includes('unanswered')),
+    );
     late.close();
   }
   await Promise.all(names.map((name) => members.kill(name)));
   await busy.end();
   client.close();
-  return { acknowledged: busy.acknowledged, leader, survivor: wanted === 'leader' ? leader : followers[0]! };
+  return { acknowledged: busy.acknowledged, survivor: wanted === 'leader' ? leader : followers[0]! };
 }
 
 /** `number`: the last lineage so far. */
 export async function surviveAlone(members: Members, wanted: 'leader' | 'follower', number = 1): Promise<void> {
   const { engine, names } = members;
-  const { acknowledged, leader, survivor } = await loseAll(members, wanted);
+  const { acknowledged, survivor } = await loseAll(members, wanted);
 
   // Nothing happens while the survivor is chosen.
   const before = names.map((name) => filesIn(members.disk(name)));
@@ -105,9 +113,9 @@ export async function surviveAlone(members: Members, wanted: 'leader' | 'followe
   expect(await members.refused(other)).toMatch(/RECOVERY_WAITS/);
   expect(names.map((name) => filesIn(members.disk(name)))).toEqual(before);
 
-  // Each entry is one write: so many may the survivor lack.
-  const missing = ends.get(leader)!.index - ends.get(survivor)!.index;
-  expect(missing).toBeGreaterThanOrEqual(0);
+  // Each entry is one write: so many may the survivor lack. A leader sends entries while it writes them, so a follower's log can be the longest.
+  const missing = Math.max(...[...ends.values()].map(({ index }) => index)) - ends.get(survivor)!.index;
+  if (wanted === 'leader') expect(missing).toBe(0);
   const newest = Math.max(...[...acknowledged.values()].map(Number));
   const raised = raisedAbove(newest, newest);
   const alone: Lineage = { number: number + 3, revision: raised, members: [survivor], origin: { survivor } };

@@ -4,6 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { runJob } from '../../../src/jobs/job-command.ts';
 import { verdict } from '../../archive/samples.ts';
+import { quickElections } from '../../elections.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { newFolder } from '../../folder.ts';
 import { etcdVersions } from '../../kubernetes/parts.ts';
@@ -40,7 +41,7 @@ describe.each([etcdVersions[0], etcdVersions[2], etcdVersions[3]])('a member of 
   });
 
   test('without a quorum is alive but not ready, and its probes tell both apart', async () => {
-    const pods = await Pods.of({ version });
+    const pods = await Pods.of({ version, engine: { etcd: quickElections } });
     const both = async () => [await pods.probe('e-0', '/livez'), await pods.probe('e-0', '/readyz')];
     try {
       await pods.form(3);
