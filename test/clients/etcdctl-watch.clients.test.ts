@@ -1,9 +1,10 @@
 /** Tests etcdctl's commands for watches, leases, locks and elections. */
 import { describe } from '@jest/globals';
+import { electionFlags, quickElections } from '../elections.ts';
 import { sideBySide } from './etcdctl/side-by-side.ts';
 import type { Terminal } from './etcdctl/terminal.ts';
 
-const alike = sideBySide();
+const alike = sideBySide({ flags: electionFlags(quickElections) });
 
 const grant = async (t: Terminal, ttl = 600): Promise<string> => {
   const [, id] = /lease ([0-9a-f]+) granted/.exec(await t.run(`lease grant ${ttl}`))!;

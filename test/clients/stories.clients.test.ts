@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, test } from '@jest/globals';
 import { buildProgram } from '../compat/go-program.ts';
+import { electionFlags, quickElections } from '../elections.ts';
 import type { TestCluster } from '../node/members.ts';
 import { endpointsOf, startMembers, tried } from './engines.ts';
 import { nodePackages, pythonPackages } from './packages.ts';
@@ -11,7 +12,8 @@ const sources = (language: string, ...file: string[]): string => join(import.met
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await startMembers(tried);
+  // The stories wait for leases of 3 s to end.
+  cluster = await startMembers(tried, electionFlags(quickElections));
 });
 afterAll(() => cluster?.end());
 
