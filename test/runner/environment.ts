@@ -2,6 +2,7 @@
 import { chmodSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { relative } from 'node:path';
+import vm from 'node:vm';
 import type { EnvironmentContext, JestEnvironmentConfig } from '@jest/environment';
 import type { Circus } from '@jest/types';
 import { newFolder } from '../folder.ts';
@@ -19,7 +20,15 @@ export default class Environment extends TestEnvironment {
   readonly #unwatch: () => void;
 
   constructor(config: JestEnvironmentConfig, context: EnvironmentContext) {
-    super(config, context);
+    // Jest puts a proxy in front of a file's globals, and has no setting against it. Then each use of `Math` or `Buffer` is a call into
+    // C++, which makes tests that compute several times slower. A plain context has its globals as Node has them.
+    const { createContext } = vm;
+    vm.createContext = () => createContext(vm.constants.DONT_CONTEXTIFY);
+    try {
+      super(config, context);
+    } finally {
+      vm.createContext = createContext;
+    }
     const file = relative(root, context.testPath);
     const { testMs, patienceMs } = limitsOf(file, config.projectConfig.displayName?.name ?? '');
     this.#testMs = testMs;
