@@ -108,7 +108,9 @@ def locks(host, port):
     def hold():
         client = etcd3.client(host=host, port=port)
         lock = client.lock("counter", ttl=60)
-        lock.acquire(timeout=None)
+        # The library begins to watch only after it found the lock taken. It misses a release in between, and would wait for ever.
+        while not lock.acquire(timeout=10):
+            pass
         before = count[0]
         time.sleep(0.02)
         count[0] = before + 1
