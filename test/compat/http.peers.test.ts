@@ -4,12 +4,16 @@ import { Client, credentials, type MethodDefinition } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { healthMethods, methods } from '../../src/etcd/methods.ts';
 import { TestCluster } from '../node/members.ts';
-import { type RealEtcd, startEtcd } from './real-etcd.ts';
+import { until } from '../until.ts';
+import { ownStorageVersion, type RealEtcd, startEtcd } from './real-etcd.ts';
 
 let etcd: RealEtcd;
 let ours: TestCluster;
 beforeAll(async () => {
   [etcd, ours] = await Promise.all([startEtcd(), TestCluster.create(1).then((cluster) => cluster.start())]);
+  await until(async () =>
+    (await (await fetch(`${etcd.url}/version`)).text()).includes(`"storage":"${ownStorageVersion}"`),
+  );
 });
 afterAll(() => Promise.all([etcd?.stop(), ours?.end()]));
 

@@ -7,6 +7,7 @@ import { electionFlags, loneElections } from '../elections.ts';
 import { patientClient } from '../etcd/client.ts';
 import { newFolder } from '../folder.ts';
 import { tool } from '../kubernetes/go-build.ts';
+import { versions } from '../kubernetes/parts.ts';
 import { freePorts } from '../ports.ts';
 import { until } from '../until.ts';
 
@@ -15,6 +16,9 @@ export interface RealEtcd {
   readonly client: EtcdClient;
   stop(): Promise<void>;
 }
+
+/** For up to four seconds after it begins to serve, a new etcd reports the storage version of the release before it. */
+export const ownStorageVersion = versions.etcd.replace(/\d+$/, '0');
 
 /** Starts a single member. `more`: flags beside the usual ones. `program`: default is the usual version. */
 export async function startEtcd(more: Readonly<Record<string, string>> = {}, program?: string): Promise<RealEtcd> {

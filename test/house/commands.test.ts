@@ -32,7 +32,7 @@ const unchecked: Readonly<Record<string, string>> = {
   kind: 'no program of ours',
   k3s: 'no program of ours',
   talosctl: 'no program of ours',
-  npm: 'test/cli/package.test.ts packs and installs the package',
+  npm: 'test/cli/package.clusters.test.ts packs and installs the package',
   node: 'no program of ours',
   aws: 'no program of ours',
   tar: 'no program of ours',

@@ -11,6 +11,7 @@ import { HeldState } from '../../src/jobs/held-state.ts';
 import { runJob } from '../../src/jobs/job-command.ts';
 import { type ArchiveResult, parseOutcome } from '../../src/jobs/result.ts';
 import { collect, modifiedAt, stream, verify } from '../archive/samples.ts';
+import { ownStorageVersion } from '../compat/real-etcd.ts';
 import { SecuredEtcd } from '../engines/etcd/secured.ts';
 import { patientClient } from '../etcd/client.ts';
 import { newFolder } from '../folder.ts';
@@ -24,8 +25,8 @@ let memberId: string;
 beforeAll(async () => {
   folder = newFolder();
   etcd = await SecuredEtcd.start();
-  // etcd writes the version of its storage up to four seconds after it begins to serve.
-  await until(async () => /"storageVersion":"3/.test(await etcd.ctl('anybody', 'endpoint', 'status', '-w', 'json')));
+  const status = () => etcd.ctl('anybody', 'endpoint', 'status', '-w', 'json');
+  await until(async () => (await status()).includes(`"storageVersion":"${ownStorageVersion}"`));
   for (const words of ['user add ann:secret', 'user add bob:secret', 'role add reader', 'user grant-role bob reader'])
     await etcd.ctl('anybody', ...words.split(' '));
 });

@@ -99,7 +99,7 @@ export function losing(day: () => Day): void {
         await day().cluster.calm(3);
       });
       process.stderr.write(`  ${day().engine.type}: hung member shown after ${shown.toFixed(1)} s\n`);
-      // The benchmark has the exact limit, 10 s. Here, the machine may be busy with other tests.
+      // The benchmark has the aim, 10 s. Here, the machine may be busy with other tests.
       expect(shown).toBeLessThan(20);
     },
     storyMs,
@@ -124,7 +124,7 @@ export function losing(day: () => Day): void {
         await cluster.calm(3);
       });
       process.stderr.write(`  ${day().engine.type}: dead member shown after ${shown.toFixed(1)} s\n`);
-      // The benchmark has the exact limit, 10 s. Here, the machine may be busy with other tests.
+      // The benchmark has the aim, 10 s. Here, the machine may be busy with other tests.
       expect(shown).toBeLessThan(20);
       expect(Day.ids(await cluster.get())).toEqual(before);
       expect((await disk())?.metadata.uid).toBe(uid);
