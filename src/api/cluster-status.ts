@@ -105,6 +105,50 @@ const quorumLoss = Type.Object(
   },
 );
 
+const lineageNumber = (description: string) => integer(description, { minimum: 1, maximum: 1_000_000 });
+
+const keptAside = Type.Object(
+  {
+    lineage: lineageNumber('The lineage of the data. Each member that had them keeps them in a folder before-N.'),
+    lastLineage: Type.Optional(lineageNumber('The last lineage that this entry stands for, if there are several.')),
+    revision: Type.Optional(count('The last revision of the data.')),
+    sizeBytes: Type.Optional(count('The size of the data in bytes, on each volume that has them.')),
+    since: time('The time when other data took their place.'),
+    until: Type.Optional(
+      time(
+        'Members keep the data until this time, and delete them when they next start. Absent: until a user confirms with the annotation raftsman.dev/confirmed.',
+      ),
+    ),
+    record: Type.Optional(text('The RaftRestore or RaftRecovery that replaced the data, as Kind/name.', 512)),
+    uid: Type.Optional(text('The UID of that object.', 64)),
+    members: Type.Optional(
+      listOf(text('The name of a member.', 253), {
+        description: 'The members whose copies have every acknowledged write. Only these can be restored.',
+        maxItems: 32,
+      }),
+    ),
+  },
+  { description: 'Earlier data that the members keep on their volumes.' },
+);
+
+const pastRestore = Type.Object(
+  {
+    name: text('The name of the RaftRestore.', 253),
+    uid: text('The UID of the RaftRestore.', 64),
+    time: time('The time when the restore ended.'),
+    source: text('A hash of its spec.source.', 64),
+    lineage: lineageNumber('The lineage that it began.'),
+    revision: Type.Optional(count('The revision that it restored, in the history that it came from.')),
+    from: Type.Object(
+      { lineage: lineageNumber('The lineage of the data.'), revision: count('The last revision of the data.') },
+      { description: 'The data that it replaced.' },
+    ),
+  },
+  { description: 'A RaftRestore that replaced the data of this cluster.' },
+);
+
+export const mostPastRestores = 32;
+
 export const clusterStatus = Type.Object(
   {
     observedGeneration: Type.Optional(count('The metadata.generation that this status describes.')),
@@ -127,6 +171,19 @@ export const clusterStatus = Type.Object(
         'Which data this cluster holds: 1 more whenever a RaftRestore has replaced its data. Absent: they were never replaced.',
         { minimum: 2, maximum: 1_000_000 },
       ),
+    ),
+    keptAside: Type.Optional(
+      listOf(keptAside, {
+        description: 'The earlier data that members keep, oldest first. They delete all others when they next start.',
+        maxItems: 1000,
+        keys: ['lineage'],
+      }),
+    ),
+    pastRestores: Type.Optional(
+      listOf(pastRestore, {
+        description: 'The last RaftRestores that replaced the data of this cluster, oldest first.',
+        maxItems: mostPastRestores,
+      }),
     ),
     term: Type.Optional(count('The current Raft term.')),
     revision: Type.Optional(count('The current revision of the data.')),
@@ -206,3 +263,5 @@ export type MemberState = NonNullable<MemberStatus['state']>;
 export type QuorumLoss = NonNullable<RaftClusterStatus['quorumLoss']>;
 export type Operation = Type.Static<typeof operation>;
 export type Alarm = Type.Static<typeof alarm>;
+export type KeptAside = Type.Static<typeof keptAside>;
+export type PastRestore = Type.Static<typeof pastRestore>;

@@ -80,7 +80,7 @@ const source = exactlyOne(
     ),
     moment,
     undoOf: nameOf(
-      'The last RaftRestore that replaced the data of the same cluster. The cluster gets back the data that it had before, from its own volumes.',
+      'A RaftRestore that replaced the data of the same cluster. It does not have to exist any longer. The cluster gets back the data that it had before, from its own volumes.',
       { maxLength: 63 },
     ),
   },
@@ -159,7 +159,7 @@ export const restoreSpec = Type.Object(
     target,
     acknowledge: Type.Optional(
       text(
-        'The value of status.sending.acknowledge. It says that you accept what a restore into Vault, Nomad or Consul replaces, and the restore begins. Other restores do not need it.',
+        'The value of status.acknowledge, or of status.sending.acknowledge for Vault, Nomad and Consul. It says that you accept what the restore replaces, and the restore begins. Set it only when the restore asks for it.',
         63,
       ),
     ),
@@ -209,6 +209,12 @@ export const lineage = Type.Object(
             ),
           ),
           survivor: Type.Optional(text('The member whose data, all of them, the new data are made of.', 253)),
+          untouched: Type.Optional(
+            integer('The lineage whose data the members start with again, exactly as they left them.', {
+              minimum: 1,
+              maximum: 1_000_000,
+            }),
+          ),
           logEnd: Type.Optional(flag('Whether the members only say where their logs end, and do not start.')),
         },
         { description: 'What the members make the new data of.' },
@@ -232,6 +238,12 @@ const replacement = Type.Object(
         {
           lineage: integer('The number of the lineage.', { minimum: 1, maximum: 1_000_000 }),
           revision: count('The last revision of these data.'),
+          members: Type.Optional(
+            listOf(text('The name of a member.', 253), {
+              description: 'The members that had all of these data when clients were kept out.',
+              maxItems: 32,
+            }),
+          ),
         },
         { description: 'The data that the cluster held before. Each member keeps them on its disk until undoUntil.' },
       ),
@@ -322,6 +334,18 @@ export const restoreStatus = Type.Object(
         },
         { description: 'The data in the members of the cluster, which were compared with what was verified.' },
       ),
+    ),
+    orderedFor: Type.Optional(
+      Type.Object(
+        {
+          uid: text('The UID of the RaftCluster.', 64),
+          lineage: integer('The lineage of its data.', { minimum: 1, maximum: 1_000_000 }),
+        },
+        { description: 'The data that the cluster held when the operator first saw this restore.' },
+      ),
+    ),
+    acknowledge: Type.Optional(
+      text('The value for spec.acknowledge, if the restore may replace other data than its author meant.', 63),
     ),
     replacement: Type.Optional(replacement),
     sending: Type.Optional(sending),

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "608"
+    raftsman.dev/extent: "631"
 spec:
   group: raftsman.dev
   names:
@@ -2660,6 +2660,132 @@ spec:
                   format: int32
                   minimum: 2
                   maximum: 1000000
+                keptAside:
+                  description: The earlier data that members keep, oldest first. They delete all others when they next start.
+                  type: array
+                  maxItems: 1000
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - lineage
+                  items:
+                    description: Earlier data that the members keep on their volumes.
+                    type: object
+                    required:
+                      - lineage
+                      - since
+                    properties:
+                      lineage:
+                        description: The lineage of the data. Each member that had them keeps them in a folder before-N.
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 1000000
+                      lastLineage:
+                        description: The last lineage that this entry stands for, if there are several.
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 1000000
+                      revision:
+                        description: The last revision of the data.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      sizeBytes:
+                        description: The size of the data in bytes, on each volume that has them.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      since:
+                        description: The time when other data took their place.
+                        type: string
+                        format: date-time
+                      until:
+                        description: "Members keep the data until this time, and delete them when they next start. Absent: until a user confirms
+                          with the annotation raftsman.dev/confirmed."
+                        type: string
+                        format: date-time
+                      record:
+                        description: The RaftRestore or RaftRecovery that replaced the data, as Kind/name.
+                        type: string
+                        maxLength: 512
+                      uid:
+                        description: The UID of that object.
+                        type: string
+                        maxLength: 64
+                      members:
+                        description: The members whose copies have every acknowledged write. Only these can be restored.
+                        type: array
+                        maxItems: 32
+                        x-kubernetes-list-type: atomic
+                        items:
+                          type: string
+                          maxLength: 253
+                pastRestores:
+                  description: The last RaftRestores that replaced the data of this cluster, oldest first.
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A RaftRestore that replaced the data of this cluster.
+                    type: object
+                    required:
+                      - name
+                      - uid
+                      - time
+                      - source
+                      - lineage
+                      - from
+                    properties:
+                      name:
+                        description: The name of the RaftRestore.
+                        type: string
+                        maxLength: 253
+                      uid:
+                        description: The UID of the RaftRestore.
+                        type: string
+                        maxLength: 64
+                      time:
+                        description: The time when the restore ended.
+                        type: string
+                        format: date-time
+                      source:
+                        description: A hash of its spec.source.
+                        type: string
+                        maxLength: 64
+                      lineage:
+                        description: The lineage that it began.
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 1000000
+                      revision:
+                        description: The revision that it restored, in the history that it came from.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      from:
+                        description: The data that it replaced.
+                        type: object
+                        required:
+                          - lineage
+                          - revision
+                        properties:
+                          lineage:
+                            description: The lineage of the data.
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 1000000
+                          revision:
+                            description: The last revision of the data.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
                 term:
                   description: The current Raft term.
                   type: integer

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "80"
+    raftsman.dev/extent: "81"
 spec:
   group: raftsman.dev
   names:
@@ -402,6 +402,12 @@ spec:
                               description: The member whose data, all of them, the new data are made of.
                               type: string
                               maxLength: 253
+                            untouched:
+                              description: The lineage whose data the members start with again, exactly as they left them.
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 1000000
                             logEnd:
                               description: Whether the members only say where their logs end, and do not start.
                               type: boolean

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "604"
+    raftsman.dev/extent: "611"
 spec:
   group: raftsman.dev
   names:
@@ -242,8 +242,8 @@ spec:
                           enum:
                             - true
                     undoOf:
-                      description: The last RaftRestore that replaced the data of the same cluster. The cluster gets back the data that it had
-                        before, from its own volumes.
+                      description: A RaftRestore that replaced the data of the same cluster. It does not have to exist any longer. The cluster
+                        gets back the data that it had before, from its own volumes.
                       type: string
                       minLength: 1
                       maxLength: 63
@@ -2563,8 +2563,9 @@ spec:
                           minimum: 1
                           maximum: 8760
                 acknowledge:
-                  description: The value of status.sending.acknowledge. It says that you accept what a restore into Vault, Nomad or Consul
-                    replaces, and the restore begins. Other restores do not need it.
+                  description: The value of status.acknowledge, or of status.sending.acknowledge for Vault, Nomad and Consul. It says that
+                    you accept what the restore replaces, and the restore begins. Set it only when the restore asks for
+                    it.
                   type: string
                   maxLength: 63
             status:
@@ -2838,6 +2839,27 @@ spec:
                       description: The hash of the data in each member at that revision.
                       type: string
                       maxLength: 128
+                orderedFor:
+                  description: The data that the cluster held when the operator first saw this restore.
+                  type: object
+                  required:
+                    - uid
+                    - lineage
+                  properties:
+                    uid:
+                      description: The UID of the RaftCluster.
+                      type: string
+                      maxLength: 64
+                    lineage:
+                      description: The lineage of its data.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 1000000
+                acknowledge:
+                  description: The value for spec.acknowledge, if the restore may replace other data than its author meant.
+                  type: string
+                  maxLength: 63
                 replacement:
                   description: The progress of a restore that replaces the data of an existing cluster.
                   type: object
@@ -2937,6 +2959,12 @@ spec:
                               description: The member whose data, all of them, the new data are made of.
                               type: string
                               maxLength: 253
+                            untouched:
+                              description: The lineage whose data the members start with again, exactly as they left them.
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 1000000
                             logEnd:
                               description: Whether the members only say where their logs end, and do not start.
                               type: boolean
@@ -2959,6 +2987,14 @@ spec:
                           format: int64
                           minimum: 0
                           maximum: 9007199254740991
+                        members:
+                          description: The members that had all of these data when clients were kept out.
+                          type: array
+                          maxItems: 32
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: string
+                            maxLength: 253
                     expectedHash:
                       description: The hash that the members must report for the restored data, as etcd computes it.
                       type: integer
