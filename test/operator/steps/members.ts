@@ -15,6 +15,7 @@ const STARTS_MS = 2_000;
 const FIRST = 'all';
 /** The revision that is restored, and the hash of its data. */
 const [OLD, OLD_HASH] = [700, 5];
+const ARCHIVED = { data: 'archived', revision: undefined };
 
 export class Members {
   /** The data that clients met, in order. */
@@ -96,6 +97,7 @@ export class Members {
     const views = {
       restores: { get: (key: string) => this.#server.one<RaftRestore>('RaftRestore', key.split('/').at(-1)!) },
     } as never;
+    if (cluster.status.operation.holder?.startsWith('RaftRecovery/')) return;
     const { operation: _, ...free } = cluster.status;
     if (holderEnded(cluster, views)) return void this.#server.tell(cluster, free);
     const { lineage } = replacementOf(cluster, views) ?? {};
@@ -108,7 +110,7 @@ export class Members {
   }
 
   #take({ number, revision = 0, origin }: NonNullable<Replacement['lineage']>): void {
-    const { data, revision: last } = this.#folders.get(origin!.aside!)!;
+    const { data, revision: last } = origin!.archive ? ARCHIVED : this.#folders.get(origin!.aside!)!;
     const isWhole = origin!.until === last;
     this.#folders.set(number, { data: isWhole ? data : `${data} until ${origin!.until}`, revision });
     this.#lineage = number;

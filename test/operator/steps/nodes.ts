@@ -35,6 +35,8 @@ export class Nodes {
   readonly buckets = new Map<string, Map<string, ArchiveResult>>();
   /** The keys of all written archives, in order. */
   readonly written: string[] = [];
+  /** The outcomes of Jobs by their names, in place of their work. */
+  readonly outcomes = new Map<string, Outcome>();
   readonly members: Members;
   readonly #server: ApiServer;
   readonly #clock: ManualClock;
@@ -88,7 +90,7 @@ export class Nodes {
       this.#server.tell(pod, { phase: 'Running', podIP: '10.0.0.9' });
       this.#clock.after(WORKS_MS, () => {
         if (!this.#isThere(job)) return;
-        const outcome = this.#work(template.spec.containers[0]);
+        const outcome = this.outcomes.get(job.metadata.name) ?? this.#work(template.spec.containers[0]);
         this.#clock.after(ENDS_MS, () => this.#end(job, pod, outcome));
       });
     });

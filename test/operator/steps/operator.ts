@@ -1,11 +1,14 @@
 /** The operator's controllers of archives, with an API server in memory. They end at a given write. */
+import type { ExternalCluster } from '../../../src/api/cluster.ts';
 import { fleetPolicyController } from '../../../src/backups/policy/fleet-controller.ts';
 import { snapshotPolicyController } from '../../../src/backups/policy/snapshot-policy.ts';
+import { type Polled, recoveryController } from '../../../src/backups/recovery/recovery-controller.ts';
 import { restoreController } from '../../../src/backups/restore/restore-controller.ts';
 import { snapshotController } from '../../../src/backups/snapshot/snapshot-controller.ts';
 import { createViews, type Dependencies } from '../../../src/controllers/dependencies.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import { createApplier } from '../../../src/kube/apply.ts';
+import type { EventRecorder } from '../../../src/kube/contract.ts';
 import type { KubeObject, Live, ResourceType } from '../../../src/kube/objects.ts';
 import { createLog } from '../../../src/log.ts';
 import { createCache, type FilledCache } from '../../../src/runtime/cache.ts';
@@ -29,6 +32,9 @@ export interface OperatorOptions {
   /** The operator ends after so many writes, before the next one reaches the server. */
   readonly writes?: number | undefined;
   readonly ended?: () => void;
+  readonly events?: Pick<EventRecorder, 'record'>;
+  /** What the controller of clusters would know of the members. Recoveries run only with it. */
+  readonly polled?: Polled | undefined;
 }
 
 export class Operator {
@@ -41,6 +47,7 @@ export class Operator {
 
   constructor(options: OperatorOptions) {
     const { server, clock, engine, operatorNamespace, writes = Number.POSITIVE_INFINITY, ended = () => {} } = options;
+    const { events, polled } = options;
     const { signal } = this.#stop;
     const log = createLog({ write: () => {} });
     const caches = new Map<string, FilledCache<KubeObject>>();
@@ -91,12 +98,13 @@ export class Operator {
     };
     const client = server.client(write, isAlive);
     const deps: Dependencies = {
-      ...fakeDependencies({ clock, engine, settings: { ...settings, operatorNamespace } as never }),
+      ...fakeDependencies({ clock, engine, events, settings: { ...settings, operatorNamespace } as never }),
       client,
       applier: createApplier(client),
       manager: manager as Manager,
       views: createViews(manager as Manager, clock),
       fetchProgress: async () => '{"phase":"Saving","bytes":1}',
+      external: { urls: ({ spec }: ExternalCluster) => spec.external.endpoints } as unknown as Dependencies['external'],
     };
     const add = <T extends KubeObject>(definition: ControllerDefinition<T>): void => {
       const watched = (definition.watches ?? []).map((watch) => ({ watch, cache: cache(watch.kind, watch.selector) }));
@@ -111,6 +119,11 @@ export class Operator {
     add(fleetPolicyController(deps));
     add(restores.definition);
     this.#ends.push(snapshots.close, restores.close);
+    if (polled) {
+      const recoveries = recoveryController(deps, polled);
+      add(recoveries.definition);
+      this.#ends.push(recoveries.close);
+    }
     for (const controller of controllers.values()) void controller.run(signal, signal);
   }
 
