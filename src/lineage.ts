@@ -22,6 +22,11 @@ export type LineageOrigin =
   | { readonly archive: { readonly key: string; readonly checksum?: string }; readonly until?: number }
   /** All that this member has, whether or not it was committed: a majority of its cluster is lost. `members` names it alone. */
   | { readonly survivor: string }
+  /**
+   * The member's own data of lineage `untouched` as they are: with their ids, their log and their alarms. Nothing is copied, so this needs no
+   * room and no store. Every member that has these data takes them, however late it starts: `members` and `revision` are absent.
+   */
+  | { readonly untouched: number }
   /** Nothing yet. Each of `members` says where its log ends, so that the operator can choose the survivor, and no member starts. */
   | { readonly logEnd: true };
 
@@ -29,6 +34,24 @@ export type LineageOrigin =
 export const lineageVariable = 'RAFTSMAN_LINEAGE';
 /** The variable that tells a member until when it keeps the data of older lineages, as RFC 3339. */
 export const keepAsideVariable = 'RAFTSMAN_KEEP_ASIDE_UNTIL';
+/** The variable that tells a member which data of older lineages it keeps: a `KeepAside` as JSON. With it, the time above has no effect. */
+export const keepAsideListVariable = 'RAFTSMAN_KEEP_ASIDE';
+
+/**
+ * A member deletes the data of each lineage below `below` that is not in `keep`. So a record that is out of date never deletes data that were
+ * put aside after it was written.
+ */
+export interface KeepAside {
+  readonly below: number;
+  readonly keep: readonly number[];
+}
+
+/** Undefined if the text is no such record. */
+export function keepAsideFrom(text: string): KeepAside | undefined {
+  const { below, keep } = objectIn(text);
+  const isList = Array.isArray(keep) && keep.every((each) => isCount(each, 1));
+  return isCount(below, 0) && isList ? { below, keep } : undefined;
+}
 
 /**
  * The id that no member has, for the alarm `CORRUPT`: between two lineages it keeps clients from writing. Real damage names a member. It is
@@ -47,9 +70,10 @@ export function lineageFrom(text: string): Lineage | undefined {
 }
 
 function originFrom(value: unknown): LineageOrigin | undefined {
-  const { aside, until, archive, survivor, logEnd } = fieldsOf(value);
+  const { aside, until, archive, survivor, untouched, logEnd } = fieldsOf(value);
   if (isText(survivor)) return { survivor };
   if (logEnd === true) return { logEnd };
+  if (isCount(untouched, 1)) return { untouched };
   if (isCount(aside, 1)) return isRevision(until) ? { aside, until } : undefined;
   const { key, checksum } = fieldsOf(archive);
   if (!isText(key) || !isOptional(checksum, isText) || !isOptional(until, isRevision)) return undefined;
@@ -92,6 +116,59 @@ export function wordsIn(log: string | undefined): LastWords | undefined {
   // Other words come before these: why the member ended.
   const old = /\bThe data of lineage (\d+) end at revision (\d+) and stay on the disk$/.exec(last);
   return old ? { old: { lineage: Number(old[1]), revision: Number(old[2]) } } : undefined;
+}
+
+/** What a member's volume holds. Sizes are the bytes that files take on the volume. */
+export interface VolumeReport {
+  readonly freeBytes: number;
+  /** The size of the present data. */
+  readonly presentBytes: number;
+  /** The data of earlier lineages, one entry for each. */
+  readonly aside: readonly { readonly lineage: number; readonly bytes: number }[];
+  /** Present if the member has made its present data out of its own earlier ones. */
+  readonly begunWith?: BegunWith;
+}
+
+/** The users that a member's data had before the member first ran on them. Members that begin a lineage together must agree in this. */
+export interface BegunWith {
+  /** The lineage that began. */
+  readonly lineage: number;
+  /** It grows with each change of a user or a role. */
+  readonly authRevision: number;
+  readonly usersOn: boolean;
+}
+
+const volumeLabel = 'VOLUME: ';
+/** A termination message holds 4096 bytes. */
+const mostAside = 64;
+
+/** One line, which `volumeReportIn` reads. It goes before any last words, since `wordsIn` reads the last line. */
+export const describeVolume = (report: VolumeReport): string =>
+  volumeLabel + JSON.stringify({ ...report, aside: report.aside.slice(-mostAside) });
+
+/** The report in a container's termination message. Undefined if there is none that this version understands. */
+export function volumeReportIn(message: string | undefined): VolumeReport | undefined {
+  const line = message?.split('\n').findLast((each) => each.startsWith(volumeLabel));
+  return line === undefined ? undefined : volumeReportFrom(line.slice(volumeLabel.length));
+}
+
+/** Reads a report as JSON. Fields that this version does not know do not matter. */
+export function volumeReportFrom(text: string): VolumeReport | undefined {
+  const { freeBytes, presentBytes, aside: listed, begunWith: begun } = objectIn(text);
+  if (!isCount(freeBytes, 0) || !isCount(presentBytes, 0) || !Array.isArray(listed)) return undefined;
+  const aside = listed
+    .map(fieldsOf)
+    .flatMap(({ lineage, bytes }) => (isCount(lineage, 1) && isCount(bytes, 0) ? [{ lineage, bytes }] : []));
+  if (aside.length < listed.length) return undefined;
+  if (begun === undefined) return { freeBytes, presentBytes, aside };
+  const begunWith = begunWithFrom(begun);
+  return begunWith && { freeBytes, presentBytes, aside, begunWith };
+}
+
+export function begunWithFrom(value: unknown): BegunWith | undefined {
+  const { lineage, authRevision, usersOn } = fieldsOf(value);
+  const isWhole = isCount(lineage, 2) && isCount(authRevision, 0) && typeof usersOn === 'boolean';
+  return isWhole ? { lineage, authRevision, usersOn } : undefined;
 }
 
 /** The lineage that a member's environment names; undefined: the first. Throws if this version does not understand it. */

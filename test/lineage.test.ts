@@ -1,11 +1,16 @@
 import { describe, expect, test } from '@jest/globals';
+import fc from 'fast-check';
 import {
+  describeVolume,
+  keepAsideFrom,
   type LastWords,
   type Lineage,
   lineageFrom,
   raisedAbove,
   survivorRevision,
   tokenOf,
+  type VolumeReport,
+  volumeReportIn,
   wordsIn,
   wordsOf,
 } from '../src/lineage.ts';
@@ -21,6 +26,7 @@ describe('the record of a lineage', () => {
     ['that begins with an archive', { number: 2, revision: 1_000_000_007, members: ['demo-0'], origin: { archive } }],
     ['that begins with an earlier state of an archive', { number: 2, origin: { archive, until: 5 } }],
     ['that begins with all that one member has', { number: 4, members: ['demo-1'], origin: { survivor: 'demo-1' } }],
+    ['that takes earlier data as they are', { number: 3, origin: { untouched: 1 } }],
     ['before which members say where their logs end', { number: 3, members: ['demo-1'], origin: { logEnd: true } }],
   ])('%s is read as it was written, without fields that a later version adds', (_, lineage) => {
     expect(lineageFrom(JSON.stringify({ ...lineage, mood: 'good' }))).toEqual(lineage);
@@ -39,6 +45,7 @@ describe('the record of a lineage', () => {
     '{"number":2,"origin":{"moment":7}}',
     '{"number":2,"origin":{"aside":1}}',
     '{"number":2,"origin":{"archive":{}}}',
+    '{"number":2,"origin":{"untouched":0}}',
     '{"number":2,"origin":null}',
   ])('%s is refused by this version', (text) => {
     expect(lineageFrom(text)).toBeUndefined();
@@ -49,6 +56,61 @@ describe('the record of a lineage', () => {
       'prod/demo/uid',
       'prod/demo/uid/3',
     ]);
+  });
+});
+
+describe('the record of what members keep aside', () => {
+  test('is read as it was written', () => {
+    expect(keepAsideFrom('{"below":5,"keep":[2,4],"mood":"good"}')).toEqual({ below: 5, keep: [2, 4] });
+  });
+
+  test.each(['', '{}', '{"below":5}', '{"keep":[]}', '{"below":"5","keep":[]}', '{"below":5,"keep":["2"]}'])(
+    '%s is refused, so that it deletes nothing',
+    (text) => {
+      expect(keepAsideFrom(text)).toBeUndefined();
+    },
+  );
+});
+
+describe('the report of a volume', () => {
+  const count = fc.maxSafeNat();
+  const lineage = fc.integer({ min: 2, max: 1_000_000 });
+  const reports: fc.Arbitrary<VolumeReport> = fc.record(
+    {
+      freeBytes: count,
+      presentBytes: count,
+      aside: fc.array(fc.record({ lineage, bytes: count }), { maxLength: 64, size: 'max' }),
+      begunWith: fc.record({ lineage, authRevision: count, usersOn: fc.boolean() }),
+    },
+    { requiredKeys: ['freeBytes', 'presentBytes', 'aside'] },
+  );
+  const old = { lineage: 2, revision: 812_540 };
+
+  test('fits into a termination message with the words about old data, and both are read from it', () => {
+    const isRead = fc.property(reports, (report) => {
+      const message = `${describeVolume(report)}\n${wordsOf({ old })}\n`;
+      expect(message.length).toBeLessThanOrEqual(4096);
+      expect([volumeReportIn(message), wordsIn(message)]).toEqual([report, { old }]);
+    });
+    fc.assert(isRead, { seed: 1 });
+  });
+
+  test('that is cut off is no report', () => {
+    const isRefused = fc.property(reports, fc.nat(), (report, at) => {
+      const line = describeVolume(report);
+      expect(volumeReportIn(line.slice(0, at % line.length))).toBeUndefined();
+    });
+    fc.assert(isRefused, { seed: 2 });
+  });
+
+  test.each([
+    undefined,
+    wordsOf({ old }),
+    'VOLUME: {"freeBytes":-1,"presentBytes":0,"aside":[]}',
+    'VOLUME: {"freeBytes":1,"presentBytes":0,"aside":[{"lineage":1}]}',
+    'VOLUME: {"freeBytes":1,"presentBytes":0,"aside":[],"begunWith":{"lineage":2}}',
+  ])('is not in %s', (message) => {
+    expect(volumeReportIn(message)).toBeUndefined();
   });
 });
 

@@ -5,6 +5,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import type { EngineType } from '../api/engine.ts';
 import type { HeldFacts } from '../archive/held.ts';
+import type { VolumeReport } from '../lineage.ts';
 
 /**
  * The user name of the operator and its Jobs where members have users: the common name of their certificate. All clusters have the same, so
@@ -257,6 +258,11 @@ export interface Engine {
    * `compactRevision`. Takes less than a fingerprint, which says nothing about the history.
    */
   recordsHash(endpoint: Endpoint, revision: number, options?: CallOptions): Promise<RecordsHash>;
+  /**
+   * What this member's volume holds now. Undefined from a member that is too old to say it. Absent where an init container reports it
+   * instead: see `volumeReportIn`.
+   */
+  volume?(endpoint: Endpoint, options?: CallOptions): Promise<VolumeReport | undefined>;
   /** The fingerprint of this member, at `revision` or at its present one. */
   fingerprint(endpoint: Endpoint, revision?: number, options?: CallOptions): Promise<Fingerprint>;
   /** From the first endpoint that answers. */

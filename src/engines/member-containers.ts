@@ -1,7 +1,7 @@
 /** What the containers of members have in common, whatever the engine. Pure. */
 import { inBase64 } from '../archive/checksum.ts';
 import { encodeTimes } from '../archive/revision-times.ts';
-import { keepAsideVariable, lineageVariable } from '../lineage.ts';
+import { keepAsideListVariable, keepAsideVariable, lineageVariable } from '../lineage.ts';
 import type { EngineProfile, Json, MemberInput } from './profile.ts';
 
 export const memberContainer = 'member';
@@ -16,7 +16,7 @@ export const podName: Json = {
 };
 
 /** A value of the cluster's ConfigMap, read whenever a container starts. `optional`: the variable is absent where the value is. */
-export function fromConfig(name: string, config: string, key: string, optional?: true): Json {
+export function fromConfig(name: string, config: string, key: string, optional?: true) {
   return { name, valueFrom: { configMapKeyRef: { name: config, key, ...(optional && { optional }) } } };
 }
 
@@ -76,7 +76,12 @@ export const keyFlag = (key: string): string => literal(`--key=${key}`);
 export const literal = (argument: string): string => argument.replaceAll('$(', () => '$$(');
 
 /** The variables that tell a container which history the member's data have to be of. Members of the first lineage have none. */
-export function lineageEnv({ lineage, config }: Pick<MemberInput, 'lineage' | 'config'>): Json[] {
+export const lineageEnv = (input: LineageInput): Json[] => [...hashedLineageEnv(input), ...keepAsideEnv(input)];
+
+type LineageInput = Pick<MemberInput, 'lineage' | 'config'>;
+
+/** Those of them that count for the hash of a member's own container. One more would replace members that run. */
+export function hashedLineageEnv({ lineage, config }: LineageInput): Json[] {
   if (lineage === undefined) return [];
   return [
     { name: lineageVariable, value: literal(JSON.stringify(lineage)) },
@@ -84,8 +89,14 @@ export function lineageEnv({ lineage, config }: Pick<MemberInput, 'lineage' | 'c
   ];
 }
 
-/** The key of the cluster's ConfigMap for `keepAsideUntil`. */
+/** The others: see `MemberParts.late`. */
+export function keepAsideEnv({ lineage, config }: LineageInput): (Json & { readonly name: string })[] {
+  return lineage === undefined ? [] : [fromConfig(keepAsideListVariable, config, keepAsideListKey, true)];
+}
+
+/** The keys of the cluster's ConfigMap for `keepAsideUntil` and `keepAside`. */
 export const keepAsideKey = 'keep-aside-until';
+export const keepAsideListKey = 'keep-aside';
 
 /** The port at which an init container tells how much of the archive it has fetched. */
 export const progress = { name: 'progress', containerPort: progressPort, protocol: 'TCP' } as const;

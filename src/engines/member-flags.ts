@@ -1,6 +1,6 @@
 /** The flags and variables that tell members of both engines who and where they are. Both engines use etcd's names. Pure. */
-import { lineageFrom, tokenOf } from '../lineage.ts';
-import { keepAsideKey } from './member-containers.ts';
+import { keepAsideFrom, lineageFrom, tokenOf } from '../lineage.ts';
+import { keepAsideKey, keepAsideListKey } from './member-containers.ts';
 import type { ClusterConfig, EngineProfile, Json, MemberInput } from './profile.ts';
 
 export const ports = { client: 2379, peer: 2380, metrics: 2381 } as const;
@@ -56,6 +56,7 @@ export function writeConfig({
   secured,
   lineage,
   keepAsideUntil,
+  keepAside,
 }: ClusterConfig): Readonly<Record<string, string>> {
   const scheme = secured ? 'https' : 'http';
   return {
@@ -66,6 +67,7 @@ export function writeConfig({
     formed: String(formed),
     ...(lineage === undefined ? {} : { lineage: JSON.stringify(lineage) }),
     ...(keepAsideUntil === undefined ? {} : { [keepAsideKey]: keepAsideUntil }),
+    ...(keepAside === undefined ? {} : { [keepAsideListKey]: JSON.stringify(keepAside) }),
   };
 }
 
@@ -76,6 +78,7 @@ export function readConfig(data: Readonly<Record<string, string>>): ReturnType<E
     members: members?.split(',').map((each) => each.split('=')[0] ?? ''),
     lineage: lineageFrom(data['lineage'] ?? ''),
     keepAsideUntil: data[keepAsideKey],
+    keepAside: keepAsideFrom(data[keepAsideListKey] ?? ''),
   };
 }
 

@@ -1,6 +1,6 @@
 /** What the members of one engine run, as pure functions: no connection, no clock, no request. */
 import type { EngineType, RaftClusterSpec } from '../api/cluster.ts';
-import type { Lineage } from '../lineage.ts';
+import type { KeepAside, Lineage } from '../lineage.ts';
 
 /** A piece of a Kubernetes object. */
 export type Json = Readonly<Record<string, unknown>>;
@@ -67,6 +67,8 @@ export interface ClusterConfig {
   readonly lineage?: Lineage;
   /** From then on, members delete the data of earlier lineages when they start. RFC 3339. Absent: they keep them. */
   readonly keepAsideUntil?: string;
+  /** Which of these data members keep. Members that know this record ignore `keepAsideUntil`. */
+  readonly keepAside?: KeepAside;
 }
 
 /** Parts of a member's pod template. */
@@ -158,6 +160,7 @@ export interface EngineProfile {
     /** Absent if there is none, or none that this version understands. */
     readonly lineage?: Lineage;
     readonly keepAsideUntil?: string;
+    readonly keepAside?: KeepAside;
   };
   /** Whether running members reload the CAs that they trust. Members of every engine reload their own certificates. */
   readonly reloadsTrust: boolean;
@@ -173,6 +176,11 @@ export interface EngineProfile {
   maxLearners(version: string): number;
   /** The size of a member that its quota limits. */
   readonly quotaBounds: 'sizeBytes' | 'sizeInUseBytes';
+  /**
+   * The free bytes that a member's volume needs to make and start the data of a new lineage. `sizeBytes`: the size of the state that they are
+   * made of, as `MemberStatus.sizeBytes` or an archive's facts give it.
+   */
+  roomToRenew(sizeBytes: number, fromArchive: boolean): number;
   /** The revision at which a restored cluster holds exactly the archive's data. `archive`: the archive's own revision. */
   restoredRevision(archive: number): number;
   /**

@@ -59,7 +59,10 @@ describe.each<[string, EngineProfile, 'Embedded' | 'Etcd']>([
     expect(wantedLineage({ RAFTSMAN_LINEAGE: value })).toEqual(lineage);
     if (type === 'Embedded') return;
     const preparing = whatIsMore(told as unknown as Container, before.initContainers[0] as unknown as Container);
-    expect(preparing).toEqual({ args: ['--token=prod/c/uid/3'], env: ['RAFTSMAN_INITIAL_CLUSTER', ...variables] });
+    expect(preparing).toEqual({
+      args: ['--token=prod/c/uid/3'],
+      env: ['RAFTSMAN_INITIAL_CLUSTER', ...variables, 'RAFTSMAN_KEEP_ASIDE'],
+    });
   });
 
   test('fetch the archive that a lineage begins with although they have data', () => {
@@ -68,6 +71,18 @@ describe.each<[string, EngineProfile, 'Embedded' | 'Etcd']>([
     expect(args).toContain('--key=a$$(b)');
     expect(args.join(' ')).not.toContain('--unless-exists');
     expect(env.map(({ name }) => name)).toEqual(expect.arrayContaining(['POD_NAME', ...variables]));
+  });
+
+  test('are told which replaced data they keep, by a variable that replaces no member', () => {
+    const { container, late, initContainers } = profile.member(inputOf(type, { lineage }));
+    const reference = { name: 'c-config', key: 'keep-aside', optional: true };
+    const variable = { name: 'RAFTSMAN_KEEP_ASIDE', valueFrom: { configMapKeyRef: reference } };
+    expect(container['env']).not.toContainEqual(variable);
+    expect(type === 'Embedded' ? late.env : initContainers[0]!['env']).toContainEqual(variable);
+    const keepAside = { below: 4, keep: [1, 3] };
+    const data = profile.writeConfig({ formed: true, members: [], joining: [], secured: false, keepAside });
+    expect(data['keep-aside']).toBe('{"below":4,"keep":[1,3]}');
+    expect(profile.readConfig(data).keepAside).toEqual(keepAside);
   });
 
   test('read it from the cluster’s ConfigMap, with the time until which replaced data are kept', () => {

@@ -7,7 +7,8 @@ import {
   extraFlags,
   fetching,
   fromConfig,
-  lineageEnv,
+  hashedLineageEnv,
+  keepAsideEnv,
   memberContainer,
   podName,
   serving,
@@ -85,6 +86,7 @@ export const embeddedProfile: EngineProfile = {
   writeConfig,
   readConfig,
   quotaBounds: 'sizeInUseBytes',
+  roomToRenew: (sizeBytes, fromArchive) => (fromArchive ? 3 : 2) * sizeBytes + (64 << 20),
   restoredRevision,
   raisedHash: (records) => records,
   maxLearners: () => 2,
@@ -114,11 +116,11 @@ function member(input: MemberInput): MemberParts {
         fromConfig('RAFTSMAN_INITIAL_CLUSTER_STATE', config, 'initial-cluster-state'),
         // The log is written on these threads. Node's usual 4 are enough, but a changed template would replace every member.
         { name: 'UV_THREADPOOL_SIZE', value: '8' },
-        ...lineageEnv(input),
+        ...hashedLineageEnv(input),
       ],
       ...serving(input, ports, { periodSeconds: 1, failureThreshold: 3 }, 60),
     },
-    late: { args: peerHostFlags(input) },
+    late: { args: peerHostFlags(input), env: keepAsideEnv(input) },
     initContainers: [],
     restore: input.archive && {
       args: [

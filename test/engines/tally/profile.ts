@@ -58,6 +58,7 @@ export const tallyProfile: EngineProfile = {
   appliesLogFirst: false,
   maxLearners: () => 1,
   quotaBounds: 'sizeBytes',
+  roomToRenew: (sizeBytes) => sizeBytes,
   restoredRevision: (archive) => archive,
   raisedHash: (records) => records,
   crash: (message = '') => ({ text: message, verdict: message.includes('ballots are gone') ? 'lost' : undefined }),
