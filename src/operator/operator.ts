@@ -8,8 +8,6 @@ import { compactionPolicyController } from '../backups/policy/compaction-policy.
 import { fleetPolicyController } from '../backups/policy/fleet-controller.ts';
 import { snapshotPolicyController } from '../backups/policy/snapshot-policy.ts';
 import { proofController } from '../backups/proof/proof-controller.ts';
-import { recoveryController } from '../backups/recovery/recovery-controller.ts';
-import { restoreController } from '../backups/restore/restore-controller.ts';
 import { snapshotController } from '../backups/snapshot/snapshot-controller.ts';
 import { storeController } from '../backups/store/store-controller.ts';
 import type { StoreSecrets } from '../backups/store/store-credentials.ts';
@@ -37,6 +35,8 @@ import { secrets } from '../kube/kinds.ts';
 import { type KubeObject, keyOf } from '../kube/objects.ts';
 import { createLog, type Log } from '../log.ts';
 import { openPage, type Page, type PageSettings } from '../page/page.ts';
+import { recoveryController } from '../restores/recovery/recovery-controller.ts';
+import { restoreController } from '../restores/restore-controller.ts';
 import { type Clock, systemClock } from '../runtime/clock.ts';
 import { createManager, type StartedManager } from '../runtime/manager.ts';
 import { NamespaceGate } from '../runtime/namespace-gate.ts';

@@ -117,7 +117,7 @@ async function secondsOfEtcdutl(endpoint: string): Promise<number> {
   }
 }
 
-/** The steps of a RaftRestore from the moment when it begins to keep clients out (`backups/restore/replacing-data.ts`). */
+/** The steps of a RaftRestore from the moment when it begins to keep clients out (`restores/in-place/replacing-data.ts`). */
 async function replace(
   { engine, endpoints, renew }: Members,
   writer: Writer,

@@ -132,7 +132,7 @@ export const checkers: Readonly<Record<CheckerName, (folder: string, mutant: Mut
   snapshots: (folder) => tests('snapshots', folder, ['snapshot-crash.test', 'snapshots-fuzz.test', 'recover.test']),
   leases: (folder) => tests('leases', folder, ['lessor.test']),
   watches: (folder) => tests('watches', folder, ['watch/history.test', 'watch/watches.test']),
-  recovery: (folder) => tests('recovery', folder, ['backups/recovery/', 'lineage-folders.test']),
+  recovery: (folder) => tests('recovery', folder, ['restores/recovery/', 'lineage-folders.test']),
   cluster: (folder, { shows }) => {
     const program = ['test/sim/sim.ts', '--source', join(folder, 'src'), '--no-shrink', '--processes', '1'];
     return seeds('cluster', 2000, shows ?? /./, (from, count) =>

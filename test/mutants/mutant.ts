@@ -69,7 +69,7 @@ export default { ...config.projects[0], testTimeout: config.testTimeout, rootDir
 const tests = [
   ...['test/raft', 'test/storage', 'test/mvcc', 'test/etcd/single.ts'],
   ...['test/node/serve/lease', 'test/node/manual-clock.ts', 'test/node/serve/watch'],
-  ...['test/backups/recovery', 'test/controllers/objects.ts', 'test/soak/random.ts'],
+  ...['test/restores/recovery', 'test/controllers/objects.ts', 'test/soak/random.ts'],
 ];
 
 export interface Copy {

@@ -23,7 +23,7 @@ export const recovery: readonly Mutant[] = [
     source: 'thesis §3.6.1',
     changes: [
       {
-        file: 'backups/recovery/recovering.ts',
+        file: 'restores/recovery/recovering.ts',
         from: 'b.lineage - a.lineage || b.term - a.term || b.index - a.index',
         to: 'b.index - a.index',
       },
@@ -36,7 +36,7 @@ export const recovery: readonly Mutant[] = [
     source: 'docs/recovery.md',
     changes: [
       {
-        file: 'backups/recovery/recovery-plan.ts',
+        file: 'restores/recovery/recovery-plan.ts',
         from: 'if (recovery.spec.acknowledge !== acknowledgementFor(cluster, left)) return undefined;',
         to: 'if (recovery.spec.acknowledge === undefined) return undefined;',
       },

@@ -1,6 +1,6 @@
 /**
  * An earlier state takes the place of the cluster's data, and is mostly undone again, in the steps of a RaftRestore
- * (`backups/restore/replacing-data.ts`). Faults go on meanwhile. For the histories it is a known change of state: all groups are read for the
+ * (`restores/in-place/replacing-data.ts`). Faults go on meanwhile. For the histories it is a known change of state: all groups are read for the
  * last time while clients are kept out, and the cluster then has the contents that they had at the chosen revision.
  */
 import { setTimeout as delay } from 'node:timers/promises';

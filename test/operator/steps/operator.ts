@@ -2,8 +2,6 @@
 import type { ExternalCluster } from '../../../src/api/cluster.ts';
 import { fleetPolicyController } from '../../../src/backups/policy/fleet-controller.ts';
 import { snapshotPolicyController } from '../../../src/backups/policy/snapshot-policy.ts';
-import { type Polled, recoveryController } from '../../../src/backups/recovery/recovery-controller.ts';
-import { restoreController } from '../../../src/backups/restore/restore-controller.ts';
 import { snapshotController } from '../../../src/backups/snapshot/snapshot-controller.ts';
 import { createViews, type Dependencies } from '../../../src/controllers/dependencies.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
@@ -11,6 +9,8 @@ import { createApplier } from '../../../src/kube/apply.ts';
 import type { EventRecorder } from '../../../src/kube/contract.ts';
 import type { KubeObject, Live, ResourceType } from '../../../src/kube/objects.ts';
 import { createLog } from '../../../src/log.ts';
+import { type Polled, recoveryController } from '../../../src/restores/recovery/recovery-controller.ts';
+import { restoreController } from '../../../src/restores/restore-controller.ts';
 import { createCache, type FilledCache } from '../../../src/runtime/cache.ts';
 import { type Controller, createController } from '../../../src/runtime/controller.ts';
 import { createMetrics } from '../../../src/runtime/metrics.ts';

@@ -1,0 +1,310 @@
+/**
+ * A restore into a running Vault, Nomad or Consul, whose servers apply the archive themselves. A Job first compares it with what they have,
+ * and nothing changes until a user has accepted that. Then a snapshot of the present data is taken, the archive is sent once, and the data are
+ * compared again. Each step is in the status before it is taken. Pure.
+ */
+
+import type { ExternalCluster } from '../../api/cluster.ts';
+import { findCondition, isTrue, timestamp } from '../../api/conditions.ts';
+import type { Product } from '../../api/external.ts';
+import { type Sending, targetName } from '../../api/restore.ts';
+import { cureOf, currentJob, expiries, remedy } from '../../controllers/job-state.ts';
+import { TEMPLATE } from '../../controllers/labels.ts';
+import { holderName } from '../../controllers/lock.ts';
+import { jobNames } from '../../controllers/names.ts';
+import { storeFor } from '../../controllers/store-readiness.ts';
+import { entries } from '../../controllers/units.ts';
+import { type ArchiveResult, type Comparison, NOT_SENT } from '../../jobs/result.ts';
+import type { Live, Manifest } from '../../kube/objects.ts';
+import { inShort, note } from '../../runtime/event-words.ts';
+import { hashOf } from '../../runtime/manifests.ts';
+import { retryDelay } from '../../runtime/retry.ts';
+import { reading, safetyName, saving } from '../in-place/in-place-plan.ts';
+import { ends, restoreStatus, runs, waits } from '../restore-status.ts';
+import type { RestoreAction, RestoreObserved, RestorePlan } from '../restore-types.ts';
+import { serversJob } from '../source/source-jobs.ts';
+
+const RECHECK_MS = 1_000;
+/** A user who has just unsealed Vault, or fixed a policy, waits for the next try. */
+const MOST_WAIT_MS = 60_000;
+/** Until it has a leader of its own, a restored Vault turns to the leader that the archive names, and believes that one's list of members. */
+const KEEP_APART =
+  'If the servers that wrote it still run, first block the way from these servers to their cluster port (8201). Otherwise Vault can mark these servers as removed, and then no key unseals them';
+
+interface Into extends RestoreObserved {
+  readonly product: Product;
+  readonly cluster: Live<ExternalCluster>;
+}
+
+/** `product`: undefined if the RaftCluster was deleted meanwhile. */
+export function restoringProduct(observed: RestoreObserved, product: Product | undefined, now: Date): RestorePlan {
+  const { restore, target } = observed;
+  const isHeld = target?.status?.operation?.holder === holderName(restore);
+  const plan =
+    product && target && target.metadata.deletionTimestamp === undefined
+      ? next({ ...observed, product, cluster: target as unknown as Live<ExternalCluster> }, now)
+      : ends(observed, 'Failed', `RaftCluster "${targetName(restore)}" was deleted. ${sofar(observed)}`, now);
+  const hasEnded = plan.actions.some((one) => one.kind === 'status' && one.status.completionTime !== undefined);
+  return isHeld && hasEnded ? { actions: [...plan.actions, { kind: 'lock', operation: undefined }] } : plan;
+}
+
+function sofar({ restore }: RestoreObserved): string {
+  const { step } = restore.status?.sending ?? {};
+  return step === 'Sending' || step === 'Comparing'
+    ? `Its servers may have the archive. RaftSnapshot "${safetyName(restore.metadata.name)}" has their data of before`
+    : 'Nothing was changed';
+}
+
+function next(into: Into, now: Date): RestorePlan {
+  const { restore, product, cluster } = into;
+  const { source, acknowledge } = restore.spec;
+  const { sending, conditions } = restore.status ?? {};
+  if (source.moment || source.undoOf !== undefined) {
+    const instead = source.undoOf === undefined ? 'a RaftSnapshot' : `RaftSnapshot "${safetyName(source.undoOf)}"`;
+    const message = `${product} keeps no history, so spec.source.${source.moment ? 'moment' : 'undoOf'} does not work for it. Name ${instead} in spec.source.snapshotName of another RaftRestore. Nothing was changed`;
+    return ends(into, 'Rejected', message, now);
+  }
+  if (!isTrue(conditions, 'Verified')) return reading(into, now);
+  if (sending === undefined) return compared(into, jobNames.look, [], now, (result) => ask(into, result, now));
+  if (sending.step === 'Comparing') return comparing(into, sending, now);
+  if (sending.step === 'Sending') return sends(into, sending, now);
+  if (sending.acknowledge !== valueFor(into)) {
+    const message = `RaftCluster "${cluster.metadata.name}" leads to other servers than those that were compared with the archive. Create another RaftRestore. Nothing was changed`;
+    return ends(into, 'Rejected', message, now);
+  }
+  if (sending.step === 'Asking' && acknowledge !== sending.acknowledge) return stillAsks(into, sending, now);
+  const held = heldUp(into, now);
+  if (held) return held;
+  if (sending.step === 'Asking')
+    return step(into, { ...sending, step: 'Saving' }, 'a snapshot of the present data is taken', now);
+  const storeName = restore.spec.target.cluster?.safetyStoreName ?? restore.status?.archive?.storeName;
+  return (
+    saving(into, storeName, now) ??
+    step(into, { ...sending, step: 'Sending' }, `the archive is sent to ${product}`, now)
+  );
+}
+
+function step(into: Into, sending: Omit<Sending, 'since'>, message: string, now: Date): RestorePlan {
+  const facts = { sending: { ...sending, since: timestamp(now) }, clusterName: into.cluster.metadata.name };
+  return { ...runs(into, sending.step, message, now, facts), requeueAfterMs: 1 };
+}
+
+/** It stands for this restore and these servers, so that no manifest has it in advance. */
+const valueFor = ({ restore, cluster }: Into): string =>
+  `replace-${hashOf([restore.metadata.uid, cluster.metadata.uid, cluster.status?.clusterId]).slice(0, 6)}`;
+
+/** Takes the lock of the cluster, or says why nothing may change now. */
+function heldUp(into: Into, now: Date): RestorePlan | undefined {
+  const { restore, cluster } = into;
+  const name = `RaftCluster "${cluster.metadata.name}"`;
+  const { operation } = cluster.status ?? {};
+  if (cluster.metadata.beyond !== undefined) return waits(into, 'SpecNotKnown', cluster.metadata.beyond, now);
+  if (cluster.spec.paused)
+    return waits(into, 'ClusterPaused', `${name} is paused: the restore goes on once it is not`, now);
+  if (operation?.holder === holderName(restore)) return undefined;
+  if (operation)
+    return waits(
+      into,
+      'WaitingForOperation',
+      `${operation.holder} is in progress: the restore goes on after that`,
+      now,
+    );
+  const lock = { type: 'Restore', holder: holderName(restore), since: timestamp(now) } as const;
+  return { actions: [{ kind: 'lock', operation: lock }], requeueAfterMs: 1 };
+}
+
+/** Runs a Job that compares the archive with the servers' data until `then` accepts its result. It changes nothing. */
+function compared(
+  into: Into,
+  nameOf: (restore: string) => string,
+  args: readonly string[],
+  now: Date,
+  then: (result: ArchiveResult & { readonly comparison: Comparison }) => RestorePlan | string,
+): RestorePlan {
+  const { restore, cluster, product } = into;
+  const { sending, startTime } = restore.status ?? {};
+  const name = nameOf(restore.metadata.name);
+  const [job, state] = currentJob(into, [name], now);
+  const wanted = jobOf(into, name, 'compare', args);
+  const after = sending === undefined ? '' : `${product} has got the archive, and its data are not compared yet: `;
+  const stops = (reason: string, why: string) =>
+    waits(into, reason, `${after}${why}${sending?.keys ? `. ${sending.keys}` : ''}`, now);
+  const says = (message: string) => runs(into, 'Comparing', message, now, {});
+  if (typeof wanted === 'string') return stops('StoreNotReady', wanted);
+  if (!job || !state) {
+    if (!isTrue(cluster.status?.conditions, 'Available', cluster.metadata.generation))
+      return stops(
+        'ClusterNotReady',
+        findCondition(cluster.status?.conditions, 'Ready')?.message ?? 'the servers are being asked',
+      );
+    return starts(into, wanted, says(`the archive is compared with the data of ${product}`), now);
+  }
+  if (job.metadata.deletionTimestamp !== undefined || state.kind === 'running') return { actions: [] };
+  if (state.kind === 'ending') return { actions: [], requeueAfterMs: RECHECK_MS };
+  if (state.kind === 'starting')
+    return { actions: [...(state.obstacle ? says(state.obstacle).actions : []), ...remedy(job, state, wanted)] };
+  const result = state.kind === 'succeeded' && 'comparison' in state.result ? state.result : undefined;
+  const failure = state.kind === 'failed' ? state.message : 'the result of the Job was lost';
+  const outcome = result?.comparison ? then({ ...result, comparison: result.comparison }) : failure;
+  if (typeof outcome !== 'string') return outcome;
+  const tried = Date.parse(job.metadata.creationTimestamp);
+  const waitMs =
+    tried + retryDelay(tried - Date.parse(sending?.since ?? startTime ?? ''), MOST_WAIT_MS) - now.getTime();
+  const isOutdated = wanted.metadata.annotations?.[TEMPLATE] !== job.metadata.annotations?.[TEMPLATE];
+  if (isOutdated || !(waitMs > 0 && waitMs <= MOST_WAIT_MS))
+    return { actions: [{ kind: 'deleteJob', name, uid: job.metadata.uid }], requeueAfterMs: RECHECK_MS };
+  return { ...stops('NeedsYou', `${outcome}. The operator tries again`), requeueAfterMs: waitMs };
+}
+
+/** Or why a store keeps it from being made. */
+function jobOf(into: Into, name: string, verb: 'compare' | 'send', args: readonly string[]): Manifest | string {
+  const { restore, cluster, store, safety, safetyStore, settings } = into;
+  const archive = restore.status!.archive!;
+  const found = storeFor('read', store, { ...restore.metadata, name: archive.storeName ?? '' });
+  const isElsewhere =
+    safety && safety.spec.storeName !== archive.storeName && restore.status?.sending?.step === 'Comparing';
+  const other = isElsewhere
+    ? storeFor('read', safetyStore, { ...restore.metadata, name: safety.spec.storeName })
+    : undefined;
+  if (found.reason) return found.message;
+  if (other?.reason) return other.message;
+  return serversJob({ name, restore, cluster, verb, args, store: found.store, other: other?.store, settings });
+}
+
+function starts(into: Into, job: Manifest, plan: RestorePlan, now: Date): RestorePlan {
+  const { refused, store } = into;
+  const create = { kind: 'createJob', job } as const;
+  if (refused === undefined) return { actions: [...plan.actions, create] };
+  const message = `the Job cannot be created, and the operator tries again: ${refused}${cureOf(store?.metadata.name ?? '')}`;
+  return { actions: [...waits(into, 'JobRefused', message, now).actions, create] };
+}
+
+function ask(into: Into, result: ArchiveResult & { readonly comparison: Comparison }, now: Date): RestorePlan | string {
+  const { restore, product, cluster } = into;
+  const { comparison, seal } = result;
+  const { missing, newer, version, isOfAnother, hasOtherKeys, needsForce = false, lack } = comparison;
+  const { engineVersion: archived, clusterId } = restore.status!.archive!;
+  if (archived !== undefined && version !== undefined && isNewer(archived, version)) {
+    const message = `${product} ${archived} wrote the archive, and the servers run ${version}, which may not be able to read it. Upgrade them, and create another RaftRestore. Nothing was changed`;
+    return ends(into, 'Rejected', message, now);
+  }
+  if (lack !== undefined)
+    return `${lack}. For this restore, you can put another token into a Secret, and name that first in spec.external.secretNames of the RaftCluster`;
+  const ids = [clusterId, cluster.status?.clusterId];
+  const isStranger = ids.includes(undefined) ? isOfAnother : ids[0] !== ids[1];
+  const keys = hasOtherKeys ? keysWords(seal) : undefined;
+  const words = [
+    `this replaces all data of ${product} "${cluster.metadata.name}": it loses ${entries(newer)} that the archive does not have as they are, and gets ${entries(missing)} back`,
+    ...(isStranger ? ['The archive is of ANOTHER cluster'] : []),
+    ...(product === 'Vault' && (isStranger || isOfAnother) ? [KEEP_APART] : []),
+    'Tokens that were issued after the snapshot stop working',
+    ...(keys ? [keys] : []),
+  ];
+  const sending = {
+    step: 'Asking',
+    since: timestamp(now),
+    acknowledge: valueFor(into),
+    force: needsForce,
+    ...(keys && { keys }),
+  } as const;
+  const plan = waits(into, 'NeedsAcknowledgement', `${words.join('. ')}. ${toGoOn(into, sending)}`, now, { sending });
+  return { actions: [...plan.actions, ...expiries(into.jobs, now)], requeueAfterMs: 1 };
+}
+
+/** By major and minor version: a patch release does not change the form of the data. */
+function isNewer(one: string, other: string): boolean {
+  const minor = (version: string) => /\d+\.\d+/.exec(version)?.[0] ?? '';
+  return minor(other) !== '' && minor(one).localeCompare(minor(other), 'en', { numeric: true }) > 0;
+}
+
+function keysWords({ type = 'shamir', shares, threshold }: NonNullable<ArchiveResult['seal']> = {}): string {
+  const needed =
+    type === 'shamir'
+      ? `${threshold === undefined ? 'the' : `${threshold} of the ${shares}`} unseal keys of the day of the snapshot`
+      : `the auto-unseal (${type}) with the key of the day of the snapshot`;
+  return `Other keys have sealed the archive than this Vault has. So Vault seals itself with it, and only ${needed} open it`;
+}
+
+function toGoOn({ restore: { metadata, spec } }: Into, { acknowledge }: Sending): string {
+  const wrong =
+    spec.acknowledge === undefined ? '' : `spec.acknowledge is "${spec.acknowledge}", which is not this value. `;
+  return `To go on: ${wrong}kubectl patch raftrestore ${metadata.name} --namespace ${metadata.namespace} --type merge -p '{"spec":{"acknowledge":"${acknowledge}"}}'`;
+}
+
+function stillAsks(into: Into, sending: Sending, now: Date): RestorePlan {
+  const [facts] = findCondition(into.restore.status?.conditions, 'Complete')?.message.split('To go on: ') ?? [];
+  return waits(into, 'NeedsAcknowledgement', `${facts}${toGoOn(into, sending)}`, now);
+}
+
+/** The Job runs once at most. Whatever else becomes of it, the servers' data tell what has happened. */
+function sends(into: Into, sending: Sending, now: Date): RestorePlan {
+  const { restore, product } = into;
+  const name = jobNames.send(restore.metadata.name);
+  const [job, state] = currentJob(into, [name], now);
+  const compares = (failure?: string) =>
+    step(
+      into,
+      { ...sending, step: 'Comparing', ...(failure && { failure }) },
+      `the data of ${product} are compared with the archive`,
+      now,
+    );
+  const says = (message: string) =>
+    runs(into, 'Sending', message, now, { sending: { ...sending, job: job?.metadata.uid } });
+  if (!job || !state) {
+    if (sending.job !== undefined) return compares('the Job that sent the archive was deleted');
+    const wanted = jobOf(into, name, 'send', sending.force ? ['--force'] : []);
+    return typeof wanted === 'string'
+      ? waits(into, 'StoreNotReady', wanted, now)
+      : starts(into, wanted, { actions: [] }, now);
+  }
+  switch (state.kind) {
+    case 'starting':
+      return state.isCutOff ? compares(state.obstacle) : says(state.obstacle ?? `the archive is sent to ${product}`);
+    case 'running':
+    case 'ending':
+      return { ...says(`the archive is sent to ${product}`), requeueAfterMs: RECHECK_MS };
+    case 'failed':
+      return state.code === NOT_SENT
+        ? ends(into, 'Failed', `${state.message}. Nothing was changed; to try again, create another RaftRestore`, now, {
+            failureCode: state.code,
+          })
+        : compares(inShort(state.message));
+    default:
+      return compares();
+  }
+}
+
+function comparing(into: Into, { failure }: Sending, now: Date): RestorePlan {
+  const { restore, product, safety, cluster, jobs } = into;
+  const before = `RaftSnapshot "${safetyName(restore.metadata.name)}"`;
+  const key = safety?.status?.key;
+  if (key === undefined)
+    return ends(
+      into,
+      'Failed',
+      `${product} may have the archive, but its data cannot be compared: ${before} was deleted`,
+      now,
+    );
+  return compared(into, jobNames.compare, [`--before=${key}`], now, ({ comparison }) => {
+    const { entries: all, missing, newer, isApplied, behind = [] } = comparison;
+    if (!isApplied) {
+      const message = `${product} still has data of before the restore: ${failure ?? 'the log of its leader says why'}. ${before} has these data`;
+      return ends(into, 'Failed', message, now, { failureCode: 'DATA_DIFFER' });
+    }
+    const since =
+      missing + newer === 0
+        ? ''
+        : `; since the restore, clients have changed or deleted ${missing} and written ${newer}`;
+    const late =
+      behind.length === 0
+        ? ''
+        : `. ${behind.join(', ')} ${behind.length === 1 ? 'has' : 'have'} not caught up yet: see whether ${behind.length === 1 ? 'it is' : 'they are'} sealed or down`;
+    const message = `${product} "${cluster.metadata.name}" has the data of the archive: ${all - missing} of its ${entries(all)} that users have stored are equal${since}${late}. To undo this, restore ${before}`;
+    const done = { type: 'Complete', status: 'True', reason: 'Succeeded', message } as const;
+    const actions: RestoreAction[] = [
+      { kind: 'status', status: restoreStatus(restore, [done], now, { completed: true, percent: 100 }) },
+      { kind: 'event', event: note('RestoreCompleted', 'Restore', message) },
+    ];
+    return { actions: [...actions, ...expiries(jobs, now)] };
+  });
+}

@@ -1,0 +1,352 @@
+/**
+ * A recovery that has begun. One member goes on alone with all that it has, under new IDs, and clients are let in again. Each step is in the
+ * status before it is taken. Whatever goes wrong, the way is forward: the members are asked again where their logs end. Pure.
+ */
+import type { RaftCluster } from '../../api/cluster.ts';
+import { timestamp } from '../../api/conditions.ts';
+import type { RaftRecovery, RaftRecoveryStatus, RecoveryStep, Survivor } from '../../api/recovery.ts';
+import { lineageOn } from '../../controllers/labels.ts';
+import { holderName } from '../../controllers/lock.ts';
+import { DISK, memberNames } from '../../controllers/names.ts';
+import { endsOf, obstacleOf } from '../../controllers/pods.ts';
+import { profileOf } from '../../engines/register.ts';
+import type { Pod } from '../../kube/kinds.ts';
+import type { Live } from '../../kube/objects.ts';
+import { type LastWords, raisedAbove, wordsIn } from '../../lineage.ts';
+import { note } from '../../runtime/event-words.ts';
+import type { Questions } from '../replacement/replaced-members.ts';
+import { asks, LOOK_AGAIN_MS, restoreInstead } from './asking.ts';
+import { says } from './recovery-status.ts';
+import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
+import { acknowledgementFor, bestOf, type Left, lossOf } from './what-is-left.ts';
+
+/** After this time the choice is made without survivors that have not said where their logs end. */
+const SPEAK_MS = 60_000;
+/** After this time without an answer of the chosen member, all members are asked again what they have. */
+const ABSENT_MS = 600_000;
+
+/** The member that the recovery goes on with. */
+export const chosen = ({ replacement }: RaftRecoveryStatus): string | undefined =>
+  replacement?.step === 'Choosing' ? undefined : replacement?.lineage?.members?.[0];
+
+/** What the members are asked, and told to do, in the present step. Asked only while this recovery holds the lock. */
+export function questionsOf({ status }: Live<RaftRecovery>): Questions | undefined {
+  const { replacement, startTime, state } = status ?? {};
+  if (startTime === undefined) return { step: 'Beginning' };
+  if (replacement === undefined || replacement.step === 'Choosing' || state === 'Growing') return undefined;
+  const { step, since, lineage, before } = replacement;
+  const isAsked = step === 'Renewing' && before.hash !== undefined;
+  return {
+    step: `${step} ${since}`,
+    lineage: lineage?.number,
+    ...(isAsked && { revision: lineage?.revision, isWhole: true }),
+    ...(step === 'Opening' && { move: step }),
+  };
+}
+
+/** The user has accepted the loss, and this recovery holds the lock. */
+export function begins(observed: RecoveryObserved, cluster: Live<RaftCluster>, left: Left, now: Date): RecoveryPlan {
+  const { survivors, others, lostAt } = left;
+  const { member = '' } = bestOf(survivors) ?? {};
+  const { lineage = 1, revision: seen = 0 } = cluster.status ?? {};
+  const { revision = seen } = observed.answers.get(member) ?? {};
+  const { hash } = observed;
+  const before = { lineage, revision, ...(hash && { hash }) };
+  const facts = {
+    survivors,
+    others,
+    lostAt,
+    startTime: timestamp(now),
+    acknowledge: acknowledgementFor(cluster, left),
+  };
+  return survivors.length === 1
+    ? goesOnWith(observed, cluster, member, before, now, facts)
+    : chooses(observed, cluster, before, now, facts);
+}
+
+type Facts = Partial<RaftRecoveryStatus>;
+
+/** Records a step. It is taken in the reconciles after that. */
+function step(
+  observed: RecoveryObserved,
+  next: Omit<RecoveryStep, 'since'>,
+  message: string,
+  now: Date,
+  facts: Facts = {},
+): RecoveryPlan {
+  const replacement = { ...next, since: timestamp(now) };
+  return { ...says(observed, { state: next.step, message }, now, { ...facts, replacement }), requeueAfterMs: 1 };
+}
+
+function waits(observed: RecoveryObserved, message: string, now: Date, reason?: string): RecoveryPlan {
+  const { step } = observed.recovery.status!.replacement!;
+  return {
+    ...says(observed, { state: step, message, ...(reason && { reason }) }, now),
+    requeueAfterMs: LOOK_AGAIN_MS,
+  };
+}
+
+function nextNumber({ recovery }: RecoveryObserved, { status }: Live<RaftCluster>): number {
+  return Math.max(status?.lineage ?? 1, recovery.status?.replacement?.lineage?.number ?? 1) + 1;
+}
+
+/** No member starts. Each says where its log ends, also one that comes back only now. */
+function chooses(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  before: RecoveryStep['before'],
+  now: Date,
+  facts: Facts = {},
+  why = '',
+): RecoveryPlan {
+  const { name } = cluster.metadata;
+  const members = memberNames(name, Math.max(cluster.status?.size ?? 0, cluster.spec.replicas));
+  const lineage = { number: nextNumber(observed, cluster), members, origin: { logEnd: true } };
+  const message = `${why}the members say where their logs end, and the cluster goes on with the one that has most`;
+  return step(observed, { step: 'Choosing', lineage, before }, message, now, facts);
+}
+
+/**
+ * An etcd first applies its whole log, as one that starts always does. Its data are renewed after that. The embedded engine does both in one
+ * start.
+ */
+function goesOnWith(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  member: string,
+  before: RecoveryStep['before'],
+  now: Date,
+  facts: Facts = {},
+): RecoveryPlan {
+  const lineage = { number: nextNumber(observed, cluster), members: [member], origin: { survivor: member } };
+  const known = { ...facts, best: member };
+  if (profileOf(cluster.spec.engine.type).appliesLogFirst)
+    return step(
+      observed,
+      { step: 'Applying', lineage, before },
+      `${member} starts alone, and applies its whole log`,
+      now,
+      known,
+    );
+  const revision = raisedAbove(before.revision, Math.max(before.revision, cluster.status?.revision ?? 0));
+  return step(
+    observed,
+    { step: 'Renewing', lineage: { ...lineage, revision }, before },
+    `${member} starts alone, with all that is in its log`,
+    now,
+    known,
+  );
+}
+
+export function recovering(observed: RecoveryObserved, cluster: Live<RaftCluster>, now: Date): RecoveryPlan {
+  const { recovery } = observed;
+  const replacement = recovery.status?.replacement;
+  const operation = cluster.status?.operation;
+  if (replacement === undefined) return says(observed, { state: 'Failed', message: 'its status was changed' }, now);
+  if (operation?.holder === undefined) {
+    const message = 'the cluster goes on with the data of a member that is left';
+    const lock = { type: 'Restore', holder: holderName(recovery), message, since: timestamp(now) } as const;
+    return { actions: [{ kind: 'lock', operation: lock }], requeueAfterMs: 1 };
+  }
+  if (operation.holder !== holderName(recovery))
+    return waits(observed, `${operation.holder} is in progress: the recovery goes on after that`, now);
+  switch (replacement.step) {
+    case 'Choosing':
+      return choosing(observed, cluster, replacement, now);
+    case 'Applying':
+    case 'Renewing':
+      return changing(observed, cluster, replacement, now);
+    case 'Opening':
+      return opening(observed, cluster, replacement, now);
+  }
+}
+
+/** What a member said when it last ended, in a pod of this lineage or a later one. */
+function wordsOf(pod: Live<Pod>, number: number): LastWords | undefined {
+  if (lineageOn(pod.metadata) < number) return undefined;
+  return endsOf(pod)
+    .flatMap(({ message }) => wordsIn(message) ?? [])
+    .at(-1);
+}
+
+const ageMs = ({ since }: RecoveryStep, now: Date): number => now.getTime() - Date.parse(since);
+
+const damageWords = (member: string, { damage: { file, at, why } }: Extract<LastWords, { damage: unknown }>): string =>
+  `the log of ${member} is damaged (${file}${at === undefined ? '' : `, at byte ${at}`}: ${why})`;
+
+type LogEnd = Extract<LastWords, { logEnd: unknown }>['logEnd'];
+
+function choosing(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  replacement: RecoveryStep,
+  now: Date,
+): RecoveryPlan {
+  const { recovery, pods } = observed;
+  const { lineage, before } = replacement;
+  const { survivors = [], others = [], lostAt } = recovery.status!;
+  const said = new Map(pods.map((pod) => [pod.metadata.name, wordsOf(pod, lineage!.number)]));
+  const ends = [...said].flatMap(([member, words]): (LogEnd & { readonly member: string })[] =>
+    words && 'logEnd' in words && words.logEnd.lineage >= before.lineage ? [{ member, ...words.logEnd }] : [],
+  );
+  const damaged = [...said].flatMap(([member, words]) =>
+    words && 'damage' in words ? [damageWords(member, words)] : [],
+  );
+  const silent = survivors.filter(({ member }) => said.get(member) === undefined);
+  if (silent.length > 0 && ageMs(replacement, now) < SPEAK_MS)
+    return waits(observed, `${listed(silent)} still to say where the log ends`, now);
+  const [best] = ends.sort((a, b) => b.lineage - a.lineage || b.term - a.term || b.index - a.index);
+  const problem = damaged.length === 0 ? '' : `${damaged.join(', and ')}. `;
+  if (best === undefined) {
+    const why = problem || `${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not start. `;
+    return waits(observed, `${why}No other member has its data. ${restoreInstead(cluster.status)}`, now, 'NoSurvivor');
+  }
+  const left = leftWith(survivors, others, ends);
+  const accepted = lossOf(survivors, lostAt);
+  const seconds = lossOf(left.survivors, lostAt);
+  const isMore = seconds === undefined ? accepted !== undefined : accepted !== undefined && seconds > accepted;
+  if (isMore && recovery.spec.acknowledge !== acknowledgementFor(cluster, { ...left, lostAt })) {
+    // The loss that was accepted is that of the survivors in the status, so these stay there.
+    return asks(observed, cluster, { ...left, lostAt }, now, {
+      best: best.member,
+      problem,
+      facts: { survivors, others },
+    });
+  }
+  const { revision = before.revision } = survivors.find(({ member }) => member === best.member) ?? {};
+  // The hash is of the data of the member that seemed to have most.
+  const isAsThought = best.member === bestOf(survivors)?.member;
+  const known = isAsThought ? before : { lineage: before.lineage, revision };
+  return goesOnWith(observed, cluster, best.member, known, now, left);
+}
+
+const listed = (members: readonly Survivor[]) => members.map(({ member }) => member).join(' and ');
+
+/** The survivors are those whose logs are whole. */
+function leftWith(
+  survivors: readonly Survivor[],
+  others: Left['others'],
+  ends: readonly { readonly member: string; readonly index: number }[],
+): Pick<Left, 'survivors' | 'others'> {
+  const left = ends.map(
+    ({ member, index }): Survivor => ({
+      ...(survivors.find((one) => one.member === member) ?? { member }),
+      index,
+    }),
+  );
+  const isLeft = (member: string) => left.some((one) => one.member === member);
+  const gone = survivors.filter(({ member }) => !isLeft(member));
+  return {
+    survivors: left,
+    others: [
+      ...others.filter(({ member }) => !isLeft(member)),
+      ...gone.map(({ member }) => ({ member, stopped: 'Proven' as const, message: 'its data cannot be used' })),
+    ],
+  };
+}
+
+/** Waits until the chosen member answers with the data of the present step. */
+function changing(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  replacement: RecoveryStep,
+  now: Date,
+): RecoveryPlan {
+  const { pods, replaced, recovery } = observed;
+  const { lineage, before, step: present } = replacement;
+  const member = chosen(recovery.status!)!;
+  const { number, revision: least = 0 } = lineage!;
+  const pod = pods.find(({ metadata }) => metadata.name === member);
+  const words = pod && wordsOf(pod, number);
+  if (words && 'damage' in words)
+    return chooses(observed, cluster, before, now, {}, `${damageWords(member, words)}. So `);
+  const there = replaced?.members.find(({ name }) => name === member);
+  const { status, data } = there ?? {};
+  const isAlone = status?.isShut && status.voters === 1 && status.listed === 1;
+  if (there?.lineage !== number || !status || !isAlone || status.revision < least) {
+    if (ageMs(replacement, now) >= ABSENT_MS && (replaced?.askedMs ?? 0) >= ABSENT_MS)
+      return chooses(observed, cluster, before, now, {}, `${member} has not started for ten minutes. So `);
+    const why =
+      (pod && troubleOf(pod)) ?? (ageMs(replacement, now) < SPEAK_MS ? undefined : `kubectl logs ${member} says more`);
+    const does = present === 'Applying' ? 'applies its whole log' : 'starts with its data under new IDs';
+    return waits(observed, `${member} ${does}${why === undefined ? '' : `: ${why}`}`, now);
+  }
+  if (present === 'Applying') return applied(observed, cluster, replacement, status.revision, now);
+  const opens = `clients are let in to ${member}`;
+  if (lineage?.origin?.survivor !== undefined && status.revision > least) {
+    // Its log had writes that it had not applied (`survivorRevision`), so the hash is of other data than it has now.
+    const whole = { lineage: before.lineage, revision: before.revision + status.revision - least };
+    return step(observed, { ...replacement, step: 'Opening', before: whole }, opens, now);
+  }
+  if (before.hash !== undefined && data?.content === undefined)
+    return waits(observed, `the data of ${member} are compared with what they were before`, now);
+  if (before.hash !== undefined && data?.content !== before.hash)
+    return waits(
+      observed,
+      `the new data of ${member} differ from what they were before, so clients are kept out. Its old data are still on its volume. ${restoreInstead(cluster.status)}`,
+      now,
+      'DataDiffer',
+    );
+  return step(observed, { ...replacement, step: 'Opening' }, opens, now);
+}
+
+/** Why the pod does not start, and what to do if its disk is full. */
+function troubleOf(pod: Live<Pod>): string | undefined {
+  const why = obstacleOf(pod);
+  if (why === undefined || !/ENOSPC|no space left/i.test(why)) return why;
+  return `${why}. Its volume has no room for the new data beside the old ones: make it larger (kubectl edit pvc ${DISK}-${pod.metadata.name}), and the recovery goes on`;
+}
+
+/**
+ * The log may have had more than the member had applied. So the data are those at the revision that it has now. The member compares its new
+ * data with them itself, on its disk: clients would wait much longer while the operator reads all keys.
+ */
+function applied(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  replacement: RecoveryStep,
+  revision: number,
+  now: Date,
+): RecoveryPlan {
+  const { lineage, before } = replacement;
+  const [member = ''] = lineage?.members ?? [];
+  const number = lineage?.number ?? 1;
+  const next = {
+    number: number + 1,
+    revision: raisedAbove(revision, Math.max(revision, cluster.status?.revision ?? 0)),
+    members: [member],
+    origin: { aside: number, until: revision },
+  };
+  const message = `${member} gets new IDs, so that members that come back do not take it for one of theirs`;
+  return step(
+    observed,
+    { step: 'Renewing', lineage: next, before: { lineage: before.lineage, revision } },
+    message,
+    now,
+  );
+}
+
+function opening(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  { lineage }: RecoveryStep,
+  now: Date,
+): RecoveryPlan {
+  const { replaced, recovery } = observed;
+  const member = chosen(recovery.status!)!;
+  if (!replaced?.takesWrites) {
+    const why = replaced?.door?.error === undefined ? '' : `: ${replaced.door.error}`;
+    return waits(observed, `clients are let in to ${member}${why}`, now);
+  }
+  const { mayLose } = recovery.status!;
+  const message = `RaftCluster "${cluster.metadata.name}" takes writes again, with the data of ${member} from revision ${lineage?.revision} on (may have lost: ${mayLose}). The other members join it next`;
+  const plan = says(observed, { state: 'Growing', message }, now);
+  return {
+    actions: [
+      ...plan.actions,
+      { kind: 'event', event: note('TakesWrites', 'Recover', message) },
+      { kind: 'lock', operation: undefined },
+    ],
+    requeueAfterMs: LOOK_AGAIN_MS,
+  };
+}

@@ -1,0 +1,116 @@
+/** Which archive a restore reads, and whether the name of its target is free. Pure. */
+import type { RaftCluster } from '../../api/cluster.ts';
+import { findCondition } from '../../api/conditions.ts';
+import { type RaftRestore, storeNameIn } from '../../api/restore.ts';
+import { RESTORE, RESTORE_UID } from '../../controllers/labels.ts';
+import { DISK, ordinalOf } from '../../controllers/names.ts';
+import { notFound } from '../../controllers/not-found.ts';
+import type { Live } from '../../kube/objects.ts';
+import { type Archive, newClusterOf, type RestoreObserved } from '../restore-types.ts';
+
+export type Source =
+  | { readonly kind: 'waits'; readonly reason: string; readonly message: string }
+  | { readonly kind: 'rejected'; readonly message: string }
+  | { readonly kind: 'archive'; readonly archive: Archive };
+
+/** Once the archive is in the status it stays, whatever happens to the snapshot that named it. */
+export function sourceOf({ restore, snapshot, copies = [], others }: RestoreObserved): Source {
+  const known = restore.status?.archive;
+  if (known?.storeName !== undefined && known.key !== undefined) return { kind: 'archive', archive: known };
+  const { source } = restore.spec;
+  if (source.archive) return { kind: 'archive', archive: source.archive };
+  // The Job that reads the archive finds out which one it is.
+  const storeName = storeNameIn(source);
+  if (storeName !== undefined) return { kind: 'archive', archive: { storeName } };
+  const name = source.snapshotName ?? '';
+  // A copy may outlive the original.
+  if (!snapshot && copies[0]) return { kind: 'archive', archive: copies[0] };
+  if (!snapshot)
+    return {
+      kind: 'waits',
+      reason: 'SnapshotNotFound',
+      message: `spec.source.snapshotName: ${notFound('RaftSnapshot', { ...restore.metadata, name }, others)}: create it, or name the archive in spec.source.archive of another RaftRestore`,
+    };
+  const { status, spec, metadata } = snapshot;
+  if (metadata.deletionTimestamp !== undefined && spec.deletionPolicy === 'Delete')
+    return { kind: 'rejected', message: `RaftSnapshot "${name}" is being deleted, and its archive with it` };
+  const complete = findCondition(status?.conditions, 'Complete');
+  if (complete?.status !== 'True' && status?.completionTime !== undefined)
+    return {
+      kind: 'rejected',
+      message: `RaftSnapshot "${name}" holds no archive: ${complete?.message ?? 'it failed'}`,
+    };
+  if (complete?.status !== 'True' || status?.key === undefined)
+    return {
+      kind: 'waits',
+      reason: 'SnapshotNotComplete',
+      message: `RaftSnapshot "${name}" is not complete yet: ${complete?.message ?? 'it has not begun'}. The restore continues once it is. To restore earlier data now, create another RaftRestore with an older RaftSnapshot, or with an archive in spec.source.archive`,
+    };
+  const { checksum } = status;
+  return {
+    kind: 'archive',
+    archive: { storeName: spec.storeName, key: status.key, checksum },
+  };
+}
+
+export interface Taken {
+  readonly final: boolean;
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** What is in the way of the cluster to be created. If that is already being deleted, the restore waits. */
+export function takenTarget({ restore, target, disks }: RestoreObserved): Taken | undefined {
+  const { name } = newClusterOf(restore);
+  if (target && !isOfRestore(restore, target)) {
+    const { deletionTimestamp, finalizers = [] } = target.metadata;
+    if (deletionTimestamp !== undefined) return going(`RaftCluster "${name}"`, finalizers);
+    const never = 'a restore never touches an existing cluster';
+    return {
+      final: true,
+      reason: 'TargetExists',
+      message: isOfNamesake(restore, target)
+        ? `spec.target.newCluster.name: RaftCluster "${name}" ${EARLIER}, and ${never}. The operator cannot tell whether its data were compared with the archive: check them before you use it. To restore again, choose another name in a new RaftRestore`
+        : `spec.target.newCluster.name: RaftCluster "${name}" exists, and ${never}. Choose another name in a new RaftRestore. docs/restoring.md says how to restore under the old name`,
+    };
+  }
+  // Disks of any ordinal are in the way: a cluster that starts from an archive accepts no disk that has data
+  // (`clusters/cluster/cluster-ownership.ts`).
+  const left = target ? [] : disks.filter(({ metadata }) => ordinalOf(name, metadata.name, `${DISK}-`) !== undefined);
+  if (left.length === 0) return undefined;
+  const names = left.map(({ metadata }) => metadata.name).join(', ');
+  if (left.every(({ metadata }) => metadata.deletionTimestamp !== undefined))
+    return going(`PersistentVolumeClaims ${names}`, [
+      ...new Set(left.flatMap(({ metadata }) => metadata.finalizers ?? [])),
+    ]);
+  return {
+    final: false,
+    reason: 'TargetDisksLeft',
+    message: `an earlier RaftCluster "${name}" has left its disks, and their data may be newer than the archive. To use those data, create RaftCluster "${name}" again, with as many members as before. To restore the archive instead, name another cluster in another RaftRestore; or delete PersistentVolumeClaims ${names} for good, and this restore continues`,
+  };
+}
+
+/** Kubernetes deletes no object that has a finalizer: the program that added it still has to do its part. */
+function going(what: string, finalizers: readonly string[]): Taken {
+  const held = finalizers.length === 0 ? '' : `. It is held back by metadata.finalizers: ${finalizers.join(', ')}`;
+  return { final: false, reason: 'TargetTerminating', message: `waiting until the old ${what} is gone${held}` };
+}
+
+export function isOfRestore(restore: Live<RaftRestore>, cluster: RaftCluster): boolean {
+  return cluster.metadata.annotations?.[RESTORE_UID] === restore.metadata.uid;
+}
+
+const EARLIER = 'was created by an earlier RaftRestore of this name';
+
+/** Whether an earlier object of this restore's name has created the cluster, as when the restore itself came back from a backup. */
+function isOfNamesake(restore: Live<RaftRestore>, { metadata: { annotations } }: RaftCluster): boolean {
+  return annotations?.[RESTORE] === restore.metadata.name && annotations[RESTORE_UID] !== undefined;
+}
+
+/** Describes the RaftCluster with the target's name, for a restore that does nothing about it. */
+export function whatIsThere({ restore, target }: RestoreObserved): string {
+  const { name } = newClusterOf(restore);
+  if (!target) return `there is no RaftCluster "${name}"`;
+  const ready = findCondition(target.status?.conditions, 'Ready')?.message ?? 'nothing is known of its members yet';
+  return `RaftCluster "${name}" exists${isOfNamesake(restore, target) ? ` and ${EARLIER}` : ''} (${ready})`;
+}
