@@ -1,9 +1,12 @@
-/** The one lock of a cluster, `status.operation`, while another object holds it, and not the cluster's own controller. */
-import type { AnyCluster } from '../api/cluster.ts';
+/** The one lock of a cluster, `status.operation`. Only this file decides who holds it, and writes it for other holders than the cluster. */
+
+import type { AnyCluster, Operation } from '../api/cluster.ts';
+import { timestamp } from '../api/conditions.ts';
 import { raftCompaction, raftRecovery, raftRestore } from '../api/kinds.ts';
 import type { Replacement } from '../api/restore.ts';
 import { type KubeObject, keyOf, type Live } from '../kube/objects.ts';
-import type { Views } from './dependencies.ts';
+import type { Dependencies, Views } from './dependencies.ts';
+import { writeClusterStatus } from './dependencies.ts';
 
 type Holders = Pick<Views, 'compactions' | 'restores' | 'recoveries'>;
 
@@ -21,6 +24,63 @@ export interface WantedData extends Pick<Replacement, 'lineage'> {
 export function holderName({ kind, metadata }: KubeObject): string {
   return `${kind}/${metadata.name}`;
 }
+
+/** Takes the lock, or changes what it says. Without an operation: releases it. */
+export interface LockAction {
+  readonly kind: 'lock';
+  readonly operation: Operation | undefined;
+}
+
+type Locked = Pick<AnyCluster, 'status'> | undefined;
+
+export const holdsLock = (cluster: Locked, holder: KubeObject): boolean =>
+  cluster?.status?.operation?.holder === holderName(holder);
+
+export function takeLock(
+  holder: KubeObject,
+  what: Pick<Operation, 'type' | 'member' | 'message'>,
+  now: Date,
+): LockAction {
+  return { kind: 'lock', operation: { ...what, holder: holderName(holder), since: timestamp(now) } };
+}
+
+/** Nothing if the holder does not have it. */
+export function releaseLock(cluster: Locked, holder: KubeObject): LockAction[] {
+  return holdsLock(cluster, holder) ? [{ kind: 'lock', operation: undefined }] : [];
+}
+
+/**
+ * The operation that `holder` has to wait for. Undefined if it has the lock, or may take it. A RaftRecovery begins only without a majority.
+ * The cluster's own operations cannot go on then, so it does not wait for them.
+ */
+export function lockedAgainst(cluster: Locked, holder: KubeObject): Operation | undefined {
+  const operation = cluster?.status?.operation;
+  if (operation === undefined || holdsLock(cluster, holder)) return undefined;
+  return holder.kind === raftRecovery.kind && operation.holder === undefined ? undefined : operation;
+}
+
+/** `cluster`: as the plan saw it. The API server refuses the write (409) if another controller has written since. */
+export async function writeLock(
+  deps: Pick<Dependencies, 'client' | 'views'>,
+  cluster: Live<AnyCluster> | undefined,
+  { operation }: LockAction,
+): Promise<void> {
+  if (cluster) await writeClusterStatus(deps, cluster, { ...cluster.status, operation });
+}
+
+/** The lock that the cluster's own controller leaves in place: that of another object, until that one has ended. */
+export function foreignLock(cluster: Locked, hasHolderEnded = false): Operation | undefined {
+  const operation = cluster?.status?.operation;
+  return operation?.holder === undefined || hasHolderEnded ? undefined : operation;
+}
+
+const KEEPS_DATA = 'the cluster keeps the data that it has';
+
+/** Makes the lock say that the cluster must not take up the data that its holder has given up. Its sentence is a format: do not change it. */
+export const recordAbandon = (holder: KubeObject, now: Date): LockAction =>
+  takeLock(holder, { type: 'Restore', message: KEEPS_DATA }, now);
+
+export const isAbandonRecorded = (operation: Operation | undefined): boolean => operation?.message === KEEPS_DATA;
 
 /** Whether the holder is deleted, or has ended without releasing the lock. The cluster's own controller then releases it. */
 export function holderEnded(cluster: Live<AnyCluster>, views: Holders): boolean {

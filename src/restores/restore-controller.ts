@@ -1,4 +1,5 @@
 /** Reconciles RaftRestores: verify, create, compare. */
+
 import { isExternal, type RaftCluster } from '../api/cluster.ts';
 import { findCondition } from '../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotStore } from '../api/kinds.ts';
@@ -6,17 +7,10 @@ import { type RaftRestore, storeNameIn, targetName } from '../api/restore.ts';
 import type { RaftSnapshot } from '../api/snapshot.ts';
 import { goodCopies } from '../backups/snapshot/archive-readers.ts';
 import { RevisionMemory } from '../clusters/compaction/revision-history.ts';
-import {
-  anyCluster,
-  byLabel,
-  type Dependencies,
-  selections,
-  type Views,
-  writeClusterStatus,
-} from '../controllers/dependencies.ts';
+import { anyCluster, byLabel, type Dependencies, selections, type Views } from '../controllers/dependencies.ts';
 import { runningPods } from '../controllers/job-state.ts';
 import { CLUSTER, isMember, RESTORE } from '../controllers/labels.ts';
-import { holderName, REPLACING_FINALIZER } from '../controllers/lock.ts';
+import { REPLACING_FINALIZER, writeLock } from '../controllers/lock.ts';
 import { jobNames } from '../controllers/names.ts';
 import { writeRecord } from '../controllers/outcome.ts';
 import { OwnedJobs, type OwnerAction } from '../controllers/owned-jobs.ts';
@@ -34,14 +28,17 @@ import {
   watch,
 } from '../runtime/runtime-types.ts';
 import { createOnce } from '../runtime/writes.ts';
-import { safetyName } from './in-place/in-place-plan.ts';
+import type { InPlaceFacts } from './in-place/in-place-types.ts';
 import { questionsOf } from './in-place/replacing-data.ts';
+import { isOfRestore } from './new-cluster/cluster-name.ts';
 import { type RestoredMembers, restoredMembers } from './new-cluster/new-members.ts';
 import { type ReplacedMembersPolls, replacedMembers } from './replacement/replaced-members.ts';
+import type { AnyRestoreObserved } from './restore-plan.ts';
 import { planRestore } from './restore-plan.ts';
-import { ends } from './restore-status.ts';
-import type { Archive, RestoreAction, RestoreObserved } from './restore-types.ts';
-import { isOfRestore } from './source/named-archive.ts';
+import { planEnd } from './restore-status.ts';
+import type { Archive, RestoreAction } from './restore-types.ts';
+import type { SafetyFacts } from './source/safety-snapshot.ts';
+import { observeSafety } from './source/safety-snapshot.ts';
 
 export const RESTORE_CONTROLLER = 'restore';
 
@@ -99,21 +96,21 @@ export function restoreController(
         case 'createSnapshot':
           await createOnce<RaftSnapshot>(client, raftSnapshot, views.snapshots, current, action.snapshot);
           return current;
-        case 'lock': {
-          const cluster = anyCluster(views, keyBeside(current, targetName(current)));
-          const operation = cluster?.status?.operation;
-          // Other controllers take the lock, too. The second of two writers is refused (409), and looks again.
-          if (cluster && (operation === undefined || operation.holder === holderName(current)))
-            await writeClusterStatus(deps, cluster, { ...cluster.status, operation: action.operation });
+        case 'lock':
+          await writeLock(deps, observed.target, action);
           return current;
-        }
       }
     };
     const observed = await observe(deps, own, { members, replaced, revisions }, restore, now, signal);
     const result = await own.carryOut(restore, planRestore(observed, now), context, perform);
     if (refused === undefined) return result;
     const current = views.restores.get(key) ?? restore;
-    return own.carryOut(current, ends({ ...observed, restore: current }, 'Rejected', refused, now), context, perform);
+    return own.carryOut(
+      current,
+      planEnd({ ...observed, restore: current }, 'Rejected', refused, now),
+      context,
+      perform,
+    );
   }
 
   return {
@@ -156,7 +153,7 @@ async function observe(
   restore: Live<RaftRestore>,
   now: Date,
   signal: AbortSignal,
-): Promise<RestoreObserved> {
+): Promise<AnyRestoreObserved> {
   const { views } = deps;
   const key = keyOf(restore);
   const { source } = restore.spec;
@@ -204,20 +201,18 @@ function ofExisting(
   { replaced, revisions }: Existing,
   restore: Live<RaftRestore>,
   target: Live<RaftCluster> | undefined,
-): Pick<RestoreObserved, 'replaced' | 'revisions' | 'kept' | 'safety' | 'safetyStore' | 'undone'> {
+): InPlaceFacts & SafetyFacts {
   const key = keyOf(restore);
   const { undoOf } = restore.spec.source;
   const pods = target ? views.pods.byIndex('cluster', keyOf(target)).filter(isMember) : [];
   if (!target || hasEnded(restore)) replaced.forget(key);
-  const safety = views.snapshots.get(keyBeside(restore, safetyName(restore.metadata.name)));
   const isAsked = target && !hasEnded(restore) && !isExternal(target);
   const keeps = ({ status }: RaftRestore) => Date.parse(status?.replacement?.undoUntil ?? '') > clock.now();
   return {
     kept: target && views.restores.cache.byIndex('target', keyOf(target)).filter(keeps).length,
     replaced: isAsked ? replaced.said(key, questionsOf(restore, target), target, pods) : undefined,
     revisions: revisions.of(target?.status?.clusterId ?? ''),
-    safety,
-    safetyStore: safety && views.stores.get(keyBeside(restore, safety.spec.storeName)),
+    ...observeSafety(views, restore),
     undone: undoOf === undefined ? undefined : views.restores.get(keyBeside(restore, undoOf)),
   };
 }

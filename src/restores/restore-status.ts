@@ -73,7 +73,7 @@ function progressOf(old: RaftRestoreStatus['progress'], { percent, bytes, totalB
 }
 
 /** The restore makes progress. */
-export function runs(
+export function planProgress(
   observed: RestoreObserved,
   reason: string,
   message: string,
@@ -89,7 +89,7 @@ export function runs(
 }
 
 /** The restore waits for a user or for something else. The message says for whom, and for what. */
-export function waits(
+export function planWait(
   { restore }: RestoreObserved,
   reason: string,
   message: string,
@@ -103,7 +103,7 @@ export function waits(
   return { actions };
 }
 
-export function ends(
+export function planEnd(
   observed: RestoreObserved,
   reason: 'Rejected' | 'Failed',
   message: string,
@@ -123,7 +123,7 @@ export function ends(
 }
 
 /** Ends the restore because of the archive itself. */
-export function refusesArchive(
+export function refuseArchive(
   observed: RestoreObserved,
   reason: 'Rejected' | 'Failed',
   message: string,
@@ -131,7 +131,7 @@ export function refusesArchive(
   failureCode?: string,
 ): RestorePlan {
   const verified = { status: 'False', reason: 'ArchiveRefused', message } as const;
-  return ends(observed, reason, message, now, { verified, ...(failureCode === undefined ? {} : { failureCode }) });
+  return planEnd(observed, reason, message, now, { verified, ...(failureCode === undefined ? {} : { failureCode }) });
 }
 
 function incomplete(reason: string, message: string): Observation {
@@ -139,6 +139,6 @@ function incomplete(reason: string, message: string): Observation {
 }
 
 /** All bytes of an archive that has been verified. */
-export function whole({ sizeBytes }: Archive): Pick<RestoreFacts, 'bytes' | 'totalBytes'> {
+export function allBytesOf({ sizeBytes }: Archive): Pick<RestoreFacts, 'bytes' | 'totalBytes'> {
   return sizeBytes === undefined ? {} : { bytes: sizeBytes, totalBytes: sizeBytes };
 }

@@ -20,9 +20,9 @@ import { compactionStatus, completed } from '../../src/clusters/compaction/compa
 import type { KubeObject, Live } from '../../src/kube/objects.ts';
 import { planRecovery } from '../../src/restores/recovery/recovery-plan.ts';
 import type { RecoveryObserved } from '../../src/restores/recovery/recovery-types.ts';
+import type { AnyRestoreObserved } from '../../src/restores/restore-plan.ts';
 import { planRestore } from '../../src/restores/restore-plan.ts';
 import { restoreStatus } from '../../src/restores/restore-status.ts';
-import type { RestoreObserved } from '../../src/restores/restore-types.ts';
 import { look, running } from '../clusters/cluster/scene.ts';
 import type { Verdict } from '../operator/kstatus.ts';
 import {
@@ -150,7 +150,7 @@ const snapshots: readonly (readonly [string, Verdict, Live])[] = [
 ];
 
 const fromArchive = restoreOf({ archive: { storeName: 's', key: 'default/c/n.snap' } });
-const restore = (more: Partial<RestoreObserved> = {}): Live => {
+const restore = (more: Partial<AnyRestoreObserved> = {}): Live => {
   const observed = { restore: fromArchive, store: storeOf(), jobs: [], pods: [], disks: [], inherited: [] };
   return after(fromArchive, planRestore({ ...observed, proofs: new Map(), settings, ...more }, now).actions);
 };

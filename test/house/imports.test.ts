@@ -58,8 +58,6 @@ const filesToFollow: Readonly<Record<string, number>> = {
   'backups/policy/fleet-controller.ts': 4,
   'backups/policy/snapshot-policy.ts': 17,
   'backups/proof/proof-controller.ts': 11,
-  'restores/recovery/recovery-controller.ts': 12,
-  'restores/restore-controller.ts': 16,
   'backups/snapshot/snapshot-controller.ts': 12,
   'backups/store/store-controller.ts': 13,
   'clusters/cluster/cluster-controller.ts': 25,
@@ -67,6 +65,14 @@ const filesToFollow: Readonly<Record<string, number>> = {
   'clusters/external/external-controller.ts': 7,
   'clusters/tls/tls-controller.ts': 12,
   'clusters/users/users-controller.ts': 7,
+  'restores/recovery/recovery-controller.ts': 12,
+};
+
+/** A reader follows one kind of restore at a time, so each kind has the limit, and not their controller. */
+const filesOfRestores: Readonly<Record<string, number>> = {
+  'restores/in-place/in-place-plan.ts': 16,
+  'restores/new-cluster/new-cluster-plan.ts': 10,
+  'restores/product/product-plan.ts': 10,
 };
 
 describe('rooms and their imports', () => {
@@ -107,11 +113,12 @@ describe('rooms and their imports', () => {
     );
     expect(unlimited).toEqual([]);
     const targets = targetsOf(imports);
-    const counts = Object.keys(filesToFollow).map((file) => {
+    const limits = { ...filesToFollow, ...filesOfRestores };
+    const counts = Object.keys(limits).map((file) => {
       const room = roomOf(file);
       return [file, texts.has(file) ? neededBy(file, targets, (one) => roomOf(one) === room).size : 0] as const;
     });
-    expect(counts.filter(([file, count]) => count === 0 || count > filesToFollow[file]!)).toEqual([]);
+    expect(counts.filter(([file, count]) => count === 0 || count > limits[file]!)).toEqual([]);
   });
 
   test('the pure rooms import not even the leaves, and the leaves import no other room', () => {

@@ -3,8 +3,9 @@ import type { RaftClusterStatus } from '../../src/api/cluster.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import type { RaftRestoreStatus } from '../../src/api/restore.ts';
 import { OUTCOME, outcomeOf } from '../../src/controllers/outcome.ts';
+import type { MemberFingerprint } from '../../src/restores/new-cluster/new-cluster-types.ts';
+import type { AnyRestoreObserved } from '../../src/restores/restore-plan.ts';
 import { planRestore } from '../../src/restores/restore-plan.ts';
-import type { Proof, RestoreObserved } from '../../src/restores/restore-types.ts';
 import { membersJob } from '../../src/restores/source/source-jobs.ts';
 import { expectGolden } from '../controllers/golden.ts';
 import {
@@ -39,7 +40,7 @@ const done = {
   conditions: [condition('Complete', 'True', 'Succeeded')],
 };
 
-function look(more: Partial<RestoreObserved> = {}): RestoreObserved {
+function look(more: Partial<AnyRestoreObserved> = {}): AnyRestoreObserved {
   return {
     restore: restoreOf(fromSnapshot),
     snapshot: snapshotOf('n', {}, done),
@@ -54,19 +55,19 @@ function look(more: Partial<RestoreObserved> = {}): RestoreObserved {
   };
 }
 
-const plan = (observed: RestoreObserved) => planRestore(observed, now).actions;
-const kinds = (observed: RestoreObserved) => plan(observed).map(({ kind }) => kind);
-const statusOf = (observed: RestoreObserved): RaftRestoreStatus | undefined =>
+const plan = (observed: AnyRestoreObserved) => planRestore(observed, now).actions;
+const kinds = (observed: AnyRestoreObserved) => plan(observed).map(({ kind }) => kind);
+const statusOf = (observed: AnyRestoreObserved): RaftRestoreStatus | undefined =>
   plan(observed).find((action) => action.kind === 'status')?.status;
-const complete = (observed: RestoreObserved) => findCondition(statusOf(observed)?.conditions, 'Complete');
-const events = (observed: RestoreObserved) =>
+const complete = (observed: AnyRestoreObserved) => findCondition(statusOf(observed)?.conditions, 'Complete');
+const events = (observed: AnyRestoreObserved) =>
   plan(observed).flatMap((action) => (action.kind === 'event' ? [action.event.reason] : []));
-const without = <K extends keyof RestoreObserved>(observed: RestoreObserved, field: K): RestoreObserved => {
+const without = <K extends keyof AnyRestoreObserved>(observed: AnyRestoreObserved, field: K): AnyRestoreObserved => {
   const { [field]: _, ...rest } = observed;
-  return rest as unknown as RestoreObserved;
+  return rest as unknown as AnyRestoreObserved;
 };
 /** Nothing was created, and nothing will be. */
-const ended = (observed: RestoreObserved, reason: 'Rejected' | 'Failed') => {
+const ended = (observed: AnyRestoreObserved, reason: 'Rejected' | 'Failed') => {
   expect(complete(observed)).toMatchObject({ status: 'False', reason });
   expect(statusOf(observed)?.completionTime).toBeDefined();
   expect(kinds(observed)).not.toContain('createCluster');
@@ -241,7 +242,7 @@ describe('rejected, without creating anything', () => {
   });
 
   test('a missing object, with its namespace and a similar name', () => {
-    const missing = (observed: RestoreObserved) => complete(observed)?.message;
+    const missing = (observed: AnyRestoreObserved) => complete(observed)?.message;
     expect(missing(look({ snapshot: undefined, others: [snapshotOf('m')] }))).toContain(
       'spec.source.snapshotName: RaftSnapshot "n" does not exist in namespace "default" (did you mean "m"?): create it',
     );
@@ -470,7 +471,7 @@ describe('after verification', () => {
     );
   });
 
-  const proofs = (...hashes: (string | Proof)[]) =>
+  const proofs = (...hashes: (string | MemberFingerprint)[]) =>
     new Map(
       hashes.map((proof, ordinal) => [
         `c2-${ordinal}`,

@@ -2,6 +2,7 @@
 
 import type { QuorumLoss, RaftCluster } from '../../api/cluster.ts';
 import { LEADER } from '../../controllers/labels.ts';
+import { foreignLock } from '../../controllers/lock.ts';
 import { DISK } from '../../controllers/names.ts';
 import type { UsersReport } from '../../controllers/users-state.ts';
 import { profileOf } from '../../engines/register.ts';
@@ -169,8 +170,8 @@ export function firstWork(
     underway === membership && membership.step === undefined && mended?.step !== undefined
       ? { ...membership, step: mended.step }
       : (underway ?? all.find(({ waiting }) => waiting) ?? {});
-  const lock = cluster.status?.operation;
-  if (lock?.holder === undefined || holderEnded || first.step === undefined) return first;
+  const lock = foreignLock(cluster, holderEnded);
+  if (lock === undefined || first.step === undefined) return first;
   const { step: _, operation: __, ...waits } = first;
   return { ...waits, waiting: { reason: 'Locked', message: `waits for ${lock.holder} (${lock.type})` } };
 }

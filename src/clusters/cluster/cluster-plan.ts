@@ -1,7 +1,9 @@
 /** Plans what to do for a RaftCluster, from what was observed. Pure: no request, no clock. */
+
 import type { Operation, RaftCluster, RaftClusterStatus } from '../../api/cluster.ts';
 import { findCondition, upTo } from '../../api/conditions.ts';
 import { ASKED, FORMED, KEPT, LINEAGE, MEMBER, TOKEN } from '../../controllers/labels.ts';
+import { foreignLock } from '../../controllers/lock.ts';
 import { DISK, ordinalOf } from '../../controllers/names.ts';
 import { podEnded } from '../../controllers/pods.ts';
 import type { Json } from '../../engines/profile.ts';
@@ -192,7 +194,8 @@ function operationOf(
   now: Date,
 ): Operation | undefined {
   const old = cluster.status?.operation;
-  if (old?.holder !== undefined && !holderEnded) return old;
+  const foreign = foreignLock(cluster, holderEnded);
+  if (foreign) return foreign;
   if (work.operation === undefined) return undefined;
   const { type, message = `${type} is in progress` } = work.operation;
   const waits = waitsFor === undefined || work.step === undefined ? '' : `; waits: ${waitsFor}`;

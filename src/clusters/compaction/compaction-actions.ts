@@ -1,9 +1,11 @@
 /** Carries out the plan of a compaction. */
-import { isExternal, type Operation } from '../../api/cluster.ts';
+
+import { isExternal } from '../../api/cluster.ts';
 import type { RaftCompactionStatus } from '../../api/compaction.ts';
 import { timestamp, upTo } from '../../api/conditions.ts';
 import { raftCompaction } from '../../api/kinds.ts';
-import { type Dependencies, writeClusterStatus } from '../../controllers/dependencies.ts';
+import type { Dependencies } from '../../controllers/dependencies.ts';
+import { writeLock } from '../../controllers/lock.ts';
 import { writeRecord } from '../../controllers/outcome.ts';
 import { inUnits } from '../../controllers/units.ts';
 import { EngineError } from '../../engines/engine.ts';
@@ -48,11 +50,6 @@ export async function act(
     current = await writeRecord(client, raftCompaction, views.compactions, current, status);
   };
 
-  /** The cluster's own controller writes this status, too. The second of two writers is refused (409), and looks again. */
-  const setOperation = async (operation: Operation | undefined): Promise<void> => {
-    await writeClusterStatus(deps, cluster!, { ...cluster!.status, operation });
-  };
-
   const take = async (step: CompactionStep): Promise<void> => {
     const about = { compaction: keyOf(compaction), ...step };
     try {
@@ -74,9 +71,7 @@ export async function act(
   await carryOut(actions, async (action) => {
     switch (action.kind) {
       case 'lock':
-        return setOperation(action.operation);
-      case 'unlock':
-        return setOperation(undefined);
+        return writeLock(deps, cluster, action);
       case 'status':
         return write(action.status);
       case 'event':

@@ -1,8 +1,10 @@
 /** Plans what to do for a RaftCompaction, from what was observed. Pure: no request, no clock. */
+
 import { type AnyCluster, hibernates, isExternal, type Operation, productOf, quotaOf } from '../../api/cluster.ts';
 import type { CompactedMember, RaftCompaction, RaftCompactionStatus } from '../../api/compaction.ts';
 import { findCondition, timestamp, upTo } from '../../api/conditions.ts';
-import { holderName } from '../../controllers/lock.ts';
+import type { LockAction } from '../../controllers/lock.ts';
+import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../controllers/lock.ts';
 import { mayHaveRun, type Past, pastOf } from '../../controllers/outcome.ts';
 import type { EventInput } from '../../kube/contract.ts';
 import type { Live } from '../../kube/objects.ts';
@@ -46,9 +48,7 @@ export interface Unable {
 }
 
 export type CompactionAction =
-  /** Takes the cluster's lock, or updates what the lock says is being done. */
-  | { readonly kind: 'lock'; readonly operation: Operation }
-  | { readonly kind: 'unlock' }
+  | LockAction
   | { readonly kind: 'step'; readonly step: CompactionStep }
   | { readonly kind: 'status'; readonly status: RaftCompactionStatus }
   | { readonly kind: 'event'; readonly event: EventInput };
@@ -82,10 +82,6 @@ export function wantsMembers(observed: CompactionObserved): boolean {
   );
 }
 
-function holds(cluster: Live<AnyCluster> | undefined, compaction: Live<RaftCompaction>): boolean {
-  return cluster?.status?.operation?.holder === holderName(compaction);
-}
-
 /** Why the members need not even be asked yet, as far as the API server knows. */
 export function obstacle({ compaction, cluster, readers }: CompactionObserved): Waiting | undefined {
   const { clusterName } = compaction.spec;
@@ -102,8 +98,8 @@ export function obstacle({ compaction, cluster, readers }: CompactionObserved): 
   }
   if (hibernates(cluster))
     return waiting('ClusterHibernated', `${name} is hibernated: it is compacted when it runs again`);
-  const { operation } = cluster.status;
-  if (operation && operation.holder !== holderName(compaction)) {
+  const operation = lockedAgainst(cluster, compaction);
+  if (operation) {
     const who = operation.holder ?? name;
     return waiting('WaitingForOperation', `${who} is in progress (${operation.type}): ${name} is compacted after that`);
   }
@@ -126,10 +122,9 @@ function waiting(reason: string, message: string): Waiting {
 
 export function planCompaction(observed: CompactionObserved, now: Date): CompactionPlan {
   const { compaction, cluster, live, failure } = observed;
-  const isHolder = holds(cluster, compaction);
   const past = pastOf(compaction);
   if (compaction.metadata.deletionTimestamp !== undefined || past) {
-    const unlock: readonly CompactionAction[] = isHolder ? [{ kind: 'unlock' }] : [];
+    const unlock = releaseLock(cluster, compaction);
     return {
       actions: past && compaction.metadata.deletionTimestamp === undefined ? [...unlock, ...over(past)] : unlock,
     };
@@ -236,7 +231,7 @@ function asFound(
   member: CompactedMember,
 ): CompactedMember {
   const found = present.find(({ name }) => name === member.name)?.status;
-  const isItsTurn = holds(cluster, compaction) && cluster?.status?.operation?.member === member.name;
+  const isItsTurn = holdsLock(cluster, compaction) && cluster?.status?.operation?.member === member.name;
   if (!isItsTurn || !found || found.sizeBytes >= member.sizeBytesBefore) return member;
   return {
     ...member,
@@ -284,16 +279,12 @@ function act(
           },
         ]
       : [];
-  if (before?.holder === holderName(compaction) && before.member === member && before.message === message)
+  if (before && holdsLock(cluster, compaction) && before.member === member && before.message === message)
     return { actions: [...told, { kind: 'step', step }], ...AT_ONCE };
-  const operation: Operation = {
-    type: 'Compaction',
-    holder: holderName(compaction),
-    since: timestamp(now),
-    member,
-    message,
+  return {
+    actions: [takeLock(compaction, { type: 'Compaction', member, message }, now), ...told, ...begins],
+    ...AT_ONCE,
   };
-  return { actions: [{ kind: 'lock', operation }, ...told, ...begins], ...AT_ONCE };
 }
 
 /** Writes a new condition, unless the status says the same already. */
@@ -325,7 +316,7 @@ function wait(
 ): CompactionPlan {
   const { compaction, cluster } = observed;
   const actions = [...saying(observed, why, now, facts), ...telling(observed, why)];
-  if (holds(cluster, compaction)) actions.push({ kind: 'unlock' });
+  actions.push(...releaseLock(cluster, compaction));
   return { actions, requeueAfterMs };
 }
 
@@ -342,7 +333,9 @@ function patiently(
   const patience = lock?.member === undefined ? PATIENCE_MS : DEFRAGMENT_TIMEOUT_MS + PATIENCE_MS;
   // The lock's time may be of another machine's clock, or of a clock that has been set back since.
   const held =
-    lock && holds(cluster, compaction) ? Math.abs(now.getTime() - Date.parse(lock.since)) : Number.POSITIVE_INFINITY;
+    lock && holdsLock(cluster, compaction)
+      ? Math.abs(now.getTime() - Date.parse(lock.since))
+      : Number.POSITIVE_INFINITY;
   if (held > patience) return wait(observed, why, now, requeueAfterMs, facts);
   // A wait that ends by itself is not worth an event; a failure is.
   const told = why.reason === 'Retrying' || why.reason === 'AuthenticationRequired' ? telling(observed, why) : [];
@@ -368,7 +361,7 @@ function succeed(
     { kind: 'event', event: note('CompactionCompleted', 'Compact', message) },
   ];
   if (said.length > 0) actions.push({ kind: 'event', event: warning('AlarmStands', 'Compact', said.join('; ')) });
-  if (holds(cluster, compaction)) actions.push({ kind: 'unlock' });
+  actions.push(...releaseLock(cluster, compaction));
   return { actions };
 }
 
@@ -386,6 +379,6 @@ function fail(observed: CompactionObserved, why: string, now: Date, wanted?: 'Re
     },
     { kind: 'event', event: warning(`Compaction${reason}`, 'Compact', message) },
   ];
-  if (holds(cluster, compaction)) actions.push({ kind: 'unlock' });
+  actions.push(...releaseLock(cluster, compaction));
   return { actions };
 }

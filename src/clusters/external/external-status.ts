@@ -1,4 +1,5 @@
 /** The status of an external cluster: a RaftCluster whose members the operator does not run. Pure. */
+
 import { type ExternalCluster, engineTypeOf, type RaftClusterStatus, usualReplicas } from '../../api/cluster.ts';
 import {
   type Condition,
@@ -11,6 +12,7 @@ import {
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { ExternalMember, Seen } from '../../controllers/external-members/external-members.ts';
+import { foreignLock } from '../../controllers/lock.ts';
 import { knowsLeader } from '../../engines/engine.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { EventInput } from '../../kube/contract.ts';
@@ -95,7 +97,7 @@ export function externalStatus(observed: ExternalObserved, now: Date): StatusRep
     sizeBytes: sizeBytes ?? old?.sizeBytes,
     version: version || old?.version,
     formed: seen !== undefined || old?.formed || undefined,
-    operation: holderEnded ? undefined : old?.operation,
+    operation: foreignLock(cluster, holderEnded),
     operator,
     certificatesExpire: certificate?.expires,
     lastSnapshot: lastSnapshot(observed, clusterId),

@@ -6,11 +6,20 @@
  * There is no way back but forward: to give a cluster its old data again is one more replacement. Revisions would fall otherwise, and
  * clients that watch would wait without a word.
  */
-import type { Operation, RaftCluster, RaftClusterStatus } from '../../api/cluster.ts';
+
+import type { RaftCluster, RaftClusterStatus } from '../../api/cluster.ts';
 import { timestamp } from '../../api/conditions.ts';
 import { type RaftRestore, type Replacement, targetName } from '../../api/restore.ts';
 import { expiries } from '../../controllers/job-state.ts';
-import { holderName, isGivenUp } from '../../controllers/lock.ts';
+import {
+  holdsLock,
+  isAbandonRecorded,
+  isGivenUp,
+  lockedAgainst,
+  recordAbandon,
+  releaseLock,
+  takeLock,
+} from '../../controllers/lock.ts';
 import { DISK } from '../../controllers/names.ts';
 import { counted } from '../../controllers/units.ts';
 import { quorumOf } from '../../engines/engine.ts';
@@ -19,8 +28,10 @@ import type { Live } from '../../kube/objects.ts';
 import { raisedAbove } from '../../lineage.ts';
 import { note } from '../../runtime/event-words.ts';
 import type { Questions, ReplacedMember } from '../replacement/replaced-members.ts';
-import { ends, restoreStatus, runs, waits } from '../restore-status.ts';
-import type { RestoreObserved, RestorePlan } from '../restore-types.ts';
+import type { RestoreFacts } from '../restore-status.ts';
+import { planEnd, planProgress, planWait, restoreStatus } from '../restore-status.ts';
+import type { RestorePlan } from '../restore-types.ts';
+import type { InPlaceObserved } from './in-place-types.ts';
 
 /** What the answers of members are waited for. They wake the controller. */
 const LOOK_AGAIN_MS = 1_000;
@@ -42,46 +53,46 @@ export interface Goal {
 }
 
 /** `goal`: absent if what the cluster was to hold is not known any more, such as when the restore that it undoes was deleted. */
-export function replacing(observed: RestoreObserved, goal: Goal | undefined, now: Date): RestorePlan {
+export function planReplacement(observed: InPlaceObserved, goal: Goal | undefined, now: Date): RestorePlan {
   const { replacement } = observed.restore.status ?? {};
-  const held = holding(observed, now);
+  const held = acquireLock(observed, now);
   if (held) return held;
   switch (replacement?.step) {
     case 'Shutting':
       return goal
-        ? shutting(observed, replacement, goal, now)
-        : leaves(observed, 'what the cluster was to hold is not known any more', now);
+        ? shutClientsOut(observed, replacement, goal, now)
+        : abandon(observed, 'what the cluster was to hold is not known any more', now);
     case 'Replacing':
     case 'Returning':
-      return changing(observed, replacement, now);
+      return awaitNewData(observed, replacement, now);
     case 'Comparing':
-      return comparing(observed, replacement, now);
+      return compareMembers(observed, replacement, now);
     case 'Opening':
-      return opening(observed, replacement, goal, now);
+      return letClientsIn(observed, replacement, goal, now);
     default:
-      return step(observed, { step: 'Shutting' }, 'clients are kept out', now);
+      return recordStep(observed, { step: 'Shutting' }, 'clients are kept out', now);
   }
 }
 
 /** Records a step. It is taken in the reconciles after that. */
-function step(
-  observed: RestoreObserved,
+function recordStep(
+  observed: InPlaceObserved,
   next: Omit<Replacement, 'since'>,
   message: string,
   now: Date,
-  facts: Parameters<typeof runs>[4] = {},
+  facts: RestoreFacts = {},
 ): RestorePlan {
   const replacement = { ...next, since: timestamp(now) };
-  const plan = runs(observed, next.step, message, now, { ...facts, started: true, replacement });
+  const plan = planProgress(observed, next.step, message, now, { ...facts, started: true, replacement });
   return { ...plan, requeueAfterMs: 1 };
 }
 
-function waitsOn(observed: RestoreObserved, { step }: Replacement, message: string, now: Date): RestorePlan {
-  return { ...runs(observed, step, message, now, {}), requeueAfterMs: LOOK_AGAIN_MS };
+function waitInStep(observed: InPlaceObserved, { step }: Replacement, message: string, now: Date): RestorePlan {
+  return { ...planProgress(observed, step, message, now, {}), requeueAfterMs: LOOK_AGAIN_MS };
 }
 
 /** For how long the step has been underway. After a time without an operator, members first get the time to answer. */
-function ageMs({ replaced }: RestoreObserved, { since }: Replacement, now: Date): number {
+function ageMs({ replaced }: InPlaceObserved, { since }: Replacement, now: Date): number {
   const { askedMs = 0 } = replaced ?? {};
   return askedMs < ABSENT_MS ? askedMs : now.getTime() - Date.parse(since);
 }
@@ -93,60 +104,54 @@ const names = (members: readonly ReplacedMember[]) =>
     .sort()
     .join(', ');
 
-/** The lock keeps the cluster's own controller, and everything else that changes members, from doing anything meanwhile. */
-function lockOf({ restore }: RestoreObserved, message: string, now: Date): Operation {
-  return { type: 'Restore', holder: holderName(restore), message, since: timestamp(now) };
-}
-
-const replaces = 'other data take the place of those of this cluster';
-const keeps = 'the cluster keeps the data that it has';
-
 /** What has to be done before anything else, so that this restore alone changes the cluster. Undefined: it does. */
-function holding(observed: RestoreObserved, now: Date): RestorePlan | undefined {
+function acquireLock(observed: InPlaceObserved, now: Date): RestorePlan | undefined {
   const { restore, target } = observed;
-  const operation = target?.status?.operation;
-  if (operation === undefined)
-    return { actions: [{ kind: 'lock', operation: lockOf(observed, replaces, now) }], requeueAfterMs: 1 };
-  if (operation.holder === holderName(restore)) return undefined;
+  if (holdsLock(target, restore)) return undefined;
+  const operation = lockedAgainst(target, restore);
+  if (operation === undefined) {
+    const message = 'other data take the place of those of this cluster';
+    return { actions: [takeLock(restore, { type: 'Restore', message }, now)], requeueAfterMs: 1 };
+  }
   const message = `${operation.holder ?? `RaftCluster "${targetName(restore)}"`} is in progress (${operation.type}): the restore goes on after that`;
-  return waits(observed, 'WaitingForOperation', message, now);
+  return planWait(observed, 'WaitingForOperation', message, now);
 }
 
 /** All that clients were told is written must be in the data that are put aside. So the members first apply it, with nothing after it. */
-function shutting(observed: RestoreObserved, replacement: Replacement, goal: Goal, now: Date): RestorePlan {
+function shutClientsOut(observed: InPlaceObserved, replacement: Replacement, goal: Goal, now: Date): RestorePlan {
   const { restore, target, replaced } = observed;
   const { lineage: current = 1 } = target?.status ?? {};
-  const { members = [], door } = replaced ?? {};
+  const { members = [], shutCall } = replaced ?? {};
   const shut = members.filter(({ status }) => status?.isShut);
   const voters = Math.max(...members.map(({ status }) => status?.voters ?? 0), 1);
   const late = ageMs(observed, replacement, now);
   const enough = shut.length >= quorumOf(voters) && (shut.length === members.length || late >= ABSENT_MS);
   if (!enough) {
     const absent = members.filter((member) => !shut.includes(member));
-    const why = door?.error === undefined ? '' : `: ${door.error}`;
-    if (late < SHUT_MS) return waitsOn(observed, replacement, `clients are being kept out${why}`, now);
-    return leaves(observed, `clients could not be kept out, because ${names(absent)} did not confirm it${why}`, now);
+    const why = shutCall?.error === undefined ? '' : `: ${shutCall.error}`;
+    if (late < SHUT_MS) return waitInStep(observed, replacement, `clients are being kept out${why}`, now);
+    return abandon(observed, `clients could not be kept out, because ${names(absent)} did not confirm it${why}`, now);
   }
   // Members compact their history at the request of clients, too, until they keep them out.
   const { aside, until } = goal.origin;
   if (aside !== undefined && aside === current) {
     const lacking = shut.find(({ data }) => data?.code === 'ENGINE_REVISION_UNAVAILABLE');
     if (lacking)
-      return leaves(
+      return abandon(
         observed,
         `the history before revision ${until} was compacted meanwhile: ${lacking.data?.error}`,
         now,
       );
     if (shut.some(({ data }) => data?.hash === undefined))
       return late < REPLACED_MS
-        ? waitsOn(observed, replacement, `the members are asked for their data at revision ${until}`, now)
-        : leaves(observed, `the members did not tell what data they have at revision ${until}`, now);
+        ? waitInStep(observed, replacement, `the members are asked for their data at revision ${until}`, now)
+        : abandon(observed, `the members did not tell what data they have at revision ${until}`, now);
     const contents = new Set(shut.map(({ data }) => data?.content));
     const isDoubtful = new Set(shut.map(({ data }) => data?.hash)).size > 1;
     if (isDoubtful && contents.has(undefined) && late < REPLACED_MS)
-      return waitsOn(observed, replacement, `the members' data at revision ${until} are read`, now);
+      return waitInStep(observed, replacement, `the members' data at revision ${until} are read`, now);
     if (isDoubtful && contents.size > 1)
-      return leaves(observed, `the members hold different data at revision ${until}: restore an archive instead`, now);
+      return abandon(observed, `the members hold different data at revision ${until}: restore an archive instead`, now);
   }
   const begin = shut.filter(({ name }) => mayHave(observed, name));
   const revision = Math.max(...shut.map(({ status }) => status?.revision ?? 0));
@@ -162,7 +167,7 @@ function shutting(observed: RestoreObserved, replacement: Replacement, goal: Goa
     recordsHash === undefined || !target
       ? undefined
       : profileOf(target.spec.engine.type).raisedHash(recordsHash, lineage.revision);
-  return step(
+  return recordStep(
     observed,
     { ...replacement, step: 'Replacing', lineage, before, ...(expectedHash === undefined ? {} : { expectedHash }) },
     `${names(begin)} start with the data of revision ${goal.revision}`,
@@ -172,16 +177,21 @@ function shutting(observed: RestoreObserved, replacement: Replacement, goal: Goa
 }
 
 /** A volume that is newer than the restore to undo has none of the data of before. Its member joins the others. */
-export function mayHave({ disks, undone }: Pick<RestoreObserved, 'disks' | 'undone'>, member: string): boolean {
+export function mayHave({ disks, undone }: Pick<InPlaceObserved, 'disks' | 'undone'>, member: string): boolean {
   const disk = disks.find(({ metadata }) => metadata.name === `${DISK}-${member}`);
   const { startTime } = undone?.status ?? {};
   return !disk || startTime === undefined || Date.parse(disk.metadata.creationTimestamp) <= Date.parse(startTime);
 }
 
 /** Nothing was replaced yet: clients are let in again, and the cluster is as it was. */
-function leaves(observed: RestoreObserved, failure: string, now: Date): RestorePlan {
+function abandon(observed: InPlaceObserved, failure: string, now: Date): RestorePlan {
   const { replacement } = observed.restore.status!;
-  return step(observed, { ...replacement, step: 'Opening', failure }, `${failure}. Clients are let in again`, now);
+  return recordStep(
+    observed,
+    { ...replacement, step: 'Opening', failure },
+    `${failure}. Clients are let in again`,
+    now,
+  );
 }
 
 /**
@@ -189,13 +199,13 @@ function leaves(observed: RestoreObserved, failure: string, now: Date): RestoreP
  * first, and is refused if that has changed. So the lock is written once more: then it either has taken them up, or never will.
  */
 export function mayOpen(replacement: Replacement, status: RaftClusterStatus | undefined): boolean {
-  return !isGivenUp(replacement) || status?.operation?.message === keeps;
+  return !isGivenUp(replacement) || isAbandonRecorded(status?.operation);
 }
 
 /** What the members are asked, and told to do, in the present step. */
 export function questionsOf(restore: Live<RaftRestore>, target: Live<RaftCluster>): Questions | undefined {
   const { archive, replacement } = restore.status ?? {};
-  if (replacement === undefined || target.status?.operation?.holder !== holderName(restore)) return undefined;
+  if (replacement === undefined || !holdsLock(target, restore)) return undefined;
   const { step, since, lineage, expectedHash } = replacement;
   const moves = step === 'Shutting' || (step === 'Opening' && mayOpen(replacement, target.status));
   // Before members make an earlier state out of their own data, all must still have that one.
@@ -210,49 +220,49 @@ export function questionsOf(restore: Live<RaftRestore>, target: Live<RaftCluster
 }
 
 /** The members that begin with the new data. */
-function beginning({ replaced }: RestoreObserved, { lineage }: Replacement): readonly ReplacedMember[] {
+function beginners({ replaced }: InPlaceObserved, { lineage }: Replacement): readonly ReplacedMember[] {
   return (replaced?.members ?? []).filter(({ name }) => lineage?.members?.includes(name));
 }
 
 /** Waits until the members have started with their new data. */
-function changing(observed: RestoreObserved, replacement: Replacement, now: Date): RestorePlan {
+function awaitNewData(observed: InPlaceObserved, replacement: Replacement, now: Date): RestorePlan {
   const { target } = observed;
   const { lineage, before } = replacement;
-  const all = beginning(observed, replacement);
+  const all = beginners(observed, replacement);
   const there = all.filter(({ lineage: has, data }) => has === lineage?.number && data?.hash !== undefined);
   const late = ageMs(observed, replacement, now);
   const enough = there.length >= quorumOf(lineage?.members?.length ?? 1) && late >= 6 * ABSENT_MS;
   if (there.length === lineage?.members?.length || enough)
-    return step(observed, { ...replacement, step: 'Comparing' }, 'the data of the members are compared', now);
+    return recordStep(observed, { ...replacement, step: 'Comparing' }, 'the data of the members are compared', now);
   const isTakenUp =
     target?.status?.lineage === lineage?.number || all.some(({ lineage: has }) => has === lineage?.number);
   if (!isTakenUp && late >= TAKEN_UP_MS && replacement.step === 'Replacing')
-    return leaves(observed, `the cluster did not take up its new data: ${progressOf(observed)}`, now);
+    return abandon(observed, `the cluster did not take up its new data: ${progressOf(observed)}`, now);
   if (late >= REPLACED_MS && replacement.step === 'Replacing' && before)
-    return returns(observed, replacement, `${names(all.filter((one) => !there.includes(one)))} did not start`, now);
+    return rollBack(observed, replacement, `${names(all.filter((one) => !there.includes(one)))} did not start`, now);
   const missing = all.filter((one) => !there.includes(one));
-  return waitsOn(observed, replacement, `${names(missing) || 'the members'} start with the restored data`, now);
+  return waitInStep(observed, replacement, `${names(missing) || 'the members'} start with the restored data`, now);
 }
 
-function progressOf({ target }: RestoreObserved): string {
+function progressOf({ target }: InPlaceObserved): string {
   return target?.status?.conditions?.find(({ type }) => type === 'Progressing')?.message ?? 'nothing is known of it';
 }
 
-function comparing(observed: RestoreObserved, replacement: Replacement, now: Date): RestorePlan {
+function compareMembers(observed: InPlaceObserved, replacement: Replacement, now: Date): RestorePlan {
   const { expectedHash, failure, lineage } = replacement;
-  const compared = beginning(observed, replacement).filter(({ data }) => data?.hash !== undefined);
+  const compared = beginners(observed, replacement).filter(({ data }) => data?.hash !== undefined);
   const [late, size] = [ageMs(observed, replacement, now), lineage?.members?.length ?? 1];
   // An operator that has just begun knows no hash yet.
   if (compared.length < (late < ABSENT_MS ? size : quorumOf(size))) {
     if (late < REPLACED_MS || failure !== undefined)
-      return waitsOn(observed, replacement, 'the data of the members are compared', now);
-    return returns(observed, replacement, 'the members did not tell what data they have', now);
+      return waitInStep(observed, replacement, 'the data of the members are compared', now);
+    return rollBack(observed, replacement, 'the members did not tell what data they have', now);
   }
   const first = expectedHash ?? compared[0]?.data?.hash;
   const doubtful = compared.filter(({ data }) => data?.hash !== first);
   // An etcd that has started again may have another hash for the same data. So these are read whole before they count as different.
   if (doubtful.length > 0 && compared.some(({ data }) => data?.content === undefined) && late < REPLACED_MS)
-    return waitsOn(
+    return waitInStep(
       observed,
       replacement,
       `the data of the members are read, because ${names(doubtful)} may differ`,
@@ -263,7 +273,7 @@ function comparing(observed: RestoreObserved, replacement: Replacement, now: Dat
   const right = failure === undefined && verified?.length === content.length ? verified : content;
   const differs = doubtful.length === 0 ? [] : compared.filter(({ data }) => !data?.content || data.content !== right);
   if (differs.length === 0)
-    return step(
+    return recordStep(
       observed,
       { ...replacement, step: 'Opening' },
       'the data of the members are equal. Clients are let in',
@@ -272,21 +282,26 @@ function comparing(observed: RestoreObserved, replacement: Replacement, now: Dat
   const words = `the data of ${names(differs)} differ from ${expectedHash === undefined ? `those of ${compared[0]?.name}` : 'what was verified'}`;
   // Both the new and the old data differ between the members. Only a person can tell what is right.
   if (failure !== undefined)
-    return waitsOn(
+    return waitInStep(
       observed,
       replacement,
       `${failure}. Then the data of before were put back, and ${words}. Clients are kept out: restore a snapshot into a new cluster (spec.target.newCluster)`,
       now,
     );
-  return returns(observed, replacement, words, now);
+  return rollBack(observed, replacement, words, now);
 }
 
 /** One more replacement, by the data that each member has put aside. */
-function returns(observed: RestoreObserved, { lineage, before }: Replacement, failure: string, now: Date): RestorePlan {
+function rollBack(
+  observed: InPlaceObserved,
+  { lineage, before }: Replacement,
+  failure: string,
+  now: Date,
+): RestorePlan {
   const { number = 1, revision = 0, members } = lineage ?? {};
   const { lineage: aside, revision: until } = before!;
   const next = { number: number + 1, revision: raisedAbove(until, revision), members, origin: { aside, until } };
-  return step(
+  return recordStep(
     observed,
     { step: 'Returning', failure, lineage: next, before },
     `${failure}. The members get their old data back`,
@@ -294,25 +309,28 @@ function returns(observed: RestoreObserved, { lineage, before }: Replacement, fa
   );
 }
 
-function opening(observed: RestoreObserved, replacement: Replacement, goal: Goal | undefined, now: Date): RestorePlan {
+function letClientsIn(
+  observed: InPlaceObserved,
+  replacement: Replacement,
+  goal: Goal | undefined,
+  now: Date,
+): RestorePlan {
   const { restore, replaced, target } = observed;
   const { lineage, before, failure } = replacement;
   const isAsBefore = before === undefined || isGivenUp(replacement);
   if (failure !== undefined && isGivenUp(replacement)) {
-    if (target?.status?.lineage === lineage?.number) return returns(observed, replacement, failure, now);
-    if (!mayOpen(replacement, target?.status))
-      return { actions: [{ kind: 'lock', operation: lockOf(observed, keeps, now) }], requeueAfterMs: 1 };
+    if (target?.status?.lineage === lineage?.number) return rollBack(observed, replacement, failure, now);
+    if (!mayOpen(replacement, target?.status)) return { actions: [recordAbandon(restore, now)], requeueAfterMs: 1 };
   }
   if (!replaced?.takesWrites) {
-    const why = replaced?.door?.error === undefined ? '' : `: ${replaced.door.error}`;
-    return waitsOn(observed, replacement, `clients are let in again${why}`, now);
+    const why = replaced?.shutCall?.error === undefined ? '' : `: ${replaced.shutCall.error}`;
+    return waitInStep(observed, replacement, `clients are let in again${why}`, now);
   }
-  const unlock = target?.status?.operation?.holder === holderName(restore);
-  const release = unlock ? [{ kind: 'lock', operation: undefined } as const] : [];
+  const release = releaseLock(target, restore);
   const name = targetName(restore);
   if (failure !== undefined) {
     const state = isAsBefore ? 'Its data are as they were' : 'It has the data again that it had before';
-    const plan = ends(observed, 'Failed', `${failure}. RaftCluster "${name}" takes writes. ${state}`, now);
+    const plan = planEnd(observed, 'Failed', `${failure}. RaftCluster "${name}" takes writes. ${state}`, now);
     return { actions: [...plan.actions, ...release] };
   }
   const hours = restore.spec.target.cluster?.undoHours ?? 24;

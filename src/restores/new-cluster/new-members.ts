@@ -13,8 +13,8 @@ import type { Pod } from '../../kube/kinds.ts';
 import type { Key, Live } from '../../kube/objects.ts';
 import { type Answer, Polls, type Question } from '../../runtime/polls.ts';
 import { refusalOf, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
-import type { MembersSaid, Proof } from '../restore-types.ts';
 import { compare, serves } from './new-cluster-plan.ts';
+import type { MemberFingerprint, MembersSaid } from './new-cluster-types.ts';
 
 const CALL_TIMEOUT_MS = 5_000;
 const LOOK_MS = 2_000;
@@ -172,6 +172,6 @@ function retryMs(failures: number): number {
   return Math.min(RETRY_MS.most, RETRY_MS.first * 2 ** Math.min(10, failures - 1));
 }
 
-function proofOf(answer: Answer<Fingerprint>): Proof {
+function proofOf(answer: Answer<Fingerprint>): MemberFingerprint {
   return answer.value ? { fingerprint: answer.value } : refusalOf(answer);
 }

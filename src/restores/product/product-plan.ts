@@ -10,7 +10,7 @@ import type { Product } from '../../api/external.ts';
 import { type Sending, targetName } from '../../api/restore.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../controllers/job-state.ts';
 import { TEMPLATE } from '../../controllers/labels.ts';
-import { holderName } from '../../controllers/lock.ts';
+import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../controllers/lock.ts';
 import { jobNames } from '../../controllers/names.ts';
 import { storeFor } from '../../controllers/store-readiness.ts';
 import { entries } from '../../controllers/units.ts';
@@ -19,10 +19,13 @@ import type { Live, Manifest } from '../../kube/objects.ts';
 import { inShort, note } from '../../runtime/event-words.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { retryDelay } from '../../runtime/retry.ts';
-import { reading, safetyName, saving } from '../in-place/in-place-plan.ts';
-import { ends, restoreStatus, runs, waits } from '../restore-status.ts';
-import type { RestoreAction, RestoreObserved, RestorePlan } from '../restore-types.ts';
-import { serversJob } from '../source/source-jobs.ts';
+import { planEnd, planProgress, planWait, restoreStatus } from '../restore-status.ts';
+import type { RestoreAction, RestoreObserved, RestorePlan, RestoreTarget } from '../restore-types.ts';
+import { phrasesOfExisting } from '../restore-types.ts';
+import type { SafetyFacts } from '../source/safety-snapshot.ts';
+import { planSafetySnapshot, safetyName } from '../source/safety-snapshot.ts';
+import { planSource } from '../source/verifying-archive.ts';
+import { serversJob } from './servers-job.ts';
 
 const RECHECK_MS = 1_000;
 /** A user who has just unsealed Vault, or fixed a policy, waits for the next try. */
@@ -31,62 +34,77 @@ const MOST_WAIT_MS = 60_000;
 const KEEP_APART =
   'If the servers that wrote it still run, first block the way from these servers to their cluster port (8201). Otherwise Vault can mark these servers as removed, and then no key unseals them';
 
-interface Into extends RestoreObserved {
+interface Into extends RestoreObserved, SafetyFacts {
   readonly product: Product;
   readonly cluster: Live<ExternalCluster>;
 }
 
 /** `product`: undefined if the RaftCluster was deleted meanwhile. */
-export function restoringProduct(observed: RestoreObserved, product: Product | undefined, now: Date): RestorePlan {
+export function planIntoProduct(
+  observed: RestoreObserved & SafetyFacts,
+  product: Product | undefined,
+  now: Date,
+): RestorePlan {
   const { restore, target } = observed;
-  const isHeld = target?.status?.operation?.holder === holderName(restore);
   const plan =
     product && target && target.metadata.deletionTimestamp === undefined
-      ? next({ ...observed, product, cluster: target as unknown as Live<ExternalCluster> }, now)
-      : ends(observed, 'Failed', `RaftCluster "${targetName(restore)}" was deleted. ${sofar(observed)}`, now);
+      ? planNextStep({ ...observed, product, cluster: target as unknown as Live<ExternalCluster> }, now)
+      : planEnd(
+          observed,
+          'Failed',
+          `RaftCluster "${targetName(restore)}" was deleted. ${describeState(observed)}`,
+          now,
+        );
   const hasEnded = plan.actions.some((one) => one.kind === 'status' && one.status.completionTime !== undefined);
-  return isHeld && hasEnded ? { actions: [...plan.actions, { kind: 'lock', operation: undefined }] } : plan;
+  return hasEnded ? { actions: [...plan.actions, ...releaseLock(target, restore)] } : plan;
 }
 
-function sofar({ restore }: RestoreObserved): string {
+const receiverOf = ({ cluster, target, product }: Into): RestoreTarget => ({
+  name: cluster.metadata.name,
+  spec: target!.spec,
+  product,
+  phrases: phrasesOfExisting,
+});
+
+function describeState({ restore }: RestoreObserved): string {
   const { step } = restore.status?.sending ?? {};
   return step === 'Sending' || step === 'Comparing'
     ? `Its servers may have the archive. RaftSnapshot "${safetyName(restore.metadata.name)}" has their data of before`
     : 'Nothing was changed';
 }
 
-function next(into: Into, now: Date): RestorePlan {
+function planNextStep(into: Into, now: Date): RestorePlan {
   const { restore, product, cluster } = into;
   const { source, acknowledge } = restore.spec;
   const { sending, conditions } = restore.status ?? {};
   if (source.moment || source.undoOf !== undefined) {
     const instead = source.undoOf === undefined ? 'a RaftSnapshot' : `RaftSnapshot "${safetyName(source.undoOf)}"`;
     const message = `${product} keeps no history, so spec.source.${source.moment ? 'moment' : 'undoOf'} does not work for it. Name ${instead} in spec.source.snapshotName of another RaftRestore. Nothing was changed`;
-    return ends(into, 'Rejected', message, now);
+    return planEnd(into, 'Rejected', message, now);
   }
-  if (!isTrue(conditions, 'Verified')) return reading(into, now);
-  if (sending === undefined) return compared(into, jobNames.look, [], now, (result) => ask(into, result, now));
-  if (sending.step === 'Comparing') return comparing(into, sending, now);
-  if (sending.step === 'Sending') return sends(into, sending, now);
+  if (!isTrue(conditions, 'Verified')) return planSource(into, receiverOf(into), now);
+  if (sending === undefined) return runComparison(into, jobNames.look, [], now, (result) => ask(into, result, now));
+  if (sending.step === 'Comparing') return compareAfterSending(into, sending, now);
+  if (sending.step === 'Sending') return sendArchive(into, sending, now);
   if (sending.acknowledge !== valueFor(into)) {
     const message = `RaftCluster "${cluster.metadata.name}" leads to other servers than those that were compared with the archive. Create another RaftRestore. Nothing was changed`;
-    return ends(into, 'Rejected', message, now);
+    return planEnd(into, 'Rejected', message, now);
   }
-  if (sending.step === 'Asking' && acknowledge !== sending.acknowledge) return stillAsks(into, sending, now);
-  const held = heldUp(into, now);
+  if (sending.step === 'Asking' && acknowledge !== sending.acknowledge) return askAgain(into, sending, now);
+  const held = acquireLock(into, now);
   if (held) return held;
   if (sending.step === 'Asking')
-    return step(into, { ...sending, step: 'Saving' }, 'a snapshot of the present data is taken', now);
+    return recordStep(into, { ...sending, step: 'Saving' }, 'a snapshot of the present data is taken', now);
   const storeName = restore.spec.target.cluster?.safetyStoreName ?? restore.status?.archive?.storeName;
   return (
-    saving(into, storeName, now) ??
-    step(into, { ...sending, step: 'Sending' }, `the archive is sent to ${product}`, now)
+    planSafetySnapshot(into, storeName, now) ??
+    recordStep(into, { ...sending, step: 'Sending' }, `the archive is sent to ${product}`, now)
   );
 }
 
-function step(into: Into, sending: Omit<Sending, 'since'>, message: string, now: Date): RestorePlan {
+function recordStep(into: Into, sending: Omit<Sending, 'since'>, message: string, now: Date): RestorePlan {
   const facts = { sending: { ...sending, since: timestamp(now) }, clusterName: into.cluster.metadata.name };
-  return { ...runs(into, sending.step, message, now, facts), requeueAfterMs: 1 };
+  return { ...planProgress(into, sending.step, message, now, facts), requeueAfterMs: 1 };
 }
 
 /** It stands for this restore and these servers, so that no manifest has it in advance. */
@@ -94,27 +112,26 @@ const valueFor = ({ restore, cluster }: Into): string =>
   `replace-${hashOf([restore.metadata.uid, cluster.metadata.uid, cluster.status?.clusterId]).slice(0, 6)}`;
 
 /** Takes the lock of the cluster, or says why nothing may change now. */
-function heldUp(into: Into, now: Date): RestorePlan | undefined {
+function acquireLock(into: Into, now: Date): RestorePlan | undefined {
   const { restore, cluster } = into;
   const name = `RaftCluster "${cluster.metadata.name}"`;
-  const { operation } = cluster.status ?? {};
-  if (cluster.metadata.beyond !== undefined) return waits(into, 'SpecNotKnown', cluster.metadata.beyond, now);
+  const operation = lockedAgainst(cluster, restore);
+  if (cluster.metadata.beyond !== undefined) return planWait(into, 'SpecNotKnown', cluster.metadata.beyond, now);
   if (cluster.spec.paused)
-    return waits(into, 'ClusterPaused', `${name} is paused: the restore goes on once it is not`, now);
-  if (operation?.holder === holderName(restore)) return undefined;
+    return planWait(into, 'ClusterPaused', `${name} is paused: the restore goes on once it is not`, now);
+  if (holdsLock(cluster, restore)) return undefined;
   if (operation)
-    return waits(
+    return planWait(
       into,
       'WaitingForOperation',
       `${operation.holder} is in progress: the restore goes on after that`,
       now,
     );
-  const lock = { type: 'Restore', holder: holderName(restore), since: timestamp(now) } as const;
-  return { actions: [{ kind: 'lock', operation: lock }], requeueAfterMs: 1 };
+  return { actions: [takeLock(restore, { type: 'Restore' }, now)], requeueAfterMs: 1 };
 }
 
 /** Runs a Job that compares the archive with the servers' data until `then` accepts its result. It changes nothing. */
-function compared(
+function runComparison(
   into: Into,
   nameOf: (restore: string) => string,
   args: readonly string[],
@@ -128,8 +145,8 @@ function compared(
   const wanted = jobOf(into, name, 'compare', args);
   const after = sending === undefined ? '' : `${product} has got the archive, and its data are not compared yet: `;
   const stops = (reason: string, why: string) =>
-    waits(into, reason, `${after}${why}${sending?.keys ? `. ${sending.keys}` : ''}`, now);
-  const says = (message: string) => runs(into, 'Comparing', message, now, {});
+    planWait(into, reason, `${after}${why}${sending?.keys ? `. ${sending.keys}` : ''}`, now);
+  const says = (message: string) => planProgress(into, 'Comparing', message, now, {});
   if (typeof wanted === 'string') return stops('StoreNotReady', wanted);
   if (!job || !state) {
     if (!isTrue(cluster.status?.conditions, 'Available', cluster.metadata.generation))
@@ -137,7 +154,7 @@ function compared(
         'ClusterNotReady',
         findCondition(cluster.status?.conditions, 'Ready')?.message ?? 'the servers are being asked',
       );
-    return starts(into, wanted, says(`the archive is compared with the data of ${product}`), now);
+    return startJob(into, wanted, says(`the archive is compared with the data of ${product}`), now);
   }
   if (job.metadata.deletionTimestamp !== undefined || state.kind === 'running') return { actions: [] };
   if (state.kind === 'ending') return { actions: [], requeueAfterMs: RECHECK_MS };
@@ -171,12 +188,12 @@ function jobOf(into: Into, name: string, verb: 'compare' | 'send', args: readonl
   return serversJob({ name, restore, cluster, verb, args, store: found.store, other: other?.store, settings });
 }
 
-function starts(into: Into, job: Manifest, plan: RestorePlan, now: Date): RestorePlan {
+function startJob(into: Into, job: Manifest, plan: RestorePlan, now: Date): RestorePlan {
   const { refused, store } = into;
   const create = { kind: 'createJob', job } as const;
   if (refused === undefined) return { actions: [...plan.actions, create] };
   const message = `the Job cannot be created, and the operator tries again: ${refused}${cureOf(store?.metadata.name ?? '')}`;
-  return { actions: [...waits(into, 'JobRefused', message, now).actions, create] };
+  return { actions: [...planWait(into, 'JobRefused', message, now).actions, create] };
 }
 
 function ask(into: Into, result: ArchiveResult & { readonly comparison: Comparison }, now: Date): RestorePlan | string {
@@ -186,7 +203,7 @@ function ask(into: Into, result: ArchiveResult & { readonly comparison: Comparis
   const { engineVersion: archived, clusterId } = restore.status!.archive!;
   if (archived !== undefined && version !== undefined && isNewer(archived, version)) {
     const message = `${product} ${archived} wrote the archive, and the servers run ${version}, which may not be able to read it. Upgrade them, and create another RaftRestore. Nothing was changed`;
-    return ends(into, 'Rejected', message, now);
+    return planEnd(into, 'Rejected', message, now);
   }
   if (lack !== undefined)
     return `${lack}. For this restore, you can put another token into a Secret, and name that first in spec.external.secretNames of the RaftCluster`;
@@ -207,7 +224,9 @@ function ask(into: Into, result: ArchiveResult & { readonly comparison: Comparis
     force: needsForce,
     ...(keys && { keys }),
   } as const;
-  const plan = waits(into, 'NeedsAcknowledgement', `${words.join('. ')}. ${toGoOn(into, sending)}`, now, { sending });
+  const plan = planWait(into, 'NeedsAcknowledgement', `${words.join('. ')}. ${toGoOn(into, sending)}`, now, {
+    sending,
+  });
   return { actions: [...plan.actions, ...expiries(into.jobs, now)], requeueAfterMs: 1 };
 }
 
@@ -231,31 +250,31 @@ function toGoOn({ restore: { metadata, spec } }: Into, { acknowledge }: Sending)
   return `To go on: ${wrong}kubectl patch raftrestore ${metadata.name} --namespace ${metadata.namespace} --type merge -p '{"spec":{"acknowledge":"${acknowledge}"}}'`;
 }
 
-function stillAsks(into: Into, sending: Sending, now: Date): RestorePlan {
+function askAgain(into: Into, sending: Sending, now: Date): RestorePlan {
   const [facts] = findCondition(into.restore.status?.conditions, 'Complete')?.message.split('To go on: ') ?? [];
-  return waits(into, 'NeedsAcknowledgement', `${facts}${toGoOn(into, sending)}`, now);
+  return planWait(into, 'NeedsAcknowledgement', `${facts}${toGoOn(into, sending)}`, now);
 }
 
 /** The Job runs once at most. Whatever else becomes of it, the servers' data tell what has happened. */
-function sends(into: Into, sending: Sending, now: Date): RestorePlan {
+function sendArchive(into: Into, sending: Sending, now: Date): RestorePlan {
   const { restore, product } = into;
   const name = jobNames.send(restore.metadata.name);
   const [job, state] = currentJob(into, [name], now);
   const compares = (failure?: string) =>
-    step(
+    recordStep(
       into,
       { ...sending, step: 'Comparing', ...(failure && { failure }) },
       `the data of ${product} are compared with the archive`,
       now,
     );
   const says = (message: string) =>
-    runs(into, 'Sending', message, now, { sending: { ...sending, job: job?.metadata.uid } });
+    planProgress(into, 'Sending', message, now, { sending: { ...sending, job: job?.metadata.uid } });
   if (!job || !state) {
     if (sending.job !== undefined) return compares('the Job that sent the archive was deleted');
     const wanted = jobOf(into, name, 'send', sending.force ? ['--force'] : []);
     return typeof wanted === 'string'
-      ? waits(into, 'StoreNotReady', wanted, now)
-      : starts(into, wanted, { actions: [] }, now);
+      ? planWait(into, 'StoreNotReady', wanted, now)
+      : startJob(into, wanted, { actions: [] }, now);
   }
   switch (state.kind) {
     case 'starting':
@@ -265,31 +284,37 @@ function sends(into: Into, sending: Sending, now: Date): RestorePlan {
       return { ...says(`the archive is sent to ${product}`), requeueAfterMs: RECHECK_MS };
     case 'failed':
       return state.code === NOT_SENT
-        ? ends(into, 'Failed', `${state.message}. Nothing was changed; to try again, create another RaftRestore`, now, {
-            failureCode: state.code,
-          })
+        ? planEnd(
+            into,
+            'Failed',
+            `${state.message}. Nothing was changed; to try again, create another RaftRestore`,
+            now,
+            {
+              failureCode: state.code,
+            },
+          )
         : compares(inShort(state.message));
     default:
       return compares();
   }
 }
 
-function comparing(into: Into, { failure }: Sending, now: Date): RestorePlan {
+function compareAfterSending(into: Into, { failure }: Sending, now: Date): RestorePlan {
   const { restore, product, safety, cluster, jobs } = into;
   const before = `RaftSnapshot "${safetyName(restore.metadata.name)}"`;
   const key = safety?.status?.key;
   if (key === undefined)
-    return ends(
+    return planEnd(
       into,
       'Failed',
       `${product} may have the archive, but its data cannot be compared: ${before} was deleted`,
       now,
     );
-  return compared(into, jobNames.compare, [`--before=${key}`], now, ({ comparison }) => {
+  return runComparison(into, jobNames.compare, [`--before=${key}`], now, ({ comparison }) => {
     const { entries: all, missing, newer, isApplied, behind = [] } = comparison;
     if (!isApplied) {
       const message = `${product} still has data of before the restore: ${failure ?? 'the log of its leader says why'}. ${before} has these data`;
-      return ends(into, 'Failed', message, now, { failureCode: 'DATA_DIFFER' });
+      return planEnd(into, 'Failed', message, now, { failureCode: 'DATA_DIFFER' });
     }
     const since =
       missing + newer === 0

@@ -2,7 +2,7 @@
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { RaftRecoveryStatus } from '../../api/recovery.ts';
 import type { Live } from '../../kube/objects.ts';
-import { says } from './recovery-status.ts';
+import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
 import { acknowledgementFor, bestOf, clockTime, type Facts, lossOf, lossWords } from './what-is-left.ts';
 
@@ -19,7 +19,7 @@ interface More {
 }
 
 /** Says what may be lost, and how to accept that. */
-export function asks(
+export function planQuestion(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
   left: Facts,
@@ -53,7 +53,7 @@ export function asks(
   const message = `${more.problem ?? ''}${loss}.${off}${old} To go on: ${patch}`;
   const facts = { best: member, mayLose, acknowledge, survivors, others, lostAt, ...more.facts };
   return {
-    ...says(observed, { state: 'NeedsAcknowledgement', message }, now, facts),
+    ...planStatus(observed, { state: 'NeedsAcknowledgement', message }, now, facts),
     requeueAfterMs: LOOK_AGAIN_MS,
   };
 }

@@ -2,11 +2,12 @@
  * A recovery that has begun. One member goes on alone with all that it has, under new IDs, and clients are let in again. Each step is in the
  * status before it is taken. Whatever goes wrong, the way is forward: the members are asked again where their logs end. Pure.
  */
+
 import type { RaftCluster } from '../../api/cluster.ts';
 import { timestamp } from '../../api/conditions.ts';
 import type { RaftRecovery, RaftRecoveryStatus, RecoveryStep, Survivor } from '../../api/recovery.ts';
 import { lineageOn } from '../../controllers/labels.ts';
-import { holderName } from '../../controllers/lock.ts';
+import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../controllers/lock.ts';
 import { DISK, memberNames } from '../../controllers/names.ts';
 import { endsOf, obstacleOf } from '../../controllers/pods.ts';
 import { profileOf } from '../../engines/register.ts';
@@ -15,8 +16,8 @@ import type { Live } from '../../kube/objects.ts';
 import { type LastWords, raisedAbove, wordsIn } from '../../lineage.ts';
 import { note } from '../../runtime/event-words.ts';
 import type { Questions } from '../replacement/replaced-members.ts';
-import { asks, LOOK_AGAIN_MS, restoreInstead } from './asking.ts';
-import { says } from './recovery-status.ts';
+import { LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
+import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
 import { acknowledgementFor, bestOf, type Left, lossOf } from './what-is-left.ts';
 
@@ -45,7 +46,7 @@ export function questionsOf({ status }: Live<RaftRecovery>): Questions | undefin
 }
 
 /** The user has accepted the loss, and this recovery holds the lock. */
-export function begins(observed: RecoveryObserved, cluster: Live<RaftCluster>, left: Left, now: Date): RecoveryPlan {
+export function begin(observed: RecoveryObserved, cluster: Live<RaftCluster>, left: Left, now: Date): RecoveryPlan {
   const { survivors, others, lostAt } = left;
   const { member = '' } = bestOf(survivors) ?? {};
   const { lineage = 1, revision: seen = 0 } = cluster.status ?? {};
@@ -60,14 +61,14 @@ export function begins(observed: RecoveryObserved, cluster: Live<RaftCluster>, l
     acknowledge: acknowledgementFor(cluster, left),
   };
   return survivors.length === 1
-    ? goesOnWith(observed, cluster, member, before, now, facts)
-    : chooses(observed, cluster, before, now, facts);
+    ? goOnWith(observed, cluster, member, before, now, facts)
+    : askForLogEnds(observed, cluster, before, now, facts);
 }
 
 type Facts = Partial<RaftRecoveryStatus>;
 
 /** Records a step. It is taken in the reconciles after that. */
-function step(
+function recordStep(
   observed: RecoveryObserved,
   next: Omit<RecoveryStep, 'since'>,
   message: string,
@@ -75,13 +76,13 @@ function step(
   facts: Facts = {},
 ): RecoveryPlan {
   const replacement = { ...next, since: timestamp(now) };
-  return { ...says(observed, { state: next.step, message }, now, { ...facts, replacement }), requeueAfterMs: 1 };
+  return { ...planStatus(observed, { state: next.step, message }, now, { ...facts, replacement }), requeueAfterMs: 1 };
 }
 
-function waits(observed: RecoveryObserved, message: string, now: Date, reason?: string): RecoveryPlan {
+function planWait(observed: RecoveryObserved, message: string, now: Date, reason?: string): RecoveryPlan {
   const { step } = observed.recovery.status!.replacement!;
   return {
-    ...says(observed, { state: step, message, ...(reason && { reason }) }, now),
+    ...planStatus(observed, { state: step, message, ...(reason && { reason }) }, now),
     requeueAfterMs: LOOK_AGAIN_MS,
   };
 }
@@ -91,7 +92,7 @@ function nextNumber({ recovery }: RecoveryObserved, { status }: Live<RaftCluster
 }
 
 /** No member starts. Each says where its log ends, also one that comes back only now. */
-function chooses(
+function askForLogEnds(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
   before: RecoveryStep['before'],
@@ -103,14 +104,14 @@ function chooses(
   const members = memberNames(name, Math.max(cluster.status?.size ?? 0, cluster.spec.replicas));
   const lineage = { number: nextNumber(observed, cluster), members, origin: { logEnd: true } };
   const message = `${why}the members say where their logs end, and the cluster goes on with the one that has most`;
-  return step(observed, { step: 'Choosing', lineage, before }, message, now, facts);
+  return recordStep(observed, { step: 'Choosing', lineage, before }, message, now, facts);
 }
 
 /**
  * An etcd first applies its whole log, as one that starts always does. Its data are renewed after that. The embedded engine does both in one
  * start.
  */
-function goesOnWith(
+function goOnWith(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
   member: string,
@@ -121,7 +122,7 @@ function goesOnWith(
   const lineage = { number: nextNumber(observed, cluster), members: [member], origin: { survivor: member } };
   const known = { ...facts, best: member };
   if (profileOf(cluster.spec.engine.type).appliesLogFirst)
-    return step(
+    return recordStep(
       observed,
       { step: 'Applying', lineage, before },
       `${member} starts alone, and applies its whole log`,
@@ -129,7 +130,7 @@ function goesOnWith(
       known,
     );
   const revision = raisedAbove(before.revision, Math.max(before.revision, cluster.status?.revision ?? 0));
-  return step(
+  return recordStep(
     observed,
     { step: 'Renewing', lineage: { ...lineage, revision }, before },
     `${member} starts alone, with all that is in its log`,
@@ -138,31 +139,30 @@ function goesOnWith(
   );
 }
 
-export function recovering(observed: RecoveryObserved, cluster: Live<RaftCluster>, now: Date): RecoveryPlan {
+export function planNextStep(observed: RecoveryObserved, cluster: Live<RaftCluster>, now: Date): RecoveryPlan {
   const { recovery } = observed;
   const replacement = recovery.status?.replacement;
-  const operation = cluster.status?.operation;
-  if (replacement === undefined) return says(observed, { state: 'Failed', message: 'its status was changed' }, now);
-  if (operation?.holder === undefined) {
+  const operation = lockedAgainst(cluster, recovery);
+  if (replacement === undefined)
+    return planStatus(observed, { state: 'Failed', message: 'its status was changed' }, now);
+  if (operation) return planWait(observed, `${operation.holder} is in progress: the recovery goes on after that`, now);
+  if (!holdsLock(cluster, recovery)) {
     const message = 'the cluster goes on with the data of a member that is left';
-    const lock = { type: 'Restore', holder: holderName(recovery), message, since: timestamp(now) } as const;
-    return { actions: [{ kind: 'lock', operation: lock }], requeueAfterMs: 1 };
+    return { actions: [takeLock(recovery, { type: 'Restore', message }, now)], requeueAfterMs: 1 };
   }
-  if (operation.holder !== holderName(recovery))
-    return waits(observed, `${operation.holder} is in progress: the recovery goes on after that`, now);
   switch (replacement.step) {
     case 'Choosing':
-      return choosing(observed, cluster, replacement, now);
+      return chooseSurvivor(observed, cluster, replacement, now);
     case 'Applying':
     case 'Renewing':
-      return changing(observed, cluster, replacement, now);
+      return awaitSurvivor(observed, cluster, replacement, now);
     case 'Opening':
-      return opening(observed, cluster, replacement, now);
+      return letClientsIn(observed, cluster, replacement, now);
   }
 }
 
 /** What a member said when it last ended, in a pod of this lineage or a later one. */
-function wordsOf(pod: Live<Pod>, number: number): LastWords | undefined {
+function lastWordsOf(pod: Live<Pod>, number: number): LastWords | undefined {
   if (lineageOn(pod.metadata) < number) return undefined;
   return endsOf(pod)
     .flatMap(({ message }) => wordsIn(message) ?? [])
@@ -176,7 +176,7 @@ const damageWords = (member: string, { damage: { file, at, why } }: Extract<Last
 
 type LogEnd = Extract<LastWords, { logEnd: unknown }>['logEnd'];
 
-function choosing(
+function chooseSurvivor(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
   replacement: RecoveryStep,
@@ -185,7 +185,7 @@ function choosing(
   const { recovery, pods } = observed;
   const { lineage, before } = replacement;
   const { survivors = [], others = [], lostAt } = recovery.status!;
-  const said = new Map(pods.map((pod) => [pod.metadata.name, wordsOf(pod, lineage!.number)]));
+  const said = new Map(pods.map((pod) => [pod.metadata.name, lastWordsOf(pod, lineage!.number)]));
   const ends = [...said].flatMap(([member, words]): (LogEnd & { readonly member: string })[] =>
     words && 'logEnd' in words && words.logEnd.lineage >= before.lineage ? [{ member, ...words.logEnd }] : [],
   );
@@ -194,12 +194,17 @@ function choosing(
   );
   const silent = survivors.filter(({ member }) => said.get(member) === undefined);
   if (silent.length > 0 && ageMs(replacement, now) < SPEAK_MS)
-    return waits(observed, `${listed(silent)} still to say where the log ends`, now);
+    return planWait(observed, `${listed(silent)} still to say where the log ends`, now);
   const [best] = ends.sort((a, b) => b.lineage - a.lineage || b.term - a.term || b.index - a.index);
   const problem = damaged.length === 0 ? '' : `${damaged.join(', and ')}. `;
   if (best === undefined) {
     const why = problem || `${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not start. `;
-    return waits(observed, `${why}No other member has its data. ${restoreInstead(cluster.status)}`, now, 'NoSurvivor');
+    return planWait(
+      observed,
+      `${why}No other member has its data. ${restoreInstead(cluster.status)}`,
+      now,
+      'NoSurvivor',
+    );
   }
   const left = leftWith(survivors, others, ends);
   const accepted = lossOf(survivors, lostAt);
@@ -207,7 +212,7 @@ function choosing(
   const isMore = seconds === undefined ? accepted !== undefined : accepted !== undefined && seconds > accepted;
   if (isMore && recovery.spec.acknowledge !== acknowledgementFor(cluster, { ...left, lostAt })) {
     // The loss that was accepted is that of the survivors in the status, so these stay there.
-    return asks(observed, cluster, { ...left, lostAt }, now, {
+    return planQuestion(observed, cluster, { ...left, lostAt }, now, {
       best: best.member,
       problem,
       facts: { survivors, others },
@@ -217,7 +222,7 @@ function choosing(
   // The hash is of the data of the member that seemed to have most.
   const isAsThought = best.member === bestOf(survivors)?.member;
   const known = isAsThought ? before : { lineage: before.lineage, revision };
-  return goesOnWith(observed, cluster, best.member, known, now, left);
+  return goOnWith(observed, cluster, best.member, known, now, left);
 }
 
 const listed = (members: readonly Survivor[]) => members.map(({ member }) => member).join(' and ');
@@ -246,7 +251,7 @@ function leftWith(
 }
 
 /** Waits until the chosen member answers with the data of the present step. */
-function changing(
+function awaitSurvivor(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
   replacement: RecoveryStep,
@@ -257,37 +262,37 @@ function changing(
   const member = chosen(recovery.status!)!;
   const { number, revision: least = 0 } = lineage!;
   const pod = pods.find(({ metadata }) => metadata.name === member);
-  const words = pod && wordsOf(pod, number);
+  const words = pod && lastWordsOf(pod, number);
   if (words && 'damage' in words)
-    return chooses(observed, cluster, before, now, {}, `${damageWords(member, words)}. So `);
+    return askForLogEnds(observed, cluster, before, now, {}, `${damageWords(member, words)}. So `);
   const there = replaced?.members.find(({ name }) => name === member);
   const { status, data } = there ?? {};
   const isAlone = status?.isShut && status.voters === 1 && status.listed === 1;
   if (there?.lineage !== number || !status || !isAlone || status.revision < least) {
     if (ageMs(replacement, now) >= ABSENT_MS && (replaced?.askedMs ?? 0) >= ABSENT_MS)
-      return chooses(observed, cluster, before, now, {}, `${member} has not started for ten minutes. So `);
+      return askForLogEnds(observed, cluster, before, now, {}, `${member} has not started for ten minutes. So `);
     const why =
       (pod && troubleOf(pod)) ?? (ageMs(replacement, now) < SPEAK_MS ? undefined : `kubectl logs ${member} says more`);
     const does = present === 'Applying' ? 'applies its whole log' : 'starts with its data under new IDs';
-    return waits(observed, `${member} ${does}${why === undefined ? '' : `: ${why}`}`, now);
+    return planWait(observed, `${member} ${does}${why === undefined ? '' : `: ${why}`}`, now);
   }
-  if (present === 'Applying') return applied(observed, cluster, replacement, status.revision, now);
+  if (present === 'Applying') return renewSurvivor(observed, cluster, replacement, status.revision, now);
   const opens = `clients are let in to ${member}`;
   if (lineage?.origin?.survivor !== undefined && status.revision > least) {
     // Its log had writes that it had not applied (`survivorRevision`), so the hash is of other data than it has now.
     const whole = { lineage: before.lineage, revision: before.revision + status.revision - least };
-    return step(observed, { ...replacement, step: 'Opening', before: whole }, opens, now);
+    return recordStep(observed, { ...replacement, step: 'Opening', before: whole }, opens, now);
   }
   if (before.hash !== undefined && data?.content === undefined)
-    return waits(observed, `the data of ${member} are compared with what they were before`, now);
+    return planWait(observed, `the data of ${member} are compared with what they were before`, now);
   if (before.hash !== undefined && data?.content !== before.hash)
-    return waits(
+    return planWait(
       observed,
       `the new data of ${member} differ from what they were before, so clients are kept out. Its old data are still on its volume. ${restoreInstead(cluster.status)}`,
       now,
       'DataDiffer',
     );
-  return step(observed, { ...replacement, step: 'Opening' }, opens, now);
+  return recordStep(observed, { ...replacement, step: 'Opening' }, opens, now);
 }
 
 /** Why the pod does not start, and what to do if its disk is full. */
@@ -301,7 +306,7 @@ function troubleOf(pod: Live<Pod>): string | undefined {
  * The log may have had more than the member had applied. So the data are those at the revision that it has now. The member compares its new
  * data with them itself, on its disk: clients would wait much longer while the operator reads all keys.
  */
-function applied(
+function renewSurvivor(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
   replacement: RecoveryStep,
@@ -318,7 +323,7 @@ function applied(
     origin: { aside: number, until: revision },
   };
   const message = `${member} gets new IDs, so that members that come back do not take it for one of theirs`;
-  return step(
+  return recordStep(
     observed,
     { step: 'Renewing', lineage: next, before: { lineage: before.lineage, revision } },
     message,
@@ -326,7 +331,7 @@ function applied(
   );
 }
 
-function opening(
+function letClientsIn(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
   { lineage }: RecoveryStep,
@@ -335,17 +340,17 @@ function opening(
   const { replaced, recovery } = observed;
   const member = chosen(recovery.status!)!;
   if (!replaced?.takesWrites) {
-    const why = replaced?.door?.error === undefined ? '' : `: ${replaced.door.error}`;
-    return waits(observed, `clients are let in to ${member}${why}`, now);
+    const why = replaced?.shutCall?.error === undefined ? '' : `: ${replaced.shutCall.error}`;
+    return planWait(observed, `clients are let in to ${member}${why}`, now);
   }
   const { mayLose } = recovery.status!;
   const message = `RaftCluster "${cluster.metadata.name}" takes writes again, with the data of ${member} from revision ${lineage?.revision} on (may have lost: ${mayLose}). The other members join it next`;
-  const plan = says(observed, { state: 'Growing', message }, now);
+  const plan = planStatus(observed, { state: 'Growing', message }, now);
   return {
     actions: [
       ...plan.actions,
       { kind: 'event', event: note('TakesWrites', 'Recover', message) },
-      { kind: 'lock', operation: undefined },
+      ...releaseLock(cluster, recovery),
     ],
     requeueAfterMs: LOOK_AGAIN_MS,
   };

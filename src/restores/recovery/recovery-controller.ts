@@ -1,17 +1,11 @@
 /** Reconciles RaftRecoveries: say what may be lost, and bring the cluster back once a user has accepted that. */
+
 import type { RaftCluster } from '../../api/cluster.ts';
 import { raftCluster, raftRecovery } from '../../api/kinds.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
-import {
-  allClusters,
-  anyCluster,
-  byLabel,
-  type Dependencies,
-  selections,
-  writeClusterStatus,
-} from '../../controllers/dependencies.ts';
+import { allClusters, anyCluster, byLabel, type Dependencies, selections } from '../../controllers/dependencies.ts';
 import { CLUSTER, isMember } from '../../controllers/labels.ts';
-import { holderName, REPLACING_FINALIZER } from '../../controllers/lock.ts';
+import { holdsLock, REPLACING_FINALIZER, releaseLock, writeLock } from '../../controllers/lock.ts';
 import { writeRecord } from '../../controllers/outcome.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
 import { profileOf } from '../../engines/register.ts';
@@ -105,7 +99,7 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
     if (!own || status?.completionTime !== undefined) forget(key);
     const members = views.pods.byIndex('cluster', clusterKey).filter(isMember);
     const answers = polled.members(clusterKey);
-    const isHolder = own?.status?.operation?.holder === holderName(recovery);
+    const isHolder = holdsLock(own, recovery);
     const member = status && chosen(status);
     const asked = member === undefined ? members : members.filter(({ metadata }) => metadata.name === member);
     return {
@@ -128,17 +122,18 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
   async function reconcile(key: Key, { now }: ReconcileContext): Promise<ReconcileResult> {
     const recovery = views.recoveries.get(key);
     if (!recovery || (recovery.metadata.deletionTimestamp !== undefined && !isUnderway(recovery))) {
-      if (recovery) await letGo(recovery);
+      if (recovery) await release(recovery);
       forget(key);
       return {};
     }
     if (!isUnderway(recovery) && hasFinalizer(recovery, REPLACING_FINALIZER))
       await removeFinalizer(client, raftRecovery, recovery, REPLACING_FINALIZER);
-    const { actions, requeueAfterMs } = planRecovery(observe(recovery), new Date(now));
+    const observed = observe(recovery);
+    const { actions, requeueAfterMs } = planRecovery(observed, new Date(now));
     let current = recovery;
     try {
       await carryOut(actions, async (action) => {
-        current = await perform(action, current);
+        current = await perform(action, current, observed);
       });
     } catch (error) {
       if (isConflict(error)) return { requeueAfterMs: CONFLICT_RETRY_MS };
@@ -148,18 +143,23 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
   }
 
   /** A user has deleted the object. It may hold the lock without having begun. */
-  async function letGo(recovery: Live<RaftRecovery>): Promise<void> {
-    await lock(recovery, undefined);
+  async function release(recovery: Live<RaftRecovery>): Promise<void> {
+    const cluster = views.clusters.get(keyBeside(recovery, recovery.spec.clusterName));
+    for (const action of releaseLock(cluster, recovery)) await writeLock(deps, cluster, action);
     await removeFinalizer(client, raftRecovery, recovery, REPLACING_FINALIZER);
   }
 
-  async function perform(action: RecoveryAction, current: Live<RaftRecovery>): Promise<Live<RaftRecovery>> {
+  async function perform(
+    action: RecoveryAction,
+    current: Live<RaftRecovery>,
+    { cluster }: RecoveryObserved,
+  ): Promise<Live<RaftRecovery>> {
     switch (action.kind) {
       case 'event':
         deps.events.record(current, action.event);
         return current;
       case 'lock':
-        await lock(current, action.operation);
+        await writeLock(deps, cluster, action);
         return current;
       case 'status': {
         const begins = isUnderway(action) && !isUnderway(current);
@@ -167,18 +167,6 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
         return writeRecord(client, raftRecovery, views.recoveries, held, action.status);
       }
     }
-  }
-
-  /** Other controllers take the lock, too. The second of two writers is refused (409), and looks again. */
-  async function lock(
-    recovery: Live<RaftRecovery>,
-    wanted: Extract<RecoveryAction, { kind: 'lock' }>['operation'],
-  ): Promise<void> {
-    const cluster = views.clusters.get(keyBeside(recovery, recovery.spec.clusterName));
-    const { holder } = cluster?.status?.operation ?? {};
-    const isMine = holder === holderName(recovery);
-    if (cluster && (isMine || (wanted !== undefined && holder === undefined)))
-      await writeClusterStatus(deps, cluster, { ...cluster.status, operation: wanted });
   }
 
   return {

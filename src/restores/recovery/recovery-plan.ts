@@ -4,20 +4,20 @@
  * Nothing is changed until a user has acknowledged what may be lost. From then on there is no way back: whatever the operator finds after it
  * has restarted, it goes on from the step that the status has (recovering.ts).
  */
+
 import { hibernates, isExternal, productOf, type RaftCluster } from '../../api/cluster.ts';
-import { timestamp } from '../../api/conditions.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
-import { holderName } from '../../controllers/lock.ts';
+import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../controllers/lock.ts';
 import { notFound } from '../../controllers/not-found.ts';
 import { mayHaveRun, pastOf } from '../../controllers/outcome.ts';
 import { knowsLeader, quorumOf } from '../../engines/engine.ts';
 import type { Live } from '../../kube/objects.ts';
 import { note } from '../../runtime/event-words.ts';
-import { asks, LOOK_AGAIN_MS, restoreInstead } from './asking.ts';
-import { begins, recovering } from './recovering.ts';
-import { says } from './recovery-status.ts';
+import { LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
+import { begin, planNextStep } from './recovering.ts';
+import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
-import { growing } from './regrowing.ts';
+import { planGrowth } from './regrowing.ts';
 import { acknowledgementFor, type Left, whatIsLeft } from './what-is-left.ts';
 
 /** The last answers of members that have just ended count for some seconds more. */
@@ -42,9 +42,9 @@ export function planRecovery(observed: RecoveryObserved, now: Date): RecoveryPla
   const doubt = conditions === undefined ? mayHaveRun(recovery) : undefined;
   if (doubt !== undefined) {
     const message = `this recovery may have run before, and how it ended is unknown: ${doubt}. Nothing was changed. To recover the cluster now, create another RaftRecovery`;
-    return says(observed, { state: 'Rejected', message }, now);
+    return planStatus(observed, { state: 'Rejected', message }, now);
   }
-  if (startTime === undefined) return looking(observed, now);
+  if (startTime === undefined) return planBeforeBegin(observed, now);
   // A cluster that was created after the recovery began is another one. The recovery would hold up the deletion of its namespace.
   const isGone =
     !cluster ||
@@ -52,10 +52,10 @@ export function planRecovery(observed: RecoveryObserved, now: Date): RecoveryPla
     Date.parse(cluster.metadata.creationTimestamp) > Date.parse(startTime);
   if (isGone) {
     const message = `RaftCluster "${recovery.spec.clusterName}" was deleted while it was recovered`;
-    return says(observed, { state: 'Failed', message }, now);
+    return planStatus(observed, { state: 'Failed', message }, now);
   }
   const own = cluster as Live<RaftCluster>;
-  return state === 'Growing' ? growing(observed, own, now) : recovering(observed, own, now);
+  return state === 'Growing' ? planGrowth(observed, own, now) : planNextStep(observed, own, now);
 }
 
 interface Obstacle {
@@ -66,28 +66,28 @@ interface Obstacle {
 }
 
 /** Nothing is changed here, and no pod is touched: the last survivor might not come back. */
-function looking(observed: RecoveryObserved, now: Date): RecoveryPlan {
+function planBeforeBegin(observed: RecoveryObserved, now: Date): RecoveryPlan {
   const { cluster } = observed;
   const obstacle = obstacleOf(observed);
   if (obstacle) {
     const { reason, message, isFinal } = obstacle;
-    const plan = says(observed, { state: isFinal ? 'Rejected' : 'Looking', reason, message }, now, nothing);
-    return released(observed, { ...plan, ...(isFinal ? {} : { requeueAfterMs: LOOK_AGAIN_MS }) });
+    const plan = planStatus(observed, { state: isFinal ? 'Rejected' : 'Looking', reason, message }, now, nothing);
+    return withRelease(observed, { ...plan, ...(isFinal ? {} : { requeueAfterMs: LOOK_AGAIN_MS }) });
   }
   const own = cluster as Live<RaftCluster>;
   const voters = votersOf(observed, own);
   const isNew = now.getTime() - Date.parse(observed.recovery.metadata.creationTimestamp) < SURE_MS;
   if ([...observed.answers.values()].filter(knowsLeader).length >= quorumOf(voters)) {
-    if (isNew) return looksOn(observed, own, undefined, now);
+    if (isNew) return keepLooking(observed, own, undefined, now);
     const message = `RaftCluster "${own.metadata.name}" has a majority of its members, and a leader: there is nothing to recover. Nothing was changed`;
-    return released(observed, says(observed, { state: 'NotNeeded', message }, now, nothing));
+    return withRelease(observed, planStatus(observed, { state: 'NotNeeded', message }, now, nothing));
   }
   const left = whatIsLeft(own, observed, now);
-  if (!left || waitsFor(own, left)) return looksOn(observed, own, left, now);
-  return acknowledged(observed, own, left, now) ?? released(observed, asks(observed, own, left, now));
+  if (!left || waitsFor(own, left)) return keepLooking(observed, own, left, now);
+  return beginIfAcknowledged(observed, own, left, now) ?? withRelease(observed, planQuestion(observed, own, left, now));
 }
 
-function looksOn(
+function keepLooking(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
   left: Left | undefined,
@@ -97,8 +97,8 @@ function looksOn(
     message: `the members of RaftCluster "${cluster.metadata.name}" are asked what they have`,
   };
   const { survivors, others } = left ?? {};
-  const plan = says(observed, { state: 'Looking', reason, message }, now, { ...nothing, survivors, others });
-  return released(observed, { ...plan, requeueAfterMs: LOOK_AGAIN_MS });
+  const plan = planStatus(observed, { state: 'Looking', reason, message }, now, { ...nothing, survivors, others });
+  return withRelease(observed, { ...plan, requeueAfterMs: LOOK_AGAIN_MS });
 }
 
 /** What was said about an earlier loss does not count any more. */
@@ -111,9 +111,8 @@ const nothing = {
 };
 
 /** The lock is only taken to begin. If the facts have changed since, it is released. */
-function released({ recovery, cluster }: RecoveryObserved, plan: RecoveryPlan): RecoveryPlan {
-  if (cluster?.status?.operation?.holder !== holderName(recovery)) return plan;
-  return { ...plan, actions: [...plan.actions, { kind: 'lock', operation: undefined }] };
+function withRelease({ recovery, cluster }: RecoveryObserved, plan: RecoveryPlan): RecoveryPlan {
+  return { ...plan, actions: [...plan.actions, ...releaseLock(cluster, recovery)] };
 }
 
 const votersOf = ({ answers }: RecoveryObserved, { spec, status }: Live<RaftCluster>): number =>
@@ -160,8 +159,8 @@ function obstacleOf({ recovery, cluster, others }: RecoveryObserved): Obstacle |
       reason: 'ClusterNotReady',
       message: `${name} has never served, so there is nothing to recover yet: kubectl describe raftcluster ${clusterName} says what it waits for`,
     };
-  const { operation } = status;
-  if (operation?.holder !== undefined && operation.holder !== holderName(recovery))
+  const operation = lockedAgainst(cluster, recovery);
+  if (operation)
     return {
       reason: 'WaitingForOperation',
       message: `${operation.holder} is in progress for ${name}: the recovery goes on after that, if it is still needed`,
@@ -197,7 +196,7 @@ function waitsFor({ metadata, status }: Live<RaftCluster>, left: Left | undefine
 const listed = (survivors: Left['survivors']) => survivors.map(({ member }) => member).join(' and ');
 
 /** Begins, if the user has accepted what may be lost by what is known now. */
-function acknowledged(
+function beginIfAcknowledged(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
   left: Left,
@@ -205,15 +204,14 @@ function acknowledged(
 ): RecoveryPlan | undefined {
   const { recovery } = observed;
   if (recovery.spec.acknowledge !== acknowledgementFor(cluster, left)) return undefined;
-  // An operation of the cluster itself needs a majority to go on, so it is over.
-  if (cluster.status?.operation?.holder !== holderName(recovery)) {
+  if (!holdsLock(cluster, recovery)) {
     const message = 'the cluster has lost its majority, and goes on with the data of a member that is left';
-    const operation = { type: 'Restore', holder: holderName(recovery), message, since: timestamp(now) } as const;
-    return { actions: [{ kind: 'lock', operation }], requeueAfterMs: 1 };
+    return { actions: [takeLock(recovery, { type: 'Restore', message }, now)], requeueAfterMs: 1 };
   }
   // The members are asked once more, now that nothing else changes the cluster.
   const asked = observed.replaced?.members.filter(({ name }) => observed.answers.has(name)) ?? [];
-  if (asked.some(({ status }) => status?.hasLeader)) return released(observed, looksOn(observed, cluster, left, now));
+  if (asked.some(({ status }) => status?.hasLeader))
+    return withRelease(observed, keepLooking(observed, cluster, left, now));
   const hasAnswered = observed.replaced !== undefined && asked.every(({ status }) => status !== undefined);
-  return hasAnswered ? begins(observed, cluster, left, now) : { actions: [], requeueAfterMs: LOOK_AGAIN_MS };
+  return hasAnswered ? begin(observed, cluster, left, now) : { actions: [], requeueAfterMs: LOOK_AGAIN_MS };
 }

@@ -15,7 +15,7 @@ export interface Said {
 }
 
 /** Fields of `facts` that are undefined are removed from the status. */
-export function says(
+export function planStatus(
   { recovery }: Pick<RecoveryObserved, 'recovery'>,
   { state, message, reason = state }: Said,
   now: Date,

@@ -1,6 +1,8 @@
 /** The input and the output of a recovery's plan. */
-import type { AnyCluster, Operation } from '../../api/cluster.ts';
+
+import type { AnyCluster } from '../../api/cluster.ts';
 import type { RaftRecovery, RaftRecoveryStatus } from '../../api/recovery.ts';
+import type { LockAction } from '../../controllers/lock.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
 import type { EventInput } from '../../kube/contract.ts';
 import type { Pod } from '../../kube/kinds.ts';
@@ -28,8 +30,7 @@ export interface RecoveryObserved {
 }
 
 export type RecoveryAction =
-  /** Takes the lock of the cluster, or releases it. */
-  | { readonly kind: 'lock'; readonly operation: Operation | undefined }
+  | LockAction
   | { readonly kind: 'status'; readonly status: RaftRecoveryStatus }
   | { readonly kind: 'event'; readonly event: EventInput };
 

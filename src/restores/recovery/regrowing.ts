@@ -1,9 +1,10 @@
 /** The end of a recovery: the cluster serves with one member, and its own controller adds the others. Pure. */
+
 import type { RaftCluster } from '../../api/cluster.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { RaftRecoveryStatus, ReturnedMember } from '../../api/recovery.ts';
 import { lineageOn } from '../../controllers/labels.ts';
-import { holderName } from '../../controllers/lock.ts';
+import { releaseLock } from '../../controllers/lock.ts';
 import { endsOf } from '../../controllers/pods.ts';
 import { counted } from '../../controllers/units.ts';
 import type { Pod } from '../../kube/kinds.ts';
@@ -11,15 +12,14 @@ import type { Live } from '../../kube/objects.ts';
 import { type LastWords, wordsIn } from '../../lineage.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { LOOK_AGAIN_MS } from './asking.ts';
-import { says } from './recovery-status.ts';
+import { planStatus } from './recovery-status.ts';
 import type { RecoveryAction, RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
 
-export function growing(observed: RecoveryObserved, cluster: Live<RaftCluster>, now: Date): RecoveryPlan {
+export function planGrowth(observed: RecoveryObserved, cluster: Live<RaftCluster>, now: Date): RecoveryPlan {
   const { recovery, pods, told = [] } = observed;
   const { metadata, spec, status } = cluster;
   const name = `RaftCluster "${metadata.name}"`;
-  const release: RecoveryAction[] =
-    status?.operation?.holder === holderName(recovery) ? [{ kind: 'lock', operation: undefined }] : [];
+  const release = releaseLock(cluster, recovery);
   const returned = returnedIn(recovery.status!, [...pods, ...told]);
   const news = returned.filter(({ member }) => !recovery.status?.returned?.some((one) => one.member === member));
   const events = news.map(
@@ -40,7 +40,7 @@ export function growing(observed: RecoveryObserved, cluster: Live<RaftCluster>, 
   // Only a user can end the wait for a node that stays dead.
   const why = progress?.reason === 'PodEnding' ? progress : findCondition(status?.conditions, 'Ready');
   const plan = isWhole
-    ? says(
+    ? planStatus(
         observed,
         {
           state: 'Complete',
@@ -49,7 +49,7 @@ export function growing(observed: RecoveryObserved, cluster: Live<RaftCluster>, 
         now,
         facts,
       )
-    : says(
+    : planStatus(
         observed,
         {
           state: 'Growing',

@@ -52,7 +52,7 @@ export interface ReplacedMember {
 export interface ReplacedMembers {
   readonly members: readonly ReplacedMember[];
   /** Why clients could not be kept out, or let in again, so far. */
-  readonly door?: Refusal;
+  readonly shutCall?: Refusal;
   /** For how long this operator has asked the members in the present step. */
   readonly askedMs: number;
   /** Clients are let in, and a write has gone through. */
@@ -98,12 +98,12 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
       concurrency: 32,
       wake,
     });
-  const looks = polls<Look>(LOOK_MS, CALL_TIMEOUT_MS);
-  // The data at one revision never change, and a door that was moved stays so: one answer is enough.
+  const statusPolls = polls<Look>(LOOK_MS, CALL_TIMEOUT_MS);
+  // The data at one revision never change, and clients stay kept out or let in: one answer is enough.
   const hashes = polls<number>(undefined, WHOLE_READ_MS);
-  const doors = polls<true>(undefined, CALL_TIMEOUT_MS);
+  const shutCalls = polls<true>(undefined, CALL_TIMEOUT_MS);
   const fingerprints = polls<string>(undefined, WHOLE_READ_MS);
-  const all = [looks, hashes, fingerprints, doors];
+  const all = [statusPolls, hashes, fingerprints, shutCalls];
   /** Since when the members are asked in the present step. */
   const steps = new Map<Key, { readonly step: string; readonly at: number }>();
   const forget = (key: Key) => {
@@ -126,11 +126,14 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         return endpoint ? [{ id: name, of: `${uid} ${endpoint.url}`, endpoint, lineage: lineageOn(pod.metadata) }] : [];
       });
       const endpoints = reached.map(({ endpoint }) => endpoint);
-      doors.ask(key, move ? [{ id: move, of: move, ask: (signal) => moveDoor(engine, endpoints, move, signal) }] : []);
-      const door = move && doors.answers(key).get(move);
-      // Clients wait from the moment when the door is shut, so the members are then asked at once.
-      const again = String(door?.value);
-      looks.ask(
+      shutCalls.ask(
+        key,
+        move ? [{ id: move, of: move, ask: (signal) => shutOrOpen(engine, endpoints, move, signal) }] : [],
+      );
+      const shutCall = move && shutCalls.answers(key).get(move);
+      // Clients wait from the moment when they are kept out, so the members are then asked at once.
+      const again = String(shutCall?.value);
+      statusPolls.ask(
         key,
         reached.map(({ id, of, endpoint }) => ({ id, of, again, ask: (signal) => look(engine, endpoint, signal) })),
       );
@@ -157,7 +160,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
             (await engine.fingerprint(endpoint, revision, await answering(engine, endpoint, signal))).hash,
         })),
       );
-      const [statuses, data] = [looks.answers(key), hashes.answers(key)];
+      const [statuses, data] = [statusPolls.answers(key), hashes.answers(key)];
       return {
         members: pods.map((pod): ReplacedMember => {
           const { name } = pod.metadata;
@@ -179,9 +182,9 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
               : {}),
           };
         }),
-        ...(door && { door: refusalOf(door) }),
+        ...(shutCall && { shutCall: refusalOf(shutCall) }),
         askedMs: deps.clock.monotonic() - steps.get(key)!.at,
-        takesWrites: move === 'Opening' && door?.value === true,
+        takesWrites: move === 'Opening' && shutCall?.value === true,
       };
     },
     forget,
@@ -215,7 +218,7 @@ async function answering(engine: Engine, endpoint: Endpoint, signal: AbortSignal
 }
 
 /** Clients are let in only if the cluster then takes writes: so the operator tries one. */
-async function moveDoor(
+async function shutOrOpen(
   engine: Engine,
   endpoints: readonly Endpoint[],
   move: 'Shutting' | 'Opening',

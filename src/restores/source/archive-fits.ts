@@ -2,9 +2,9 @@
  * Whether the requested cluster can hold and run what is in the archive, checked before anything is created. A misfit is
  * refused only if it is certain, since this restore may be the only way back. Likely ones are reported. Pure.
  */
+
 import type { NewClusterSpec } from '../../api/cluster.ts';
 import { quotaOf } from '../../api/cluster.ts';
-import type { RaftRestore } from '../../api/restore.ts';
 import { rootSecretName } from '../../clusters/users/users-messages.ts';
 import { inUnits } from '../../controllers/units.ts';
 import { OPERATOR_USER } from '../../engines/engine.ts';
@@ -12,6 +12,7 @@ import { lettingIn } from '../../engines/missing-rights.ts';
 import { profileOf } from '../../engines/register.ts';
 import { orderedVersion } from '../../engines/versions.ts';
 import { quantity } from '../../kube/quantity.ts';
+import type { RestoreTarget } from '../restore-types.ts';
 
 /** What an archive holds, as its verification found it. Older Jobs did not look for all of these fields. */
 export interface Holdings {
@@ -27,20 +28,9 @@ export interface Holdings {
  * count towards the quota.
  */
 const FRAME_BYTES = 1024 * 1024;
-const NEW_CLUSTER = 'spec.target.newCluster';
-const SPEC = `${NEW_CLUSTER}.spec`;
-
-/** What is wrong with the request itself, whatever the archive holds. */
-export function orderProblem(spec: NewClusterSpec): string | undefined {
-  if (spec.replicas === 0)
-    return `${SPEC}.replicas is 0: no member would hold the data, and nothing could be compared. Set it to 1 or more. The cluster can hibernate once it is restored`;
-  const [problem] = profileOf(spec.engine.type).problems(spec.engine);
-  return problem && `${NEW_CLUSTER}.${problem}`;
-}
-
 /** Why members could not serve with what is in the archive, and what to request instead. */
-export function misfit(spec: NewClusterSpec, held: Holdings): string | undefined {
-  return versionMisfit(spec, held) ?? quotaMisfit(spec, held) ?? diskMisfit(spec, held);
+export function misfit(target: RestoreTarget, held: Holdings): string | undefined {
+  return versionMisfit(target.spec, held) ?? quotaMisfit(target, held) ?? diskMisfit(target, held);
 }
 
 /** Undefined if the new cluster has another engine: the version of the old one then says nothing. */
@@ -69,18 +59,18 @@ function boundedBytes({ engine }: NewClusterSpec, { stateBytes, dbSizeInUse }: H
   return profileOf(engine.type).quotaBounds === 'sizeBytes' ? stateBytes : stateBytes && (dbSizeInUse ?? stateBytes);
 }
 
-function quotaMisfit(spec: NewClusterSpec, held: Holdings): string | undefined {
+function quotaMisfit({ spec, phrases }: RestoreTarget, held: Holdings): string | undefined {
   const bounded = boundedBytes(spec, held);
   const quota = quotaOf({ spec });
   if (bounded === undefined || bounded - FRAME_BYTES < quota) return undefined;
   const said = spec.engine.quotaBytes === undefined ? 'is not set, which means' : 'is';
-  return `${SPEC}.engine.quotaBytes ${said} ${quota} (${inUnits(quota)}), and the data in the archive take ${bounded} bytes (${inUnits(bounded)}): every write would be refused. Set it to ${roomFor(bounded)} or more`;
+  return `${phrases.specField}.engine.quotaBytes ${said} ${quota} (${inUnits(quota)}), and the data in the archive take ${bounded} bytes (${inUnits(bounded)}): every write would be refused. Set it to ${roomFor(bounded)} or more`;
 }
 
-function diskMisfit(spec: NewClusterSpec, { stateBytes }: Holdings): string | undefined {
+function diskMisfit({ spec, phrases }: RestoreTarget, { stateBytes }: Holdings): string | undefined {
   const size = quantity(spec.storage.size);
   if (stateBytes === undefined || size === undefined || stateBytes <= size) return undefined;
-  return `${SPEC}.storage.size is ${spec.storage.size}, and the data in the archive take ${stateBytes} bytes (${inUnits(stateBytes)}): no member could hold them. Set it to ${inMebibytes(DISK_FACTOR * stateBytes)} or more`;
+  return `${phrases.specField}.storage.size is ${spec.storage.size}, and the data in the archive take ${stateBytes} bytes (${inUnits(stateBytes)}): no member could hold them. Set it to ${inMebibytes(DISK_FACTOR * stateBytes)} or more`;
 }
 
 /**
@@ -90,43 +80,37 @@ function diskMisfit(spec: NewClusterSpec, { stateBytes }: Holdings): string | un
 const DISK_FACTOR = 3;
 
 /** What may go wrong, for users to know while there is time. `isProof`: no client will ever write to this cluster. */
-export function doubts(
-  { name, spec }: NonNullable<RaftRestore['spec']['target']['newCluster']>,
-  held: Holdings,
-  isProof = false,
-): string[] {
-  return [
-    isProof ? undefined : quotaDoubt(spec, held, name),
-    diskDoubt(spec, held),
-    usersDoubt(spec, held, name),
-  ].filter((doubt) => doubt !== undefined);
+export function doubts(target: RestoreTarget, held: Holdings, isProof = false): string[] {
+  return [isProof ? undefined : quotaDoubt(target, held), diskDoubt(target, held), usersDoubt(target, held)].filter(
+    (doubt) => doubt !== undefined,
+  );
 }
 
 /** From this share of its quota on, a cluster that has just been restored counts as nearly full. */
 const NEARLY_FULL = 0.9;
 
-function quotaDoubt(spec: NewClusterSpec, held: Holdings, cluster: string): string | undefined {
+function quotaDoubt({ name: cluster, spec, phrases }: RestoreTarget, held: Holdings): string | undefined {
   const bounded = boundedBytes(spec, held) ?? 0;
   const quota = quotaOf({ spec });
   if (bounded < NEARLY_FULL * quota) return undefined;
-  return `the data take ${inUnits(bounded)} of the ${inUnits(quota)} that ${SPEC}.engine.quotaBytes allows, and writes are refused once that is full: set spec.engine.quotaBytes of RaftCluster "${cluster}" to ${roomFor(bounded)} or more`;
+  return `the data take ${inUnits(bounded)} of the ${inUnits(quota)} that ${phrases.specField}.engine.quotaBytes allows, and writes are refused once that is full: set spec.engine.quotaBytes of RaftCluster "${cluster}" to ${roomFor(bounded)} or more`;
 }
 
 /** No reason to refuse: a volume may be larger than requested. */
-function diskDoubt(spec: NewClusterSpec, { stateBytes = 0 }: Holdings): string | undefined {
+function diskDoubt({ spec, phrases }: RestoreTarget, { stateBytes = 0 }: Holdings): string | undefined {
   const size = quantity(spec.storage.size);
   if (size === undefined || 2 * stateBytes <= size) return undefined;
-  return `the data take ${inUnits(stateBytes)} and members need room for them twice, while ${SPEC}.storage.size is ${spec.storage.size}: if members run out of space, raise spec.storage.size of the RaftCluster, and they continue`;
+  return `the data take ${inUnits(stateBytes)} and members need room for them twice, while ${phrases.specField}.storage.size is ${spec.storage.size}: if members run out of space, raise spec.storage.size of the RaftCluster, and they continue`;
 }
 
 /**
  * No reason to refuse: if this archive is all that is left, the operator can only be given access in the restored cluster.
  */
-function usersDoubt({ tls }: NewClusterSpec, { users }: Holdings, cluster: string): string | undefined {
+function usersDoubt({ name: cluster, spec: { tls }, phrases }: RestoreTarget, { users }: Holdings): string | undefined {
   // With certificates that users provide, the operator has the name in its certificate, which may well be a user of the cluster.
   if (!users?.enabled || tls.mode === 'Secrets') return undefined;
   if (tls.mode === 'Disabled')
-    return `users are enabled in the archive, and with ${SPEC}.tls.mode Disabled members cannot recognize the operator. To let it compare the data, run as root, once members serve: etcdctl auth disable`;
+    return `users are enabled in the archive, and with ${phrases.specField}.tls.mode Disabled members cannot recognize the operator. To let it compare the data, run as root, once members serve: etcdctl auth disable`;
   // With a CA of its own, the operator can act as root, and gives itself access (`clusters/users/users-actions.ts`).
   const knows = tls.mode === 'Managed' ? [OPERATOR_USER, 'root'] : [OPERATOR_USER];
   if (users.root.some((name) => knows.includes(name))) return undefined;

@@ -1,8 +1,8 @@
 /**
- * The first half of a restore: a Job reads the whole archive, and the result is compared with the request. Nothing is created
- * yet. Pure.
+ * The first half of every restore of an archive: a Job reads all of it, and the result is compared with the request. Nothing is created
+ * or changed yet. Pure.
  */
-import { productOf } from '../../api/cluster.ts';
+
 import { findCondition } from '../../api/conditions.ts';
 import type { Moment, RaftRestoreStatus } from '../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
@@ -16,16 +16,10 @@ import { counted, heldWords } from '../../controllers/units.ts';
 import { type ArchiveResult, isArchiveResult, type Progress } from '../../jobs/result.ts';
 import { type Live, type Manifest, ownedBy } from '../../kube/objects.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
-import { ends, refusesArchive, restoreStatus, runs, VERIFIED_PERCENT, waits } from '../restore-status.ts';
-import {
-  type Archive,
-  type RestoreAction,
-  type RestoreObserved,
-  type RestorePlan,
-  receiverOf,
-} from '../restore-types.ts';
-import { doubts, misfit, orderProblem } from './archive-fits.ts';
-import { takenTarget } from './named-archive.ts';
+import { planEnd, planProgress, planWait, refuseArchive, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
+import type { Archive, RestoreAction, RestoreObserved, RestorePlan, RestoreTarget } from '../restore-types.ts';
+import { doubts, misfit } from './archive-fits.ts';
+import { planWithoutArchive, sourceOf } from './named-archive.ts';
 import { verifyJob } from './source-jobs.ts';
 
 const RECHECK_MS = 1_000;
@@ -35,20 +29,29 @@ const final = /^(ARCHIVE_(?!READ_FAILED)|STORE_KEY_|ENGINE_UNKNOWN|JOB_USAGE)/;
 /** How many copies are tried at most: there are as many names for the Jobs that read them. */
 const MOST_COPIES = 3;
 
-const productIn = ({ restore, target }: RestoreObserved) => restore.spec.target.cluster && productOf(target);
+/** Verifies the archive that the source names. */
+export function planSource(observed: RestoreObserved, receiver: RestoreTarget, now: Date): RestorePlan {
+  const source = sourceOf(observed);
+  return source.kind === 'archive'
+    ? planVerification(observed, receiver, source.archive, now)
+    : planWithoutArchive(observed, source, now);
+}
 
-export function verifying(observed: RestoreObserved, archive: Archive, now: Date): RestorePlan {
-  const problem = productIn(observed) ? undefined : orderProblem(receiverOf(observed).spec);
-  if (problem !== undefined) return ends(observed, 'Rejected', `${problem}. Nothing was created`, now);
-  const taken = observed.restore.spec.target.cluster ? undefined : takenTarget(observed);
-  if (taken)
-    return taken.final
-      ? ends(observed, 'Rejected', taken.message, now)
-      : waits(observed, taken.reason, taken.message, now);
+type Verifying = RestoreObserved & { readonly receiver: RestoreTarget };
+
+const nothingDone = ({ receiver }: Verifying) => `Nothing was ${receiver.phrases.done}`;
+
+export function planVerification(
+  seen: RestoreObserved,
+  receiver: RestoreTarget,
+  archive: Archive,
+  now: Date,
+): RestorePlan {
+  const observed = { ...seen, receiver };
   const [first, again] = namesOf(observed.restore);
   const [job, state] = currentJob(observed, [again, first], now);
   if (!job || !state) return startVerifying(observed, archive, first, now);
-  const reads = (message: string) => runs(observed, 'Verifying', message, now, { archive });
+  const reads = (message: string) => planProgress(observed, 'Verifying', message, now, { archive });
   switch (state.kind) {
     case 'starting': {
       const plan = reads(state.obstacle ?? 'the Job that verifies the archive is starting');
@@ -56,7 +59,7 @@ export function verifying(observed: RestoreObserved, archive: Archive, now: Date
       return { ...plan, actions: [...plan.actions, ...remedy(job, state, today)] };
     }
     case 'running':
-      return runs(observed, 'Verifying', 'the archive is being read and verified', now, {
+      return planProgress(observed, 'Verifying', 'the archive is being read and verified', now, {
         archive,
         ...readSoFar(observed.progress),
       });
@@ -65,16 +68,21 @@ export function verifying(observed: RestoreObserved, archive: Archive, now: Date
     case 'lost': {
       if (job.metadata.name !== again) return startVerifying(observed, archive, again, now);
       const message = 'the Job that verified the archive ended, but its pod was removed before its result was read';
-      return ends(observed, 'Failed', `${message}. Nothing was created; to try again, create another RaftRestore`, now);
+      return planEnd(
+        observed,
+        'Failed',
+        `${message}. ${nothingDone(observed)}; to try again, create another RaftRestore`,
+        now,
+      );
     }
     case 'failed': {
-      const where = wordsFor(observed.restore, archive);
-      const why = `${state.message} (${state.code})${elsewhere(state.code, observed.store)}. Nothing was created`;
-      const copied = fromCopy(observed, archive, `${where}: ${state.message}`, now);
+      const where = describeArchive(observed.restore, archive);
+      const why = `${state.message} (${state.code})${elsewhere(state.code, observed.store)}. ${nothingDone(observed)}`;
+      const copied = readCopy(observed, archive, `${where}: ${state.message}`, now);
       if (copied) return copied;
       return final.test(state.code)
-        ? refusesArchive(observed, 'Rejected', `${where} is refused: ${why}`, now, state.code)
-        : refusesArchive(
+        ? refuseArchive(observed, 'Rejected', `${where} is refused: ${why}`, now, state.code)
+        : refuseArchive(
             observed,
             'Failed',
             `${where} could not be verified: ${why}; to try again, create another RaftRestore`,
@@ -84,14 +92,14 @@ export function verifying(observed: RestoreObserved, archive: Archive, now: Date
     }
     case 'succeeded':
       if (isArchiveResult(state.result))
-        return (productIn(observed) ? verifiedOfProduct : verified)(observed, archive, state.result, now);
+        return (receiver.product ? acceptArchiveOfProduct : acceptArchive)(observed, archive, state.result, now);
       if (observed.restore.spec.source.newest && state.result.key === '') {
         const { notes = [] } = state.result;
         const why = notes.length === 0 ? '' : `: ${notes.join('; ')}`;
-        const message = `there is no good ${wordsFor(observed.restore, archive).replace(/^the newest /, '')}${why}. Nothing was created. kubectl get raftsnapshots shows the clusters that have archives`;
-        return ends(observed, 'Rejected', message, now);
+        const message = `there is no good ${describeArchive(observed.restore, archive).replace(/^the newest /, '')}${why}. ${nothingDone(observed)}. kubectl get raftsnapshots shows the clusters that have archives`;
+        return planEnd(observed, 'Rejected', message, now);
       }
-      return ends(observed, 'Failed', 'the Job left the result of another task', now);
+      return planEnd(observed, 'Failed', 'the Job left the result of another task', now);
   }
 }
 
@@ -99,7 +107,7 @@ export function verifying(observed: RestoreObserved, archive: Archive, now: Date
  * A restore that names a RaftSnapshot reads a copy of it in another store, if the first store or archive fails. Undefined if there
  * is no other copy: the restore then waits or ends, as it would without copies.
  */
-function fromCopy(
+function readCopy(
   { restore, copies = [] }: RestoreObserved,
   archive: Archive,
   why: string,
@@ -141,16 +149,16 @@ function namesOf({ metadata, status }: RestoreObserved['restore']): readonly [st
 }
 
 /** The archive, or a description of the one that is looked for. */
-function wordsFor({ spec }: RestoreObserved['restore'], { storeName, key }: Archive): string {
+function describeArchive({ spec }: RestoreObserved['restore'], { storeName, key }: Archive): string {
   const { newest, moment } = spec.source;
-  if (moment) return `${momentWords(moment)} in RaftSnapshotStore "${storeName}"`;
+  if (moment) return `${describeMoment(moment)} in RaftSnapshotStore "${storeName}"`;
   if (key !== undefined || !newest) return `archive "${key}" in RaftSnapshotStore "${storeName}"`;
   const proven = newest.verified ? ' proven' : '';
   const until = newest.notAfter === undefined ? '' : ` and not later than ${newest.notAfter}`;
   return `the newest${proven} archive of cluster "${newest.clusterName}" in RaftSnapshotStore "${storeName}"${until}`;
 }
 
-function momentWords({ clusterName, revision, time, before }: Moment): string {
+function describeMoment({ clusterName, revision, time, before }: Moment): string {
   const cluster = `cluster "${clusterName}"`;
   if (revision !== undefined) return `revision ${revision} of ${cluster}`;
   if (time !== undefined) return `${cluster} as it was at ${time}`;
@@ -168,50 +176,54 @@ function readSoFar(progress: Progress | undefined) {
   };
 }
 
-function startVerifying(observed: RestoreObserved, archive: Archive, name: string, now: Date): RestorePlan {
+function startVerifying(observed: Verifying, archive: Archive, name: string, now: Date): RestorePlan {
   const { restore, refused } = observed;
   const { storeName = '', key } = archive;
   const found = storeFor('read', observed.store, { ...restore.metadata, name: storeName }, observed.others);
   if (found.reason === 'StoreNotFound') {
-    const copied = fromCopy(observed, archive, found.message, now);
-    return copied ?? waits(observed, found.reason, `${found.message}: create it, and the restore continues`, now);
+    const copied = readCopy(observed, archive, found.message, now);
+    return copied ?? planWait(observed, found.reason, `${found.message}: create it, and the restore continues`, now);
   }
   const { store } = found;
   const unreadable = key === undefined ? undefined : whyUnreadable(store, key);
   if (unreadable !== undefined)
-    return ends(observed, 'Rejected', `${unreadable}. Nothing was created; then create another RaftRestore`, now);
+    return planEnd(
+      observed,
+      'Rejected',
+      `${unreadable}. ${nothingDone(observed)}; then create another RaftRestore`,
+      now,
+    );
   if (found.reason) {
     const isRefused = findCondition(store.status?.conditions, 'Ready')?.status === 'False';
-    const copied = isRefused && fromCopy(observed, archive, found.message, now);
-    return copied || waits(observed, found.reason, `${found.message}. The restore continues once it is`, now);
+    const copied = isRefused && readCopy(observed, archive, found.message, now);
+    return copied || planWait(observed, found.reason, `${found.message}. The restore continues once it is`, now);
   }
   const [reason, message] =
     refused === undefined
       ? [
           'Verifying',
-          `${wordsFor(restore, archive)} is ${key === undefined ? 'looked for and ' : ''}verified before anything is created`,
+          `${describeArchive(restore, archive)} is ${key === undefined ? 'looked for and ' : ''}verified before anything is ${observed.receiver.phrases.done}`,
         ]
       : [
           'JobRefused',
           `the Job that verifies the archive cannot be created, and the operator tries again: ${refused}${cureOf(storeName)}`,
         ];
-  const plan = runs(observed, reason, message, now, { archive, started: true });
+  const plan = planProgress(observed, reason, message, now, { archive, started: true });
   return { actions: [...plan.actions, { kind: 'createJob', job: jobOf(observed, store, archive, name) }] };
 }
 
 function jobOf(
-  observed: RestoreObserved,
+  observed: Verifying,
   store: Live<RaftSnapshotStore>,
   { key, checksum }: Archive,
   name: string,
 ): Manifest {
   const { restore, settings } = observed;
-  const receiver = receiverOf(observed);
+  const receiver = observed.receiver;
   return verifyJob({
     name,
     restore,
     receiver,
-    product: productIn(observed),
     owner: ownedBy(restore),
     store,
     key,
@@ -221,20 +233,20 @@ function jobOf(
 }
 
 /** The archive is good. Its facts are recorded, and then the cluster is created, if it can hold the data. */
-function verified(observed: RestoreObserved, archive: Archive, result: ArchiveResult, now: Date): RestorePlan {
+function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveResult, now: Date): RestorePlan {
   const { restore } = observed;
   const key = archive.key ?? result.key;
   const { revision, keys, hash, sizeBytes } = result;
   if (revision === undefined || keys === undefined || hash === undefined) {
-    const message = `archive "${key}" was written by another program. It does not say what its data must be, so a restore could not be checked. Nothing was created`;
-    return refusesArchive(observed, 'Rejected', message, now);
+    const message = `archive "${key}" was written by another program. It does not say what its data must be, so a restore could not be checked. ${nothingDone(observed)}`;
+    return refuseArchive(observed, 'Rejected', message, now);
   }
   const { checksum } = result;
   if (archive.checksum !== undefined && archive.checksum !== checksum) {
-    const message = `archive "${key}" is not the one asked for: its SHA-256 is ${checksum}, not ${archive.checksum}. Nothing was created`;
-    return refusesArchive(observed, 'Rejected', message, now, 'ARCHIVE_CHANGED');
+    const message = `archive "${key}" is not the one asked for: its SHA-256 is ${checksum}, not ${archive.checksum}. ${nothingDone(observed)}`;
+    return refuseArchive(observed, 'Rejected', message, now, 'ARCHIVE_CHANGED');
   }
-  const receiver = receiverOf(observed);
+  const receiver = observed.receiver;
   // The key as the store has it. Users may have written it as the bucket lists it.
   const facts: Archive = { ...archive, key: result.key, sizeBytes, ...archiveFacts(result) };
   const { newest, moment } = restore.spec.source;
@@ -243,13 +255,13 @@ function verified(observed: RestoreObserved, archive: Archive, result: ArchiveRe
   const whole = moment
     ? `archive "${key}" is whole, and contains revision ${revision}${reached}, with ${counted(keys, 'key')}`
     : `archive "${key}" is whole: revision ${revision}, ${counted(keys, 'key')}`;
-  const chosen = newest && archive.key === undefined ? `; it is ${wordsFor(restore, archive)}` : '';
+  const chosen = newest && archive.key === undefined ? `; it is ${describeArchive(restore, archive)}` : '';
   const passedOver = notes.length === 0 ? '' : `. ${newest ? 'Newer ones were skipped: ' : ''}${notes.join('; ')}`;
   const users = moment ? '; users and roles are those of the archive' : '';
   const said = `${whole}${users}${chosen}${passedOver}${sealOf(result)}`;
-  const wrong = misfit(receiver.spec, result);
+  const wrong = misfit(receiver, result);
   if (wrong !== undefined)
-    return ends(observed, 'Rejected', `${wrong}. Nothing was created; create another RaftRestore`, now, {
+    return planEnd(observed, 'Rejected', `${wrong}. ${nothingDone(observed)}; create another RaftRestore`, now, {
       verified: { status: 'True', reason: 'ArchiveWhole', message: said },
       archive: facts,
     });
@@ -258,7 +270,7 @@ function verified(observed: RestoreObserved, archive: Archive, result: ArchiveRe
     restore,
     [
       { type: 'Verified', status: 'True', reason: 'ArchiveWhole', message: [said, ...mind].join('. Note: ') },
-      { type: 'Complete', status: 'False', reason: 'Restoring', message: `${whole}; its cluster is created` },
+      { type: 'Complete', status: 'False', reason: 'Restoring', message: `${whole}; ${receiver.phrases.next}` },
     ],
     now,
     {
@@ -289,7 +301,7 @@ function verified(observed: RestoreObserved, archive: Archive, result: ArchiveRe
 }
 
 /** The Job has refused an archive of another product, and one with another checksum. */
-function verifiedOfProduct(
+function acceptArchiveOfProduct(
   { restore, jobs }: RestoreObserved,
   archive: Archive,
   result: ArchiveResult,

@@ -94,7 +94,7 @@ const says = (observed: CompactionObserved, now = start) => {
   const { actions, requeueAfterMs } = planCompaction(observed, now);
   const status = actions.find((action) => action.kind === 'status')?.status;
   return {
-    kinds: actions.map(({ kind }) => kind),
+    kinds: actions.map((action) => (action.kind === 'lock' && !action.operation ? 'unlock' : action.kind)),
     condition: findCondition(status?.conditions, 'Complete'),
     status,
     step: actions.find((action) => action.kind === 'step')?.step,
@@ -146,12 +146,11 @@ class Run {
     const { actions } = planCompaction(this.look(), this.now);
     for (const action of actions) {
       switch (action.kind) {
-        case 'lock':
-        case 'unlock': {
+        case 'lock': {
           const { operation: _, ...status } = this.cluster.status ?? {};
-          const operation = action.kind === 'lock' ? { operation: action.operation } : {};
+          const operation = action.operation ? { operation: action.operation } : {};
           this.cluster = { ...this.cluster, status: { ...status, ...operation } };
-          this.trail.push(action.kind === 'lock' ? `lock ${action.operation.message}` : 'unlock');
+          this.trail.push(action.operation ? `lock ${action.operation.message}` : 'unlock');
           break;
         }
         case 'status':

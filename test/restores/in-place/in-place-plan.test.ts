@@ -3,9 +3,9 @@ import type { RaftCluster, RaftClusterStatus } from '../../../src/api/cluster.ts
 import { findCondition } from '../../../src/api/conditions.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../../src/api/restore.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { safetyName } from '../../../src/restores/in-place/in-place-plan.ts';
+import type { AnyRestoreObserved } from '../../../src/restores/restore-plan.ts';
 import { planRestore } from '../../../src/restores/restore-plan.ts';
-import type { RestoreObserved } from '../../../src/restores/restore-types.ts';
+import { safetyName } from '../../../src/restores/source/safety-snapshot.ts';
 import {
   clusterOf,
   completeJob,
@@ -35,7 +35,7 @@ function restoreInto(source: Source, status?: RaftRestoreStatus, cluster: object
 
 const moment: Source = { moment: { clusterName: 'c', before: { deletionOf: '/a' } } };
 
-function look(more: Partial<RestoreObserved> = {}): RestoreObserved {
+function look(more: Partial<AnyRestoreObserved> = {}): AnyRestoreObserved {
   return {
     restore: restoreInto(moment),
     target: clusterOf('c', {}, serving) as Live<RaftCluster>,
@@ -49,8 +49,8 @@ function look(more: Partial<RestoreObserved> = {}): RestoreObserved {
   };
 }
 
-const actionsOf = (observed: RestoreObserved) => planRestore(observed, now).actions;
-const completeIn = (observed: RestoreObserved) => {
+const actionsOf = (observed: AnyRestoreObserved) => planRestore(observed, now).actions;
+const completeIn = (observed: AnyRestoreObserved) => {
   const status = actionsOf(observed).find((action) => action.kind === 'status')?.status;
   return findCondition(status?.conditions, 'Complete');
 };
@@ -58,7 +58,7 @@ const target = (spec: object, status: RaftClusterStatus = serving) =>
   ({ target: clusterOf('c', spec, status) as Live<RaftCluster> }) as const;
 
 describe('before the data of a cluster are replaced', () => {
-  test.each<[string, Partial<RestoreObserved>, string, RegExp]>([
+  test.each<[string, Partial<AnyRestoreObserved>, string, RegExp]>([
     ['there must be a cluster', { target: undefined as never }, 'ClusterNotFound', /"c" does not exist/],
     ['it must not be paused', target({ paused: true }), 'ClusterPaused', /goes on once it is not/],
     ['it must run', target({ replicas: 0 }), 'ClusterHibernated', /goes on once it runs/],

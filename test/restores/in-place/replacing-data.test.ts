@@ -11,8 +11,8 @@ import { quorumOf } from '../../../src/engines/engine.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { mayOpen } from '../../../src/restores/in-place/replacing-data.ts';
 import type { ReplacedMember } from '../../../src/restores/replacement/replaced-members.ts';
+import type { AnyRestoreObserved } from '../../../src/restores/restore-plan.ts';
 import { planRestore } from '../../../src/restores/restore-plan.ts';
-import type { RestoreObserved } from '../../../src/restores/restore-types.ts';
 import { clusterOf, condition, formedStatus, now, restoreOf, settings } from '../../controllers/objects.ts';
 import { Chance } from '../../soak/random.ts';
 
@@ -115,7 +115,7 @@ class World {
     };
   }
 
-  look(): RestoreObserved {
+  look(): AnyRestoreObserved {
     const { replacement, archive } = this.restore.status ?? {};
     const holds = this.status.operation !== undefined;
     const at = replacement?.step === 'Opening' ? undefined : (replacement?.lineage?.revision ?? archive?.revision);

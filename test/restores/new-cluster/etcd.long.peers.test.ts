@@ -1,4 +1,5 @@
 /** Alarms that are part of a real etcd's data, and would keep the restored cluster from serving until the operator lifts them. */
+
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
@@ -6,9 +7,9 @@ import { type Endpoint, type EngineError, OPERATOR_USER } from '../../../src/eng
 import { lettingIn } from '../../../src/engines/missing-rights.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../src/etcd/methods.ts';
-import { compare } from '../../../src/restores/new-cluster/new-cluster-plan.ts';
+import { compare, phrasesOfNew } from '../../../src/restores/new-cluster/new-cluster-plan.ts';
+import type { MemberFingerprint } from '../../../src/restores/new-cluster/new-cluster-types.ts';
 import { inheritedAlarms } from '../../../src/restores/new-cluster/new-members.ts';
-import type { Proof } from '../../../src/restores/restore-types.ts';
 import { misfit } from '../../../src/restores/source/archive-fits.ts';
 import { restoreOf } from '../../controllers/objects.ts';
 import { SecuredEtcd } from '../../engines/etcd/secured.ts';
@@ -98,7 +99,9 @@ test('a database of etcd above the quota accepts no write, however much of it is
   const { spec } = restoreOf({ snapshotName: 'n' }, undefined, { engine: { type: 'Etcd', quotaBytes } } as never).spec
     .target.newCluster!;
   const stateBytes = statSync(snapshot).size;
-  expect(misfit(spec, { stateBytes, dbSizeInUse: await inUse() })).toContain(`${stateBytes} bytes`);
+  expect(misfit({ name: 'c', spec, phrases: phrasesOfNew }, { stateBytes, dbSizeInUse: await inUse() })).toContain(
+    `${stateBytes} bytes`,
+  );
 });
 
 test('an archive whose users do not include the operator can be compared as soon as the operator is added', async () => {
@@ -117,8 +120,8 @@ test('an archive whose users do not include the operator can be compared as soon
   const endpoints = restored.as(OPERATOR_USER);
   const compared = async () => {
     const proof = await engine.fingerprint(endpoints[0]!, held.revision).then(
-      (fingerprint): Proof => ({ fingerprint }),
-      ({ code, message }: EngineError): Proof => ({ code, error: message }),
+      (fingerprint): MemberFingerprint => ({ fingerprint }),
+      ({ code, message }: EngineError): MemberFingerprint => ({ code, error: message }),
     );
     return compare(held, ['m0'], new Map([['m0', proof]])).kind;
   };

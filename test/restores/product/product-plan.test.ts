@@ -6,8 +6,8 @@ import { RESTORE_UID } from '../../../src/controllers/labels.ts';
 import type { Comparison } from '../../../src/jobs/result.ts';
 import type { Job } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import type { AnyRestoreObserved } from '../../../src/restores/restore-plan.ts';
 import { planRestore } from '../../../src/restores/restore-plan.ts';
-import type { RestoreObserved } from '../../../src/restores/restore-types.ts';
 import {
   archiveResult,
   checksumHex,
@@ -64,7 +64,7 @@ function restore({ source = { snapshotName: 'n' }, acknowledge, sending, archive
   return { ...restoreOf(source, status), spec: { source, target: { cluster: { name: 'c' } }, acknowledge } };
 }
 
-function plan(more: Partial<RestoreObserved> = {}) {
+function plan(more: Partial<AnyRestoreObserved> = {}) {
   const empty = { jobs: [], pods: [], disks: [], inherited: [], proofs: new Map() };
   const { actions } = planRestore(
     { restore: restore(), target: vault(), store: storeOf(), settings, ...empty, ...more },
@@ -158,7 +158,7 @@ describe('before a user has agreed', () => {
     expect(message).toMatch(/still run, first block .* cluster port .* To go on: /);
   });
 
-  test.each<[string, Partial<RestoreObserved>, string, string]>([
+  test.each<[string, Partial<AnyRestoreObserved>, string, string]>([
     [
       'an archive of a newer version',
       ended('r-look', compared({ version: '1.9.10' })),

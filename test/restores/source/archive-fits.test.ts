@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { NewClusterSpec } from '../../../src/api/cluster.ts';
 import { defaultQuotaBytes } from '../../../src/node/flags/node-options.ts';
+import { phrasesOfNew } from '../../../src/restores/new-cluster/new-cluster-plan.ts';
 import { doubts, type Holdings, misfit, restoredSpec } from '../../../src/restores/source/archive-fits.ts';
 import { restoreOf } from '../../controllers/objects.ts';
 
@@ -12,6 +13,7 @@ function specOf(spec: object = {}): NewClusterSpec {
   return target.newCluster!.spec;
 }
 
+const into = (spec: NewClusterSpec) => ({ name: 'c2', spec, phrases: phrasesOfNew });
 const managed = { mode: 'Managed', managed: {} };
 const etcd = (engine: object = {}, more: object = {}) => specOf({ engine: { type: 'Etcd', ...engine }, ...more });
 const embedded = (engine: object = {}, more: object = {}) => specOf({ engine, ...more });
@@ -50,7 +52,7 @@ describe('a spec that cannot work is refused before anything is created, with bo
       ['3.7.4', '3.6.17'],
     ],
   ])('%s', (_, spec, held, said) => {
-    const reason = misfit(spec, held);
+    const reason = misfit(into(spec), held);
     for (const words of said) expect(reason).toContain(words);
   });
 });
@@ -71,11 +73,11 @@ describe('a spec that may work is accepted', () => {
     ['users that are turned off', etcd(), { users: { enabled: false, root: [] } }],
     ['users without the operator', etcd({}, { tls: managed }), { users: { enabled: true, root: ['root'] } }],
   ])('%s', (_, spec, held) => {
-    expect(misfit(spec, held)).toBeUndefined();
+    expect(misfit(into(spec), held)).toBeUndefined();
   });
 
   test('warns of a disk without room for the data twice, and of an operator that is no user', () => {
-    const said = (spec: NewClusterSpec, held: Holdings) => doubts({ name: 'c2', spec }, held);
+    const said = (spec: NewClusterSpec, held: Holdings) => doubts(into(spec), held);
     expect(said(embedded({}, { storage: { size: '64Mi' } }), { stateBytes: 40 * MiB })).toEqual([
       expect.stringContaining('the data take 40.0 MiB and members need room for them twice'),
     ]);
@@ -98,17 +100,17 @@ test.each<[number, NewClusterSpec, Holdings]>([
   [1, embedded(), { stateBytes: 1.9 * GiB }],
   [0, embedded(), {}],
 ])('warns of data that nearly fill the quota, with the field to change: %d', (count, spec, held) => {
-  const said = doubts({ name: 'c2', spec }, held);
+  const said = doubts(into(spec), held);
   expect(said).toHaveLength(count);
   // Clients do not write to the cluster of a proof.
-  expect(doubts({ name: 'c2', spec }, held, true)).toEqual([]);
+  expect(doubts(into(spec), held, true)).toEqual([]);
   for (const words of said) expect(words).toMatch(/set spec\.engine\.quotaBytes of RaftCluster "c2" to \d+ or more$/);
 });
 
 test('a cluster without a version in its spec runs one that can read the archive', () => {
   const versionOf = (spec: NewClusterSpec, archived?: string) => restoredSpec(spec, archived).engine.version;
   expect(versionOf(etcd(), '3.7.1')).toMatch(/^3\.7\./);
-  expect(misfit(etcd(), { engineVersion: '3.7.1' })).toBeUndefined();
+  expect(misfit(into(etcd()), { engineVersion: '3.7.1' })).toBeUndefined();
   expect(versionOf(etcd({ version: '3.6.17' }), '3.5.36')).toBe('3.6.17');
   expect(versionOf(etcd({ image: 'etcd:v3.6.17' }), '3.5.36')).toBeUndefined();
   expect(versionOf(etcd())).toBeUndefined();
