@@ -233,6 +233,9 @@ export const clusterStatus = Type.Object(
           name: nameOf('The name of the RaftSnapshot.'),
           time: time('The time when the snapshot was complete.'),
           revision: Type.Optional(count('The revision of the data in the archive.')),
+          beforeRestore: Type.Optional(
+            flag('Whether a RaftRestore or a RaftRecovery has replaced the data of this cluster since the snapshot.'),
+          ),
         },
         {
           description:

@@ -85,6 +85,12 @@ export const policyStatus = Type.Object(
   {
     ...scheduleStatus('snapshot', 'RaftSnapshot'),
     lastSnapshotName: Type.Optional(text('The last RaftSnapshot that was started.', 253)),
+    restoredClusterId: Type.Optional(
+      text(
+        'The ID that a restore or a recovery last gave the cluster. The policy takes one extra snapshot for each such ID.',
+        64,
+      ),
+    ),
     verification: Type.Optional(policyProofs),
     retention: Type.Optional(retentionStatus),
     clusters: Type.Optional(selectedClusters),

@@ -119,6 +119,12 @@ export const snapshotStatus = Type.Object(
         128,
       ),
     ),
+    givenUpBy: Type.Optional(
+      text(
+        'The RaftRestore that took writes out of the cluster that this archive has. spec.source.newest passes over such an archive.',
+        253,
+      ),
+    ),
     lockedUntil: Type.Optional(
       time('The time until which the archive is locked: it cannot be deleted or replaced before.'),
     ),

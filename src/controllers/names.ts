@@ -92,6 +92,7 @@ export const jobNames = {
   /** A Job whose result was lost is run once more, under a name of its own. */
   saveAgain: (snapshot: string) => `${snapshot}-save-2`,
   find: (snapshot: string) => `${snapshot}-find`,
+  note: (snapshot: string) => `${snapshot}-note`,
   remove: (snapshot: string) => `${snapshot}-delete`,
   verify: (restore: string) => `${restore}-verify`,
   verifyAgain: (restore: string) => `${restore}-verify-2`,

@@ -2,6 +2,7 @@ import { engineTypes } from '../api/engine.ts';
 import { isProduct, products } from '../api/external.ts';
 import { ArchiveError } from '../archive/types.ts';
 import { NotAllowedError, unknownEngine } from '../engines/engine.ts';
+import { parseRestores } from '../given-up.ts';
 import { wantedLineage } from '../lineage.ts';
 import { createLog, type Log } from '../log.ts';
 import { embeddedFolders, isRenewalDue } from '../storage/lineage-folders.ts';
@@ -117,7 +118,8 @@ async function perform(verb: Verb, given: Flags, place: Place): Promise<Outcome>
         if (given.newest === true) {
           const notAfter = timeOf(given['not-after']);
           const { prefix = '', engine: wanted, proven = false } = given;
-          return await withNoted(work, await newest(work, { prefix, engine: wanted, notAfter, proven }));
+          const restores = parseRestores(given.restores ?? '');
+          return await withNoted(work, await newest(work, { prefix, engine: wanted, notAfter, proven, restores }));
         }
         return await withNoted(
           work,

@@ -5,6 +5,7 @@ import { products } from '../api/external.ts';
 import { decodeTimes, type RevisionTimes } from '../archive/revision-times.ts';
 import { progressPort } from '../engines/member-containers.ts';
 import { flagFault } from '../flag-fault.ts';
+import { parseRestores } from '../given-up.ts';
 import { nearest } from '../nearest.ts';
 import { timeOf } from '../stores/parse-answers.ts';
 import type { Verb } from './result.ts';
@@ -47,6 +48,8 @@ export const usage = `usage: raftsman job VERB [flags]        what the operator 
              --newest                   find the newest good archive below PREFIX instead
              --not-after TIME           ignore archives that were taken later (RFC 3339)
              --proven                   ignore archives that were never verified before
+             --restores LIST            when the cluster was created (milliseconds since 1970), then NAME:RESTORED:REPLACED with
+                                        the revisions of each of its restores. Archives that these gave up are ignored
   moment   find a moment in the past of a cluster, and verify the data as they were then
              --prefix PREFIX            the prefix of the cluster's archives. The first one that contains the moment is verified
              --endpoints URL[,URL...]   instead of --prefix: the URLs of the members for clients, with the flags that save has for
@@ -140,6 +143,7 @@ const flags = {
   newest: { type: 'boolean' },
   'not-after': { type: 'string' },
   proven: { type: 'boolean' },
+  restores: { type: 'string' },
   'earlier-than': { type: 'string' },
   note: { type: 'string' },
   revision: { type: 'string' },
@@ -174,7 +178,7 @@ const verbs: Readonly<Record<Verb, { readonly required: readonly Flag[]; readonl
   },
   copy: { required: ['from', 'key'], optional: ['checksum', 'size', 'lock-days'] },
   verify: { required: ['key'], optional: ['checksum', 'engine', 'note'] },
-  find: { required: ['prefix'], optional: ['engine', 'newest', 'not-after', 'proven'] },
+  find: { required: ['prefix'], optional: ['engine', 'newest', 'not-after', 'proven', 'restores'] },
   moment: { required: [], optional: ['prefix', 'endpoints', 'engine', ...access, ...moments, 'times'] },
   fetch: {
     required: ['key', 'output'],
@@ -219,6 +223,8 @@ export function parseJob(argv: readonly string[]): { verb: Verb; given: Flags } 
       throw new UsageError(`--${name} must be a time such as 2026-12-21T18:00:00Z, not "${said}"`);
   }
   if (verb === 'moment') checkMoment(given);
+  if (given.restores !== undefined && parseRestores(given.restores) === undefined)
+    throw new UsageError(`--restores must be a list such as 1797876000000,oops:700:900, not "${given.restores}"`);
   const days = given['lock-days'];
   if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days))
     throw new UsageError(`--lock-days must be a number of days, not "${days}"`);

@@ -1,5 +1,6 @@
 /** Finds the newest good archive of a cluster in the list of its store. It is used only once it has been read whole. */
 import { ArchiveError } from '../archive/types.ts';
+import { givenUpBy, type Restores } from '../given-up.ts';
 import { type Store, type StoreCallOptions, StoreError } from '../stores/store.ts';
 import { type Held, type Known, survey, withFacts } from '../stores/survey-archives.ts';
 import type { Work } from './job-verbs.ts';
@@ -24,12 +25,14 @@ export interface Wanted {
   readonly notAfter?: Date | undefined;
   /** Only an archive that was proven before. */
   readonly proven: boolean;
+  /** What the cluster remembers, if it still exists. The facts beside its archives may lag behind that. */
+  readonly restores?: Restores | undefined;
 }
 
 /** `notes` says which archives were skipped, and why. The key is empty if there is none. */
 export async function newest(work: Omit<Work, 'key'>, wanted: Wanted): Promise<ArchiveResult | DeleteResult> {
   const { store, signal } = work;
-  const { prefix, engine, notAfter, proven } = wanted;
+  const { prefix, engine, notAfter, proven, restores } = wanted;
   const latest = notAfter?.getTime() ?? Number.POSITIVE_INFINITY;
   const found = await survey(store, {
     prefix,
@@ -39,12 +42,20 @@ export async function newest(work: Omit<Work, 'key'>, wanted: Wanted): Promise<A
   });
   const notes: string[] = [];
   let [unproven, bad] = [0, 0];
+  const givenUp: GivenUp[] = [];
+  const passesOver = (key: string, archive: Parameters<typeof givenUpBy>[1]): boolean => {
+    const restore = givenUpBy(restores, archive);
+    if (restore !== undefined) givenUp.push({ key, restore });
+    return restore !== undefined;
+  };
   const passedOver = () => [
+    ...describeGivenUp(givenUp),
     ...(unproven === 0 ? [] : [`${unproven} ${unproven === 1 ? 'has' : 'have'} not been proven`]),
     ...notes,
   ];
   for await (const { held, facts, stranger } of newestFirst(store, found.newest, { signal })) {
     if (facts && held.takenAt.getTime() > latest) continue;
+    if (facts && passesOver(held.key, facts)) continue;
     if (proven && !facts?.verification) {
       unproven += 1;
       continue;
@@ -60,7 +71,7 @@ export async function newest(work: Omit<Work, 'key'>, wanted: Wanted): Promise<A
       const noted = facts?.verification && facts.checksum;
       const result = await verifyKnown({ ...work, key: held.key, expected: engine ? { engine } : {} }, noted);
       const taken = Date.parse(result.createdAt ?? '');
-      if (taken > latest) continue;
+      if (taken > latest || passesOver(held.key, result)) continue;
       return { ...result, notes: passedOver() };
     } catch (error) {
       if (!isBad(error) || (error.code === 'ARCHIVE_FOREIGN' && facts?.engine !== undefined)) throw error;
@@ -74,6 +85,20 @@ export async function newest(work: Omit<Work, 'key'>, wanted: Wanted): Promise<A
     }
   }
   return { key: '', notes: passedOver() };
+}
+
+interface GivenUp {
+  readonly key: string;
+  readonly restore: string;
+}
+
+/** One note for all of them: the result of a Job has little room. */
+function describeGivenUp([first, ...older]: readonly GivenUp[]): string[] {
+  if (first === undefined) return [];
+  const more = older.length === 0 ? '' : `, and ${older.length} more ${older.length === 1 ? 'was' : 'were'} given up`;
+  return [
+    `${first.key} has a state that RaftRestore "${first.restore}" gave up${more} (spec.source.archive can name such an archive)`,
+  ];
 }
 
 /**

@@ -15,7 +15,12 @@ export async function noteFacts(
   proof: Pick<ArchiveFacts, 'verification'> = {},
 ): Promise<void> {
   const facts = { ...result, ...proof, checksum: inHex(result.checksum) };
-  await writeFacts(store, key, facts, { signal }).catch((error: unknown) => {
+  const write = async () => {
+    // The archive does not say that a restore gave it up, so a proof must keep that note.
+    const before = proof.verification && (await readFacts(store, { key, sizeBytes: facts.sizeBytes }, { signal }));
+    await writeFacts(store, key, { ...facts, givenUpBy: before?.givenUpBy }, { signal });
+  };
+  await write().catch((error: unknown) => {
     if (!signal.aborted) log.warn('the archive is there, but the facts beside it cannot be written', { key, error });
   });
 }
@@ -28,7 +33,7 @@ export async function forget({ store, key, signal }: Pick<Work, 'store' | 'key' 
 }
 
 /**
- * Adds new facts to those beside an archive, such as that it was proven. The key is empty if the archive no longer exists.
+ * Adds new facts to those beside an archive, such as that it was proven. An empty `givenUpBy` takes that fact back. The key is empty if the archive no longer exists.
  */
 export async function note({ store, key, signal, tracker }: Work, said: string): Promise<DeleteResult> {
   const facts = parseFacts(said);
@@ -45,7 +50,8 @@ export async function note({ store, key, signal, tracker }: Work, said: string):
   });
   if (found?.sizeBytes !== facts.sizeBytes) return { key: '' };
   const before: Partial<ArchiveFacts> = (await readFacts(store, found, { signal })) ?? {};
-  await writeFacts(store, key, { ...before, ...facts }, { signal });
+  const all = { ...before, ...facts };
+  await writeFacts(store, key, { ...all, givenUpBy: all.givenUpBy || undefined }, { signal });
   return { key };
 }
 

@@ -31,6 +31,7 @@ export function clusterRow(cluster: AnyCluster, troubles: readonly Trouble[]): C
     leader: status?.leader,
     sizeBytes: status?.sizeBytes,
     lastSnapshot: status?.lastSnapshot?.time,
+    lastSnapshotNote: status?.lastSnapshot?.beforeRestore ? 'from before the restore' : undefined,
     nextSnapshot: status?.nextSnapshotTime,
   };
 }

@@ -77,6 +77,7 @@ function snapshotRow(snapshot: RaftSnapshot, copies: readonly RaftSnapshot[]): S
     keys: status?.keys,
     sizeBytes: status?.sizeBytes,
     keptFor: status?.keptFor?.split(',').filter(Boolean) ?? [],
+    givenUpBy: status?.givenUpBy,
     verified: verified && {
       outcome: outcomes[verified.status],
       mode: status?.verification?.mode,

@@ -32,6 +32,8 @@ export interface ClusterRow extends Named {
   readonly leader?: string;
   readonly sizeBytes?: number;
   readonly lastSnapshot?: string;
+  /** Said beside its time, such as `from before the restore`. */
+  readonly lastSnapshotNote?: string;
   readonly nextSnapshot?: string;
 }
 
@@ -61,6 +63,8 @@ export interface SnapshotRow extends Named {
   readonly sizeBytes?: number;
   /** The rules of the retention that keep it. */
   readonly keptFor: readonly string[];
+  /** The restore that took writes out of the cluster that this snapshot has. */
+  readonly givenUpBy?: string;
   readonly verified?: { readonly outcome: Outcome; readonly mode?: string; readonly time?: string };
   readonly copies: readonly { readonly store: string; readonly outcome: Outcome }[];
 }

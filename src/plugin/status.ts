@@ -98,10 +98,15 @@ function listLines(rows: readonly ClusterRow[], { screen, flags, namespace, now 
     isAll ? keyOf(row) : row.name,
     row.state,
     row.members ?? '',
-    row.lastSnapshot === undefined ? 'none' : fromNow(row.lastSnapshot, now),
+    lastSnapshotWords(row, now),
     row.summary ?? '',
   ]);
   return tabled([['NAME', 'STATE', 'MEMBERS', 'LAST SNAPSHOT', 'WHY'], ...lines], screen.columns);
+}
+
+function lastSnapshotWords({ lastSnapshot, lastSnapshotNote }: ClusterRow, now: number): string {
+  if (lastSnapshot === undefined) return 'none';
+  return `${fromNow(lastSnapshot, now)}${lastSnapshotNote === undefined ? '' : `, ${lastSnapshotNote}`}`;
 }
 
 /** `hidden`: kinds that the user may not list. */
@@ -163,6 +168,7 @@ export function clusterLines(
         '  ',
       ),
       ...(shown.length === 0 && isKnown ? text('none') : []),
+      ...(cluster.lastSnapshotNote === undefined ? [] : text(`last backup: ${lastSnapshotWords(cluster, now)}`)),
       ...told(problems),
     ]),
     ...part(
@@ -181,7 +187,8 @@ export function clusterLines(
   ];
 }
 
-function verdictOn({ outcome, verified }: SnapshotRow): string {
+function verdictOn({ outcome, verified, givenUpBy }: SnapshotRow): string {
   if (outcome !== 'Succeeded') return outcome.toLowerCase();
+  if (givenUpBy !== undefined && verified?.outcome !== 'Failed') return 'given up';
   return verified?.outcome === 'Succeeded' ? 'verified' : verified?.outcome === 'Failed' ? 'bad' : 'complete';
 }

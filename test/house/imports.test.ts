@@ -15,6 +15,7 @@ const rooms = [...new Set([...texts.keys()].filter((file) => file.includes('/'))
 const leaves = [
   'durable-files.ts',
   'flag-fault.ts',
+  'given-up.ts',
   'lineage.ts',
   'log.ts',
   'nearest.ts',

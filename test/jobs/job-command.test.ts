@@ -273,6 +273,46 @@ describe('a job', () => {
     expect((await find('--proven')).outcome).toMatchObject({ key: keyAt('first'), notes: ['2 have not been proven'] });
   });
 
+  test('find passes over archives that a restore gave up, by what the cluster remembers or by the store alone', async () => {
+    const keyAt = (name: string) => `ns/demo/${name}-0badcafe.snap`;
+    const own = await startSingle();
+    const client = patientClient({ endpoints: [own.url] });
+    const taken: ArchiveResult[] = [];
+    for (const name of ['good', 'scheduled', 'oops-before']) {
+      await client.put({ key: Buffer.from('k'), value: Buffer.from(name) });
+      taken.push((await job('save', `--endpoints=${own.url}`, `--key=${keyAt(name)}`)).outcome as ArchiveResult);
+    }
+    client.close();
+    await own.close();
+    const [good, , last] = taken.map(({ revision }) => revision);
+    const find = async (...more: string[]) => (await job('find', '--newest', '--prefix=ns/demo/', ...more)).outcome;
+    const note = async (givenUpBy: string) => {
+      for (const { key, sizeBytes } of taken.slice(1))
+        await job('note', `--key=${key}`, `--facts=${JSON.stringify({ version: 1, sizeBytes, givenUpBy })}`);
+    };
+    const passedOver = {
+      key: keyAt('good'),
+      notes: [
+        `${keyAt('oops-before')} has a state that RaftRestore "oops" gave up, and 1 more was given up (spec.source.archive can name such an archive)`,
+      ],
+    };
+    const newest = { key: keyAt('oops-before'), notes: [] };
+    const restored = `--restores=0,oops:${good}:${last}`;
+    expect(await find(restored)).toMatchObject(passedOver);
+    await note('oops');
+    expect(await find()).toMatchObject(passedOver);
+    // It can be named, and a proof keeps the note.
+    expect(await job('verify', `--key=${keyAt('oops-before')}`, '--note=Checksum')).toMatchObject({ status: 0 });
+    expect(await find()).toMatchObject(passedOver);
+    // The cluster knows of an undo before the store does.
+    expect(await find(`${restored},undo:${last}:1000000009`)).toMatchObject(newest);
+    await note('');
+    expect(await find()).toMatchObject(newest);
+    for (const { key } of taken) await rm(join(folder, 'prod', key.replace('.snap', '.json')));
+    expect(await find(restored)).toMatchObject(passedOver);
+    expect(await job('find', '--newest', '--prefix=ns/demo/', '--restores=oops')).toMatchObject({ status: 2 });
+  });
+
   test('find unpacks the newest archive unless it has the checksum of its last verification', async () => {
     const [older, newer] = ['ns/demo/a-0badcafe.snap', 'ns/demo/b-0badcafe.snap'];
     for (const key of [older, newer]) await job('save', `--endpoints=${member.url}`, `--key=${key}`);

@@ -10,6 +10,7 @@ import {
   decide,
   isAhead,
   parseSchedule,
+  runName,
   type Schedule,
   ScheduleError,
   type Zone,
@@ -17,7 +18,7 @@ import {
 import { delayMsOf } from './delay.ts';
 import { ended, type Failures, failuresOf } from './policy-failures.ts';
 import { hasSlept, no, policyStatus, type Trouble, type Verdict, yes } from './policy-status.ts';
-import type { PolicyAction, PolicyObserved, PolicyPlan, RunKind, Step } from './policy-types.ts';
+import type { ExtraRun, PolicyAction, PolicyObserved, PolicyPlan, RunKind, Step } from './policy-types.ts';
 import { retire } from './retire-runs.ts';
 
 /** A timer does not notice that the clock was set, or that the machine was asleep. */
@@ -33,6 +34,8 @@ interface PolicyView<P extends ScheduledPolicy, R extends ScheduledRun> {
   readonly last: string | undefined;
   /** All but the schedule: retention, and what only this kind of policy has. */
   readonly steps: readonly Step[];
+  /** Set if the run that is due is not one of the schedule. */
+  readonly extra?: ExtraRun;
 }
 
 interface Outlook {
@@ -72,12 +75,37 @@ export function planPolicy<P extends ScheduledPolicy, R extends ScheduledRun>(
     concurrencyPolicy: spec.concurrencyPolicy,
     active: running.map(({ metadata: { name } }) => name),
   });
-  return follow(
-    look(decision.kind === 'suspended' || decision.kind === 'never' ? undefined : schedule),
-    decision,
-    running,
-    schedule.zone,
-  );
+  const view = look(decision.kind === 'suspended' || decision.kind === 'never' ? undefined : schedule);
+  return follow(...withExtraRun(view, decision), running, schedule.zone);
+}
+
+const MINUTE_MS = 60_000;
+
+/**
+ * An extra run counts as one that was scheduled for the present minute, so that it is named, copied and kept like all others. It waits for
+ * runs that are due or running, since one of them may make it needless.
+ */
+function withExtraRun<P extends ScheduledPolicy, R extends ScheduledRun>(
+  view: PolicyView<P, R>,
+  decision: Decision,
+): [PolicyView<P, R>, Decision] {
+  const { kind, observed, now, last, steps } = view;
+  const { policy, runs } = observed;
+  const extra = kind.extra?.(observed);
+  if (extra === undefined) return [view, decision];
+  if (!extra.isDue) return [{ ...view, steps: [...steps, { status: extra.status }] }, decision];
+  if ((decision.kind !== 'wait' && decision.kind !== 'late') || !runs.every(ended)) return [view, decision];
+  const delayMs = delayMsOf(policy);
+  const scheduled = new Date(Math.floor((now.getTime() - delayMs) / MINUTE_MS) * MINUTE_MS);
+  const name = runName(policy.metadata.name, scheduled);
+  const isTaken = Date.parse(last ?? '') >= scheduled.getTime() || runs.some(({ metadata }) => metadata.name === name);
+  const again = new Date(scheduled.getTime() + delayMs + MINUTE_MS);
+  return isTaken
+    ? [{ ...view, steps: [...steps, { again }] }, decision]
+    : [
+        { ...view, extra },
+        { kind: 'run', name, scheduled, replaces: [], missed: 0, next: decision.next },
+      ];
 }
 
 /** The last scheduled time. If it lies in the future, a clock was ahead when it was written, and it says nothing of what is due. */
@@ -152,7 +180,9 @@ function follow<P extends ScheduledPolicy, R extends ScheduledRun>(
         const message = `${pending.map(({ metadata }) => metadata.name).join(', ')} cannot start yet, so the operator creates no further ones`;
         return completePlan(look, yes('WaitingForRunning', message), nextOf(next));
       }
-      const made = kind.make(policy, name, scheduled, look.now);
+      const usual = kind.make(policy, name, scheduled, look.now);
+      const annotations = { ...usual.metadata.annotations, ...look.extra?.annotations };
+      const made = { ...usual, metadata: { ...usual.metadata, annotations } };
       const waitMs = waitOf?.(made, scheduled);
       if (waitMs !== undefined) {
         const message = `the ${run} of ${timestamp(scheduled)} waits for those of other clusters: spec.maxConcurrent limits how many run at once`;
@@ -174,7 +204,7 @@ function follow<P extends ScheduledPolicy, R extends ScheduledRun>(
         const text = `${counted(decision.missed, `earlier ${run}`)} ${decision.missed === 1 ? 'was' : 'were'} due while none could be started: the operator makes up for the latest only`;
         actions.push({ kind: 'event', event: warning('MissedSchedule', 'Schedule', text) });
       }
-      const text = `${name} of ${timestamp(scheduled)}`;
+      const text = `${name} of ${timestamp(scheduled)}${look.extra ? `, because ${look.extra.why}` : ''}`;
       actions.push({ kind: 'event', event: note(kind.scheduledReason, 'Schedule', text) });
       const ran = { name, scheduled, replaces: decision.replaces };
       return completePlan(look, inForce(next), { ...nextOf(next), ran }, actions);
@@ -190,7 +220,7 @@ function clockAt(time: Date, zone: Zone): string {
 
 /** Completes the plan, once the verdict on the policy is known. */
 function completePlan<P extends ScheduledPolicy, R extends ScheduledRun>(
-  { kind, observed, now, last, steps }: PolicyView<P, R>,
+  { kind, observed, now, last, steps, extra }: PolicyView<P, R>,
   verdict: Verdict,
   { next, ran }: Outlook = {},
   actions: readonly PolicyAction[] = [],
@@ -216,7 +246,7 @@ function completePlan<P extends ScheduledPolicy, R extends ScheduledRun>(
     trouble: failures.inARow > 0 ? runsFail(kind.run, policy, failures) : retentionHeldUp(runs, undeletable),
     more: {
       ...(last !== undefined && !ran ? { lastScheduleTime: last } : {}),
-      ...(ran ? { [kind.lastName]: ran.name } : {}),
+      ...(ran ? { [kind.lastName]: ran.name, ...extra?.status } : {}),
     },
     next,
     ran,

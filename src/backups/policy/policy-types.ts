@@ -22,8 +22,21 @@ export interface RunKind<P extends ScheduledPolicy, R extends ScheduledRun> {
   kept(run: Live<R>): Kept;
   /** For runs that tell users why they are kept. */
   readonly shown?: ShownRetention<P, R>;
+  /** A run that the schedule does not ask for. */
+  extra?(observed: PolicyObserved<P, R>): ExtraRun | undefined;
   /** The steps of the plan that only this kind of policy has. `expired`: names of the runs that the plan deletes. */
   steps?(observed: PolicyObserved<P, R>, expired: ReadonlySet<string>, now: Date): readonly Step[];
+}
+
+export interface ExtraRun {
+  /** False: it is not needed after all, and only `status` is written. */
+  readonly isDue: boolean;
+  /** The cause, for the event. */
+  readonly why: string;
+  /** On the run, in case the status cannot be written. */
+  readonly annotations: Readonly<Record<string, string>>;
+  /** The fields of the status which record that it has started. */
+  readonly status: Readonly<Record<string, unknown>>;
 }
 
 /** A part of the plan that does not depend on whether a run is due. */
@@ -60,6 +73,8 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   readonly copies?: ObservedCopies<R>;
   /** The store has no room for the next run, and deleting makes some: the run that the next one would push out is deleted first. */
   readonly full?: boolean;
+  /** The ID that a restore or a recovery has given the cluster. Absent until the cluster serves, and while its lock is held. */
+  readonly restoredClusterId?: string | undefined;
   /** The scheduled time, in milliseconds since 1970, that was already reported as missed. */
   readonly toldLate?: number;
   /** The clock may be ahead: no run is deleted because of its age. */

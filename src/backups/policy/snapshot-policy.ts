@@ -1,6 +1,6 @@
 /** What a RaftSnapshotPolicy adds to a policy: it takes snapshots, copies them into other stores, and has archives verified. */
 import type { AnyCluster } from '../../api/cluster.ts';
-import { findCondition, timestamp } from '../../api/conditions.ts';
+import { findCondition, isTrue, timestamp } from '../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../api/kinds.ts';
 import { apiVersion } from '../../api/meta.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
@@ -22,7 +22,7 @@ import { FleetQueues, waitOf, wokenBy } from './fleet-queue.ts';
 import { keptOf, rulesOf } from './kept-runs.ts';
 import { clusterObstacle, clusterWatch, policyController } from './policy-controller.ts';
 import { no, type Trouble, type Verdict } from './policy-status.ts';
-import type { ObservedCopies, RunKind } from './policy-types.ts';
+import type { ExtraRun, ObservedCopies, PolicyObserved, RunKind } from './policy-types.ts';
 
 export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   run: 'snapshot',
@@ -37,6 +37,7 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
     isDryRun: ({ metadata, spec }) => spec.retention.dryRun === true || metadata.beyond !== undefined,
     keptFor: ({ status }) => status?.keptFor,
   },
+  extra: snapshotAfterRestore,
   steps: (observed, expired, now) => [
     planCopies(observed, expired, now),
     chooseArchive(observed, now),
@@ -79,6 +80,30 @@ export function snapshotObstacle(
   if (found.reason === 'StoreNotFound')
     return no(found.reason, `spec.storeName: ${found.message}: snapshots continue once it exists`);
   return found.reason && no(found.reason, found.message);
+}
+
+/** On the snapshot that a policy takes after a restore or a recovery: the ID that this gave the cluster. */
+const RESTORED_ID = 'raftsman.dev/restored-cluster-id';
+
+/** Until it is taken, no archive has the data that the cluster has now. */
+function snapshotAfterRestore(observed: PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>): ExtraRun | undefined {
+  const { policy, runs, restoredClusterId } = observed;
+  if (restoredClusterId === undefined || restoredClusterId === policy.status?.restoredClusterId) return undefined;
+  const isTaken = runs.some(({ metadata, status }) =>
+    [metadata.annotations?.[RESTORED_ID], status?.clusterId].includes(restoredClusterId),
+  );
+  return {
+    // A new policy begins at its first scheduled time, as for any other cluster.
+    isDue: policy.status !== undefined && !isTaken,
+    why: 'a restore or a recovery has replaced the data of the cluster',
+    annotations: { [RESTORED_ID]: restoredClusterId },
+    status: { restoredClusterId },
+  };
+}
+
+function restoredIdOf(cluster: Live<AnyCluster> | undefined): string | undefined {
+  const { lineage, operation, conditions, clusterId } = cluster?.status ?? {};
+  return lineage !== undefined && operation === undefined && isTrue(conditions, 'Available') ? clusterId : undefined;
 }
 
 /** Whether the last snapshot found no room. A store with a little room left is ready all the same. */
@@ -178,6 +203,12 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
   const watches: Watch[] = [
     clusterWatch(raftCluster, own, views.policies),
     watch({
+      kind: raftCluster,
+      selector: own,
+      keys: (cluster) => views.policies.cache.byIndex('cluster', keyOf(cluster)).map(keyOf),
+      changed: (before, after) => restoredIdOf(before) !== restoredIdOf(after),
+    }),
+    watch({
       kind: raftSnapshotStore,
       selector: own,
       keys: ofStore,
@@ -235,6 +266,7 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
         copies,
         needed: new Set(needed.map(({ metadata }) => metadata.name)),
         full: wantsRoom(policy, store, made, obstacle),
+        restoredClusterId: restoredIdOf(cluster),
       };
     },
     hold: (snapshot) => holdForArchive(deps.client, snapshot),

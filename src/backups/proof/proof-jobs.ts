@@ -59,7 +59,7 @@ export function readingJob(observed: ProofObserved, store: Live<RaftSnapshotStor
 
 /** Records beside the archive that a cluster was started from it. */
 export function notingJob(observed: ProofObserved, store: Live<RaftSnapshotStore>, time: string): Manifest {
-  const { key = '', sizeBytes = 0, ...known } = observed.snapshot.status ?? {};
+  const { key = '', sizeBytes = 0, givenUpBy: _, ...known } = observed.snapshot.status ?? {};
   const facts = factsText({ ...known, sizeBytes, verification: { mode: 'Restore', time } }).trimEnd();
   return job(observed, store, 'note', [keyFlag(key), `--facts=${facts}`]);
 }

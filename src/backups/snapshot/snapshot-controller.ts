@@ -227,6 +227,7 @@ function serving({ metadata, status }: Live<RaftCluster>): string {
     available?.status,
     available?.reason,
     compacts,
+    status?.pastRestores?.at(-1)?.uid,
   ].join(' ');
 }
 

@@ -7,9 +7,10 @@ import { jobManifest } from '../../controllers/job-manifest.ts';
 import { SNAPSHOT } from '../../controllers/labels.ts';
 import { archiveKey, jobNames } from '../../controllers/names.ts';
 import { isAsMade } from '../../controllers/outcome.ts';
-import { timesFlag } from '../../engines/member-containers.ts';
+import { keyFlag, timesFlag } from '../../engines/member-containers.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../kube/objects.ts';
+import { factsText, parseFacts } from '../../stores/archive-facts.ts';
 import { keyOfArchive } from '../store/archive-ownership.ts';
 import type { CopySource } from './snapshot-obstacles.ts';
 import type { SnapshotObserved } from './snapshot-types.ts';
@@ -76,8 +77,7 @@ export function copyJob(
  */
 export function readAgainJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>, saved: Live<Job>): Manifest {
   const { snapshot } = observed;
-  const { containers = [] } = (saved.spec['template'] as { spec?: { containers?: { args?: string[] }[] } })?.spec ?? {};
-  const engine = containers[0]?.args?.filter((argument) => argument.startsWith('--engine=')) ?? [];
+  const engine = argumentsOf(saved).filter((argument) => argument.startsWith('--engine='));
   const name = jobNames.saveAgain(snapshot.metadata.name);
   return job(observed, store, name, 'verify', [`--key=${keyOfArchive(snapshot)}`, ...engine]);
 }
@@ -96,6 +96,24 @@ export function findJob(observed: SnapshotObserved, store: Live<RaftSnapshotStor
     : job(observed, store, name, 'verify', [`--key=${snapshot.status.key ?? keyOfArchive(snapshot)}`, ...engine]);
 }
 
+/** Writes beside the archive which restore has given it up, or that none does any more. */
+export function noteJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>, givenUpBy = ''): Manifest {
+  const { metadata, status: { key = '', sizeBytes = 0, verification: _, ...known } = {} } = observed.snapshot;
+  const facts = factsText({ ...known, sizeBytes, givenUpBy }).trimEnd();
+  return job(observed, store, jobNames.note(metadata.name), 'note', [keyFlag(key), `--facts=${facts}`]);
+}
+
+/** What a Job of `noteJob` writes. */
+export function givenUpIn(noting: Live<Job>): string | undefined {
+  const facts = argumentsOf(noting).find((argument) => argument.startsWith('--facts='));
+  return parseFacts(facts?.slice('--facts='.length) ?? '')?.givenUpBy || undefined;
+}
+
+function argumentsOf({ spec }: Live<Job>): readonly string[] {
+  const { containers = [] } = (spec['template'] as { spec?: { containers?: { args?: string[] }[] } })?.spec ?? {};
+  return containers[0]?.args ?? [];
+}
+
 /** `owner`: the snapshot, unless that is deleted. */
 export function deleteJob(
   observed: SnapshotObserved,
@@ -111,7 +129,7 @@ function job(
   { snapshot, cluster, settings }: SnapshotObserved,
   store: Live<RaftSnapshotStore>,
   name: string,
-  verb: 'save' | 'copy' | 'verify' | 'find' | 'delete',
+  verb: 'save' | 'copy' | 'verify' | 'find' | 'note' | 'delete',
   args: readonly string[],
   {
     owner = ownedBy(snapshot),

@@ -1,19 +1,23 @@
 /** Plans what to do for a RaftSnapshot, and in which order. Pure. */
-import { findCondition } from '../../api/conditions.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../api/snapshot.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../controllers/job-state.ts';
+import { TAKEN_AT } from '../../controllers/labels.ts';
 import { jobNames } from '../../controllers/names.ts';
 import { type Past, pastOf } from '../../controllers/outcome.ts';
+import { readySince } from '../../controllers/store-readiness.ts';
+import { givenUpBy, restoresOf } from '../../given-up.ts';
 import { isArchiveResult } from '../../jobs/result.ts';
 import { hasFinalizer } from '../../kube/finalizers.ts';
 import type { Job } from '../../kube/kinds.ts';
 import type { Live, Manifest } from '../../kube/objects.ts';
-import { note } from '../../runtime/event-words.ts';
+import { note, warning } from '../../runtime/event-words.ts';
+import { nextTry } from '../../runtime/retry.ts';
 import { timeOf } from '../../stores/parse-answers.ts';
 import { ARCHIVE_FINALIZER, FOUND_BY, isHeldBack, keyOfArchive } from '../store/archive-ownership.ts';
 import { planEarlier } from './recovery-record.ts';
 import { planDeletion } from './snapshot-deletion.ts';
-import { copyJob, readAgainJob, saveJob } from './snapshot-jobs.ts';
+import { copyJob, givenUpIn, noteJob, readAgainJob, saveJob } from './snapshot-jobs.ts';
 import { clusterObstacle, copySource, type Missing, storeOf } from './snapshot-obstacles.ts';
 import { fail, reject, says, succeed, succeedUnread } from './snapshot-outcome.ts';
 import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
@@ -85,8 +89,10 @@ function endOfSaving({ snapshot, jobs }: SnapshotObserved, job: Live<Job>, now: 
   return timeOf(saved.status?.completionTime) ?? now;
 }
 
-/** The snapshot was taken by this object, or by an earlier one of its name. The status is completed, and no Job starts. */
-function over({ snapshot, jobs, settings }: SnapshotObserved, past: Past<RaftSnapshotStatus>, now: Date): SnapshotPlan {
+/** The snapshot was taken by this object, or by an earlier one of its name. The status is completed, and nothing is taken. */
+function over(observed: SnapshotObserved, past: Past<RaftSnapshotStatus>, now: Date): SnapshotPlan {
+  const { snapshot, settings } = observed;
+  const jobs = observed.jobs.filter(({ metadata }) => metadata.name !== jobNames.note(snapshot.metadata.name));
   const actions: SnapshotAction[] = past.write ? [{ kind: 'status', status: past.write }] : [];
   // Released versions add the finalizer to all snapshots.
   if (past.write && hasFinalizer(snapshot, ARCHIVE_FINALIZER) && !isHeldBack(snapshot, settings))
@@ -100,7 +106,44 @@ function over({ snapshot, jobs, settings }: SnapshotObserved, past: Past<RaftSna
     const text = `this snapshot was taken before the object was deleted and created again. It has its status back, and nothing is taken${stays}. For a new snapshot, create a RaftSnapshot with another name`;
     actions.push({ kind: 'event', event: note('SnapshotReturned', 'TakeSnapshot', text) });
   }
-  return { actions: [...actions, ...expiries(jobs, now)] };
+  const noting = past.write ? { actions: [] } : noteGivenUp(observed, now);
+  return { ...noting, actions: [...actions, ...expiries(jobs, now), ...noting.actions] };
+}
+
+/**
+ * A restore has given up the state in the archive, or an undo has made it good again. A Job writes that beside the archive, since the store
+ * may be all that is left one day. The status follows, and so says what the store has.
+ */
+function noteGivenUp(observed: SnapshotObserved, now: Date): SnapshotPlan {
+  const { snapshot, cluster } = observed;
+  const { metadata, status = {} } = snapshot;
+  const { revision, givenUpBy: noted } = status;
+  const wanted = givenUpBy(restoresOf(cluster), { revision, createdAt: takenAt(observed), givenUpBy: noted });
+  const [job, state] = currentJob(observed, [jobNames.note(metadata.name)], now);
+  if (!job && (wanted === noted || !isTrue(status.conditions, 'Complete'))) return { actions: [] };
+  const found = storeOf(observed);
+  const start = found.reason ? undefined : noteJob(observed, found.store, wanted);
+  if (!job || !state) return { actions: start ? [{ kind: 'createJob', job: start }] : [] };
+  if (job.metadata.deletionTimestamp !== undefined || state.kind === 'running') return { actions: [] };
+  if (state.kind === 'starting') return { actions: remedy(job, state, start) };
+  if (state.kind === 'ending') return { actions: [], requeueAfterMs: RECHECK_MS };
+  const removal = { kind: 'deleteJob', name: job.metadata.name, uid: job.metadata.uid } as const;
+  const written = givenUpIn(job);
+  if (state.kind !== 'failed') {
+    const record = { kind: 'status', status: { ...status, givenUpBy: written } } as const;
+    return { actions: written === noted ? [removal] : [record], requeueAfterMs: RECHECK_MS };
+  }
+  const since = cluster?.status?.pastRestores?.at(-1)?.time ?? metadata.creationTimestamp;
+  const waitMs = nextTry(since, job, readySince(observed.store), now).getTime() - now.getTime();
+  if (waitMs > 0 && written === wanted) return { actions: [], requeueAfterMs: waitMs };
+  const text = `the store cannot record whether a restore gave up this archive, and the operator tries again: ${state.message} (${state.code})`;
+  return { actions: [removal, { kind: 'event', event: warning('FactsNotWritten', 'NoteArchive', text) }] };
+}
+
+/** The status of a copy has the time of copying, and its data are older. */
+function takenAt({ snapshot, first }: SnapshotObserved): string | undefined {
+  if (snapshot.spec.copyOf === undefined) return snapshot.status?.startTime;
+  return first?.status?.startTime ?? snapshot.metadata.annotations?.[TAKEN_AT];
 }
 
 /** No Job exists yet: creates it, or says what the snapshot waits for. */

@@ -3,6 +3,7 @@ import type { AnyCluster, RaftClusterStatus } from '../../api/cluster.ts';
 import { findCondition, isTrue, type Observation } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { givenUpBy, restoresOf } from '../../given-up.ts';
 import type { Live } from '../../kube/objects.ts';
 import { latestDue, readSchedule, ScheduleError } from '../../schedule/index.ts';
 
@@ -25,19 +26,26 @@ function policiesOf({ cluster, policies }: Observed): readonly Live<RaftSnapshot
 export function lastSnapshot(observed: Observed, clusterId: string | undefined): RaftClusterStatus['lastSnapshot'] {
   const { cluster, snapshots } = observed;
   const stores = new Set(policiesOf(observed).map(({ spec }) => spec.storeName));
-  const newest = snapshots
+  const isOfOtherData = ({ status }: RaftSnapshot) =>
+    status?.clusterId !== undefined && clusterId !== undefined && status.clusterId !== clusterId;
+  // Each restore and each recovery gives the cluster another ID.
+  const isOfOwnPast = ({ status }: RaftSnapshot) =>
+    cluster.status?.lineage !== undefined &&
+    Date.parse(status?.startTime ?? '') >= Date.parse(cluster.metadata.creationTimestamp);
+  const own = snapshots
     .filter(({ spec, status }) => spec.clusterName === cluster.metadata.name && isTrue(status?.conditions, 'Complete'))
     // A copy does not count: its data are as old as the first archive, which does.
     .filter(({ spec }) => spec.copyOf === undefined)
     .filter(({ spec }) => stores.size === 0 || stores.has(spec.storeName))
-    .filter(
-      ({ status }) => status?.clusterId === undefined || clusterId === undefined || status.clusterId === clusterId,
-    )
+    .filter((snapshot) => !isOfOtherData(snapshot) || isOfOwnPast(snapshot))
     .filter(({ status }) => status?.completionTime !== undefined)
-    .sort((a, b) => (a.status!.completionTime! < b.status!.completionTime! ? 1 : -1))[0];
+    .sort((a, b) => (a.status!.completionTime! < b.status!.completionTime! ? 1 : -1));
+  // Users restore this snapshot after a loss, and must not get back what they have just taken out.
+  const restores = restoresOf(cluster);
+  const newest = own.find(({ status }) => !givenUpBy(restores, { ...status, createdAt: status?.startTime })) ?? own[0];
   if (!newest?.status?.completionTime) return undefined;
   const { completionTime: time, revision } = newest.status;
-  return { name: newest.metadata.name, time, revision };
+  return { name: newest.metadata.name, time, revision, ...(isOfOtherData(newest) && { beforeRestore: true }) };
 }
 
 export function nextSnapshot(observed: Observed): string | undefined {
@@ -76,7 +84,7 @@ function outcomeOf(
   const parsed = readSchedule(schedule, timeZone);
   // A snapshot as recent as the schedule asks for protects the cluster, whether a policy or a person took it.
   const isNew = last && !(parsed instanceof ScheduleError) && latestDue(parsed, new Date(last.time), now) === undefined;
-  if (isNew)
+  if (isNew && !last.beforeRestore)
     return {
       ...good,
       message: `RaftSnapshot "${last.name}" is good. The first snapshot of this policy is due at ${nextScheduleTime}`,

@@ -57,7 +57,7 @@ function facts(cluster: ClusterDetails, now: number): Shown {
   const about = [engine === 'Embedded' ? undefined : version, isExternal ? 'external' : undefined].filter(Boolean);
   return html`<dl class="facts">
     ${fact('Members serving', members)}
-    ${fact('Last snapshot', lastSnapshot === undefined ? 'none' : when(lastSnapshot, now))}
+    ${fact('Last snapshot', lastSnapshot === undefined ? 'none' : when(lastSnapshot, now), cluster.lastSnapshotNote)}
     ${fact('Size', bytes(sizeBytes), quotaBytes === undefined ? '' : `of ${inUnits(quotaBytes)}`)}
     ${revision === undefined ? nothing : fact('Revision', number(revision))}
     ${fact('Engine', engine, about.join(', '))}
@@ -111,8 +111,8 @@ function snapshotTable(label: string, rows: readonly SnapshotRow[], now: number)
   };
   const copy = ({ store, outcome }: SnapshotRow['copies'][number]) =>
     outcome === 'Succeeded' ? store : `${store} (${outcome === 'Failed' ? 'failed' : 'copying'})`;
-  const result = ({ outcome, message }: SnapshotRow) =>
-    html`${outcome === 'Succeeded' ? nothing : badge(outcome)}${remark(message)}`;
+  const result = ({ outcome, message, givenUpBy }: SnapshotRow) =>
+    html`${outcome === 'Succeeded' ? nothing : badge(outcome)}${remark(message ?? (givenUpBy && `Given up by restore ${givenUpBy}`))}`;
   return table(label, rows, [
     { title: 'Snapshot', is: 'prose', cell: (row) => html`<span class="name">${row.name}</span>${result(row)}` },
     { title: 'Taken', cell: ({ time }) => when(time, now) },

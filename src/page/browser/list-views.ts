@@ -32,8 +32,8 @@ export function clustersView(clusters: Clusters, only: string | null, more: More
     return html`${heading('Clusters')}${running(runs, now)}${empty('There is no RaftCluster that you may see.')}`;
   const filter = (href: string, isChosen: boolean, count: number, label: Shown) =>
     html`<a href=${href} aria-current=${isChosen ? 'true' : nothing}><strong>${count}</strong>${label}</a>`;
-  const backup = ({ lastSnapshot }: ClusterRow) =>
-    lastSnapshot ? when(lastSnapshot, now) : html`<span class="faint">none</span>`;
+  const backup = ({ lastSnapshot, lastSnapshotNote }: ClusterRow) =>
+    lastSnapshot ? html`${when(lastSnapshot, now)}${remark(lastSnapshotNote)}` : html`<span class="faint">none</span>`;
   return html`${heading('Clusters')}
     <nav class="counts" aria-label="Clusters by their state">
       ${filter('#/clusters', only === null, all, 'All')}

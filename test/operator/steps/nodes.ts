@@ -6,6 +6,7 @@ import type { ArchiveResult, Outcome } from '../../../src/jobs/result.ts';
 import type { Job } from '../../../src/kube/kinds.ts';
 import type { Live, Manifest } from '../../../src/kube/objects.ts';
 import { ownedBy } from '../../../src/kube/objects.ts';
+import { type ArchiveFacts, parseFacts } from '../../../src/stores/archive-facts.ts';
 import type { ManualClock } from '../../kube/manual-clock.ts';
 import type { ApiServer } from './api-server.ts';
 import { Members } from './members.ts';
@@ -37,6 +38,8 @@ export class Nodes {
   readonly written: string[] = [];
   /** The outcomes of Jobs by their names, in place of their work. */
   readonly outcomes = new Map<string, Outcome>();
+  /** What `note` has written beside each archive, by its key. */
+  readonly noted = new Map<string, ArchiveFacts | undefined>();
   readonly members: Members;
   readonly #server: ApiServer;
   readonly #clock: ManualClock;
@@ -152,6 +155,9 @@ export class Nodes {
         const found = [...bucket.keys()].filter((one) => one.startsWith(given('prefix')));
         return found.length === 0 ? { key: '' } : bucket.get(found.sort().at(-1)!)!;
       }
+      case 'note':
+        this.noted.set(key, parseFacts(given('facts')));
+        return { key };
       case 'delete':
         bucket.delete(key);
         return { key };
@@ -163,7 +169,8 @@ export class Nodes {
   #archive(cluster: string): ArchiveResult {
     const revision = Math.floor(this.#clock.monotonic() / 1000);
     const createdAt = timestamp(new Date(this.#clock.now()));
-    const engine = { engine: 'Embedded', engineVersion: '0.1.0', clusterId: 'cafe', cluster };
+    const { clusterId } = this.#server.one<RaftCluster>('RaftCluster', cluster)?.status ?? {};
+    const engine = { engine: 'Embedded', engineVersion: '0.1.0', clusterId, cluster };
     return {
       key: '',
       index: 12,

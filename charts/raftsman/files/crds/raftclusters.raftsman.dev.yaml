@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "631"
+    raftsman.dev/extent: "632"
 spec:
   group: raftsman.dev
   names:
@@ -3088,6 +3088,9 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    beforeRestore:
+                      description: Whether a RaftRestore or a RaftRecovery has replaced the data of this cluster since the snapshot.
+                      type: boolean
                 nextSnapshotTime:
                   description: The time when the next snapshot of this cluster's policies is due.
                   type: string

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "117"
+    raftsman.dev/extent: "118"
 spec:
   group: raftsman.dev
   names:
@@ -680,6 +680,11 @@ spec:
                   description: The last RaftSnapshot that was started.
                   type: string
                   maxLength: 253
+                restoredClusterId:
+                  description: The ID that a restore or a recovery last gave the cluster. The policy takes one extra snapshot for each
+                    such ID.
+                  type: string
+                  maxLength: 64
                 verification:
                   description: The last verifications of the policy.
                   type: object

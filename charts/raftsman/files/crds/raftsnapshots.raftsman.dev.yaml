@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "59"
+    raftsman.dev/extent: "60"
 spec:
   group: raftsman.dev
   names:
@@ -368,6 +368,11 @@ spec:
                     has locked it. undated: its time is in the future. dry-run: only retention.dryRun keeps it.'
                   type: string
                   maxLength: 128
+                givenUpBy:
+                  description: The RaftRestore that took writes out of the cluster that this archive has. spec.source.newest passes over
+                    such an archive.
+                  type: string
+                  maxLength: 253
                 lockedUntil:
                   description: "The time until which the archive is locked: it cannot be deleted or replaced before."
                   type: string
