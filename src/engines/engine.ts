@@ -275,7 +275,7 @@ export interface Engine {
 
 /**
  * The users that members know. Once users are on, members check the rights of every call. A user is known by a password, or by the common
- * name of its certificate.
+ * name of its certificate. These calls change users also while the cluster is shut.
  */
 export interface EngineUsers {
   /** Resolves when we may read, and rejects with `ENGINE_FORBIDDEN` when not. Writes nothing to the log, so that it can be polled. */
@@ -290,6 +290,12 @@ export interface EngineUsers {
   rolesOf(endpoint: Endpoint, options?: CallOptions): Promise<KnownUser | undefined>;
   /** Whether there is a user of this name. Writes an entry to the log. */
   has(endpoints: readonly Endpoint[], name: string, options?: CallOptions): Promise<boolean>;
+  /** The names of all users. Writes an entry to the log. */
+  names(endpoints: readonly Endpoint[], options?: CallOptions): Promise<readonly string[]>;
+  /** Whether root can sign in with this password. Users must be on. Changes no user. */
+  isRootPassword(endpoints: readonly Endpoint[], password: string, options?: CallOptions): Promise<boolean>;
+  /** Has no effect on a root that was created without a password. */
+  setRootPassword(endpoints: readonly Endpoint[], password: string, options?: CallOptions): Promise<void>;
   /**
    * Creates two users with all rights: `root` with this password, and one of this name that is known by its certificate. Then turns users
    * on. Existing users keep their passwords and roles. After an interruption, call it again to finish.

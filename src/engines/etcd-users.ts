@@ -3,6 +3,7 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import type { EtcdClient, CallOptions as Limits } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';
 import { authMethods, memberMethods } from '../etcd/methods.ts';
+import { passDoorMetadata } from '../etcd/pass-door.ts';
 import {
   type CallOptions,
   type Endpoint,
@@ -23,12 +24,14 @@ type Call = <T>(
 
 /** The name of the user and of the role without which etcd turns no users on. */
 const root = 'root';
+const passing = { [passDoorMetadata]: 'true' };
 
 export class EtcdUsers implements EngineUsers {
   readonly #call: Call;
 
   constructor(call: Call) {
-    this.#call = call;
+    this.#call = (endpoints, options, action) =>
+      call(endpoints, options, (client, limits) => action(client, { ...limits, metadata: passing }));
   }
 
   greet(endpoints: readonly Endpoint[], options: CallOptions = {}): Promise<void> {
@@ -77,6 +80,31 @@ export class EtcdUsers implements EngineUsers {
         },
       ),
     );
+  }
+
+  names(endpoints: readonly Endpoint[], options: CallOptions = {}): Promise<readonly string[]> {
+    return this.#call(endpoints, options, async (client, limits) => {
+      const { users } = await client.call(authMethods.userList, {}, limits);
+      return users;
+    });
+  }
+
+  isRootPassword(endpoints: readonly Endpoint[], password: string, options: CallOptions = {}): Promise<boolean> {
+    return this.#call(endpoints, options, (client, limits) =>
+      client.call(authMethods.authenticate, { name: root, password }, limits).then(
+        () => true,
+        (error: unknown) => {
+          if (isOf(error, 'ETCD_AUTH_FAILED')) return false;
+          throw error;
+        },
+      ),
+    );
+  }
+
+  setRootPassword(endpoints: readonly Endpoint[], password: string, options: CallOptions = {}): Promise<void> {
+    return this.#call(endpoints, options, async (client, limits) => {
+      await client.call(authMethods.userChangePassword, { name: root, password, hashedPassword: '' }, limits);
+    });
   }
 
   turnOn(endpoints: readonly Endpoint[], { name, rootPassword }: FirstUsers, options: CallOptions = {}): Promise<void> {

@@ -63,6 +63,8 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
   /** A token from `Auth.Authenticate`. It replaces the client's user and the user that its certificate names. */
   readonly token?: string;
+  /** Further gRPC metadata, by name. */
+  readonly metadata?: Readonly<Record<string, string>>;
 }
 
 /** How members refuse a token that has expired, or that was issued before users were changed. */
@@ -70,8 +72,9 @@ const ended: readonly EtcdErrorCode[] = ['ETCD_AUTH_TOKEN', 'ETCD_AUTH_OLD_REVIS
 /** How members refuse a client that has not signed in, or whose certificate names another user. */
 const unsigned: readonly EtcdErrorCode[] = ['ETCD_USER_EMPTY', 'ETCD_USER_NOT_FOUND', 'ETCD_PERMISSION_DENIED'];
 
-function metadataOf({ token }: CallOptions): Metadata {
+function metadataOf({ token, metadata: given }: CallOptions): Metadata {
   const metadata = new Metadata();
+  for (const name in given) metadata.set(name, given[name]!);
   if (token !== undefined) metadata.set('token', token);
   return metadata;
 }

@@ -13,9 +13,9 @@ import { note } from '../../runtime/event-words.ts';
 import { encode, lifetimeOf, readAuthority } from '../tls/authority.ts';
 import { textAt } from '../tls/inspect-secret.ts';
 import type { Pair } from '../tls/x509.ts';
-import { asTheyAre, rootSecretName, shutOut, turnedOff, turnedOn } from './users-messages.ts';
+import { asTheyAre, rootSecretName, shutOut, turnedOff } from './users-messages.ts';
 
-export type Options = Required<CallOptions>;
+type Options = Required<CallOptions>;
 
 /** Ten minutes: the certificate is used at once, and kept nowhere. */
 const ROOT_DAYS = 1 / 144;
@@ -26,7 +26,12 @@ export interface Asked {
   readonly users: EngineUsers;
   readonly endpoints: readonly Endpoint[];
   readonly options: Options;
+  /** A restore has replaced the data, and the operator has not brought their users to what spec says yet. */
+  readonly isRenewed: boolean;
 }
+
+/** Whether the Secret of root has root's password. */
+export type RootSecret = 'holds' | 'missing' | 'wrong';
 
 /**
  * Makes the operator an etcd user. There are three ways: root's password, if a user has put it into the Secret; the clients' certificate,
@@ -35,7 +40,7 @@ export interface Asked {
  */
 export async function askRoot(
   deps: Dependencies,
-  { cluster, users, endpoints, options }: Asked,
+  { cluster, users, endpoints, options, isRenewed }: Asked,
   name: string,
   words: string,
 ): Promise<UsersReport> {
@@ -58,35 +63,55 @@ export async function askRoot(
     if (asClient && (await letIn(`the rights of the certificate in Secret "${clients}"`, asClient, { name })))
       return asTheyAre;
   }
-  const asRoot = endpointsBy(await rootOfArchive(deps, cluster, options.signal), endpoints);
+  const isRestored = isRenewed || (cluster.spec.bootstrap?.restore ?? cluster.status?.restoredFrom) !== undefined;
+  const asRoot = isRestored && endpointsBy(await rootOfArchive(deps, cluster, options.signal), endpoints);
   if (asRoot && (await letIn('a certificate for root, a user from the archive', asRoot, { name }))) return asTheyAre;
   return shutOut(name, words, secretName, rootPassword !== undefined);
 }
 
-/** `name`: the operator's user, which gets its rights first. `before`: the report of the last look. */
+/** `name`: the operator's user, which gets its rights first. `before`: the result of the last look. */
 export async function turnOn(
   deps: Dependencies,
-  { cluster, users, endpoints, options }: Asked,
+  asked: Asked,
   name: string,
-  before: UsersReport | undefined,
-): Promise<UsersReport> {
-  const areOn = await users.areOn(endpoints, options);
-  if (areOn && before) return before;
-  const secretName = rootSecretName(cluster.metadata.name);
-  let rootPassword = passwordIn(await findSecret(deps, cluster, secretName, options.signal));
-  if (!areOn) {
-    // Stored before it is used: an operator that starts after an interruption finds it. If root came with an archive, the operator does not
-    // know its password.
-    if (rootPassword === undefined && !(await users.has(endpoints, 'root', options)))
-      rootPassword = passwordIn(await keepPassword(deps, cluster, secretName, options.signal));
-    await users.turnOn(endpoints, { name, rootPassword: rootPassword ?? newPassword() }, options);
-    deps.events.record(
-      cluster,
-      note('UsersEnabled', 'TurnUsersOn', 'users are enabled: clients must be etcd users from now on'),
-    );
-  }
-  if (rootPassword === undefined) return turnedOn(secretName, 'missing');
-  return turnedOn(secretName, (await isLetIn(users, endpoints, { name, rootPassword }, options)) ? 'holds' : 'wrong');
+  before: RootSecret | undefined,
+): Promise<RootSecret> {
+  const { cluster, users, endpoints, options } = asked;
+  if (await users.areOn(endpoints, options)) return before ?? checkRootSecret(deps, asked);
+  let rootPassword = await readRootSecret(deps, asked);
+  // Stored before it is used: an operator that starts after an interruption finds it. If root came with an archive, the operator does not
+  // know its password.
+  if (rootPassword === undefined && !(await users.has(endpoints, 'root', options)))
+    rootPassword = passwordIn(await keepPassword(deps, cluster, rootSecretName(cluster.metadata.name), options.signal));
+  await users.turnOn(endpoints, { name, rootPassword: rootPassword ?? newPassword() }, options);
+  deps.events.record(
+    cluster,
+    note('UsersEnabled', 'TurnUsersOn', 'users are enabled: clients must be etcd users from now on'),
+  );
+  return checkRootSecret(deps, asked);
+}
+
+/** Users must be on. Changes nothing. */
+export async function checkRootSecret(deps: Dependencies, asked: Asked): Promise<RootSecret> {
+  const password = await readRootSecret(deps, asked);
+  if (password === undefined) return 'missing';
+  return (await asked.users.isRootPassword(asked.endpoints, password, asked.options)) ? 'holds' : 'wrong';
+}
+
+/** Gives root the password in the Secret, after a restore has brought back another one. */
+export async function fitRootToSecret(deps: Dependencies, asked: Asked): Promise<RootSecret> {
+  const { cluster, users, endpoints, options } = asked;
+  const password = await readRootSecret(deps, asked);
+  if (password === undefined) return 'missing';
+  await users.setRootPassword(endpoints, password, options);
+  if (!(await users.isRootPassword(endpoints, password, options))) return 'wrong';
+  const words = `root had another password in the restored data, and now has the one in Secret "${rootSecretName(cluster.metadata.name)}"`;
+  deps.events.record(cluster, note('RootPasswordSet', 'SetRootPassword', words));
+  return 'holds';
+}
+
+async function readRootSecret(deps: Dependencies, { cluster, options }: Asked): Promise<string | undefined> {
+  return passwordIn(await findSecret(deps, cluster, rootSecretName(cluster.metadata.name), options.signal));
 }
 
 export async function turnOff(deps: Dependencies, { cluster, users, endpoints, options }: Asked): Promise<UsersReport> {
@@ -136,9 +161,7 @@ async function rootOfArchive(
   cluster: Live<RaftCluster>,
   signal: AbortSignal,
 ): Promise<Pair | undefined> {
-  const { spec, status } = cluster;
-  const isRestored = (spec.bootstrap?.restore ?? status?.restoredFrom) !== undefined;
-  if (!isRestored || spec.tls.mode !== 'Managed') return undefined;
+  if (cluster.spec.tls.mode !== 'Managed') return undefined;
   const secret = await findSecret(deps, cluster, secretNames.authority(cluster.metadata.name), signal);
   const authority = secret && readAuthority(secret).current.client;
   if (authority?.key === undefined) return undefined;

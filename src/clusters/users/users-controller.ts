@@ -1,19 +1,45 @@
 /** Turns the users of members on and off as a RaftCluster says, and makes sure that the operator is one of them. */
 import { hibernates, type RaftCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
-import { raftCluster } from '../../api/kinds.ts';
+import { raftCluster, raftRecovery, raftRestore } from '../../api/kinds.ts';
+import type { RaftRecovery } from '../../api/recovery.ts';
+import type { RaftRestore } from '../../api/restore.ts';
 import { secretsOf } from '../../controllers/certificates.ts';
 import { type Dependencies, selections } from '../../controllers/dependencies.ts';
-import { isMember } from '../../controllers/labels.ts';
-import type { UsersReport } from '../../controllers/users-state.ts';
-import { type Endpoint, EngineError, type EngineUsers, OPERATOR_USER } from '../../engines/engine.ts';
+import { isMember, lineageOn } from '../../controllers/labels.ts';
+import { replacementOf } from '../../controllers/lock.ts';
+import { lineageOfStatus, notSeenYet, type UsersReport, wantsUsers } from '../../controllers/users-state.ts';
+import { type Turn, turnOf } from '../../controllers/users-turn.ts';
+import { type Endpoint, EngineError, OPERATOR_USER } from '../../engines/engine.ts';
 import { commonNameOf } from '../../engines/missing-rights.ts';
-import type { Key, Live } from '../../kube/objects.ts';
+import { type Key, keyOf, type Live } from '../../kube/objects.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { MOST_REFUSED_MS, retryDelay } from '../../runtime/retry.ts';
-import type { ControllerDefinition, ReconcileContext, ReconcileResult } from '../../runtime/runtime-types.ts';
-import { type Asked, askRoot, type Options, turnOff, turnOn } from './users-actions.ts';
-import { asTheyAre, certificatesRequired, nameless, shutOutInPlainText } from './users-messages.ts';
+import {
+  type ControllerDefinition,
+  type ReconcileContext,
+  type ReconcileResult,
+  watch,
+} from '../../runtime/runtime-types.ts';
+import {
+  type Asked,
+  askRoot,
+  checkRootSecret,
+  fitRootToSecret,
+  type RootSecret,
+  turnOff,
+  turnOn,
+} from './users-actions.ts';
+import {
+  asTheyAre,
+  certificatesRequired,
+  describeChanges,
+  nameless,
+  type Roster,
+  rootSecretName,
+  shutOutInPlainText,
+  turnedOn,
+} from './users-messages.ts';
 
 export const USERS_CONTROLLER = 'users';
 
@@ -24,97 +50,180 @@ const EACH_MS = 100;
 /** To tell whether users are on, etcd makes an entry in its log: it is asked this rarely. */
 const SURE_MS = 300_000;
 const TIMEOUT_MS = 5_000;
+/** Clients wait, or are about to. */
+const HURRY_MS = 250;
 
-/** The last result that was confirmed by the members, for this spec. */
-interface Sure {
-  readonly of: string;
-  readonly at: number;
-  readonly report: UsersReport;
+/** What the controller remembers of one lineage of one cluster. */
+interface Memory {
+  readonly uid: string;
+  readonly lineage: number;
+  /** The last result that the members confirmed, for this generation of spec. */
+  sure?: { readonly generation: number | undefined; readonly at: number; readonly report: UsersReport } | undefined;
+  rootSecret?: RootSecret | undefined;
+  /** The users that the members had when a restore began. */
+  roster?: Roster | undefined;
+  /** What the lineage before has left. Present until the users of this one are as spec says. */
+  inherited?: Pick<Memory, 'rootSecret' | 'roster'> | undefined;
 }
 
 /** `wake` is called with a cluster when the report on its users has changed. */
 export function usersController(deps: Dependencies, wake: (key: Key) => void): ControllerDefinition<RaftCluster> {
   const { views, clock, users: state } = deps;
-  const sure = new Map<Key, Sure>();
-  const clusters = new Set<Key>();
+  const memories = new Map<Key, Memory>();
 
   async function reconcile(key: Key, { now, signal }: ReconcileContext): Promise<ReconcileResult> {
     const cluster = views.clusters.get(key);
     const users = cluster && deps.engine(cluster.spec.engine.type).users;
     if (!cluster || !users || cluster.metadata.deletionTimestamp !== undefined) {
       state.forget(key);
-      sure.delete(key);
-      clusters.delete(key);
+      memories.delete(key);
       return {};
     }
-    clusters.add(key);
+    const turn = turnOf(cluster, views);
+    const memory = recall(key, cluster, turn);
+    if (turn === 'waiting' || turn === 'arriving') {
+      memory.sure = undefined;
+      // An operator that has just started finds a condition of the lineage before.
+      const isStale = turn === 'waiting' || state.of(cluster) === undefined;
+      if (state.set(cluster, { isSettled: false, ...(isStale && saidBefore(cluster) && { report: notSeenYet }) }))
+        wake(key);
+    }
     // The controller of certificates wakes this one once it knows how to connect to members.
     if (deps.certificates.of(cluster) === undefined) return {};
-    const members = views.pods
+    if (turn === 'waiting') return { requeueAfterMs: SOON_MS };
+    const soon = { requeueAfterMs: turn === 'opening' ? HURRY_MS : SOON_MS };
+    const endpoints = views.pods
       .byIndex('cluster', key)
-      .filter(isMember)
+      .filter((pod) => isMember(pod) && lineageOn(pod.metadata) >= memory.lineage)
       .flatMap((pod) => deps.certificates.endpoint(cluster, pod) ?? []);
     // A cluster that hibernates wakes by a change of spec, which wakes this controller as well.
-    if (members.length === 0) return hibernates(cluster) ? {} : { requeueAfterMs: SOON_MS };
+    if (endpoints.length === 0) return hibernates(cluster) ? {} : soon;
+    const options = { signal, timeoutMs: TIMEOUT_MS };
+    const asked = { cluster, users, endpoints, options, isRenewed: memory.inherited !== undefined };
     const before = state.of(cluster);
     let report: UsersReport | undefined;
     try {
-      report = await look(key, cluster, users, members, { signal, timeoutMs: TIMEOUT_MS });
+      if (turn === 'leaving') {
+        await noteRoster(asked, memory);
+        return soon;
+      }
+      report = await look(asked, memory, turn);
     } catch (error) {
       // Without an answer there is nothing new to report.
       if (!(error instanceof EngineError)) throw error;
-      return { requeueAfterMs: SOON_MS };
+      // Embedded members of version 0.3 change no users while clients are kept out.
+      if (turn !== 'opening' || error.code !== 'ENGINE_REFUSED') return soon;
+      state.set(cluster, { isSettled: true });
+      return { requeueAfterMs: 4 * HURRY_MS };
     }
     const shown = findCondition(cluster.status?.conditions, 'UsersReady');
-    if (state.set(cluster, report)) {
+    if (state.set(cluster, { report, isSettled: turn !== 'arriving' })) {
       const told = before ?? shown;
       if (report?.status === 'False' && report.reason !== told?.reason)
         deps.events.record(cluster, warning(report.reason, 'WatchUsers', report.message));
       wake(key);
     }
+    if (turn === 'arriving') return soon;
     if (report?.status === 'False') {
       const since = shown?.status === 'False' ? Date.parse(shown.lastTransitionTime) : now;
       return { requeueAfterMs: retryDelay(now - since, MOST_REFUSED_MS) };
     }
-    const isDone = askedOf(cluster).users === undefined || sure.has(key);
-    return { requeueAfterMs: isDone ? Math.max(CALM_MS, clusters.size * EACH_MS) : SOON_MS };
+    const isDone = wantsUsers(cluster) === undefined || memory.sure !== undefined;
+    return { requeueAfterMs: isDone ? Math.max(CALM_MS, memories.size * EACH_MS) : SOON_MS };
   }
 
-  async function look(
-    key: Key,
-    cluster: Live<RaftCluster>,
-    users: EngineUsers,
-    members: readonly Endpoint[],
-    options: Options,
-  ): Promise<UsersReport | undefined> {
-    const wanted = askedOf(cluster).users?.enabled;
+  function recall(key: Key, cluster: Live<RaftCluster>, turn: Turn): Memory {
+    const [{ uid }, lineage] = [cluster.metadata, lineageOfStatus(cluster)];
+    const old = memories.get(key);
+    if (old?.uid === uid && old.lineage === lineage) return old;
+    const isNew = turn === 'arriving' || (turn === 'opening' && replacementOf(cluster, views)?.lineage !== undefined);
+    // Clients have never seen a lineage that a restore gave up before it opened.
+    const inherited =
+      old?.uid === uid ? (old.inherited ?? { rootSecret: old.rootSecret, roster: old.roster }) : isNew ? {} : undefined;
+    const memory = { uid, lineage, inherited };
+    memories.set(key, memory);
+    return memory;
+  }
+
+  /** Reads the users that a restore is about to give up. */
+  async function noteRoster(given: Asked, memory: Memory): Promise<void> {
+    const asked = { ...given, endpoints: await greet(given) };
+    memory.roster = await readRoster(asked);
+    if (memory.roster.areOn && wantsUsers(asked.cluster)) memory.rootSecret = await checkRootSecret(deps, asked);
+  }
+
+  async function look(given: Asked, memory: Memory, turn: Turn): Promise<UsersReport | undefined> {
+    const { cluster } = given;
     const isPlain = cluster.spec.tls.mode === 'Disabled';
     const name = isPlain ? undefined : userOf(cluster);
-    let asked: Asked = { cluster, users, endpoints: members, options };
+    let asked = given;
     try {
-      asked = { ...asked, endpoints: await greet(users, members, options) };
-      if (wanted === undefined) return saidBefore(cluster) ? asTheyAre : undefined;
-      if (wanted && isPlain) return certificatesRequired(cluster.spec.engine.type);
-      if (wanted && name === undefined) return nameless(secretsOf(cluster).operator);
+      asked = { ...given, endpoints: await greet(given) };
+      if (turn !== 'arriving') return await followSpec(asked, memory, name);
+      // Members let every user read who has a right to the key of the greeting. Only root may compare their data.
+      await asked.users.areOn(asked.endpoints, asked.options);
+      return saidBefore(cluster) ? notSeenYet : undefined;
+    } catch (error) {
+      if (!(error instanceof EngineError) || error.code !== 'ENGINE_FORBIDDEN' || error.reason === 'tls') throw error;
+      memory.sure = undefined;
+      if (isPlain) return shutOutInPlainText(error.message);
+      if (name === undefined) return nameless(secretsOf(cluster).operator);
+      // Also before the new data are compared, since the operator cannot compare them otherwise. No member makes other data out of them.
+      expectTurn(cluster, turn);
+      const report = await askRoot(deps, asked, name, error.message);
+      return report.status === 'True' && turn !== 'arriving' && asked.isRenewed
+        ? followSpec(asked, memory, name)
+        : report;
+    }
+  }
+
+  async function followSpec(asked: Asked, memory: Memory, name: string | undefined): Promise<UsersReport | undefined> {
+    const { cluster } = asked;
+    const wanted = wantsUsers(cluster);
+    if (wanted && cluster.spec.tls.mode === 'Disabled') return certificatesRequired(cluster.spec.engine.type);
+    if (wanted && name === undefined) return nameless(secretsOf(cluster).operator);
+    if (wanted !== undefined) {
       // Nothing changes until the cluster has formed, or while it is paused.
       if (!cluster.status?.formed || cluster.spec.paused) return state.of(cluster);
       // The operator must not turn users on if that would shut it out: its own certificate may not have come yet.
       if (wanted && name !== certifiedAs(cluster)) return state.of(cluster);
-      const of = `${cluster.metadata.uid} ${cluster.metadata.generation}`;
-      const known = sure.get(key);
-      if (known?.of === of && clock.monotonic() - known.at < SURE_MS) return known.report;
-      const report = wanted
-        ? await turnOn(deps, asked, name!, known?.of === of ? known.report : undefined)
-        : await turnOff(deps, asked);
-      sure.set(key, { of, at: clock.monotonic(), report });
-      return report;
-    } catch (error) {
-      if (!(error instanceof EngineError) || error.code !== 'ENGINE_FORBIDDEN' || error.reason === 'tls') throw error;
-      sure.delete(key);
-      if (isPlain) return shutOutInPlainText(error.message);
-      if (name === undefined) return nameless(secretsOf(cluster).operator);
-      return askRoot(deps, asked, name, error.message);
     }
+    const untouched = saidBefore(cluster) ? asTheyAre : undefined;
+    const report = wanted === undefined ? untouched : await turnAsWanted(asked, memory, wanted ? name : undefined);
+    const before = memory.inherited?.roster;
+    if (before) state.set(cluster, { changes: describeChanges(before, await readRoster(asked)) });
+    memory.inherited = memory.roster = undefined;
+    return report;
+  }
+
+  /** `name`: the operator's user, if users are to be on. */
+  async function turnAsWanted(asked: Asked, memory: Memory, name: string | undefined): Promise<UsersReport> {
+    const { cluster } = asked;
+    const { generation } = cluster.metadata;
+    const { sure, inherited } = memory;
+    const isSame = sure !== undefined && sure.generation === generation;
+    if (isSame && clock.monotonic() - sure.at < SURE_MS) return sure.report;
+    expectTurn(cluster, 'free', 'opening');
+    let report: UsersReport;
+    if (name === undefined) {
+      report = await turnOff(deps, asked);
+      memory.rootSecret = undefined;
+    } else {
+      let rootSecret = await turnOn(deps, asked, name, isSame ? memory.rootSecret : undefined);
+      // If the Secret was out of date before the restore, root's clients do not use its password.
+      if (rootSecret === 'wrong' && inherited && inherited.rootSecret !== 'wrong')
+        rootSecret = await fitRootToSecret(deps, asked);
+      memory.rootSecret = rootSecret;
+      report = turnedOn(rootSecretName(cluster.metadata.name), rootSecret);
+    }
+    memory.sure = { generation, at: clock.monotonic(), report };
+    return report;
+  }
+
+  /** A restore may have taken the lock while the operator waited for the members. */
+  function expectTurn(cluster: Live<RaftCluster>, ...allowed: readonly Turn[]): void {
+    if (!allowed.includes(turnOf(views.clusters.get(keyOf(cluster)) ?? cluster, views)))
+      throw new EngineError('ENGINE_BUSY', 'users are not changed while the data of the cluster are replaced');
   }
 
   /** The user that members take the operator for. If people bring the certificates, it is the name in theirs. */
@@ -135,13 +244,37 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
     kind: raftCluster,
     selector: selections(deps.namespace).own,
     changed: concernsUsers,
+    watches: [
+      watch({
+        kind: raftRestore,
+        selector: selections(deps.namespace).own,
+        keys: (one) => keysOf(one, one.spec.target.cluster?.name),
+        changed: hasNewStep,
+      }),
+      watch({
+        kind: raftRecovery,
+        selector: selections(deps.namespace).own,
+        keys: (one) => keysOf(one, one.spec.clusterName),
+        changed: hasNewStep,
+      }),
+    ],
     workers: deps.workers,
     reconcile,
   };
 }
 
-/** The settings that only its engine has. */
-const askedOf = ({ spec: { engine } }: RaftCluster) => (engine.type === 'Etcd' ? engine.etcd : engine.embedded) ?? {};
+type Holder = Live<RaftRestore> | Live<RaftRecovery>;
+
+const keysOf = ({ metadata: { namespace = '' } }: Holder, name: string | undefined): Key[] =>
+  name === undefined ? [] : [keyOf({ namespace, name })];
+
+const hasNewStep = (before: Holder, after: Holder): boolean =>
+  before.status?.replacement?.step !== after.status?.replacement?.step;
+
+async function readRoster({ users, endpoints, options }: Asked): Promise<Roster> {
+  const [areOn, names] = await Promise.all([users.areOn(endpoints, options), users.names(endpoints, options)]);
+  return { areOn, names };
+}
 
 /**
  * The clusters' controller is the first to see that a member refuses the operator, or no longer does. Its conditions wake this controller.
@@ -152,13 +285,15 @@ function concernsUsers(before: Live<RaftCluster>, after: Live<RaftCluster>): boo
       metadata.uid,
       metadata.generation,
       status?.formed,
+      status?.lineage,
+      status?.operation?.type === 'Restore' && status.operation.holder,
       status?.conditions?.filter(({ reason }) => reason === 'AuthenticationRequired').map(({ type }) => type),
     ]);
   return facts(before) !== facts(after);
 }
 
 /** The members, beginning with one that answers: a member that hangs would take all the time. */
-async function greet(users: EngineUsers, members: readonly Endpoint[], options: Options): Promise<readonly Endpoint[]> {
+async function greet({ users, endpoints: members, options }: Asked): Promise<readonly Endpoint[]> {
   let silence: unknown;
   for (const member of members) {
     try {

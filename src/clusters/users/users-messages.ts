@@ -1,4 +1,5 @@
 /** Messages about users: how things are, and the command that corrects what is wrong. Pure. */
+import { upTo } from '../../api/conditions.ts';
 import type { EngineType } from '../../api/engine.ts';
 import type { UsersReport } from '../../controllers/users-state.ts';
 import { lettingIn } from '../../engines/missing-rights.ts';
@@ -50,3 +51,30 @@ export function turnedOn(secret: string, holds: 'holds' | 'missing' | 'wrong'): 
 
 export const turnedOff = yes('Disabled', 'every client with a certificate may read and write everything');
 export const asTheyAre = yes('LeftAsTheyAre', 'the operator has the rights that it needs');
+
+/** Whether users are on, and their names. */
+export interface Roster {
+  readonly areOn: boolean;
+  readonly names: readonly string[];
+}
+
+/** A message names at most this many users, each with at most this many characters. */
+const [MOST_NAMED, LONGEST_NAME] = [10, 64];
+
+/** What a restore has done to the users, as phrases in which "it" is the restore. */
+export function describeChanges(before: Roster, after: Roster): string[] {
+  const [had, has] = [new Set(before.names), new Set(after.names)];
+  const [back, gone] = [after.names.filter((name) => !had.has(name)), before.names.filter((name) => !has.has(name))];
+  return [
+    ...(before.areOn === after.areOn ? [] : [`it turns authentication ${after.areOn ? 'on' : 'off'}`]),
+    ...(back.length === 0 ? [] : [`it brings back ${nameUsers(back)}`]),
+    ...(gone.length === 0 ? [] : [`it takes away ${nameUsers(gone)}`]),
+  ];
+}
+
+function nameUsers(names: readonly string[]): string {
+  const named = names.toSorted().slice(0, MOST_NAMED);
+  const rest = names.length > named.length ? ` and ${names.length - named.length} more` : '';
+  const quoted = named.map((name) => JSON.stringify(upTo(LONGEST_NAME, name)));
+  return `${names.length === 1 ? 'user' : 'users'} ${quoted.join(', ')}${rest}`;
+}

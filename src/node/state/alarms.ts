@@ -1,7 +1,7 @@
 /**
  * Active alarms: part of the replicated state, so that all members refuse the same writes. `NOSPACE` is active for members that ran out of
  * space. `CORRUPT` is raised by clients alone, and refuses every change of keys, leases and users: the operator keeps clients out with it while other data
- * take the place of the cluster's.
+ * take the place of the cluster's. Only an entry `usersBehindDoor` passes it.
  */
 import { isId } from '../../raft/membership.ts';
 import { asMemberId, type MemberId } from '../../raft/types.ts';

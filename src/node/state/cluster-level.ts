@@ -29,12 +29,14 @@ const neededFor: Readonly<Record<EntryKind, number>> = {
   users: 1,
   signIn: 1,
   door: 2,
+  usersBehindDoor: 3,
 };
 
 /** What a client is told if it needs this level. */
 const news: Readonly<Record<number, string>> = {
   1: 'leases and users can be used when all members know them',
   2: 'the alarm CORRUPT can be raised when all members know it',
+  3: 'users can be changed behind the alarm CORRUPT when all members know how',
 };
 
 export interface ClusterLevelParts {

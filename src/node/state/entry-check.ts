@@ -76,6 +76,7 @@ function isSound({ kind, payload }: KvEntry): boolean {
       return isLeft(left);
     }
     case 'users':
+    case 'usersBehindDoor':
       return isUsersChange(fieldsOf(payload));
     case 'signIn':
       return isSignIn(fieldsOf(payload));

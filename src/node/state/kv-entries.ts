@@ -33,6 +33,7 @@ export const entryKinds = {
   users: 12,
   signIn: 13,
   door: 14,
+  usersBehindDoor: 15,
 } as const;
 export type EntryKind = keyof typeof entryKinds;
 

@@ -71,6 +71,7 @@ export interface Outcomes {
   leaseExpire: undefined;
   leaseCheckpoint: undefined;
   users: undefined;
+  usersBehindDoor: undefined;
   /** The token. */
   signIn: string;
 }
@@ -89,6 +90,7 @@ interface Requests {
   leaseExpire: ExpiredLeases;
   leaseCheckpoint: { readonly left: Readonly<Record<LeaseId, number>> };
   users: UsersChange;
+  usersBehindDoor: UsersChange;
   signIn: SignIn;
 }
 
@@ -159,6 +161,8 @@ export class KeyValues {
   #onMembers = (): void => {};
   #onAlarm = (_: AlarmAction): void => {};
   #onLease = (_: LeaseId | undefined): void => {};
+  #onOpenedWithUsers = (): void => {};
+  #hasUsersBehindDoor = false;
   #expectKnown = (_: EntryKind): void => {};
   #appliedIndex = 0;
   #appliedTerm = 0;
@@ -253,6 +257,11 @@ export class KeyValues {
     this.#onLease = onLease;
   }
 
+  /** Calls this when clients are let in again, if users were changed while they were kept out. */
+  watchOpeningWithUsers(onOpened: () => void): void {
+    this.#onOpenedWithUsers = onOpened;
+  }
+
   /** Calls this whenever the directory may have changed. */
   watchMembers(onMembers: () => void): void {
     this.#onMembers = onMembers;
@@ -337,9 +346,15 @@ export class KeyValues {
     return this.propose(driver, kind, action, Buffer.from(JSON.stringify(action)));
   }
 
-  /** Changes the users. Rejects as `propose` does. */
-  async changeUsers(driver: Pick<Proposer, 'propose'>, change: UsersChange, identity?: Identity): Promise<void> {
-    await this.propose(driver, 'users', change, Buffer.from(JSON.stringify(change)), identity);
+  /** Changes the users. `passesDoor`: also while clients are kept out. Rejects as `propose` does. */
+  async changeUsers(
+    driver: Pick<Proposer, 'propose'>,
+    change: UsersChange,
+    identity?: Identity,
+    passesDoor = false,
+  ): Promise<void> {
+    const kind = passesDoor && this.#alarms.isShut ? 'usersBehindDoor' : 'users';
+    await this.propose(driver, kind, change, Buffer.from(JSON.stringify(change)), identity);
   }
 
   /** Resolves with a token. Other members know it once they have applied the entry. Rejects as `propose` does. */
@@ -590,7 +605,9 @@ export class KeyValues {
         return undefined;
       }
       case 'users':
-        this.#expectAllowed(false);
+      case 'usersBehindDoor':
+        if (kind === 'users') this.#expectAllowed(false);
+        else this.#hasUsersBehindDoor = true;
         this.#users.expectRoot(identity);
         this.#applyUsers(JSON.parse(Buffer.from(payload).toString()) as UsersChange);
         return undefined;
@@ -636,6 +653,8 @@ export class KeyValues {
       this.#store.leaveValuesTo(this.#values);
       // Their holders could not reach the members, so all leases get their time again.
       this.#onLease(undefined);
+      if (this.#hasUsersBehindDoor) this.#onOpenedWithUsers();
+      this.#hasUsersBehindDoor = false;
     }
     return true;
   }

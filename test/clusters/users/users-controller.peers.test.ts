@@ -1,103 +1,13 @@
 /** The controller of users with a real etcd. The API server is replaced by a map of Secrets. */
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { encode } from '../../../src/clusters/tls/authority.ts';
 import { textAt } from '../../../src/clusters/tls/inspect-secret.ts';
-import { usersController } from '../../../src/clusters/users/users-controller.ts';
-import type { Dependencies } from '../../../src/controllers/dependencies.ts';
-import { UsersState } from '../../../src/controllers/users-state.ts';
 import { OPERATOR_USER } from '../../../src/engines/engine.ts';
 import type { Secret } from '../../../src/kube/kinds.ts';
-import { keyOf, type Live } from '../../../src/kube/objects.ts';
-import { contextOf, fakeDependencies } from '../../controllers/fake-dependencies.ts';
-import { clusterOf, formedStatus, memberPod, namespace } from '../../controllers/objects.ts';
+import type { Live } from '../../../src/kube/objects.ts';
+import { formedStatus, namespace } from '../../controllers/objects.ts';
 import { SecuredEtcd } from '../../engines/etcd/secured.ts';
-import { type ManualClock, manualClock } from '../../kube/manual-clock.ts';
-
-const key = keyOf({ namespace, name: 'c' });
-
-class UsersWorld {
-  readonly clock: ManualClock = manualClock();
-  readonly users = new UsersState();
-  readonly secrets = new Map<string, Live<Secret>>();
-  readonly events: string[] = [];
-  /** The user in the operator's certificate. */
-  name = OPERATOR_USER;
-  cluster: Live<RaftCluster>;
-  readonly #etcd: SecuredEtcd;
-  /** The delay until the controller's next reconcile. */
-  againMs: number | undefined;
-  readonly controller: ReturnType<typeof usersController>;
-
-  constructor(etcd: SecuredEtcd, spec: object) {
-    this.#etcd = etcd;
-    this.cluster = clusterOf('c', spec, formedStatus);
-    this.controller = usersController(this.#dependencies(), () => {});
-  }
-
-  /** Changes the spec, like `kubectl apply`. */
-  order(spec: object): void {
-    const { metadata } = this.cluster;
-    const generation = (metadata.generation ?? 1) + 1;
-    this.cluster = { ...clusterOf('c', spec, formedStatus), metadata: { ...metadata, generation } };
-  }
-
-  put(name: string, password: string): void {
-    const data = { username: encode('root'), password: encode(password) };
-    this.secrets.set(name, { metadata: { name, namespace }, data } as unknown as Live<Secret>);
-  }
-
-  /** Reconciles once, and returns the condition for users. */
-  async look(): Promise<string | undefined> {
-    this.againMs = (await this.controller.reconcile(key, contextOf(this))).requeueAfterMs;
-    return this.users.of(this.cluster)?.reason;
-  }
-
-  /** The conditions that the controller of clusters writes, True or False from now on. */
-  show(reasons: Record<string, string>): void {
-    const lastTransitionTime = new Date(this.clock.now()).toISOString();
-    const conditions = Object.entries(reasons).map(([type, reason]) => ({
-      type,
-      status: type === 'UsersReady' ? ('False' as const) : ('True' as const),
-      reason,
-      message: '',
-      lastTransitionTime,
-    }));
-    this.cluster = { ...this.cluster, status: { ...formedStatus, conditions } };
-  }
-
-  get message(): string {
-    return this.users.of(this.cluster)?.message ?? '';
-  }
-
-  #dependencies(): Dependencies {
-    const { secrets, events, clock, users } = this;
-    return fakeDependencies({
-      client: {
-        find: async (_: unknown, { name }: { name: string }) => secrets.get(name),
-        create: async (_: unknown, secret: Live<Secret>) => {
-          secrets.set(secret.metadata.name, secret);
-          return secret;
-        },
-      },
-      events: { record: (_: unknown, { reason }: { reason: string }) => events.push(reason) },
-      clock,
-      users,
-      engine: this.#etcd.engine,
-      certificates: {
-        of: () => ({
-          kind: 'on',
-          credentials: { cert: Buffer.from(this.#etcd.as(this.name)[0]!.tls!.cert!).toString() },
-        }),
-        endpoint: () => this.#etcd.as(this.name)[0],
-      },
-      views: {
-        clusters: { get: () => this.cluster },
-        pods: { byIndex: () => [memberPod('c', 0)] },
-      },
-    });
-  }
-}
+import { UsersWorld } from './users-world.ts';
 
 const secured = (users?: boolean, more: object = {}) => ({
   engine: { type: 'Etcd', ...(users === undefined ? {} : { etcd: { users: { enabled: users } } }) },

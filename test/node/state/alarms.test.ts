@@ -213,6 +213,26 @@ describe('entries while an alarm stands', () => {
     }
   });
 
+  test('with CORRUPT, a change of users that asks to pass is applied, and the end of the alarm says so once', async () => {
+    const keyValues = new KeyValues({ genesis });
+    let [index, told] = [0, 0];
+    keyValues.watchOpeningWithUsers(() => told++);
+    const driver = { propose: (data: Uint8Array) => keyValues.apply(++index, 1, data) };
+    const add = (role: string, passes: boolean) =>
+      keyValues.changeUsers(driver, { type: 'addRole', role }, undefined, passes);
+    const behindDoor = async (change: () => Promise<unknown>) => {
+      await keyValues.alarm(driver, { type: 'shut', memberId: a });
+      await change();
+      await keyValues.alarm(driver, { type: 'open', memberId: a });
+    };
+    await add('open', true);
+    await behindDoor(() => expect(add('refused', false)).rejects.toMatchObject({ code: 'ETCD_CORRUPT' }));
+    expect(told).toBe(0);
+    await behindDoor(() => add('passed', true));
+    await behindDoor(async () => {});
+    expect([keyValues.users.roles, told]).toEqual([['open', 'passed'], 1]);
+  });
+
   test('RS-24 a put that was proposed before the alarm and comes after it is refused', async () => {
     const keyValues = new KeyValues({ genesis });
     const entries: Uint8Array[] = [];

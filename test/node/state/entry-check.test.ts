@@ -30,6 +30,7 @@ const good: Record<EntryKind, Uint8Array> = {
   leaseExpire: json({ term: 3, ids: ['7'] }),
   leaseCheckpoint: json({ left: { 7: 30 } }),
   users: json({ type: 'grantPermission', role: 'r', permission: { kind: 'read', key: 'a', end: '' } }),
+  usersBehindDoor: json({ type: 'grantPermission', role: 'r', permission: { kind: 'read', key: 'a', end: '' } }),
   signIn: json({ user: 'alice', revision: 3, secret: 's' }),
   door: json({ type: 'shut', memberId: '73687574' }),
 };

@@ -3,6 +3,7 @@ import { EtcdError, etcdError } from '../../../etcd/errors.ts';
 import type { Permission_Type, Permission as PermissionMessage } from '../../../etcd/gen/permission.ts';
 import { type ResponseHeader, StatusResponse } from '../../../etcd/gen/rpc.ts';
 import { authMethods, memberMethods } from '../../../etcd/methods.ts';
+import { passDoorMetadata } from '../../../etcd/pass-door.ts';
 import { withDefaults } from '../../../etcd/requests.ts';
 import { type Caller, type Route, unary } from '../../../etcd/routes.ts';
 import { status } from '../../../etcd/status.ts';
@@ -43,7 +44,7 @@ export function authRoutes({ keyValues, driver, access, passwords, issue }: Auth
     const users = await current();
     const identity = access.identify(caller);
     users.expectRoot(identity);
-    await keyValues.changeUsers(driver, await make(), identity);
+    await keyValues.changeUsers(driver, await make(), identity, caller.metadata?.(passDoorMetadata) === 'true');
     return answer();
   };
 
