@@ -23,8 +23,8 @@ SEED ?=
 MEMBERS ?=
 # What `test-clients` tries: ours, or `etcd` to test the tests
 ENGINE ?=
-# How many seeds `sim` runs
-SEEDS ?= 2000
+# How many seeds `sim` and `world` run: 2000 and 200 unless told
+SEEDS ?=
 # How much data the clusters of `disasters` have: a few keys unless told
 MEGABYTES ?=
 # Where the archive of `krew` will be for download
@@ -102,7 +102,10 @@ disasters: $(INSTALLED) ## Wrong writes, and two of three nodes lost, under writ
 	@RAFTSMAN_MEGABYTES=$(MEGABYTES) $(MAKE) test-e2e ARGS='$(or $(ARGS),test/e2e/wrong-write test/e2e/lost-quorum)'
 
 sim: $(INSTALLED) ## Whole clusters simulated, SEEDS=2000 of them or one SEED=, every promise checked at every step
-	@$(RUN) test/sim/sim.ts $(if $(SEED),--seed $(SEED),--seeds $(SEEDS)) $(ARGS)
+	@$(RUN) test/sim/sim.ts $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),2000)) $(ARGS)
+
+world: $(INSTALLED) ## The operator in a simulated Kubernetes, with users and faults: SEEDS=200 grouped by what failed, or the story of one SEED=
+	@$(RUN) test/world/main.ts $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),200)) $(ARGS)
 
 fuzz: $(INSTALLED) ## Changed inputs for every parser that is ours for MINUTES=10, guided by the branches that they reach (SEED= to repeat; ARGS='--only http2')
 	@$(RUN) test/fuzz/main.ts --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(ARGS)
@@ -153,4 +156,4 @@ run: $(INSTALLED) ## The operator on the host against $$KUBECONFIG, with readabl
 	@$$($(RUN) test/kubernetes/main.ts tool kubectl) apply --server-side -f crds/
 	@RAFTSMAN_IMAGE=$(IMAGE) bin/raftsman operator --leader-elect=false --log-format text $(ARGS)
 
-.PHONY: help demo down test test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters torture sim fuzz mutants bench lint format generate dist krew image etcd-image cluster-up cluster-down run
+.PHONY: help demo down test test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters torture sim world fuzz mutants bench lint format generate dist krew image etcd-image cluster-up cluster-down run

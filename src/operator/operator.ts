@@ -80,6 +80,10 @@ export interface OperatorOptions {
   /** Serves the page at that address too. */
   readonly page?: PageSettings;
   readonly clock?: Clock;
+  /** Chance from 0 up to 1, for the pauses between tries; for tests. */
+  readonly random?: () => number;
+  /** Opens the engine that calls members of this type; for tests. */
+  readonly engine?: (type: EngineType) => Engine;
   /** Which Secrets a RaftSnapshotStore may use if it names their keys itself. Default: any. */
   readonly storeSecrets?: StoreSecrets;
   readonly openStore?: Dependencies['openStore'];
@@ -93,7 +97,7 @@ export interface Operator {
 }
 
 export async function createOperator(options: OperatorOptions): Promise<Operator> {
-  const { log, clock = systemClock, namespace, workers = 4 } = options;
+  const { log, clock = systemClock, random, engine: open = openEngine, namespace, workers = 4 } = options;
   const { operator = 'raftsman' } = options.settings;
   const others = () =>
     (responsibility?.elsewhere() ?? []).map(([where, acts]) => ({ where: where || 'all namespaces', acts }));
@@ -101,6 +105,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     client: options.client,
     log,
     clock,
+    random,
     remarks: () => others().map(({ where, acts }) => `${acts} manages ${where}; this operator changes nothing there`),
     leader: options.leader && { ...options.leader, labels: leaseLabels },
     httpAddress: options.httpAddress,
@@ -149,7 +154,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   });
   const engines = new Map<EngineType, Engine>();
   const engineOf = (type: EngineType): Engine => {
-    const known = engines.get(type) ?? openEngine(type);
+    const known = engines.get(type) ?? open(type);
     engines.set(type, known);
     return known;
   };

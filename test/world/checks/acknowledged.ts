@@ -1,0 +1,107 @@
+/** What clients were told, and whether the members that let clients in still have it. */
+import { raftRecovery } from '../../../src/api/kinds.ts';
+import type { RaftRecovery } from '../../../src/api/recovery.ts';
+import { type History, noWrites, writesAfter } from '../members/history.ts';
+import type { MemberData } from '../members/member-data.ts';
+import { hasEnded } from '../records.ts';
+import type { World } from '../world.ts';
+import type { Order, Orders } from './orders.ts';
+
+export class Acknowledged {
+  history = noWrites;
+  /** The highest revision that a client has seen. */
+  revision = 1;
+  /** Of the members that last let clients in. */
+  clusterId: string | undefined;
+  #wereUsersOn = false;
+  readonly #atRevision = new Map<number, History>();
+  /** The last recovery that has begun, until clients find other members. */
+  #recovery: RaftRecovery | undefined;
+  readonly #world: World;
+  readonly #orders: Orders;
+
+  constructor(world: World, orders: Orders) {
+    this.#world = world;
+    this.#orders = orders;
+    world.members.listeners.push(() => this.#look());
+    world.api.on(raftRecovery, ({ object, before }) => {
+      const isNew = object.status?.replacement && !before?.status?.replacement;
+      const isAcknowledgedAgain = object.status?.replacement && object.spec.acknowledge !== before?.spec.acknowledge;
+      if ((isNew || isAcknowledgedAgain) && object.spec.acknowledge !== undefined) this.#recovery = object;
+    });
+  }
+
+  /** The user has deleted the cluster with its volumes. */
+  forget(): void {
+    [this.history, this.revision, this.clusterId, this.#wereUsersOn] = [noWrites, 1, undefined, false];
+    this.#atRevision.clear();
+    this.#orders.forgetEffects();
+  }
+
+  /** A member with these data has told a client that its write is done. */
+  add({ state }: MemberData): void {
+    this.history = state.history;
+    this.#look();
+  }
+
+  #look(): void {
+    const { members, story } = this.#world;
+    const [leader, other] = members.leaders().filter(({ data }) => !data.state.isShut);
+    if (!leader) return;
+    const { data } = leader;
+    const { history, revision, users } = data.state;
+    const differs = members.groupOf(leader).find((member) => member.data.state.history.hash !== history.hash);
+    if (other) story.fail('two-clusters', '', `${leader.name} and ${other.name}`);
+    if (differs) story.fail('writes-lost', 'members differ', `${differs.name} and ${leader.name}`);
+    if (other || differs) return;
+    if (revision < this.revision) story.fail('revision-fell', '', `from ${this.revision} to ${revision}`);
+    if (history.hash !== this.history.hash || data.clusterId !== this.clusterId) this.#explain(data);
+    if (this.#wereUsersOn && !users.areOn) story.fail('users-off');
+    [this.history, this.revision, this.clusterId, this.#wereUsersOn] = [history, revision, data.clusterId, users.areOn];
+    this.#atRevision.set(revision, history);
+  }
+
+  /** Clients find other data, or other members. */
+  #explain({ state: { history }, clusterId }: MemberData): void {
+    const { story } = this.#world;
+    const recovery = this.#recovery;
+    this.#recovery = undefined;
+    const begun = this.#orders.all.filter(({ hasBegun }) => hasBegun);
+    const asksFor = (order: Order) => !order.effect && this.#askedBy(order)?.hash === history.hash;
+    const restored = begun.find((order) => !hasEnded(order.restore) && asksFor(order));
+    if (restored) {
+      restored.effect = { before: this.history, after: history, clusterId };
+      return;
+    }
+    const returned = begun.find(
+      ({ restore, effect }) =>
+        !hasEnded(restore) && effect?.before.hash === history.hash && effect.after.hash === this.history.hash,
+    );
+    if (returned) returned.effect = undefined;
+    // A recovery that interrupts a restore may go on with the restored data.
+    if (returned || history.hash === this.history.hash || (recovery && begun.some(asksFor))) return;
+    const lost = lostBy(history, this.history);
+    const details = `${lost.length} writes are lost, and the last one that stays is of revision ${history.revision}`;
+    const isRestoring = begun.some(({ restore }) => !hasEnded(restore));
+    if (!recovery) story.fail('writes-lost', isRestoring ? 'a restore gives other data' : 'without a record', details);
+    else if (lost.some(({ at }) => at < safeUntil(recovery)))
+      story.fail('writes-lost', 'a recovery loses more than it said', details);
+  }
+
+  #askedBy({ restore, archived }: Order): History | undefined {
+    const { moment, undoOf } = restore.spec.source;
+    if (moment) return this.#atRevision.get(moment.revision!);
+    if (undoOf === undefined) return archived;
+    return this.#orders.all.find((other) => other.effect && other.restore.metadata.name === undoOf)?.effect?.before;
+  }
+}
+
+/** The writes of `had` that `has` lacks. */
+function lostBy(has: History, had: History): History[] {
+  return writesAfter(has, had) ?? lostBy(has.previous!, had);
+}
+
+/** The recovery says that all writes before this time stay. */
+function safeUntil({ status }: RaftRecovery): number {
+  return Math.max(0, ...(status?.survivors ?? []).map(({ hasAllUntil }) => Date.parse(hasAllUntil ?? '') || 0));
+}

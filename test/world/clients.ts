@@ -1,0 +1,37 @@
+/** The clients of the cluster. They reach each member that is ready, also on a machine that is cut off. */
+import type { Acknowledged } from './checks/acknowledged.ts';
+import { changingUsers } from './members/state.ts';
+import { SECOND } from './time.ts';
+import type { World } from './world.ts';
+
+export class Clients {
+  readonly #world: World;
+  readonly #acknowledged: Acknowledged;
+  #writes = 0;
+
+  constructor(world: World, acknowledged: Acknowledged) {
+    this.#world = world;
+    this.#acknowledged = acknowledged;
+    const goOn = (): void => {
+      this.write(100, false);
+      world.time.after(world.between(0, 6 * SECOND), goOn);
+    };
+    goOn();
+  }
+
+  /** `replaces`: see `Write`. */
+  write(bytes: number, replaces: boolean): void {
+    const { members, chance, time } = this.#world;
+    const ready = members.all().filter(({ ip }) => members.isReady(ip));
+    if (ready.length === 0) return;
+    const through = chance.pick(ready);
+    if (members.write(through, { id: ++this.#writes, bytes, replaces, at: time.now() }))
+      this.#acknowledged.add(through.data);
+  }
+
+  /** Over a connection that is open already, so also while no member is ready. */
+  addRole(): void {
+    const { members } = this.#world;
+    for (const leader of members.leaders()) members.commit(leader, changingUsers(leader.data.engine));
+  }
+}

@@ -1,0 +1,111 @@
+/** What `raftsman job` does in Jobs, and the bucket with the archives. */
+import type { EngineType } from '../../../src/api/engine.ts';
+import { profileOf } from '../../../src/engines/register.ts';
+import { type ArchiveResult, exitStatus, type Outcome } from '../../../src/jobs/result.ts';
+import type { Ground } from '../ground.ts';
+import { type Command, type Exit, flagIn } from '../kubernetes/pod-spec.ts';
+import { upTo } from './history.ts';
+import type { MemberData } from './member-data.ts';
+import type { Members } from './members.ts';
+import { bytesInUse, fingerprintOf, hasRevision, type State } from './state.ts';
+
+export interface Archive {
+  readonly engine: EngineType;
+  readonly state: State;
+  readonly result: ArchiveResult;
+}
+
+const coded = (code: string, message: string): Error => Object.assign(new Error(message), { code });
+
+export class Bucket {
+  isAway = false;
+  readonly archives = new Map<string, Archive>();
+
+  /** `env`: of the process that wants to reach the store. */
+  reach(env: Command['env']): Map<string, Archive> {
+    if (env['RAFTSMAN_STORE'] === undefined) throw coded('STORE_SPEC_INVALID', 'RAFTSMAN_STORE is not set');
+    if (this.isAway) throw coded('STORE_UNREACHABLE', 'the store does not answer');
+    return this.archives;
+  }
+
+  read(env: Command['env'], key: string): Archive {
+    const archive = this.reach(env).get(key);
+    if (!archive) throw coded('STORE_KEY_MISSING', `the store has no ${key}`);
+    return archive;
+  }
+}
+
+const passing = ['STORE_UNREACHABLE', 'ENGINE_UNAVAILABLE', 'ENOSPC'];
+
+/** How a verb of `raftsman job` ends after this error. */
+export function exitAfter(error: unknown): Exit {
+  const { code, message } = error as NodeJS.ErrnoException;
+  if (code === undefined) throw error;
+  const permanent = !passing.includes(code);
+  const outcome: Outcome = { error: { code, message, permanent } };
+  return { code: permanent ? exitStatus.permanent : exitStatus.failed, message: JSON.stringify(outcome) };
+}
+
+export function jobPrograms({ time, story }: Ground, members: Members, bucket: Bucket): (command: Command) => Exit {
+  /** Jobs reach members by their names, so also those that are not ready. */
+  function leaderData(): MemberData {
+    const leader = members.leaders().find(({ machine }) => machine.state === 'Up');
+    if (!leader) throw coded('ENGINE_UNAVAILABLE', 'no member knows a leader');
+    return leader.data;
+  }
+
+  function save(command: Command, key: string): ArchiveResult {
+    const archives = bucket.reach(command.env);
+    const { state, last, clusterId, engine, fileBytes } = leaderData();
+    const { areOn, names } = state.users;
+    const result: ArchiveResult = {
+      key,
+      index: last.index,
+      term: last.term,
+      sizeBytes: bytesInUse(state),
+      stateBytes: fileBytes,
+      dbSizeInUse: bytesInUse(state),
+      checksum: 'ab'.repeat(32),
+      ...fingerprintOf(state, state.revision),
+      createdAt: time.stamp(),
+      engine,
+      engineVersion: profileOf('Etcd').defaultVersion,
+      clusterId,
+      cluster: flagIn(command, 'cluster')!,
+      users: { enabled: areOn, root: names },
+    };
+    if (!archives.has(key)) archives.set(key, { engine, state, result });
+    return archives.get(key)!.result;
+  }
+
+  function findMoment(command: Command): Outcome {
+    const { state } = leaderData();
+    const revision = Number(flagIn(command, 'revision'));
+    if (Number.isNaN(revision)) throw story.lack('a moment that is no revision');
+    if (!hasRevision(state, revision)) throw coded('ARCHIVE_MOMENT_MISSING', `the members lack revision ${revision}`);
+    const range = { oldestRevision: Math.max(1, state.compacted), newestRevision: state.revision };
+    return { key: '', ...fingerprintOf(state, revision), recordsHash: upTo(state.history, revision).hash, ...range };
+  }
+
+  function perform(command: Command): Outcome {
+    const [, verb] = command.args;
+    const key = flagIn(command, 'key') ?? '';
+    if (verb === 'save') return save(command, key);
+    if (verb === 'verify') return bucket.read(command.env, key).result;
+    if (verb === 'moment' && flagIn(command, 'endpoints') !== undefined) return findMoment(command);
+    if (verb !== 'delete' && verb !== 'note' && verb !== 'check' && verb !== 'find') throw story.lack(`job ${verb}`);
+    const archives = bucket.reach(command.env);
+    if (verb === 'delete') archives.delete(key);
+    const prefix = flagIn(command, 'prefix') ?? '';
+    const found = verb === 'find' ? [...archives].findLast(([each]) => each.startsWith(prefix)) : undefined;
+    return found?.[1].result ?? { key };
+  }
+
+  return (command) => {
+    try {
+      return { code: exitStatus.done, message: JSON.stringify(perform(command)) };
+    } catch (error) {
+      return exitAfter(error);
+    }
+  };
+}

@@ -1,0 +1,149 @@
+/**
+ * The members that run. Raft is taken as right, since test/sim proves it: a majority that can talk has a leader, and each member that the
+ * leader reaches has its whole log.
+ */
+import { quorumOf } from '../../../src/engines/engine.ts';
+import type { Ground } from '../ground.ts';
+import type { Machine } from '../kubernetes/machine.ts';
+import type { Write } from './history.ts';
+import type { MemberData } from './member-data.ts';
+import { type Change, changingMember, takesWrites, votersOf, writing } from './state.ts';
+
+export interface Running {
+  readonly name: string;
+  readonly ip: string;
+  readonly machine: Machine;
+  readonly data: MemberData;
+  readonly quotaBytes: number;
+  /** Ends its process. */
+  readonly endAsRemoved: () => void;
+  /** The member that it follows, or itself. */
+  leader?: Running | undefined;
+  /** It has been part of a majority since its start. */
+  hasServed?: boolean;
+}
+
+/** From the start of a process until it talks with the others. */
+const CONNECT_MS = 300;
+
+export class Members {
+  /** Called whenever leaders or data may have changed. */
+  readonly listeners: (() => void)[] = [];
+  readonly #ground: Ground;
+  readonly #running = new Map<string, Running>();
+  readonly #connecting = new Set<Running>();
+
+  constructor(ground: Ground) {
+    this.#ground = ground;
+  }
+
+  all(): Running[] {
+    return [...this.#running.values()];
+  }
+
+  at(ip: string): Running | undefined {
+    return this.#running.get(ip);
+  }
+
+  leaders(): Running[] {
+    return this.all().filter((member) => member.leader === member);
+  }
+
+  /** The members that follow this leader, and the leader. */
+  groupOf(leader: Running): Running[] {
+    return this.all().filter((member) => member.leader === leader);
+  }
+
+  /** What `/readyz` says. */
+  isReady(ip: string): boolean {
+    const { leader, data } = this.at(ip) ?? {};
+    return leader !== undefined && data?.self?.isLearner === false && !data.state.isShut;
+  }
+
+  start(member: Running): void {
+    this.#running.set(member.ip, member);
+    this.#connecting.add(member);
+    this.#ground.time.after(CONNECT_MS, () => {
+      this.#connecting.delete(member);
+      this.agree();
+    });
+  }
+
+  stop(ip: string): void {
+    if (this.#running.delete(ip)) this.agree();
+  }
+
+  commit(leader: Running, change: Change): void {
+    leader.data.append(change);
+    this.agree();
+  }
+
+  /** Raises the alarm `NOSPACE` if the member has no room for this many bytes. */
+  hasRoom(through: Running, bytes: number): boolean {
+    const { data, quotaBytes, leader } = through;
+    if (data.fileBytes + bytes <= quotaBytes) return true;
+    const { memberId } = data;
+    if (!data.state.withoutSpace.includes(memberId))
+      this.commit(leader!, (state) => ({ ...state, withoutSpace: [...state.withoutSpace, memberId] }));
+    return false;
+  }
+
+  /** Whether the client is told that the write is done. The member that took it answers from its own state. */
+  write(through: Running, write: Write): boolean {
+    const { data, leader } = through;
+    if (!leader || !takesWrites(data.state) || !this.hasRoom(through, write.bytes)) return false;
+    const { revision, users } = data.state;
+    leader.data.append(writing(write, users.revision));
+    for (const member of this.groupOf(leader)) member.data.follow(leader.data);
+    return data.state.revision > revision;
+  }
+
+  moveLeader(from: Running, to: Running): void {
+    for (const member of this.groupOf(from)) member.leader = to;
+    to.data.append((state) => state, to.data.last.term + 1);
+    this.agree();
+  }
+
+  /** Finds the leaders, and gives their logs to their followers. Call it after each change of the network. */
+  agree(): void {
+    const all = this.all().filter((member) => !this.#connecting.has(member));
+    const led = new Set(this.leaders());
+    for (const member of all) member.leader = undefined;
+    const byLog = (one: Running, other: Running) =>
+      other.data.last.index - one.data.last.index || Number(led.has(other)) - Number(led.has(one));
+    for (const candidate of all.toSorted(byLog)) if (!candidate.leader) this.#elect(candidate, all, led.has(candidate));
+    for (const member of all) {
+      const knows = (other: Running) => talk(member, other) && other.data.state.removed.includes(member.data.memberId);
+      if (all.some(knows)) this.#ground.time.after(100, member.endAsRemoved);
+    }
+    for (const listener of this.listeners) listener();
+  }
+
+  #elect(candidate: Running, all: readonly Running[], hasLed: boolean): void {
+    const { data } = candidate;
+    const group = all.filter(
+      (other) =>
+        !other.leader &&
+        talk(candidate, other) &&
+        other.data.last.index <= data.last.index &&
+        data.state.members.some(({ id }) => id === other.data.memberId) &&
+        !other.data.state.removed.includes(data.memberId),
+    );
+    const voters = votersOf(data.state);
+    const votes = voters.filter(({ id }) => group.some((other) => other.data.memberId === id));
+    if (data.self?.isLearner !== false || votes.length < quorumOf(voters.length)) return;
+    if (!hasLed) data.append((state) => state, data.last.term + 1);
+    for (const { name, data: own } of group) {
+      const isUnnamed = data.state.members.some((listed) => listed.id === own.memberId && listed.name === '');
+      if (isUnnamed) data.append(changingMember(own.memberId, { name }));
+    }
+    for (const member of group) {
+      member.leader = candidate;
+      member.hasServed = true;
+      member.data.follow(data);
+    }
+  }
+}
+
+const talk = (one: Running, other: Running): boolean =>
+  one.data.clusterId === other.data.clusterId && one.machine.reaches(other.machine);

@@ -1,0 +1,58 @@
+/** The plan of a run: a cluster, and deeds and faults with the times between them. It follows from the seed alone. */
+import { Chance } from '../soak/random.ts';
+import { disturbingDeeds, harmlessDeeds } from './deeds.ts';
+import { faults } from './faults.ts';
+import type { Setting } from './scene.ts';
+import { MINUTE, SECOND } from './time.ts';
+
+export const deeds = { ...harmlessDeeds, ...disturbingDeeds, ...faults };
+export type DeedName = keyof typeof deeds;
+
+export interface Step {
+  readonly deed: DeedName;
+  /** Of the deed's own chance. */
+  readonly seed: number;
+  readonly waitMs: number;
+  /** The deed comes just after a restore or a recovery has gone on to its next step, if one does so soon. */
+  readonly isAimed: boolean;
+}
+
+export interface Plan {
+  readonly seed: number;
+  readonly setting: Setting;
+  readonly steps: readonly Step[];
+  /** From the last deed until all faults end. */
+  readonly lastMs: number;
+}
+
+/** Narrows the plans of all seeds. */
+export interface Choice {
+  readonly only?: readonly DeedName[] | undefined;
+  readonly without?: readonly DeedName[] | undefined;
+  readonly engine?: Setting['engine'] | undefined;
+}
+
+/** Each seed uses only some kinds of deeds: with all kinds in each run, no kind would come often enough to matter. */
+export function planOf(seed: number, { only, without = [], engine }: Choice = {}): Plan {
+  const chance = new Chance(Math.imul(seed, 0x9e3779b1));
+  const happens = (share: number) => chance.next() < share;
+  const [ofUsers, ofFaults] = [chance.pick([0.1, 0.2, 0.35]), chance.pick([0, 0.1, 0.2])];
+  const some = (Object.keys(deeds) as DeedName[]).filter((name) => happens(name in faults ? ofFaults : ofUsers));
+  const restore = chance.pick(['moment', 'archive'] as const);
+  const kinds = (only ?? [restore, restore, ...some]).filter((name) => !without.includes(name));
+  const drawn = chance.pick(['Etcd', 'Embedded'] as const);
+  const setting = {
+    engine: engine ?? drawn,
+    size: chance.pick([1, 3, 3, 3, 5]),
+    hasTls: happens(kinds.includes('addRoles') || kinds.includes('enableUsers') ? 0.8 : 0),
+    hasSmallQuota: happens(kinds.includes('writeMuch') ? 0.7 : 0),
+    hasWindow: happens(kinds.includes('updateOperator') ? 0.7 : 0),
+  };
+  const steps = Array.from({ length: 4 + chance.below(10) }, () => ({
+    deed: chance.pick(kinds),
+    seed: chance.below(2 ** 32),
+    waitMs: chance.below(chance.pick([3 * SECOND, 10 * SECOND, 10 * SECOND, MINUTE, 3 * MINUTE])),
+    isAimed: happens(0.35),
+  }));
+  return { seed, setting, steps, lastMs: chance.below(chance.pick([20 * SECOND, 3 * MINUTE])) };
+}

@@ -1,0 +1,65 @@
+/** What happened in one run, for people to read, and which checks it broke. */
+import type { Time } from './time.ts';
+
+/** Each way in which a run can fail. */
+export const failureKinds = {
+  'two-clusters': 'two clusters take writes',
+  'revision-fell': 'a revision fell',
+  'writes-lost': 'acknowledged writes are gone, and no restore or acknowledged loss says so',
+  'users-off': 'clients are let in while users are off, although spec turns them on',
+  'aside-deleted': 'a member deleted old data before the promised time',
+  'untrue-status': 'a status says what is not so',
+  'shut-in-vain': 'a restore kept clients out and then failed, without any fault',
+  'other-history': 'a restore began on other data than it was made for',
+  'never-serves': 'the cluster does not take writes again',
+  'lock-kept': 'the lock is never freed',
+  'never-whole': 'a member that could run does not vote',
+  'never-ends': 'a record neither ends nor waits for something that is missing',
+  'never-rests': 'the operator goes on writing after all has ended',
+  'operator-throws': 'the operator has a programming error',
+  'model-lacks': 'the operator uses something that the model does not know',
+} as const;
+
+export type FailureKind = keyof typeof failureKinds;
+
+export interface Failure {
+  readonly kind: FailureKind;
+  /** A few words that are the same for runs with the same cause. */
+  readonly cause: string;
+  readonly details: string;
+}
+
+export class Story {
+  readonly lines: string[] = [];
+  /** Only the first failure of each kind: later ones follow from it. */
+  readonly failures: Failure[] = [];
+  /** The states that records have had, such as `RaftRestore Returning`. */
+  readonly reached = new Set<string>();
+  readonly #said = new Set<string>();
+  readonly #time: Time;
+
+  constructor(time: Time) {
+    this.#time = time;
+  }
+
+  say(line: string): void {
+    this.lines.push(`${(this.#time.monotonic() / 1000).toFixed(1).padStart(7)} ${line}`);
+  }
+
+  sayOnce(line: string): void {
+    if (!this.#said.has(line)) this.say(line);
+    this.#said.add(line);
+  }
+
+  fail(kind: FailureKind, cause = '', details = ''): void {
+    if (this.failures.some((failure) => failure.kind === kind)) return;
+    this.failures.push({ kind, cause, details });
+    this.say(`!! ${[kind, cause, details].filter((part) => part !== '').join(': ')}`);
+  }
+
+  /** Fails the run, and returns the error to throw. The operator would catch the error alone, and try again. */
+  lack(what: string): Error {
+    this.fail('model-lacks', what);
+    return new Error(`the model does not know ${what}`);
+  }
+}
