@@ -180,6 +180,13 @@ export function wantedLineage(environment: Readonly<Record<string, string | unde
   return lineage;
 }
 
+/** The record as a member takes it. One that this version does not understand deletes nothing. */
+export const keepAsideIn = (text = ''): KeepAside | undefined =>
+  text === '' ? undefined : (keepAsideFrom(text) ?? { below: 0, keep: [] });
+
+/** The file on a member's disk into which an init container fetches an archive. */
+export const fetchedArchive = 'restore.tar.gz';
+
 /** The cluster token of members of this lineage. It gives them other ids than those of earlier lineages. */
 export const tokenOf = (token: string, lineage: Pick<Lineage, 'number'> | undefined): string =>
   lineage === undefined ? token : `${token}/${lineage.number}`;

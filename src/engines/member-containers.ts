@@ -106,6 +106,7 @@ export function fetching(input: MemberInput, flags: readonly string[]): Json[] {
   const { archive, settings } = input;
   if (archive === undefined) return [];
   const { volumeMounts, ...base } = basics(input);
+  const joining = fromConfig('RAFTSMAN_JOINING', input.config, 'joining');
   return [
     {
       name: 'fetch',
@@ -118,7 +119,7 @@ export function fetching(input: MemberInput, flags: readonly string[]): Json[] {
         `--engine=${input.spec.engine.type}`,
         ...checksumFlag(archive.checksum),
       ],
-      env: [...(input.lineage ? [podName, ...lineageEnv(input)] : []), ...archive.env],
+      env: [...(input.lineage ? [podName, joining, ...lineageEnv(input)] : []), ...archive.env],
       ports: [progress],
       resources: smallResources,
       ...base,

@@ -1,11 +1,11 @@
+import { writeFile } from 'node:fs/promises';
 import { engineTypes } from '../api/engine.ts';
 import { isProduct, products } from '../api/external.ts';
 import { ArchiveError } from '../archive/types.ts';
 import { NotAllowedError, unknownEngine } from '../engines/engine.ts';
 import { parseRestores } from '../given-up.ts';
-import { wantedLineage } from '../lineage.ts';
 import { createLog, type Log } from '../log.ts';
-import { embeddedFolders, isRenewalDue } from '../storage/lineage-folders.ts';
+import { realDisk } from '../storage/disk.ts';
 import { openStore } from '../stores/open-store.ts';
 import { timeOf } from '../stores/parse-answers.ts';
 import { environmentOf } from '../stores/source-and-target.ts';
@@ -20,6 +20,7 @@ import { check, fetch, find, remove, verify } from './job-verbs.ts';
 import { momentInArchives } from './moment-in-archives.ts';
 import { newest } from './newest-archive.ts';
 import { forget, note, noteFacts, withNoted } from './note-facts.ts';
+import { fetchIfDue } from './prepare-fetch.ts';
 import { exitStatus, isFailure, type JobFailure, type Outcome, type Verb } from './result.ts';
 import { attended } from './run-with-progress.ts';
 import { keysFrom, packingFrom, storeFrom } from './store-from-env.ts';
@@ -52,11 +53,19 @@ export async function runArchiveJob(
   }
 
   const stop = new AbortController();
+  const messagePath = env['RAFTSMAN_TERMINATION_LOG'] ?? '/dev/termination-log';
   let outcome: Outcome;
+  let verdict: string | undefined;
   try {
     outcome = await attended(stop, env, log, async (tracker) => {
       log.info('job begins', { verb, key: given.key });
-      const done = await perform(verb, given, { env, open, tracker, signal: stop.signal, log });
+      let done: Outcome = { key: given.key ?? '' };
+      const work = async () => {
+        done = await perform(verb, given, { env, open, tracker, signal: stop.signal, log });
+      };
+      const dataDir = given['if-older'];
+      if (dataDir === undefined) await work();
+      else verdict = await fetchIfDue(dataDir, env, work, { disk: realDisk, log });
       tracker.done();
       return done;
     });
@@ -64,20 +73,18 @@ export async function runArchiveJob(
     outcome = failureOf(verb, error, stop.signal);
     log.error('job failed', { verb, key: given.key, ...outcome.error });
   }
-  await leaveTerminationMessage(env['RAFTSMAN_TERMINATION_LOG'] ?? '/dev/termination-log', outcome, log);
+  if (verdict !== undefined) {
+    output.stderr(`${verdict}\n`);
+    await writeFile(messagePath, `${verdict}\n`).catch(() => {});
+    return exitStatus.failed;
+  }
+  await leaveTerminationMessage(messagePath, outcome, log);
   if (isFailure(outcome)) return outcome.error.permanent ? exitStatus.permanent : exitStatus.failed;
   log.info('job done', { verb, ...outcome });
   return exitStatus.done;
 }
 
 const DAY_MS = 86_400_000;
-
-/** Whether a member has no use for an archive. */
-async function isNeedless({ 'if-older': dataDir }: Flags, env: Env): Promise<boolean> {
-  // The members of a formed cluster have their data, or have lost them.
-  if (dataDir === undefined) return env['RAFTSMAN_INITIAL_CLUSTER_STATE'] === 'existing';
-  return !(await isRenewalDue(embeddedFolders(dataDir), wantedLineage(env), env['POD_NAME'] ?? ''));
-}
 
 interface Place {
   readonly env: Env;
@@ -133,7 +140,8 @@ async function perform(verb: Verb, given: Flags, place: Place): Promise<Outcome>
           expected,
           output: given.output ?? '',
           extract: given.extract ?? false,
-          isNeedless: await isNeedless(given, env),
+          // The members of a formed cluster have their data, or have lost them.
+          isNeedless: given['if-older'] === undefined && env['RAFTSMAN_INITIAL_CLUSTER_STATE'] === 'existing',
           clear,
           unlessExists,
         });

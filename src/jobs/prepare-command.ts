@@ -1,14 +1,22 @@
 /** `raftsman job prepare`. */
-import { writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { NewMember } from '../engines/etcd/new-member.ts';
-import { renewMember } from '../engines/etcd/renew-member.ts';
-import { keepAsideVariable, type Lineage, wantedLineage } from '../lineage.ts';
+import {
+  describeVolume,
+  keepAsideIn,
+  keepAsideListVariable,
+  keepAsideVariable,
+  type Lineage,
+  wantedLineage,
+} from '../lineage.ts';
 import { createLog, type Log } from '../log.ts';
+import type { Made, MemberFolders } from '../storage/lineage-folders.ts';
+import { measureVolume } from '../storage/volume-report.ts';
 import type { Env, Output } from './command-io.ts';
 import { prepare } from './prepare.ts';
+import { type EtcdFiles, type PrepareMachine, realMachine } from './prepare-machine.ts';
 import { exitStatus } from './result.ts';
-import { awaitEarlier } from './start-order.ts';
 
 const prepareFlags = {
   'data-dir': { type: 'string' },
@@ -25,7 +33,12 @@ const prepareFlags = {
 const turnMs = 10_000;
 
 /** Its last line is its only result: Kubernetes keeps that line of an init container that fails. */
-export async function runPrepare(argv: readonly string[], env: Env, output: Output): Promise<number> {
+export async function runPrepare(
+  argv: readonly string[],
+  env: Env,
+  output: Output,
+  machine: PrepareMachine = realMachine,
+): Promise<number> {
   const log = createLog({ write: (line) => output.stderr(`${line}\n`) }).with({ component: 'job' });
   const say = (text: string) => output.stderr(`${text.replace(/\s*\n\s*/g, ' ')}\n`);
   let given: { readonly [F in keyof typeof prepareFlags]?: string };
@@ -40,34 +53,36 @@ export async function runPrepare(argv: readonly string[], env: Env, output: Outp
   const name = env['POD_NAME'] ?? '';
   const joining = (env['RAFTSMAN_JOINING'] ?? '').split(',');
   const member = { name, token, initialCluster: env['RAFTSMAN_INITIAL_CLUSTER'] ?? '' };
-  const restore = async (archive: string) => {
-    const order = { ...member, key: archive, checksum, until: until === undefined ? undefined : Number(until) };
-    return (await import('./restore.ts')).restoreBeside(dataFolder, order, env, log);
+  const isJoining = joining.includes(name);
+  const folders = { root: dirname(dataFolder), data: basename(dataFolder), mark: join('member', 'lineage') };
+  const { files } = machine;
+  const restore = (into: string) => {
+    const order = { ...member, key: key!, checksum, until: until === undefined ? undefined : Number(until) };
+    return files.makeFromArchive(into, order, env, log);
   };
   try {
     const lineage = wantedLineage(env);
-    const done = await prepare({
-      dataFolder,
+    const preparation = {
+      folders,
       adopt,
       remove,
-      restore: key === undefined ? undefined : () => restore(key),
+      restore: key === undefined ? undefined : restore,
       clusterState: env['RAFTSMAN_INITIAL_CLUSTER_STATE'] === 'new' ? 'new' : 'existing',
       name,
-      joining,
+      isJoining,
       lineage,
-      renew: (into, from) => renew(into, from, lineage!, member, env, log),
-      isAsideOver: Date.parse(env[keepAsideVariable] ?? '') < Date.now(),
-      tell: async (words) => {
-        log.warn(words);
-        // Kubernetes keeps the last line of a container only if it fails.
-        await writeFile(env['RAFTSMAN_TERMINATION_LOG'] ?? '/dev/termination-log', `${words}\n`).catch(
-          (error: unknown) => log.warn('cannot leave a termination message', { error }),
-        );
-      },
-    });
+      // The others have removed the ID that new data would have.
+      renew: async (into: string, from: string | undefined) =>
+        isJoining ? `${name} was added anew` : renew(into, from, { lineage: lineage!, member, files, env, log }),
+      keepAside: keepAsideIn(env[keepAsideListVariable]),
+      keepAsideUntil: Date.parse(env[keepAsideVariable] ?? ''),
+    } as const;
+    const { done, words } = await prepare(preparation, machine, log);
+    if (words !== undefined) log.warn(words);
+    await report(folders, words, machine, env, log);
     log.info('disk prepared', { dataFolder, found: done });
-    if (done === 'starts empty' && joining.includes(name) && metrics !== undefined) {
-      const missing = await awaitEarlier({ name, joining, metrics, withinMs: turnMs });
+    if (done === 'starts empty' && isJoining && metrics !== undefined) {
+      const missing = await machine.awaitEarlier({ name, joining, metrics, withinMs: turnMs });
       if (missing.length > 0) log.warn('joins before others that do not serve yet', { missing });
     }
     return exitStatus.done;
@@ -78,25 +93,43 @@ export async function runPrepare(argv: readonly string[], env: Env, output: Outp
   }
 }
 
+/** Kubernetes keeps the last line of a container only if it fails. So one that succeeds tells the operator in its termination message. */
+async function report(folders: MemberFolders, words: string | undefined, machine: PrepareMachine, env: Env, log: Log) {
+  const volume = await measureVolume(folders, machine.disk, machine.meter).then(describeVolume, (error: unknown) =>
+    log.warn('cannot measure the volume', { error }),
+  );
+  const lines = [volume, words].filter((line) => line !== undefined).map((line) => `${line}\n`);
+  await machine
+    .leaveMessage(env['RAFTSMAN_TERMINATION_LOG'] ?? '/dev/termination-log', lines.join(''))
+    .catch((error: unknown) => log.warn('cannot leave a termination message', { error }));
+}
+
+interface Renewal {
+  readonly lineage: Lineage;
+  readonly member: NewMember;
+  readonly files: EtcdFiles;
+  readonly env: Env;
+  readonly log: Log;
+}
+
 /** Makes the data of a new lineage: from the member's own older ones, or from an archive. */
 async function renew(
   into: string,
   from: string | undefined,
-  { members, origin, revision }: Lineage,
-  member: NewMember,
-  env: Env,
-  log: Log,
-): Promise<string | undefined> {
+  { lineage, member, files, env, log }: Renewal,
+): Promise<Made> {
+  const { number, members, origin, revision } = lineage;
   const begins = (each: string) => members?.includes(each.split('=')[0] ?? '') ?? true;
   const initialCluster = member.initialCluster.split(',').filter(begins).join(',');
   const next = { ...member, initialCluster, revision, isShut: true };
-  if (from !== undefined && origin && 'aside' in origin) return renewMember(into, from, origin.until, next);
-  if (origin && 'archive' in origin)
-    await (await import('./restore.ts')).restoreInto(
-      into,
-      { ...next, ...origin.archive, until: origin.until },
-      env,
-      log,
-    );
-  return undefined;
+  if (origin && 'archive' in origin) {
+    await files.makeFromArchive(into, { ...next, ...origin.archive, until: origin.until }, env, log);
+    await files.sync(into);
+    return undefined;
+  }
+  if (from === undefined || !(origin && 'aside' in origin)) return `lineage ${number} begins without ${member.name}`;
+  const why = await files.makeFromFolder(into, from, origin.until, next);
+  if (why !== undefined) return why;
+  await files.sync(into);
+  return files.readUsers(into);
 }

@@ -20,7 +20,12 @@ export type StorageErrorCode =
   | 'DATA_DIR_UNUSABLE'
   | 'DATA_DIR_FOREIGN'
   /** The data are of a later lineage than the cluster is said to have. */
-  | 'LINEAGE_AHEAD';
+  | 'LINEAGE_AHEAD'
+  /** The cluster is being recovered, and not with this member's data. */
+  | 'RECOVERY_WAITS'
+  /** What a member says of its data while its cluster is being recovered: see `wordsOf`. */
+  | 'LOG_ENDS'
+  | 'LOG_DAMAGED';
 
 export class StorageError extends Error {
   override readonly name = 'StorageError';

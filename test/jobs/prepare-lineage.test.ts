@@ -20,6 +20,7 @@ const last = 1_000_000_000;
 const later = 2_000_000_000;
 
 const samples = newFolder();
+const message = join(newFolder(), 'termination');
 let disk: string;
 /** Data of the first lineage with ten keys, as a member leaves them that clients were kept out of, and one that they were not. */
 beforeAll(async () => {
@@ -50,6 +51,7 @@ async function prepare(lineage: Lineage | undefined, env: Record<string, string>
   };
   const given = {
     POD_NAME: 'c-1',
+    RAFTSMAN_TERMINATION_LOG: message,
     RAFTSMAN_INITIAL_CLUSTER_STATE: 'existing',
     RAFTSMAN_JOINING: '',
     RAFTSMAN_INITIAL_CLUSTER: initialCluster,
@@ -67,7 +69,7 @@ const markOf = (folder: string) => JSON.parse(readFileSync(join(disk, folder, 'm
 /** What both the old and the new data have to be. */
 async function expectRenewed(): Promise<void> {
   expect(folders()).toEqual(['before-1', 'etcd']);
-  expect([markOf('etcd'), await isShut(join(disk, 'etcd'))]).toEqual([{ number: 2 }, true]);
+  expect([markOf('etcd'), await isShut(join(disk, 'etcd'))]).toMatchObject([{ number: 2 }, true]);
   for (const folder of ['before-1', 'etcd']) {
     await using file = await open(join(disk, folder, 'member/snap/db'));
     const history = await openEtcdHistory(file);

@@ -21,6 +21,7 @@ const initialCluster = members.map((name) => `${name}=http://${name}:2380`).join
 const revision = 1_000_000_000;
 
 const sample = newFolder();
+const message = join(newFolder(), 'termination');
 let disk: string;
 /** A member with ten keys in its database, and one more write in its log. */
 beforeAll(async () => {
@@ -63,7 +64,7 @@ async function prepare(lineage: Lineage, env: Record<string, string> = {}) {
     RAFTSMAN_JOINING: '',
     RAFTSMAN_INITIAL_CLUSTER: initialCluster,
     RAFTSMAN_LINEAGE: JSON.stringify(lineage),
-    RAFTSMAN_TERMINATION_LOG: join(disk, 'termination'),
+    RAFTSMAN_TERMINATION_LOG: message,
     ...env,
   };
   const status = await runJob(['prepare', `--data-dir=${join(disk, 'etcd')}`], given, { stdout: say, stderr: say });
@@ -221,8 +222,8 @@ describe('a member that returns after the recovery', () => {
       said: old,
     });
     expect(await prepare(after, { RAFTSMAN_JOINING: 'c-1' })).toMatchObject({ status: 0 });
-    expect(wordsIn(readFileSync(join(disk, 'termination'), 'utf8'))).toEqual(old);
-    expect(readdirSync(disk)).toEqual(['before-1', 'etcd', 'termination']);
+    expect(wordsIn(readFileSync(message, 'utf8'))).toEqual(old);
+    expect(readdirSync(disk)).toEqual(['before-1', 'etcd']);
     expect((await readSurvivor(join(disk, 'before-1'))).log.last).toEqual({ index: 4, term: 2 });
   });
 });

@@ -4,6 +4,7 @@ import { beforeEach, describe, expect, test } from '@jest/globals';
 import { runJob } from '../../src/jobs/job-command.ts';
 import { newFolder } from '../folder.ts';
 
+const message = join(newFolder(), 'termination');
 let disk: string;
 beforeEach(() => {
   disk = newFolder();
@@ -23,7 +24,11 @@ async function prepare(env: Record<string, string>, ...flags: string[]) {
     said += text;
   };
   const argv = ['prepare', `--data-dir=${data()}`, ...flags];
-  const status = await runJob(argv, { POD_NAME: 'c-1', ...env }, { stdout: say, stderr: say });
+  const status = await runJob(
+    argv,
+    { POD_NAME: 'c-1', RAFTSMAN_TERMINATION_LOG: message, ...env },
+    { stdout: say, stderr: say },
+  );
   return { status, last: said.trimEnd().split('\n').at(-1) ?? '' };
 }
 

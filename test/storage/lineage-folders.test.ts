@@ -2,9 +2,9 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { Lineage } from '../../src/lineage.ts';
+import { deleteAside } from '../../src/storage/aside-folders.ts';
 import {
   beginLineage,
-  deleteAside,
   enterLineage,
   keepData,
   type MemberFolders,
@@ -72,7 +72,7 @@ describe('data of another lineage', () => {
     });
     expect(await enter(disk, { number: 4, origin: { archive: { key: 'a' } } })).toEqual({ state: 'new' });
     expect((await contentOf(disk))['/disk/member/state']).toBe('archive, again');
-    expect(await deleteAside(folders, disk)).toEqual(['before-1', 'before-2', 'before-3']);
+    expect(await deleteAside('/disk', () => true, disk)).toEqual(['before-1', 'before-2', 'before-3']);
     expect(Object.keys(await contentOf(disk))).toEqual(['/disk/member/state']);
   });
 
@@ -109,8 +109,9 @@ describe('data of another lineage', () => {
       await disk.writeNew(`${into}/half`, Buffer.from('x'));
       throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
     };
-    await expect(enterLineage(folders, fromAside(2, 1), name, isFull, disk)).rejects.toMatchObject({ code: 'ENOSPC' });
-    expect(await contentOf(disk)).toMatchObject({ '/disk/member/state': 'one' });
+    const why = 'ENOSPC: no space left on device';
+    expect(await enterLineage(folders, fromAside(2, 1), name, isFull, disk)).toEqual({ state: 'old', found: 1, why });
+    expect(await contentOf(disk)).toEqual({ '/disk/member/state': 'one' });
     await enter(disk, fromAside(2, 1));
     expect(await contentOf(disk)).toEqual({ '/disk/before-1/state': 'one', '/disk/member/state': 'one, again' });
   });

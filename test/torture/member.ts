@@ -30,7 +30,7 @@ const fullForMs = 10_000;
 const noSpace = /ENOSPC|no space left/i;
 const removed = /NODE_REMOVED/;
 /** The data of a member that was killed right after it had said that clients were kept out. It then has to join the others. */
-const lacking = /earlier data that it has cannot be used/;
+const lacking = /holds only earlier data, which cannot be used/;
 /** Messages of a new member that got no answer from the others. */
 const notLetIn = /NODE_NO_ANSWER|NODE_NOT_A_MEMBER/;
 

@@ -1,4 +1,5 @@
 import { restoredRevision } from '../../archive/restored-revision.ts';
+import { fetchedArchive } from '../../lineage.ts';
 import { nearest } from '../../nearest.ts';
 import { version } from '../../version.ts';
 import { lastLine } from '../last-log-line.ts';
@@ -26,7 +27,7 @@ import { flagProblems } from '../owned-flags.ts';
 import type { Crash, EngineProfile, MemberInput, MemberParts } from '../profile.ts';
 import { invalidVersion, isVersion } from '../versions.ts';
 
-const archiveFile = `${dataFolder}/restore.tar.gz`;
+const archiveFile = `${dataFolder}/${fetchedArchive}`;
 /** The flags of `raftsman node` that a spec may set: no other field sets them, and they need no files. */
 const freeFlags = [
   'cipher-suites',

@@ -7,7 +7,7 @@ import { readRecords, revisionBytes, type StoredRecord } from '../../archive/etc
 import { readAt } from '../../archive/file.ts';
 import { restoredRevision } from '../../archive/restored-revision.ts';
 import { syncedMeanwhile } from '../../durable-files.ts';
-import { shutId } from '../../lineage.ts';
+import { type BegunWith, shutId } from '../../lineage.ts';
 import { inTurns } from '../digest/digest-file.ts';
 import { damageIn, databaseIn } from './etcd-damage.ts';
 import { makeMember, type NewMember } from './new-member.ts';
@@ -71,6 +71,20 @@ export async function isShut(dataFolder: string): Promise<boolean> {
   } finally {
     await file.close();
   }
+}
+
+/**
+ * Changes of users and roles pass the alarm of a shut cluster. So members that end one after the other may differ in them, and each change
+ * raises the auth revision.
+ */
+export async function readUsers(dataFolder: string): Promise<Omit<BegunWith, 'lineage'>> {
+  await using file = await open(databaseIn(dataFolder));
+  const auth = await (await Bolt.open((position, length) => readAt(file, position, length))).bucket('auth');
+  const revision = await auth?.get('authRevision');
+  return {
+    authRevision: revision === undefined ? 0 : Number(Buffer.from(revision).readBigUInt64BE()),
+    usersOn: (await auth?.get('authEnabled'))?.[0] === 1,
+  };
 }
 
 async function hasAlarm(read: ReadAt): Promise<boolean> {

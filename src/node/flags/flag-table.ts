@@ -187,6 +187,11 @@ export const flags = {
     default: '',
     help: 'set by the operator when other data take the place of the cluster’s: which they are, and where this member gets them',
   },
+  'keep-aside': {
+    value: 'JSON',
+    default: '',
+    help: 'set by the operator: which of the data that others have replaced are kept. The rest is deleted at a start. With this, --keep-aside-until has no effect',
+  },
   'keep-aside-until': {
     value: 'TIME',
     default: '',

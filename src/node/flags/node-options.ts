@@ -1,5 +1,5 @@
 /** A member's options, from flags, variables or a configuration file: etcd's names, defaults and rules, and a few of ours. */
-import { type Lineage, lineageFrom } from '../../lineage.ts';
+import { type KeepAside, keepAsideIn, type Lineage, lineageFrom } from '../../lineage.ts';
 import { nearest } from '../../nearest.ts';
 import { features } from './etcd-flags.ts';
 import { parseWords, sourcesOf, type Values } from './flag-sources.ts';
@@ -52,6 +52,8 @@ export interface NodeOptions {
   readonly restoreArchiveOnce: boolean;
   /** Which history the cluster's data are of; undefined: its first. */
   readonly lineage: Lineage | undefined;
+  /** Which data of earlier lineages are kept. With this, `keepAsideUntil` does not count. */
+  readonly keepAside: KeepAside | undefined;
   /** When the data of earlier lineages may be deleted, in milliseconds since 1970; Infinity: never. */
   readonly keepAsideUntil: number;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
@@ -187,6 +189,7 @@ function toOptions(read: Read, isFile: boolean): NodeOptions {
     restoreUntil: whole('restore-until', text('restore-until'), 0),
     restoreArchiveOnce: isOn('restore-archive-once'),
     lineage: text('lineage') === '' ? undefined : lineageOf(text('lineage')),
+    keepAside: keepAsideIn(text('keep-aside')),
     keepAsideUntil: text('keep-aside-until') === '' ? Number.POSITIVE_INFINITY : timeOf(text('keep-aside-until')),
     logLevel: logLevel(text('log-level')),
     logFormat: text('log-format') === 'console' ? 'text' : oneOf('log-format', text('log-format'), ['json', 'text']),

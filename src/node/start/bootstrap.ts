@@ -3,6 +3,7 @@
  * exists whole or not at all.
  */
 import { basename, dirname, join } from 'node:path';
+import type { Lineage } from '../../lineage.ts';
 import type { Log } from '../../log.ts';
 import type { Restored } from '../../mvcc/restore.ts';
 import { configurationOf, initialState } from '../../raft/configuration.ts';
@@ -66,31 +67,51 @@ interface GenesisFile {
   readonly genesis: Genesis;
 }
 
+/** Writes the state of a new data directory that replaces the existing one. */
+type Replace = (snapshots: string) => Promise<RestoredState>;
+
 /** Resolves with the state of the archive from which the directory was made, if any. */
-export async function makeDataDir(
+export function makeDataDir(
   paths: DataPaths,
   identity: MemberIdentity,
-  { options, log, ground = {} }: MakeOptions,
-  /** Writes the state of a new data directory that replaces the existing one. */
-  replace?: (snapshots: string) => Promise<RestoredState>,
+  open: MakeOptions,
+  replace?: Replace,
 ): Promise<Restored | undefined> {
-  const { disk = realDisk } = ground;
+  const { disk = realDisk } = open.ground ?? {};
+  const fill = (into: string) =>
+    replace ? fillDataDir(into, identity, open, replace) : fillFirst(into, identity, open);
+  return placeDataDir(paths, open.options.lineage, disk, fill, replace !== undefined);
+}
+
+/** Has `fill` write into an empty folder, which then becomes the data directory. `replaces`: there is one already. */
+export async function placeDataDir<T>(
+  paths: DataPaths,
+  lineage: Lineage | undefined,
+  disk: Disk,
+  fill: (into: string) => Promise<T>,
+  replaces = false,
+): Promise<T> {
   const aside = `${paths.member}.tmp`;
   await disk.remove(aside);
   await disk.makeFolder(aside);
-  const { restoreArchive: archive, restoreUntil, initialClusterState, lineage } = options;
-  const configuration = configurationOf(identity.genesis.members.map(({ id }) => id));
-  const begun = await fillDataDir(aside, identity, { options, log, ground }, async (snapshots) => {
-    if (replace) return replace(snapshots);
-    if (archive === undefined || initialClusterState === 'existing') return initialState(configuration);
-    const until = restoreUntil === 0 ? undefined : restoreUntil;
-    return seedFromArchive({ archive, until, aside, snapshots, configuration, genesis: identity.genesis, log });
-  });
+  const filled = await fill(aside);
   if (lineage !== undefined) await markLineage(aside, embeddedFolders(paths.root).mark, lineage.number, disk);
-  if (replace) await putAside(paths, disk);
+  if (replaces) await putAside(paths, disk);
   await disk.rename(aside, paths.member);
   await disk.syncFolder(paths.root);
-  return begun;
+  return filled;
+}
+
+/** Writes the first data of a member into an empty folder: none, or those of the archive that its cluster begins with. */
+export function fillFirst(folder: string, identity: MemberIdentity, open: MakeOptions): Promise<Restored | undefined> {
+  const { restoreArchive: archive, restoreUntil, initialClusterState } = open.options;
+  const { genesis } = identity;
+  const configuration = configurationOf(genesis.members.map(({ id }) => id));
+  return fillDataDir(folder, identity, open, async (snapshots) => {
+    if (archive === undefined || initialClusterState === 'existing') return initialState(configuration);
+    const until = restoreUntil === 0 ? undefined : restoreUntil;
+    return seedFromArchive({ archive, until, aside: folder, snapshots, configuration, genesis, log: open.log });
+  });
 }
 
 type MakeOptions = Pick<DataOptions, 'options' | 'log' | 'ground'>;

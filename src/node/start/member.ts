@@ -5,8 +5,8 @@ import type { EtcdServer } from '../../etcd/server.ts';
 import type { Log } from '../../log.ts';
 import { membersOf } from '../../raft/configuration.ts';
 import { type MemberId, RaftError } from '../../raft/types.ts';
-import { diskRoom } from '../../storage/disk.ts';
-import { deleteAside, embeddedFolders } from '../../storage/lineage-folders.ts';
+import { diskRoom, realDisk } from '../../storage/disk.ts';
+import { deleteExpired } from '../../storage/settle-data.ts';
 import { ValueFile } from '../../storage/value-file.ts';
 import { NodeError } from '../flags/node-error.ts';
 import { type NodeOptions, requestTimeoutOf } from '../flags/node-options.ts';
@@ -29,6 +29,7 @@ import { Services } from '../serve/services.ts';
 import type { AlarmAction } from '../state/alarms.ts';
 import { ClusterLevel } from '../state/cluster-level.ts';
 import { markRemoved } from './bootstrap.ts';
+import { startOrderOf } from './choose-data.ts';
 import { answerJoin, lostMember, removedMember } from './join.ts';
 import { type OpenedMember, openMember } from './open-member.ts';
 
@@ -326,21 +327,9 @@ export class RunningMember {
     if (this.#caughtUp) return;
     this.#caughtUp = true;
     this.#ready.resolve();
-    void this.#deleteAside();
+    if (!this.#opened.keyValues.alarms.isShut)
+      void deleteExpired(startOrderOf(this.#options), Date.now(), { disk: realDisk, log: this.#log });
     this.#log.info('ready', { revision: this.#opened.keyValues.revision });
-  }
-
-  /** The data of earlier lineages, once no RaftRestore can bring them back. */
-  async #deleteAside(): Promise<void> {
-    const { keepAsideUntil } = this.#options;
-    const { keyValues, paths } = this.#opened;
-    if (keepAsideUntil > Date.now() || keyValues.alarms.isShut) return;
-    try {
-      const deleted = await deleteAside(embeddedFolders(paths.root));
-      if (deleted.length > 0) this.#log.info('deleted data that others have replaced', { deleted });
-    } catch (error) {
-      this.#log.warn('could not delete data that others have replaced', { error });
-    }
   }
 
   #onLeader(leader: string | null): void {

@@ -1,21 +1,17 @@
-/** Finds out which data a member starts with, and makes them if it has none: how its cluster began, or what others say. */
+/** Locks a member's data directory, and opens the data that it starts with. */
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type DataLock, type DataPaths, dataPaths, holdsMember, lockDataDir } from '../../storage/data-dir.ts';
+import { type DataLock, type DataPaths, dataPaths, lockDataDir } from '../../storage/data-dir.ts';
 import { realDisk } from '../../storage/disk.ts';
-import { embeddedFolders, putAside } from '../../storage/lineage-folders.ts';
 import { NodeError } from '../flags/node-error.ts';
-import { checkInitialCluster, type NodeOptions } from '../flags/node-options.ts';
-import { dial, RefusedError } from '../peers/hello.ts';
+import type { NodeOptions } from '../flags/node-options.ts';
 import type { Certificates } from '../peers/member-certificates.ts';
-import { identityOf, type MemberIdentity } from '../peers/member-ids.ts';
 import { type DataOptions, holds, makeDataDir, type OpenedData, readDataDir } from './bootstrap.ts';
+import { chooseData } from './choose-data.ts';
 import { applyAll, identityAlone, markName, reasonToStay, seedAlone, settleReplaced } from './force-new-cluster.ts';
-import { joinCluster, lostMember, removedMember } from './join.ts';
-import { renewData } from './renew-data.ts';
-
-const probeTimeoutMs = 1000;
+import { realPeers } from './join.ts';
+import { realFiles } from './renew-data.ts';
 
 export interface OpenedMember extends OpenedData {
   readonly paths: DataPaths;
@@ -35,34 +31,16 @@ export async function openMember(open: OpenOptions): Promise<OpenedMember> {
   const lock = await lockDataDir(paths);
   try {
     await settleReplaced(paths, realDisk);
-    const { options, certificates } = open;
-    const renewed = await renewData(paths, open, (identity) => refuseWhenKnown(identity, options, certificates));
-    const { why, old } = renewed;
-    let { begun } = renewed;
-    const isEmpty = why !== undefined || !(await holdsMember(paths));
-    const isNew = isEmpty || begun !== undefined;
-    if (isEmpty) {
-      const identity = await newIdentity(open).catch((error: unknown) => {
-        throw why !== undefined && error instanceof NodeError ? withReason(error, [why, old]) : error;
-      });
-      await putAside(embeddedFolders(paths.root));
-      // The operator reads why a member ended, and not what it logs while it runs.
-      if (old !== undefined) throw new NodeError('NODE_DATA_ASIDE', `${options.name} joins at its next start. ${old}`);
-      begun = await makeDataDir(paths, identity, open);
-    }
-    const opened = await readDataDir(paths, open, begun);
+    const { options, certificates, log } = open;
+    const files = realFiles(paths, open);
+    const { isNew } = await chooseData(options, { disk: realDisk, log, files, peers: realPeers(certificates) });
+    const opened = await readDataDir(paths, open, files.begun);
     await discardArchive(open);
     return { ...(isNew ? opened : await aloneWhenAsked(opened, paths, open)), paths, lock, isNew };
   } catch (error) {
     lock.release();
     throw error;
   }
-}
-
-/** The member has data, and yet needs new ones from the others. */
-function withReason({ code, message, exitCode, cause }: NodeError, [why, old]: readonly (string | undefined)[]) {
-  const words = [message, `The earlier data that it has cannot be used: ${why}`, ...(old === undefined ? [] : [old])];
-  return new NodeError(code, words.join('. '), exitCode, cause);
 }
 
 const dataOfEtcd = ({ dataDir }: NodeOptions): NodeError =>
@@ -103,39 +81,4 @@ async function aloneWhenAsked(opened: OpenedData, paths: DataPaths, open: OpenOp
   await makeDataDir(paths, alone, open, (snapshots) => seedAlone(opened, alone, { snapshots, disk: realDisk, log }));
   await settleReplaced(paths, realDisk);
   return readDataDir(paths, open);
-}
-
-/** The ids of a member without data: from its flags, or from the other members. */
-async function newIdentity({ options, certificates, log }: OpenOptions): Promise<MemberIdentity> {
-  checkInitialCluster(options);
-  if (options.initialClusterState === 'existing') return joinCluster(options, certificates, log);
-  const identity = identityOf(options);
-  await refuseWhenKnown(identity, options, certificates);
-  return identity;
-}
-
-/** Asks the members that can be reached right now whether this one has taken part before. If it has, it must not start without data. */
-async function refuseWhenKnown(
-  { clusterId, memberId: from, genesis }: MemberIdentity,
-  { name: self, dataDir, initialAdvertisePeerUrls: peerUrls }: NodeOptions,
-  certificates: Certificates | undefined,
-): Promise<void> {
-  const others = genesis.members.filter(({ id }) => id !== from);
-  const answers = await Promise.all(
-    others.map(async ({ id: to, name, peerUrls: [url] }) => {
-      try {
-        const meeting = { purpose: 'probe', clusterId, from, to, peerUrls } as const;
-        const { channel, welcome } = await dial(url!, meeting, probeTimeoutMs, certificates);
-        channel.close();
-        return welcome.knowsYou ? name : undefined;
-      } catch (error) {
-        if (error instanceof RefusedError && error.why === 'removed') throw removedMember(from, dataDir);
-        // Not running, or not yet: members of a new cluster start together.
-        return undefined;
-      }
-    }),
-  );
-  const witness = answers.find((name) => name !== undefined);
-  if (witness !== undefined)
-    throw lostMember(`member ${witness} says that ${self} has taken part in this cluster`, dataDir);
 }

@@ -2,7 +2,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { createLog } from '../../log.ts';
 import { spareMemoryAtRest } from '../../spare-memory.ts';
-import { StorageError } from '../../storage/storage-errors.ts';
 import { version } from '../../version.ts';
 import type { ConfigFile } from '../flags/config-file.ts';
 import { askedFirst } from '../flags/flag-sources.ts';
@@ -11,6 +10,7 @@ import { openOutputs } from '../flags/log-outputs.ts';
 import { NodeError } from '../flags/node-error.ts';
 import { parseFlags } from '../flags/node-options.ts';
 import { notifyReady } from '../serve/systemd.ts';
+import { lastLineOf } from './last-words.ts';
 import { RunningMember } from './member.ts';
 
 /** The parts of the process that tests replace. */
@@ -95,22 +95,11 @@ export async function runNode(argv: readonly string[], io: NodeIo = processIo())
       await member.stop();
       throw ended.error;
     }
-    io.stderr(oneLine(ended.error));
+    io.stderr(lastLineOf(ended.error));
     // Nothing in memory can be trusted after this. What was acknowledged is durable, and the next start does the rest.
     process.exit(1);
   } catch (error) {
-    io.stderr(oneLine(error));
+    io.stderr(lastLineOf(error));
     return error instanceof NodeError ? error.exitCode : 1;
   }
-}
-
-/** With the error's code, by which the operator distinguishes a lost disk from a bad flag: this line is all that a pod leaves. */
-function oneLine(error: unknown): string {
-  const known = error instanceof NodeError || error instanceof StorageError;
-  const text = known
-    ? `${error.code}: ${error.message}`
-    : error instanceof Error
-      ? (error.stack ?? error.message)
-      : String(error);
-  return `raftsman node: ${text.replaceAll(/\s*\n\s*/g, ' | ')}\n`;
 }

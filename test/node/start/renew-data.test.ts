@@ -6,13 +6,16 @@ import { PutRequest } from '../../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../../src/etcd/requests.ts';
 import { type Lineage, lineageVariable, raisedAbove, wordsIn } from '../../../src/lineage.ts';
 import { createLog } from '../../../src/log.ts';
-import type { NodeError } from '../../../src/node/flags/node-error.ts';
 import { parseFlags } from '../../../src/node/flags/node-options.ts';
 import { identityOf } from '../../../src/node/peers/member-ids.ts';
 import { makeDataDir, markRemoved, readDataDir } from '../../../src/node/start/bootstrap.ts';
-import { renewData } from '../../../src/node/start/renew-data.ts';
+import { chooseData } from '../../../src/node/start/choose-data.ts';
+import type { Peers } from '../../../src/node/start/join.ts';
+import { lastLineOf } from '../../../src/node/start/last-words.ts';
+import { realFiles } from '../../../src/node/start/renew-data.ts';
 import { encodeEntry } from '../../../src/node/state/kv-entries.ts';
 import { type DataPaths, dataPaths } from '../../../src/storage/data-dir.ts';
+import { realDisk } from '../../../src/storage/disk.ts';
 import { newFolder } from '../../folder.ts';
 import { everyKey } from '../data.ts';
 
@@ -22,6 +25,7 @@ const surviving: Lineage = { number: 3, revision: 1_000_000, members: ['m1'], or
 function optionsOf(lineage?: Lineage) {
   const flags = [
     '--name=m1',
+    '--initial-cluster-state=existing',
     '--initial-cluster=m1=http://m1:2380,m2=http://m2:2380',
     '--initial-advertise-peer-urls=http://m1:2380',
     `--data-dir=${paths.root}`,
@@ -63,16 +67,32 @@ function damageKey(key: string): void {
   writeFileSync(segment(), bytes);
 }
 
+/** How long the member has waited for the others, of which none runs. */
+let waitedMs: number;
+const silent: Peers = {
+  askToJoin: () => Promise.reject(new Error('connection refused')),
+  probe: () => Promise.reject(new Error('connection refused')),
+  now: () => waitedMs,
+  wait: async (ms) => {
+    waitedMs += ms;
+  },
+};
+
+/** Resolves with the state that was made. */
+async function start(open: ReturnType<typeof optionsOf>) {
+  waitedMs = 0;
+  const files = realFiles(paths, open);
+  await chooseData(open.options, { disk: realDisk, log: open.log, files, peers: silent });
+  return files.begun;
+}
+
 /** Why the member ends. It leaves its data as they are. */
 async function ends(lineage: Lineage): Promise<string> {
   const before = readFileSync(segment());
-  const error = await renewData(paths, optionsOf(lineage), async () => {}).then(
-    () => undefined,
-    (thrown: NodeError) => thrown,
-  );
+  const said = await start(optionsOf(lineage)).then(() => '', lastLineOf);
   expect(readFileSync(segment()).equals(before)).toBe(true);
   expect(readdirSync(paths.root)).toContain('member');
-  return `raftsman node: ${error?.code}: ${error?.message}`;
+  return said;
 }
 
 describe('while the survivor is chosen, a member ends', () => {
@@ -105,9 +125,9 @@ describe('while the survivor is chosen, a member ends', () => {
 describe('the survivor', () => {
   test('begins its new data with its whole log, at a raised revision, and keeps clients out', async () => {
     const open = optionsOf(surviving);
-    for (let start = 0; start < 2; start++) {
-      const { begun } = await renewData(paths, open, async () => {});
-      expect(begun !== undefined).toBe(start === 0);
+    for (const isFirst of [true, false]) {
+      const begun = await start(open);
+      expect(begun !== undefined).toBe(isFirst);
       const { keyValues, wal, identity } = await readDataDir(paths, open, begun);
       await wal.close();
       expect(everyKey(keyValues).map(({ key }) => key)).toEqual(['first key', 'second key']);
@@ -119,14 +139,15 @@ describe('the survivor', () => {
 
   test('begins as much above the raised revision as its log had more than the operator knew', async () => {
     const open = optionsOf({ ...surviving, revision: raisedAbove(2, 2) });
-    const { begun } = await renewData(paths, open, async () => {});
+    const begun = await start(open);
     const { keyValues, wal } = await readDataDir(paths, open, begun);
     await wal.close();
     expect(keyValues.revision).toBe(raisedAbove(2, 2) + 1);
   });
 
   test('is named to the others, which say how far their data reach', async () => {
-    const { why, old } = await renewData(paths, optionsOf({ ...surviving, members: ['m2'] }), async () => {});
-    expect([why, wordsIn(old)]).toEqual(['lineage 3 begins without m1', { old: { lineage: 1, revision: 3 } }]);
+    const said = await ends({ ...surviving, members: ['m2'] });
+    expect(said).toContain('(lineage 3 begins without m1)');
+    expect(wordsIn(said)).toEqual({ old: { lineage: 1, revision: 3 } });
   });
 });
