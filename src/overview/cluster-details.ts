@@ -7,7 +7,7 @@ import { CONFIRMED, isLasting, LEADER } from '../controllers/labels.ts';
 import { lagOf, largest, type MemberStatus } from '../engines/engine.ts';
 import { clusterRow, kubectlCommand, troublesOf } from './cluster-state.ts';
 import { clusterOf, outcomeOf, type Policy, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';
-import type { ClusterDetails, ClusterRow, PolicyRow, SnapshotRow, Trouble } from './shown.ts';
+import type { ClusterDetails, ClusterRow, KeptAsideRow, PolicyRow, SnapshotRow, Trouble } from './shown.ts';
 
 /** Objects in the cluster's namespace. Those of other clusters are ignored. */
 export interface Surroundings {
@@ -60,6 +60,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     runs: runs.filter((run) => outcomeOf(run) === 'Running').map(runRow),
     snapshots: snapshots.slice(0, MOST_SNAPSHOTS),
     snapshotCount: snapshots.length,
+    keptAside: keptAsideRows(cluster),
     upcoming: upcoming(cluster, policies, runs, now),
     policies,
     stores: around.stores.filter(({ metadata }) => used.has(metadata.name)).map(storeRow),
@@ -88,19 +89,41 @@ function notesOn({ metadata, status }: AnyCluster): string[] {
   ];
 }
 
+function keptAsideRows({ status }: AnyCluster): KeptAsideRow[] {
+  return (status?.keptAside ?? []).toReversed().map(({ lineage, record, revision, sizeBytes, until }) => ({
+    name: `before-${lineage}`,
+    what: `before ${record?.replace('/', ' ') ?? 'a restore or a recovery'}`,
+    revision,
+    sizeBytes,
+    until,
+  }));
+}
+
+/** The restores whose data of before the members keep. */
+function undoable(status: AnyCluster['status'], runs: readonly Run[]): { name: string; until?: string }[] {
+  const { keptAside, pastRestores = [], lineage } = status ?? {};
+  if (keptAside !== undefined)
+    return pastRestores.flatMap(({ name, uid }) =>
+      keptAside.filter((kept) => kept.uid === uid).map(({ until }) => ({ name, until })),
+    );
+  // With an operator of version 0.3, only the RaftRestore says so.
+  return runs.flatMap((run) => {
+    if (run.kind !== 'RaftRestore' || run.metadata.annotations?.[CONFIRMED] !== undefined) return [];
+    const { replacement } = run.status ?? {};
+    const isKept = outcomeOf(run) === 'Succeeded' && replacement?.lineage?.number === lineage;
+    return isKept ? [{ name: run.metadata.name, until: replacement?.undoUntil }] : [];
+  });
+}
+
 function upcoming({ status }: AnyCluster, policies: readonly PolicyRow[], runs: readonly Run[], now: number) {
   const all = [
     ...policies.map(({ kind, name, next }) => ({
       time: next,
       what: `${kind === 'RaftCompactionPolicy' ? 'Compaction' : 'Snapshot'} by policy ${name}`,
     })),
-    ...runs.flatMap((run) => {
-      if (run.kind !== 'RaftRestore' || run.metadata.annotations?.[CONFIRMED] !== undefined) return [];
-      const { lineage, undoUntil = '' } = run.status?.replacement ?? {};
-      const isKept = outcomeOf(run) === 'Succeeded' && lineage?.number === status?.lineage;
-      const what = `Last chance to undo restore ${run.metadata.name}`;
-      return isKept && Date.parse(undoUntil) > now ? [{ time: undoUntil, what }] : [];
-    }),
+    ...undoable(status, runs)
+      .filter(({ until = '' }) => Date.parse(until) > now)
+      .map(({ name, until }) => ({ time: until, what: `Last chance to undo restore ${name}` })),
     { time: status?.certificatesChecked?.until, what: 'Renewal of certificates' },
     ...(status?.certificatesChecked ? [] : [{ time: status?.certificatesExpire, what: 'A certificate expires' }]),
   ];

@@ -109,6 +109,19 @@ export interface StoreRow extends Named {
   readonly problem?: string;
 }
 
+/** Earlier data that the members keep on their volumes. */
+export interface KeptAsideRow {
+  /** Their folder on each volume, or the first of several. */
+  readonly name: string;
+  /** Such as `before RaftRestore oops`. */
+  readonly what: string;
+  readonly revision?: number;
+  /** On each volume. */
+  readonly sizeBytes?: number;
+  /** Absent: until a user confirms that they can go. */
+  readonly until?: string;
+}
+
 export interface ClusterDetails extends ClusterRow {
   readonly version?: string;
   readonly revision?: number;
@@ -123,6 +136,8 @@ export interface ClusterDetails extends ClusterRow {
   readonly snapshots: readonly SnapshotRow[];
   /** How many there are, with those that `snapshots` leaves out. */
   readonly snapshotCount: number;
+  /** The newest first. */
+  readonly keptAside: readonly KeptAsideRow[];
   /** The soonest first. */
   readonly upcoming: readonly { readonly time: string; readonly what: string }[];
   readonly policies: readonly PolicyRow[];

@@ -1,6 +1,6 @@
 /** `restore`: turns a moment into a RaftRestore, says what that will do, asks, and waits. */
 import { type AnyCluster, engineTypeOf, isExternal, productOf, usualReplicas } from '../api/cluster.ts';
-import { timestamp } from '../api/conditions.ts';
+import { findCondition, timestamp } from '../api/conditions.ts';
 import { raftRestore, raftSnapshot } from '../api/kinds.ts';
 import { type RaftRestore, type RaftRestoreSpec, targetName } from '../api/restore.ts';
 import { notFound } from '../controllers/not-found.ts';
@@ -8,6 +8,7 @@ import { counted, heldWords } from '../controllers/units.ts';
 import type { Live } from '../kube/objects.ts';
 import { pluginCommand } from '../overview/cluster-state.ts';
 import { outcomeOf, runRow } from '../overview/rows.ts';
+import type { RunRow } from '../overview/shown.ts';
 import { fromNow } from '../overview/time-words.ts';
 import { type Moment, momentIn } from './moment-words.ts';
 import { type PluginCommand, UsageError } from './plugin-flags.ts';
@@ -35,7 +36,7 @@ export async function restore(session: Session, { words: [name = '', ...said], f
     );
   const target = isNew ? { newCluster: await newCluster(session, name, cluster, moment) } : { cluster: { name } };
   if (!isNew || !('snapshot' in moment || 'newest' in moment)) await session.expectNewOperator(name, 'this restore');
-  const { source, words, revision } = await sourceOf(session, name, moment, isNew);
+  const { source, words, revision } = await sourceOf(session, name, moment, isNew ? undefined : cluster);
   const manifest = manifestOf(session, raftRestore, flags.into ?? name, { source, target });
   if (flags['dry-run']) return printManifest(session, manifest);
   // Vault, Nomad and Consul have a question of their own, once the archive has been read.
@@ -46,8 +47,9 @@ export async function restore(session: Session, { words: [name = '', ...said], f
   else if (!productOf(cluster)) await confirm(session, preview(cluster, words, revision));
   let run = await client.create(raftRestore, manifest);
   if (flags['no-wait']) return report(session, run);
-  run = await follow(session, raftRestore, run, ({ status }) => status?.sending?.step === 'Asking');
-  if (outcomeOf(run) === 'Running') run = await follow(session, raftRestore, await acknowledged(session, run));
+  const asks = (one: RaftRestore) => awaitedValue(one) !== undefined;
+  run = await follow(session, raftRestore, run, asks);
+  while (outcomeOf(run) === 'Running') run = await follow(session, raftRestore, await acknowledged(session, run), asks);
   report(session, run);
   const { undoUntil } = run.status?.replacement ?? {};
   if (undoUntil !== undefined)
@@ -62,22 +64,33 @@ function preview({ metadata, status }: AnyCluster, words: string, revision: numb
   return `RaftCluster ${metadata.namespace}/${metadata.name} gets back the data ${words}. All that was written later is taken out${count}. Clients wait for some seconds. You can undo this for 24 hours.`;
 }
 
-async function confirm({ screen, flags }: Session, what: string): Promise<void> {
+async function confirm({ screen, flags }: Session, what: string, isAgreed = flags.yes): Promise<void> {
   screen.tell(what);
-  if (flags.yes) return;
+  if (isAgreed) return;
   if (!screen.canAsk) throw new Failure('nothing was changed: there is no terminal to ask you in. Add --yes to go on');
   if (!/^y(es)?$/i.test(await screen.ask('Go on? [y/N]'))) throw new Failure('nothing was changed');
 }
 
+/** The value for `spec.acknowledge`, while the restore waits for it. */
+function awaitedValue({ spec, status }: RaftRestore): string | undefined {
+  const doubts = findCondition(status?.conditions, 'Complete')?.reason === 'NeedsAcknowledgement';
+  const value = status?.sending?.step === 'Asking' ? status.sending.acknowledge : doubts && status?.acknowledge;
+  return value && value !== spec.acknowledge ? value : undefined;
+}
+
 async function acknowledged(session: Session, run: Live<RaftRestore>): Promise<Live<RaftRestore>> {
   const ref = session.ref(run.metadata.name);
+  // Vault, Nomad and Consul always ask. Any other restore asks only if it would do something else than `--yes` has agreed to.
+  const isUsual = run.status?.sending !== undefined;
+  if (!isUsual && !session.screen.canAsk)
+    throw new Failure(`RaftRestore ${ref.name} waits, and --yes does not answer this question: ${runRow(run).message}`);
   try {
-    await confirm(session, questionOf(run));
+    await confirm(session, questionOf(run), isUsual && session.flags.yes === true);
   } catch (error) {
     await session.client.delete(raftRestore, ref);
     throw error;
   }
-  return session.client.patch(raftRestore, ref, { spec: { acknowledge: run.status?.sending?.acknowledge } });
+  return session.client.patch(raftRestore, ref, { spec: { acknowledge: awaitedValue(run) } });
 }
 
 /** Like the old one, as far as that is known. */
@@ -106,9 +119,15 @@ async function newCluster(session: Session, name: string, cluster: AnyCluster | 
   return { name: into, spec: { ...(type === undefined ? {} : { engine: { type } }), storage: { size } } };
 }
 
-async function sourceOf(session: Session, clusterName: string, moment: Moment, isNew: boolean): Promise<Source> {
+/** `into`: the cluster whose data are replaced. Undefined: a new one gets them. */
+async function sourceOf(
+  session: Session,
+  clusterName: string,
+  moment: Moment,
+  into: AnyCluster | undefined,
+): Promise<Source> {
   const at = (time: number) => `${timestamp(new Date(time))} (${fromNow(new Date(time).toISOString(), session.now)})`;
-  if ('undo' in moment) return undoOf(session, clusterName, isNew);
+  if ('undo' in moment) return undoOf(session, into);
   if ('snapshot' in moment) return snapshotNamed(session, moment.snapshot, clusterName);
   if ('newest' in moment) {
     const { notAfter } = moment.newest;
@@ -125,7 +144,8 @@ async function sourceOf(session: Session, clusterName: string, moment: Moment, i
     };
   }
   // Without a store, the moment is looked for in what the members remember.
-  const store = isNew || session.flags.store !== undefined ? { storeName: await storeFor(session, clusterName) } : {};
+  const store =
+    into === undefined || session.flags.store !== undefined ? { storeName: await storeFor(session, clusterName) } : {};
   const found = (what: object, words: string, revision?: number) => ({
     source: { moment: { clusterName, ...store, ...what } },
     words,
@@ -151,13 +171,26 @@ async function snapshotNamed(session: Session, name: string, clusterName: string
   return { source: { snapshotName: name }, words, revision: isOwn ? snapshot.status?.revision : undefined };
 }
 
-async function undoOf(session: Session, cluster: string, isNew: boolean): Promise<Source> {
-  if (isNew) throw new UsageError('undo is for the existing cluster whose data were replaced');
+async function undoOf(session: Session, cluster: AnyCluster | undefined): Promise<Source> {
+  if (!cluster) throw new UsageError('undo is for the existing cluster whose data were replaced');
+  const { metadata, status } = cluster;
+  const remembered = status?.pastRestores?.at(-1);
+  const last = remembered ?? (await lastRestoreOf(session, metadata.name));
+  if (!last) throw new Failure(`no RaftRestore has replaced the data of ${metadata.name}, so there is nothing to undo`);
+  const before = `before RaftRestore ${last.name} (${fromNow(last.time, session.now)})`;
+  if (remembered && !status?.keptAside?.some(({ uid }) => uid === remembered.uid))
+    throw new Failure(
+      `the members no longer keep the data that ${metadata.name} had ${before}. Restore a snapshot instead. To see them:`,
+      pluginCommand('status', session.ref(metadata.name)),
+    );
+  return { source: { undoOf: last.name }, words: `that it had ${before}` };
+}
+
+/** With an operator of version 0.3, a cluster does not remember its restores. */
+async function lastRestoreOf(session: Session, cluster: string): Promise<RunRow | undefined> {
   const number = ({ status }: RaftRestore) => status?.replacement?.lineage?.number ?? 0;
   const [last] = (await session.visible(raftRestore))
     .filter((one) => targetName(one) === cluster && one.status?.replacement?.undoUntil !== undefined)
     .sort((a, b) => number(b) - number(a));
-  if (!last) throw new Failure(`no RaftRestore has replaced the data of ${cluster}, so there is nothing to undo`);
-  const { name, time } = runRow(last);
-  return { source: { undoOf: name }, words: `that it had before RaftRestore ${name} (${fromNow(time, session.now)})` };
+  return last && runRow(last);
 }

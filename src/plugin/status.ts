@@ -172,6 +172,18 @@ export function clusterLines(
       ...told(problems),
     ]),
     ...part(
+      'Kept aside on each volume',
+      tabled(
+        cluster.keptAside.map(({ what, sizeBytes: size, until }) => [
+          what,
+          size === undefined ? '' : inUnits(size),
+          until === undefined ? 'until you confirm' : `ends ${fromNow(until, now)}`,
+        ]),
+        columns,
+        '  ',
+      ),
+    ),
+    ...part(
       'Next',
       cluster.upcoming.length === 0
         ? []

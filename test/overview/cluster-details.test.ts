@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../src/api/cluster.ts';
 import { clusterDetails, clusterLine } from '../../src/overview/cluster-details.ts';
 import { fromNow } from '../../src/overview/time-words.ts';
+import { clusterLines } from '../../src/plugin/status.ts';
 import { clusterOf, condition, formedStatus, now, snapshotOf } from '../controllers/objects.ts';
 
 const ready = condition('Ready', 'True', 'MembersReady');
@@ -58,6 +59,42 @@ test('a copy stands with its original, or alone once that is gone, and a bad arc
     ],
     runs: [{ name: 'new-copy' }],
   });
+});
+
+test('after a restore, the screen says what is kept aside, and which backups are from before it', () => {
+  const [since, until] = ['2026-11-22T02:00:00Z', '2026-11-22T07:14:00Z'];
+  const cluster = clusterOf(
+    'c',
+    {},
+    {
+      ...formedStatus,
+      lineage: 3,
+      lastSnapshot: { name: 'good', time: '2026-11-22T01:44:00Z', beforeRestore: true },
+      keptAside: [
+        { lineage: 1, since, record: 'RaftRecovery/night', uid: 'y', sizeBytes: 2 ** 20 },
+        { lineage: 2, since, until, record: 'RaftRestore/oops', uid: 'r', sizeBytes: 2 ** 30 },
+      ],
+      pastRestores: [
+        { name: 'oops', uid: 'r', time: since, source: '', lineage: 3, from: { lineage: 2, revision: 9 } },
+      ],
+    },
+  );
+  const conditions = [condition('Complete', 'True', 'Succeeded')];
+  const runs = [snapshotOf('oops-before', {}, { conditions, completionTime: since, givenUpBy: 'oops' })];
+  const details = clusterDetails(cluster, { runs, policies: [], stores: [] }, now.getTime());
+  const lines = clusterLines(details, now.getTime(), { columns: 100, toned: (_, text) => text }, []);
+  expect(lines.slice(lines.indexOf('Snapshots')).map((line) => line.trim().replaceAll(/ {2,}/g, ' | '))).toEqual([
+    'Snapshots',
+    'oops-before | 14 minutes ago | given up',
+    'last backup: 30 minutes ago, from before the restore',
+    '',
+    'Kept aside on each volume',
+    'before RaftRestore oops | 1.0 GiB | ends in 5 hours',
+    'before RaftRecovery night | 1.0 MiB | until you confirm',
+    '',
+    'Next',
+    'in 5 hours | Last chance to undo restore oops',
+  ]);
 });
 
 test.each([

@@ -32,6 +32,10 @@ const replaced = (number: number) => ({
   ...done,
   replacement: { step: 'Opening', since: LONG_AGO, lineage: { number }, undoUntil: '2020-01-02T00:00:00Z' },
 });
+const kept = (lineage: number, uid: string) => ({ lineage, uid, since: LONG_AGO });
+const pastRestores = ['first', 'deleted'].map((name, at) => {
+  return { name, uid: name, time: LONG_AGO, source: 'abc', lineage: at + 2, from: { lineage: at + 1, revision: 9 } };
+});
 
 beforeAll(async () => {
   server = await plane('plugin-changing');
@@ -52,6 +56,8 @@ beforeAll(async () => {
     here.put(services, 'old-client', { clusterIP: 'None' }, undefined, {
       labels: { 'app.kubernetes.io/version': '0.2.0' },
     }),
+    here.put(kinds.cluster, 'mended', small, { pastRestores, keptAside: [kept(1, 'first'), kept(2, 'deleted')] }),
+    here.put(kinds.cluster, 'settled', small, { pastRestores, keptAside: [kept(1, 'first')] }),
     here.put(kinds.cluster, 'theirs', external),
     here.put(kinds.cluster, 'vault', {
       external: { engine: 'Vault', endpoints: ['https://vault.invalid:8200'], secretNames: ['token'] },
@@ -79,6 +85,7 @@ test.each<[string, string, (typeof Failure | typeof UsageError)?]>([
   ['restore orders revision 5 --size 1Gi', 'add --into', UsageError],
   ['restore orders undo --into copy', 'undo is for the existing cluster', UsageError],
   ['restore carts undo', 'there is nothing to undo'],
+  ['restore settled undo', 'no longer keep the data that settled had before RaftRestore deleted'],
   ['restore orders snapshot broken', 'has no archive: the disk is full'],
   ['restore orders snapshot goof', '(did you mean "good"?)'],
   ['restore theirs snapshot good', 'cannot replace their data'],
@@ -248,6 +255,40 @@ describe('restore', () => {
     expect((await ended).told).toMatch(
       `until 2020-01-02T00:00:00Z:\nkubectl raftsman restore alone -n ${here.namespace} undo`,
     );
+  });
+
+  test('undo goes by what the cluster remembers, also if the RaftRestore is deleted', async () => {
+    expect((await specOf('restore mended undo')).source).toEqual({ undoOf: 'deleted' });
+  });
+
+  const doubt = (name: string, acknowledge: string) => {
+    const message = `Another restore came first (${acknowledge}). To go on: kubectl patch`;
+    const conditions = [condition('Complete', 'False', 'NeedsAcknowledgement', message)];
+    return here.setStatus(kinds.restore, name, { acknowledge, conditions });
+  };
+  const doubted = async (name: string, answer?: string) => {
+    const command = begin(`restore carts revision 5 --yes --name ${name}`, { answer });
+    await created(kinds.restore, name);
+    await doubt(name, 'one');
+    return command;
+  };
+  const acknowledgementOf = async (name: string) =>
+    (await server.client.get(kinds.restore, here.ref(name))).spec.acknowledge;
+
+  test.concurrent('each doubt of the operator is put to the user, and consent is passed on', async () => {
+    const { ended } = await doubted('doubt-yes', 'y');
+    await until(async () => (await acknowledgementOf('doubt-yes')) === 'one');
+    await doubt('doubt-yes', 'two');
+    await until(async () => (await acknowledgementOf('doubt-yes')) === 'two');
+    await here.setStatus(kinds.restore, 'doubt-yes', done);
+    expect((await ended).told).toMatch(/\nAnother restore came first \(one\)\.\nAnother restore came first \(two\)\.$/);
+  });
+
+  test.concurrent('--yes does not answer a doubt: a refusal removes the restore, and without a terminal it waits', async () => {
+    await expect((await doubted('doubt-no', 'n')).ended).rejects.toThrow('nothing was changed');
+    expect(await find(kinds.restore, 'doubt-no')).toBeUndefined();
+    await expect((await doubted('doubt-script')).ended).rejects.toThrow('To go on: kubectl patch');
+    expect(await acknowledgementOf('doubt-script')).toBeUndefined();
   });
 
   const askedByVault = async (name: string, answer: string) => {

@@ -1,7 +1,7 @@
 /** One cluster: first what is wrong and what is going on, then its members and its backups. */
 import { html, nothing } from 'lit-html';
 import { inUnits } from '../../controllers/units.ts';
-import type { ClusterDetails, MemberRow, SnapshotRow, Trouble } from '../../overview/shown.ts';
+import type { ClusterDetails, KeptAsideRow, MemberRow, SnapshotRow, Trouble } from '../../overview/shown.ts';
 import type { History } from '../answers.ts';
 import { historyCharts, timeline } from './charts.ts';
 import {
@@ -45,6 +45,7 @@ export function clusterView(cluster: ClusterDetails, history: History | undefine
     </div>
     ${section('The last hours', history ? historyCharts(history) : empty('The numbers are being fetched.'))}
     ${section('Snapshots', snapshots(cluster, now))}
+    ${cluster.keptAside.length === 0 ? nothing : section('Kept aside', keptAside(cluster.keptAside, now))}
     ${section('Policies', policies.length === 0 ? empty('No policy takes snapshots of this cluster.') : policyTable(policies, now))}
     ${stores.length === 0 ? nothing : section('Stores', storeTable(stores, now))}`;
 }
@@ -83,6 +84,16 @@ function members(rows: readonly MemberRow[]): Shown {
     { title: 'Role', cell: ({ role }) => (role === 'Leader' ? html`<strong>${role}</strong>` : (role ?? none)) },
     { title: 'Size', is: 'wide figure', cell: ({ sizeBytes }) => bytes(sizeBytes) },
     { title: 'Lag', is: 'wide figure', cell: ({ lag }) => number(lag) },
+  ]);
+}
+
+function keptAside(rows: readonly KeptAsideRow[], now: number): Shown {
+  return table('Kept aside', rows, [
+    { title: 'Data', is: 'prose', cell: ({ what }) => `From ${what}` },
+    { title: 'Kept until', cell: ({ until }) => (until === undefined ? 'you confirm' : when(until, now)) },
+    { title: 'Folder', is: 'wide', cell: ({ name }) => html`<span class="name">${name}</span>` },
+    { title: 'Last revision', is: 'wide figure', cell: ({ revision }) => number(revision) },
+    { title: 'On each volume', is: 'figure', cell: ({ sizeBytes }) => bytes(sizeBytes) },
   ]);
 }
 
