@@ -136,7 +136,16 @@ export interface BegunWith {
   /** It grows with each change of a user or a role. */
   readonly authRevision: number;
   readonly usersOn: boolean;
+  /** A checksum of what else can change in an etcd while clients are kept out: its version, a downgrade, and the time that leases have left. */
+  readonly rest?: number;
 }
+
+export const isSameBeginning = (one: BegunWith, other: BegunWith): boolean =>
+  compareBeginnings(one, other) === 0 && one.rest === other.rest;
+
+/** Above 0 if `one` has the later users. Turning users on does not raise the auth revision; turning them off does. */
+export const compareBeginnings = (one: BegunWith, other: BegunWith): number =>
+  one.authRevision - other.authRevision || Number(one.usersOn) - Number(other.usersOn);
 
 const volumeLabel = 'VOLUME: ';
 /** A termination message holds 4096 bytes. */
@@ -166,9 +175,9 @@ export function volumeReportFrom(text: string): VolumeReport | undefined {
 }
 
 export function begunWithFrom(value: unknown): BegunWith | undefined {
-  const { lineage, authRevision, usersOn } = fieldsOf(value);
+  const { lineage, authRevision, usersOn, rest } = fieldsOf(value);
   const isWhole = isCount(lineage, 2) && isCount(authRevision, 0) && typeof usersOn === 'boolean';
-  return isWhole ? { lineage, authRevision, usersOn } : undefined;
+  return isWhole ? { lineage, authRevision, usersOn, ...(isCount(rest, 0) && { rest }) } : undefined;
 }
 
 /** The lineage that a member's environment names; undefined: the first. Throws if this version does not understand it. */

@@ -49,7 +49,7 @@ import {
 } from './gen/election.ts';
 import { HealthCheckRequest, HealthCheckResponse, HealthListRequest, HealthListResponse } from './gen/health.ts';
 import { LockRequest, LockResponse, UnlockRequest, UnlockResponse } from './gen/lock.ts';
-import { HashKeysRequest, HashKeysResponse } from './gen/raftsman.ts';
+import { HashKeysRequest, HashKeysResponse, VolumeResponse } from './gen/raftsman.ts';
 import {
   AlarmRequest,
   AlarmResponse,
@@ -204,6 +204,7 @@ export const authMethods = {
 /** Methods that only Raftsman's own members have. */
 export const memberMethods = {
   hashKeys: method('raftsmanpb.Member/HashKeys', HashKeysRequest, HashKeysResponse),
+  volume: method('raftsmanpb.Member/Volume', StatusRequest, VolumeResponse),
   /** The member's release, in `version`. No user is needed. etcd does not know this method, which tells the two apart. */
   release: method('raftsman.Node/Release', StatusRequest, StatusResponse),
 };

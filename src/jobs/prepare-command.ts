@@ -131,5 +131,5 @@ async function renew(
   const why = await files.makeFromFolder(into, from, origin.until, next);
   if (why !== undefined) return why;
   await files.sync(into);
-  return files.readUsers(into);
+  return files.readUsers(from);
 }

@@ -1,4 +1,6 @@
 import { EtcdError } from '../../etcd/errors.ts';
+import { memberMethods } from '../../etcd/methods.ts';
+import { type VolumeReport, volumeReportFrom } from '../../lineage.ts';
 import {
   type CallOptions,
   type Endpoint,
@@ -17,13 +19,17 @@ export class EmbeddedEngine extends EtcdProtocol {
   /** The member hashes its keys itself. Members of Raftsman 0.1.0 cannot: their keys are read, like etcd's. */
   override async fingerprint(endpoint: Endpoint, revision = 0, options: CallOptions = {}): Promise<Fingerprint> {
     const own = await this.call([endpoint], options, (client, limits) =>
-      client.hashKeys(revision, limits).catch((error: unknown) => {
-        if (error instanceof EtcdError && error.code === 'ETCD_UNIMPLEMENTED') return undefined;
-        throw error;
-      }),
+      client.hashKeys(revision, limits).catch(ignoreUnknownCall),
     );
     if (own === undefined) return super.fingerprint(endpoint, revision, options);
     return { revision: own.revision, keys: own.keys, hash: own.hash };
+  }
+
+  async volume(endpoint: Endpoint, options: CallOptions = {}): Promise<VolumeReport | undefined> {
+    const answer = await this.call([endpoint], options, (client, limits) =>
+      client.call(memberMethods.volume, {}, limits).catch(ignoreUnknownCall),
+    );
+    return answer && volumeReportFrom(answer.report);
   }
 
   async openSnapshot(endpoints: readonly Endpoint[], { signal }: OpenSnapshotOptions = {}): Promise<OpenSnapshot> {
@@ -71,4 +77,10 @@ export class EmbeddedEngine extends EtcdProtocol {
       throw translate(error);
     }
   }
+}
+
+/** Members of an earlier release do not know every call. */
+function ignoreUnknownCall(error: unknown): undefined {
+  if (error instanceof EtcdError && error.code === 'ETCD_UNIMPLEMENTED') return undefined;
+  throw error;
 }

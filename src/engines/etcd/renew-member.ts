@@ -2,7 +2,7 @@
 import { constants, copyFile, open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { historyIn } from '../../archive/etcd/backend-facts.ts';
-import { Bolt, corrupt, type ReadAt } from '../../archive/etcd/bolt.ts';
+import { Bolt, corrupt, mostLeasePages, type ReadAt } from '../../archive/etcd/bolt.ts';
 import { readRecords, revisionBytes, type StoredRecord } from '../../archive/etcd/records.ts';
 import { readAt } from '../../archive/file.ts';
 import { restoredRevision } from '../../archive/restored-revision.ts';
@@ -75,15 +75,22 @@ export async function isShut(dataFolder: string): Promise<boolean> {
 
 /**
  * Changes of users and roles pass the alarm of a shut cluster. So members that end one after the other may differ in them, and each change
- * raises the auth revision.
+ * raises the auth revision. Versions, downgrades and checkpoints of leases pass it too. So do alarms and changes of members, but `makeMember`
+ * replaces those.
  */
 export async function readUsers(dataFolder: string): Promise<Omit<BegunWith, 'lineage'>> {
   await using file = await open(databaseIn(dataFolder));
-  const auth = await (await Bolt.open((position, length) => readAt(file, position, length))).bucket('auth');
+  const bolt = await Bolt.open((position, length) => readAt(file, position, length));
+  let rest = 0;
+  for (const name of ['cluster', 'lease'])
+    for await (const [key, value] of (await bolt.bucket(name))?.entries(mostLeasePages) ?? [])
+      rest = crc32(value, crc32(key, rest));
+  const auth = await bolt.bucket('auth');
   const revision = await auth?.get('authRevision');
   return {
     authRevision: revision === undefined ? 0 : Number(Buffer.from(revision).readBigUInt64BE()),
     usersOn: (await auth?.get('authEnabled'))?.[0] === 1,
+    rest,
   };
 }
 

@@ -25,6 +25,11 @@ export interface HashKeysResponse {
   hash: string;
 }
 
+export interface VolumeResponse {
+  /** What the member's volume holds, as JSON: a VolumeReport of src/lineage.ts. */
+  report: string;
+}
+
 function createBaseHashKeysRequest(): HashKeysRequest {
   return { revision: 0 };
 }
@@ -135,6 +140,52 @@ export const HashKeysResponse: MessageFns<HashKeysResponse> = {
             }
 
             message.hash = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseVolumeResponse(): VolumeResponse {
+  return { report: "" };
+}
+
+export const VolumeResponse: MessageFns<VolumeResponse> = {
+  encode(message: VolumeResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.report !== "") {
+      writer.uint32(10).string(message.report);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): VolumeResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVolumeResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.report = reader.string();
             continue;
           }
         }

@@ -13,6 +13,7 @@ import { memberMethods, methods } from '../../etcd/methods.ts';
 import { type Route, unary } from '../../etcd/routes.ts';
 import { serverStreaming } from '../../etcd/server-streaming.ts';
 import { status } from '../../etcd/status.ts';
+import type { VolumeReport } from '../../lineage.ts';
 import type { Snapshot } from '../../mvcc/types.ts';
 import { asMemberId, type MemberId } from '../../raft/types.ts';
 import { version as raftsmanVersion } from '../../version.ts';
@@ -40,6 +41,8 @@ export interface MaintenanceServiceParts extends CheckedParts {
   readonly driver: MemberDriver;
   readonly membership: Membership;
   readonly quota: Quota;
+  /** Absent: the member has no volume. */
+  readonly measureVolume?: () => Promise<VolumeReport>;
 }
 
 const alarmOf = ({ type, memberId }: ActiveAlarm): AlarmMember => ({
@@ -178,6 +181,11 @@ export function maintenanceRoutes(parts: MaintenanceServiceParts): readonly Rout
       expectVoter();
       expectRoot(caller);
       return { header: header(), ...(await keyValues.hashKeys(revision)) };
+    }),
+
+    unary(memberMethods.volume, async (_, caller) => {
+      expectRoot(caller);
+      return { report: JSON.stringify((await parts.measureVolume?.()) ?? {}) };
     }),
 
     serverStreaming(methods.snapshot, async (_, send, call) => {

@@ -14,13 +14,13 @@ import { LeaseService } from './lease/lease-service.ts';
 import { electionRoutes } from './locks/election-service.ts';
 import { LocalClient } from './locks/local-client.ts';
 import { lockRoutes } from './locks/lock-service.ts';
-import { maintenanceRoutes } from './maintenance-service.ts';
+import { type MaintenanceServiceParts, maintenanceRoutes } from './maintenance-service.ts';
 import type { Membership } from './membership.ts';
 import type { Quota } from './quota.ts';
 import { Auth, type AuthOptions } from './users/user-authentication.ts';
 import { Watches } from './watch/watch-service.ts';
 
-export interface ServiceParts {
+export interface ServiceParts extends Pick<MaintenanceServiceParts, 'measureVolume'> {
   readonly keyValues: KeyValues;
   readonly driver: MemberDriver;
   readonly membership: Membership;

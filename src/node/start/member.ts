@@ -8,6 +8,7 @@ import { type MemberId, RaftError } from '../../raft/types.ts';
 import { diskRoom, realDisk } from '../../storage/disk.ts';
 import { deleteExpired } from '../../storage/settle-data.ts';
 import { ValueFile } from '../../storage/value-file.ts';
+import { measureVolume, realMeter } from '../../storage/volume-report.ts';
 import { NodeError } from '../flags/node-error.ts';
 import { type NodeOptions, requestTimeoutOf } from '../flags/node-options.ts';
 import { openTokens, type TokenKind } from '../flags/token-options.ts';
@@ -209,6 +210,7 @@ export class RunningMember {
       requestTimeoutMs: requestTimeoutOf(options.electionMs),
       membership: this.#membership,
       quota: this.#quota,
+      measureVolume: () => measureVolume(startOrderOf(options).folders, realDisk, realMeter),
       auth: {
         token: tokens,
         bcryptCost: options.bcryptCost,
