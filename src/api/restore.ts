@@ -27,7 +27,12 @@ const moment = Type.Object(
     time: Type.Optional(time('Restore the newest revision that was certainly reached by this time.')),
     before: Type.Optional(
       Type.Object(
-        { deletionOf: text('The key. Its newest deletion counts.', 4096) },
+        {
+          deletionOf: text(
+            'The key. Its newest deletion counts. For an object of Kubernetes, the deletion begins when it becomes Terminating.',
+            4096,
+          ),
+        },
         { description: 'Restore the data as they were right before a key was deleted.' },
       ),
     ),

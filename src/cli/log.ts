@@ -1,10 +1,11 @@
 /** `raftsman archive log`: lists the changes in an archive, or in a running cluster, since the last compaction. */
 import { type RevisionTimes, reachedAt } from '../archive/revision-times.ts';
-import { inTurns } from '../engines/digest/digest-file.ts';
+import { type DigestedRecord, inTurns } from '../engines/digest/digest-file.ts';
+import { type Deletion, describeUnreadable, KeyDeletions } from '../engines/key-deletions.ts';
 import type { OnChange, StateHistory } from '../engines/state-history.ts';
 import type { Bound, LogCommand } from './archive-flags.ts';
-import { ChangeTable, changeJson, type ListedChange } from './change-lines.ts';
-import { openLogSource } from './log-source.ts';
+import { ChangeTable, changeJson, keyText, type ListedChange } from './change-lines.ts';
+import { type LogSource, openLogSource } from './log-source.ts';
 import type { Terminal } from './terminal.ts';
 
 /** How many characters are written at once. */
@@ -13,7 +14,7 @@ const blockLength = 64 * 1024;
 export async function log(command: LogCommand, io: Terminal, signal: AbortSignal): Promise<void> {
   const source = await openLogSource(command, io, signal);
   try {
-    const { history, times, wayBack } = source;
+    const { history, times } = source;
     const { oldest, newest } = history;
     const span = spanOf(command, history, times);
     if (span.isShort)
@@ -23,17 +24,22 @@ export async function log(command: LogCommand, io: Terminal, signal: AbortSignal
     // Looks at all changes twice: the record of a deletion does not tell the version of the key, and the widths of the columns depend on all.
     const deleted = new Map<string, number | undefined>();
     let longestKey = 0;
+    let lastKey = '';
     await read((buffer, record, revision, isDeletion) => {
       if (!listed(buffer, record, revision, isDeletion)) return;
+      lastKey = buffer.toString('latin1', record.keyAt, record.keyEnd);
       longestKey = Math.max(longestKey, record.keyEnd - record.keyAt);
-      if (isDeletion) deleted.set(buffer.toString('latin1', record.keyAt, record.keyEnd), undefined);
+      if (isDeletion) deleted.set(lastKey, undefined);
     });
 
     let block = command.json ? `{"oldestRevision":${oldest},"newestRevision":${newest},"changes":[` : '';
     const table = new ChangeTable(longestKey, newest);
     const timeOf = timing(times);
     let last: number | undefined;
-    await read((buffer, record, revision, isDeletion) => {
+    const key = Buffer.from(lastKey, 'latin1');
+    const deletions = new KeyDeletions(key, oldest);
+    await read((buffer, record, revision, isDeletion, readValue) => {
+      deletions.note(buffer, record, revision, isDeletion, readValue);
       const isListed = listed(buffer, record, revision, isDeletion);
       const name = deleted.size === 0 ? '' : buffer.toString('latin1', record.keyAt, record.keyEnd);
       const before = deleted.get(name);
@@ -57,11 +63,28 @@ export async function log(command: LogCommand, io: Terminal, signal: AbortSignal
     });
     if (command.json) block += '\n]}\n';
     else if (last === undefined) block += `no such change from revision ${span.from} to ${span.to}\n`;
-    else if (last > oldest) block += `To restore what was there before the last change: ${wayBack(last - 1)}\n`;
+    else block += adviseWayBack(source, keyText(key), last, deletions.all);
     io.stdout(block);
   } finally {
     await source.close();
   }
+}
+
+/** The last lines. If the last change, at revision `last`, is a step of a deletion by Kubernetes, the way leads before its first step. */
+function adviseWayBack(
+  { history, wayBack }: LogSource,
+  key: string,
+  last: number,
+  deletions: readonly Deletion[],
+): string {
+  const deletion = deletions.find(({ began, ended = last }) => began <= last && last <= ended);
+  const { began = last, unreadable } = deletion ?? {};
+  if (began <= history.oldest)
+    return `Kubernetes had begun to delete ${key} by revision ${began}. What was there before is compacted: an older archive may have it\n`;
+  if (began < last)
+    return `Kubernetes began to delete ${key} at revision ${began}. To restore what was there before: ${wayBack(began - 1)}\n`;
+  const doubt = unreadable === undefined ? '' : `Note: ${describeUnreadable(key, unreadable)}\n`;
+  return `${doubt}To restore what was there before the last change: ${wayBack(last - 1)}\n`;
 }
 
 interface Span {
@@ -86,7 +109,9 @@ function spanOf({ since, until }: LogCommand, { oldest, newest }: StateHistory, 
   };
 }
 
-function listedBy({ prefix, what }: LogCommand, { from, to }: Span): (...change: Parameters<OnChange>) => boolean {
+type IsListed = (buffer: Buffer, record: DigestedRecord, revision: number, isDeletion: boolean) => boolean;
+
+function listedBy({ prefix, what }: LogCommand, { from, to }: Span): IsListed {
   const beginning = Buffer.from(prefix);
   const [puts, deletions] = [what.includes('put'), what.includes('delete')];
   return (buffer, { keyAt, keyEnd }, revision, isDeletion) =>

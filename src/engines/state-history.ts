@@ -7,8 +7,14 @@ import type { DigestedRecord, DigestOptions } from './digest/digest-file.ts';
 import type { Positions } from './digest/positions.ts';
 import type { Fingerprint } from './engine.ts';
 
-/** One change. Buffer and record are valid until the call returns. Only the key is certain to be in the buffer. */
-export type OnChange = (buffer: Buffer, record: DigestedRecord, revision: number, isDeletion: boolean) => void;
+/** One change. Buffer, record and value are valid until the call returns. Only the key is certain to be in the buffer. */
+export type OnChange = (
+  buffer: Buffer,
+  record: DigestedRecord,
+  revision: number,
+  isDeletion: boolean,
+  readValue: () => Buffer,
+) => void;
 
 export interface StateHistory extends History {
   /** Calls back for each change since the last compaction, and before that for the last change of each key. Yields now and then. */

@@ -3,6 +3,7 @@ import { expectRevision } from '../archive/moment.ts';
 import { type RevisionTimes, reachedAt } from '../archive/revision-times.ts';
 import { ArchiveError } from '../archive/types.ts';
 import { type DigestOptions, inTurns } from '../engines/digest/digest-file.ts';
+import { type Deletion, describeUnreadable, KeyDeletions } from '../engines/key-deletions.ts';
 import type { StateHistory } from '../engines/state-history.ts';
 import { timeOf } from '../stores/parse-answers.ts';
 import type { Flags } from './job-flags.ts';
@@ -12,7 +13,8 @@ export type Moment =
   | { readonly kind: 'revision'; readonly revision: number }
   /** In milliseconds. */
   | { readonly kind: 'time'; readonly time: number }
-  | { readonly kind: 'beforeDeletion'; readonly key: string }
+  /** Deletions that began before the revision `notBefore` do not count. */
+  | { readonly kind: 'beforeDeletion'; readonly key: string; readonly notBefore?: number }
   | { readonly kind: 'last' };
 
 /** The flags have been checked: there is exactly one of them. */
@@ -37,7 +39,7 @@ export async function factsAt(
   moment: Moment,
   options: DigestOptions,
 ): Promise<MomentFacts> {
-  const { revision, note } = await findRevision(history, times, moment, options.signal);
+  const { revision, notes = [] } = await findRevision(history, times, moment, options.signal);
   expectRevision(revision, history);
   const live = history.places();
   const fingerprint = await history.fingerprint(revision, { ...options, live });
@@ -48,8 +50,13 @@ export async function factsAt(
     oldestRevision: history.oldest,
     newestRevision: history.newest,
     ...(reached === undefined ? {} : { reachedAt: new Date(reached.time).toISOString() }),
-    ...(note === undefined ? {} : { notes: [note] }),
+    ...(notes.length === 0 ? {} : { notes }),
   };
+}
+
+interface Found {
+  readonly revision: number;
+  readonly notes?: readonly string[];
 }
 
 async function findRevision(
@@ -57,7 +64,7 @@ async function findRevision(
   times: RevisionTimes,
   moment: Moment,
   signal: AbortSignal | undefined,
-): Promise<{ readonly revision: number; readonly note?: string }> {
+): Promise<Found> {
   switch (moment.kind) {
     case 'revision':
       return moment;
@@ -65,39 +72,63 @@ async function findRevision(
       return { revision: history.newest };
     case 'time':
       return { revision: revisionAt(times, moment.time) };
-    case 'beforeDeletion': {
-      const deletions = await deletionsOf(history, moment.key, signal);
-      const last = deletions.at(-1);
-      if (last === undefined) throw neverDeleted(moment.key, history);
-      const isOnly = deletions.length === 1;
-      return { revision: last - 1, ...(isOnly ? {} : { note: severalDeletions(moment.key, deletions) }) };
-    }
+    case 'beforeDeletion':
+      return findBeforeDeletion(history, moment, signal);
   }
 }
 
-/** The revisions at which the key was deleted, the newest last. */
-async function deletionsOf(history: StateHistory, name: string, signal: AbortSignal | undefined): Promise<number[]> {
-  const key = Buffer.from(name);
-  const found: number[] = [];
-  const reading = history.changes((buffer, { keyAt, keyEnd }, revision, isDeletion) => {
-    // Of the deletions until the last compaction, only some are left.
-    if (!isDeletion || revision <= history.oldest || keyEnd - keyAt !== key.length) return;
-    if (buffer.compare(key, 0, key.length, keyAt, keyEnd) === 0) found.push(revision);
-  });
-  await inTurns(reading, signal);
-  return found;
+async function findBeforeDeletion(
+  history: StateHistory,
+  { key, notBefore = 0 }: Extract<Moment, { kind: 'beforeDeletion' }>,
+  signal: AbortSignal | undefined,
+): Promise<Found> {
+  const { oldest, newest } = history;
+  const found = new KeyDeletions(Buffer.from(key), oldest);
+  await inTurns(history.changes(found.note), signal);
+  const name = JSON.stringify(key);
+  const deletions = found.all.filter(({ began }) => began >= notBefore);
+  const last = deletions.at(-1);
+  const doubts = [last?.unreadable, found.unreadable].flatMap((one) => (one ? [describeUnreadable(name, one)] : []));
+  if (last === undefined)
+    throw missing(
+      [`key ${name} was not deleted between revision ${oldest} and revision ${newest}`, ...doubts].join('; '),
+    );
+  const { began, ended, created } = last;
+  if (began <= oldest)
+    throw new CompactedDeletion(
+      `Kubernetes had begun to delete key ${name} by revision ${began}, and the revisions before ${oldest} are compacted`,
+      created ?? 0,
+    );
+  const end = ended === undefined ? 'has not finished' : `finished at revision ${ended}`;
+  const notes = [
+    ...(deletions.length > 1 ? [severalDeletions(name, deletions)] : []),
+    ...(began === ended ? [] : [`Kubernetes began to delete key ${name} at revision ${began}, and ${end}`]),
+    ...doubts,
+  ];
+  return { revision: began - 1, notes };
 }
 
-function neverDeleted(key: string, { oldest, newest }: StateHistory): ArchiveError {
-  return missing(
-    `key ${JSON.stringify(key)} was not deleted between revision ${oldest} and revision ${newest}. Check its name, or name a revision: raftsman archive log lists the changes`,
-  );
-}
-
-function severalDeletions(key: string, deletions: readonly number[]): string {
-  const named = deletions.slice(-mostNamed).join(', ');
+function severalDeletions(name: string, deletions: readonly Deletion[]): string {
+  const named = deletions.slice(-mostNamed).map(({ began }) => began);
   const more = deletions.length > mostNamed ? ` (the last ${mostNamed} of ${deletions.length})` : '';
-  return `key ${JSON.stringify(key)} was deleted at revisions ${named}${more}. The last deletion counts`;
+  return `key ${name} was deleted at revisions ${named.join(', ')}${more}. The last deletion counts`;
+}
+
+/** A history has the end of a deletion, and not the moment before it. */
+class CompactedDeletion extends ArchiveError {
+  /** The revision that created the deleted key. */
+  readonly created: number;
+
+  constructor(message: string, created: number) {
+    super('ARCHIVE_MOMENT_MISSING', message);
+    this.created = created;
+  }
+}
+
+/** The moment to look for in older histories after this refusal. They may have an earlier deletion of the key, which is not the one meant. */
+export function narrowMoment(moment: Moment, refusal: Error): Moment {
+  const isNarrowed = moment.kind === 'beforeDeletion' && refusal instanceof CompactedDeletion;
+  return isNarrowed ? { ...moment, notBefore: refusal.created } : moment;
 }
 
 export const missing = (message: string): ArchiveError => new ArchiveError('ARCHIVE_MOMENT_MISSING', message);

@@ -57,7 +57,8 @@ export const usage = `usage: raftsman job VERB [flags]        what the operator 
              --engine TYPE              with --prefix: the engine that the data are for (default Embedded)
              --revision N               the moment: this revision
              --time TIME                the moment: the newest revision that was certainly reached by this time (RFC 3339)
-             --before-deletion-of KEY   the moment: right before the newest deletion of this key
+             --before-deletion-of KEY   the moment: right before the newest deletion of this key. For an object of Kubernetes:
+                                        before it became Terminating
              --last                     the moment: the newest revision
              --times LIST               when revisions were reached, as the archive stores it
   fetch    write an archive to a file, and verify it on the way

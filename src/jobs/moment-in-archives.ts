@@ -8,7 +8,7 @@ import { joinTimes, type RevisionTime } from '../archive/revision-times.ts';
 import { ArchiveError, type ArchiveMeta } from '../archive/types.ts';
 import { stateForms } from '../engines/state-forms.ts';
 import { type Known, survey } from '../stores/survey-archives.ts';
-import { factsAt, type Moment, missing } from './find-moment.ts';
+import { factsAt, type Moment, missing, narrowMoment } from './find-moment.ts';
 import { verify, type Work } from './job-verbs.ts';
 import { isBad, mostRead, mostSeen, newestFirst } from './newest-archive.ts';
 import type { ArchiveResult } from './result.ts';
@@ -40,6 +40,7 @@ export async function momentInArchives(work: MomentWork, moment: Moment): Promis
   const [newest] = known;
   if (newest === undefined) throw missing(`${store.location} has no archive of ${prefix.slice(0, -1)}`);
   const refusals: string[] = [];
+  let wanted = moment;
   for (const { key } of inOrder(known, moment)) {
     const examine = async (state: FileHandle, meta: ArchiveMeta) => {
       const { engine: form, clusterId } = expectEngine(meta, engine);
@@ -49,13 +50,14 @@ export async function momentInArchives(work: MomentWork, moment: Moment): Promis
         [...known.filter((one) => one.clusterId === clusterId), ...timesIn(meta)],
         history.newest,
       );
-      return factsAt(history, times, moment, { folder: tmpdir(), signal });
+      return factsAt(history, times, wanted, { folder: tmpdir(), signal });
     };
     try {
       const result = await verify({ ...work, key, expected: { engine }, examine });
       return { ...result, notes: [...(result.notes ?? []), ...refusals] };
     } catch (error) {
       if (!isBad(error)) throw error;
+      wanted = narrowMoment(wanted, error);
       refusals.push(`${key}: ${error.message}`);
     }
   }

@@ -17,6 +17,7 @@ export const parsers: Readonly<Record<string, readonly string[]>> = {
   found: ['src/engines/verify-found.ts', 'src/engines/found/'],
   gateway: ['src/etcd/json.ts', 'src/etcd/json-values.ts'],
   http2: ['src/etcd/http2/'],
+  kubernetes: ['src/archive/kubernetes-value.ts'],
   products: ['src/archive/products/'],
   s3: [
     'src/stores/s3.ts',

@@ -52,20 +52,23 @@ export async function openEmbeddedHistory(file: FileHandle): Promise<StateHistor
   const state = { fd: file.fd, sizeBytes: (await file.stat()).size };
   const { compactRevision, revision: newest } = headerIn(file.fd).fields;
   const record = new StateRecord();
+  /** `at` and `position`: where the record begins in the buffer and in the file. */
+  const readValue = (at: number, position: number) =>
+    readWhole(state.fd, Buffer.allocUnsafe(record.valueEnd - record.valueAt), position + record.valueAt - at);
   return {
     oldest: Math.max(1, compactRevision),
     newest,
     changes: (onChange) =>
-      readRecords(state, record, (buffer) => onChange(buffer, record, record.modRevision, record.version === 0)),
+      readRecords(state, record, (buffer, at, position) =>
+        onChange(buffer, record, record.modRevision, record.version === 0, () => readValue(at, position)),
+      ),
     fingerprint: async (revision, options) => ({ revision, ...(await digestState(file, options, revision)) }),
     places: () => new Positions(state.sizeBytes, leastBytes),
     recordsHash: async (revision, live, signal) => {
       let crc = crc32c(0, Buffer.from('key'));
       const onRecord = (buffer: Buffer, at: number, position: number) => {
         if (!live.has(position)) return;
-        const value = Buffer.allocUnsafe(record.valueEnd - record.valueAt);
-        readWhole(state.fd, value, position + record.valueAt - at);
-        for (const part of asInEtcd(record, buffer, value)) crc = crc32c(crc, part);
+        for (const part of asInEtcd(record, buffer, readValue(at, position))) crc = crc32c(crc, part);
       };
       await inTurns(readRecords(state, record, onRecord, revision), signal);
       return crc;

@@ -29,7 +29,7 @@ export async function openEtcdHistory(file: FileHandle): Promise<StateHistory> {
         // Only raises the revision.
         if (length === 0) return;
         record.read(page, from, length);
-        onChange(page, record, revision, isTombstone);
+        onChange(page, record, revision, isTombstone, () => page.subarray(record.valueAt, record.valueEnd));
       }),
     fingerprint: async (revision, options) => ({
       revision,

@@ -233,7 +233,8 @@ spec:
                             - deletionOf
                           properties:
                             deletionOf:
-                              description: The key. Its newest deletion counts.
+                              description: The key. Its newest deletion counts. For an object of Kubernetes, the deletion begins when it becomes
+                                Terminating.
                               type: string
                               maxLength: 4096
                         last:

@@ -1,0 +1,73 @@
+/**
+ * Finds the deletions of one key in a history. Kubernetes deletes a namespace in steps: it marks the object, deletes all that is in it, and
+ * deletes its key last. So a deletion begins with the first value that has a `deletionTimestamp`.
+ */
+import { classifyValue } from '../archive/kubernetes-value.ts';
+import type { OnChange } from './state-history.ts';
+
+export interface Deletion {
+  /** The revision of its first change. The moment before the deletion is one less. If that is compacted, it may have begun earlier. */
+  readonly began: number;
+  /** The revision that deleted the key. Undefined while the object is still `Terminating`. */
+  readonly ended: number | undefined;
+  /** The revision that created the key. Undefined if its value is compacted. */
+  readonly created: number | undefined;
+  /** The last value, if it cannot be read. Then the deletion may have begun earlier. */
+  readonly unreadable: UnreadableValue | undefined;
+}
+
+export interface UnreadableValue {
+  readonly form: 'encrypted' | 'CBOR';
+  readonly revision: number;
+}
+
+export class KeyDeletions {
+  readonly #key: Buffer;
+  readonly #oldest: number;
+  readonly #ended: Deletion[] = [];
+  #created: number | undefined;
+  #markedAt: number | undefined;
+  #unreadable: UnreadableValue | undefined;
+
+  /** `oldest`: the revision of the history's last compaction. */
+  constructor(key: Buffer, oldest: number) {
+    this.#key = key;
+    this.#oldest = oldest;
+  }
+
+  /** Takes all changes of the history, in their order. */
+  readonly note: OnChange = (buffer, { keyAt, keyEnd, version, createRevision }, revision, isDeletion, readValue) => {
+    const key = this.#key;
+    if (keyEnd - keyAt !== key.length || buffer.compare(key, 0, key.length, keyAt, keyEnd) !== 0) return;
+    if (isDeletion) {
+      // Of the deletions until the last compaction, only some are left.
+      if (revision > this.#oldest) this.#ended.push(this.#describe(this.#markedAt ?? revision, revision));
+      this.#created = this.#markedAt = this.#unreadable = undefined;
+      return;
+    }
+    const state = classifyValue(readValue());
+    this.#created = createRevision;
+    this.#markedAt = state === 'terminating' ? (this.#markedAt ?? revision) : undefined;
+    // Kubernetes creates no object with a `deletionTimestamp`, so a first version needs no reading.
+    const isInDoubt = (state === 'encrypted' || state === 'CBOR') && version > 1;
+    this.#unreadable = isInDoubt ? { form: state, revision } : undefined;
+  };
+
+  /** The newest last. That one may not have ended. */
+  get all(): readonly Deletion[] {
+    return this.#markedAt === undefined ? this.#ended : [...this.#ended, this.#describe(this.#markedAt, undefined)];
+  }
+
+  /** The present value of the key, if it cannot be read. Its object may be `Terminating`. */
+  get unreadable(): UnreadableValue | undefined {
+    return this.#unreadable;
+  }
+
+  #describe(began: number, ended: number | undefined): Deletion {
+    return { began, ended, created: this.#created, unreadable: this.#unreadable };
+  }
+}
+
+/** One sentence for people, without its full stop. */
+export const describeUnreadable = (key: string, { form, revision }: UnreadableValue): string =>
+  `the value of key ${key} at revision ${revision} is ${form}, so it is not known whether Kubernetes had begun to delete the object by then`;
