@@ -29,9 +29,9 @@ export class Clients {
       this.#acknowledged.add(through.data);
   }
 
-  /** Over a connection that is open already, so also while no member is ready. */
+  /** Over a connection that is open already. etcd changes users and roles also while the alarm keeps clients out. */
   addRole(): void {
     const { members } = this.#world;
-    for (const leader of members.leaders()) members.commit(leader, changingUsers(leader.data.engine));
+    for (const leader of members.leaders()) if (leader.data.engine === 'Etcd' || !leader.data.state.isShut) members.commit(leader, changingUsers());
   }
 }

@@ -180,8 +180,10 @@ export class Kubelets {
       set({ running: { startedAt } }, { restartCount: starts++ });
       const { code: exitCode, message } = await this.#execute(sandbox, life, command);
       const terminated = { exitCode, message, startedAt, finishedAt: time.stamp() };
-      if (message)
-        story.sayOnce(`    ${pod.metadata.name} ${name} ends with ${exitCode}: ${message.trim().slice(0, 240)}`);
+      // The report of a volume differs each time.
+const words = message?.trim().split('\n').at(-1);
+if (words && !words.startsWith('VOLUME'))
+        story.sayOnce(`    ${pod.metadata.name} ${name} ends with ${exitCode}: ${words.slice(0, 300)}`);
       if (isInit && exitCode === 0) return set({ terminated });
       set({ waiting: { reason: 'CrashLoopBackOff' } }, { lastState: { terminated } });
       if (time.monotonic() - began > 2 * LONGEST_PAUSE_MS) pauseMs = 0;

@@ -27,8 +27,11 @@ export class Volume {
   }
 
   get freeBytes(): number {
-    const used = this.files().reduce((sum, [, file]) => sum + sizeOf(file), this.foreignBytes);
-    return Math.max(0, this.capacityBytes - used);
+    return Math.max(0, this.capacityBytes - this.foreignBytes - this.usedBytes(dataFolder));
+  }
+
+  usedBytes(path: string): number {
+    return this.files(path).reduce((sum, [, file]) => sum + sizeOf(file), 0);
   }
 
   /** All files at or below a path, with their paths. */

@@ -131,13 +131,13 @@ export function openModelEngine(
     return state;
   }
 
-  function changeUsers({ state, commit }: Agreed, change: Partial<Users>): void {
-    if (!isEtcd) expectNotShut(state);
-    commit(changingUsers(type, change));
-  }
+  const changeUsers = ({ commit }: Agreed, change: Partial<Users>): void => commit(changingUsers(change));
 
   const users: EngineUsers = {
-    greet: (endpoints, options) => askOne(endpoints[0]!, options, ({ data }) => expectNotShut(data.state)),
+    greet: (endpoints, options) => askOne(endpoints[0]!, options, () => {}),
+names: (endpoints, options) => askAll(endpoints, options, ({ state }) => state.users.names),
+isRootPassword: (endpoints, password, options) => askAll(endpoints, options, ({ state }) => state.users.rootPassword === password),
+setRootPassword: (endpoints, rootPassword, options) => askAll(endpoints, options, (agreed) => changeUsers(agreed, { rootPassword })),
     areOn: (endpoints, options) => askAll(endpoints, options, ({ state }) => state.users.areOn),
     has: (endpoints, name, options) => askAll(endpoints, options, ({ state }) => state.users.names.includes(name)),
     turnOn: (endpoints, { name, rootPassword }, options) =>
@@ -151,7 +151,7 @@ export function openModelEngine(
       askAll(endpoints, options, (agreed) => {
         const { users: had } = agreed.state;
         expect(rootPassword === undefined || rootPassword === had.rootPassword, 'ENGINE_FORBIDDEN');
-        // etcd also counts a grant that the user has already.
+        
         if (!had.names.includes(name)) changeUsers(agreed, { names: [...had.names, name] });
       }),
     rolesOf: () => Promise.reject(ground.story.lack('rolesOf')),
@@ -234,7 +234,8 @@ export function openModelEngine(
         const revision = asked ?? member.data.state.revision;
         return fingerprintOf(atRevision(member, revision), revision);
       }),
-    downgrade: () => Promise.reject(ground.story.lack('downgrade')),
+    ...(!isEtcd && { volume: async (endpoint, options) => askOne(endpoint, options, (member) => member.measureVolume?.()) }),
+downgrade: () => Promise.reject(ground.story.lack('downgrade')),
     openSnapshot: () => Promise.reject(ground.story.lack('openSnapshot')),
     close() {},
   };

@@ -1,5 +1,5 @@
 /** What `raftsman job` does in Jobs, and the bucket with the archives. */
-import type { EngineType } from '../../../src/api/engine.ts';
+import type { Modelled } from '../kubernetes/volume.ts';
 import { profileOf } from '../../../src/engines/register.ts';
 import { type ArchiveResult, exitStatus, type Outcome } from '../../../src/jobs/result.ts';
 import type { Ground } from '../ground.ts';
@@ -9,8 +9,7 @@ import type { MemberData } from './member-data.ts';
 import type { Members } from './members.ts';
 import { bytesInUse, fingerprintOf, hasRevision, type State } from './state.ts';
 
-export interface Archive {
-  readonly engine: EngineType;
+export interface Archive extends Modelled {
   readonly state: State;
   readonly result: ArchiveResult;
 }
@@ -38,7 +37,7 @@ export class Bucket {
 const passing = ['STORE_UNREACHABLE', 'ENGINE_UNAVAILABLE', 'ENOSPC'];
 
 /** How a verb of `raftsman job` ends after this error. */
-export function exitAfter(error: unknown): Exit {
+function exitAfter(error: unknown): Exit {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code === undefined) throw error;
   const permanent = !passing.includes(code);
@@ -74,7 +73,7 @@ export function jobPrograms({ time, story }: Ground, members: Members, bucket: B
       cluster: flagIn(command, 'cluster')!,
       users: { enabled: areOn, root: names },
     };
-    if (!archives.has(key)) archives.set(key, { engine, state, result });
+    if (!archives.has(key)) archives.set(key, { state, result, sizeBytes: result.sizeBytes });
     return archives.get(key)!.result;
   }
 

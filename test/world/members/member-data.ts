@@ -45,7 +45,7 @@ export class MemberData implements Modelled {
     this.fileBytes = bytesInUse(state);
   }
 
-  /** The data of a member of a new cluster. Its IDs follow from the token and the addresses. */
+  /** The data of a member of a new cluster of etcd. Its IDs follow from the token and the addresses. */
   static begin(engine: EngineType, { name, token, initialCluster }: Beginning, state = emptyState): MemberData {
     const members = initialCluster.split(',').map((each): Member => {
       const [name = '', url = ''] = each.split('=');
@@ -54,6 +54,11 @@ export class MemberData implements Modelled {
     const self = members.find((member) => member.name === name);
     if (!self) throw new Error(`${name} is none of the members ${initialCluster}`);
     return new MemberData(engine, idOf(members.map(({ id }) => id).join()), self.id, { ...state, members }, 1);
+  }
+
+  /** The data of a member that joins the cluster of `peer`. It knows only the members so far. */
+  static join(peer: MemberData, memberId: string): MemberData {
+    return new MemberData(peer.engine, peer.clusterId, memberId, { ...emptyState, members: peer.state.members }, 0);
   }
 
   get sizeBytes(): number {

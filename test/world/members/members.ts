@@ -4,10 +4,13 @@
  */
 import { quorumOf } from '../../../src/engines/engine.ts';
 import type { Ground } from '../ground.ts';
+import type { VolumeReport } from '../../../src/lineage.ts';
+import type { Process } from '../kubernetes/kubelets.ts';
+import { flagIn } from '../kubernetes/pod-spec.ts';
 import type { Machine } from '../kubernetes/machine.ts';
 import type { Write } from './history.ts';
 import type { MemberData } from './member-data.ts';
-import { type Change, changingMember, takesWrites, votersOf, writing } from './state.ts';
+import { type Change, changingMember, hasStarted, takesWrites, votersOf, writing } from './state.ts';
 
 export interface Running {
   readonly name: string;
@@ -15,7 +18,8 @@ export interface Running {
   readonly machine: Machine;
   readonly data: MemberData;
   readonly quotaBytes: number;
-  /** Ends its process. */
+  readonly measureVolume?: (() => Promise<VolumeReport>) | undefined;
+/** Ends its process. */
   readonly endAsRemoved: () => void;
   /** The member that it follows, or itself. */
   leader?: Running | undefined;
@@ -25,6 +29,7 @@ export interface Running {
 
 /** From the start of a process until it talks with the others. */
 const CONNECT_MS = 300;
+const DEFAULT_QUOTA_BYTES = 2 ** 31;
 
 export class Members {
   /** Called whenever leaders or data may have changed. */
@@ -60,7 +65,19 @@ export class Members {
     return leader !== undefined && data?.self?.isLearner === false && !data.state.isShut;
   }
 
-  start(member: Running): void {
+  /** The member that answers at this address for peers, if a process on this machine can reach it. */
+  findPeer(from: Machine, peerUrl: string): Running | undefined {
+    return this.all().find(({ name, machine }) => peerUrl.includes(`//${name}.`) && from.reaches(machine));
+  }
+
+  /** Runs a member with these data. Resolves when it learns that it was removed. */
+  serve(process: Pick<Process, 'pod' | 'ip' | 'machine' | 'args'>, data: MemberData, measureVolume?: Running['measureVolume']): Promise<void> {
+    const { pod: name, ip, machine } = process;
+    const quotaBytes = Number(flagIn(process, 'quota-backend-bytes') ?? DEFAULT_QUOTA_BYTES);
+    return new Promise((endAsRemoved) => this.#start({ name, ip, machine, data, quotaBytes, measureVolume, endAsRemoved }));
+  }
+
+  #start(member: Running): void {
     this.#running.set(member.ip, member);
     this.#connecting.add(member);
     this.#ground.time.after(CONNECT_MS, () => {
@@ -134,8 +151,8 @@ export class Members {
     if (data.self?.isLearner !== false || votes.length < quorumOf(voters.length)) return;
     if (!hasLed) data.append((state) => state, data.last.term + 1);
     for (const { name, data: own } of group) {
-      const isUnnamed = data.state.members.some((listed) => listed.id === own.memberId && listed.name === '');
-      if (isUnnamed) data.append(changingMember(own.memberId, { name }));
+      const isNew = data.state.members.some((listed) => listed.id === own.memberId && !hasStarted(listed));
+      if (isNew) data.append(changingMember(own.memberId, { name, clientUrls: [`http://${name}:2379`] }));
     }
     for (const member of group) {
       member.leader = candidate;

@@ -49,6 +49,10 @@ export const emptyState: State = {
 export const bytesInUse = ({ history, freedBytes }: State): number => EMPTY_BYTES + history.writtenBytes - freedBytes;
 export const takesWrites = ({ isShut, withoutSpace }: State): boolean => !isShut && withoutSpace.length === 0;
 export const votersOf = ({ members }: State): Member[] => members.filter(({ isLearner }) => !isLearner);
+export const memberAt = ({ members }: State, peerUrl: string): Member | undefined =>
+  members.find(({ peerUrls }) => peerUrls.includes(peerUrl));
+/** A member publishes its address for clients once it is part of a majority. */
+export const hasStarted = ({ clientUrls }: Member): boolean => clientUrls.length > 0;
 export const hasRevision = (state: State, revision: number): boolean =>
   state.compacted <= revision && revision <= state.revision;
 
@@ -64,13 +68,9 @@ export const writing =
     return { ...state, revision: revision + 1, history: append(history, revision + 1, write) };
   };
 
-/** etcd applies changes of users and roles also while the alarm keeps clients out. */
 export const changingUsers =
-  (engine: EngineType, change: Partial<Users> = {}): Change =>
-  (state) =>
-    state.isShut && engine !== 'Etcd'
-      ? state
-      : { ...state, users: { ...state.users, ...change, revision: state.users.revision + 1 } };
+  (change: Partial<Users> = {}): Change =>
+  (state) => ({ ...state, users: { ...state.users, ...change, revision: state.users.revision + 1 } });
 
 export const compacting =
   (revision: number): Change =>
