@@ -1,6 +1,6 @@
 /** The clients of the cluster. They reach each member that is ready, also on a machine that is cut off. */
 import type { Acknowledged } from './checks/acknowledged.ts';
-import { changingUsers } from './members/state.ts';
+
 import { SECOND } from './time.ts';
 import type { World } from './world.ts';
 
@@ -29,9 +29,9 @@ export class Clients {
       this.#acknowledged.add(through.data);
   }
 
-  /** Over a connection that is open already. etcd changes users and roles also while the alarm keeps clients out. */
+  /** Over a connection that is open already, so also while no member is ready. */
   addRole(): void {
     const { members } = this.#world;
-    for (const leader of members.leaders()) if (leader.data.engine === 'Etcd' || !leader.data.state.isShut) members.commit(leader, changingUsers());
+    for (const leader of members.leaders()) members.addRole(leader);
   }
 }

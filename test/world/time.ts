@@ -55,6 +55,19 @@ export class Time implements Clock {
     this.#elapsed = until;
   }
 
+  /** Lets time pass until the promise has settled. */
+  async runUntil<T>(promise: Promise<T>): Promise<T> {
+    let isSettled = false;
+    const settle = (): void => {
+      isSettled = true;
+    };
+    promise.then(settle, settle);
+    await this.run(0);
+    if (!isSettled) await this.run(HOUR, () => isSettled);
+    if (!isSettled) throw new Error('the promise has not settled within a virtual hour');
+    return promise;
+  }
+
   #push(timer: Timer): void {
     const heap = this.#heap;
     let at = heap.length;

@@ -73,7 +73,7 @@ export class ApiServer {
   patch<T extends KubeObject>(type: ResourceType<T>, name: string, patch: object, subresource?: string): Live<T> {
     const [there, sent] = [this.get(type, name), copyOf(patch)];
     const patched = Array.isArray(sent) ? applyJsonPatch(there, sent as JsonPatch) : merge(there, sent);
-    if (!patched) throw refusal(422, 'Invalid');
+    if (!patched || (patched as unknown as Stored).metadata.uid !== there.metadata.uid) throw refusal(422, 'Invalid');
     return this.#update(there, patched as unknown as Stored, subresource) as Live<T>;
   }
 

@@ -1,4 +1,4 @@
-/** The members of the model, as the operator calls them. `engine-facts.ts` holds each of its facts against both real engines. */
+/** The members of the model, as the operator calls them. `engine-facts.peers.test.ts` holds each of its facts against both real engines. */
 import type { EngineType } from '../../../src/api/engine.ts';
 import {
   type CallOptions,

@@ -10,7 +10,7 @@ import { flagIn } from '../kubernetes/pod-spec.ts';
 import type { Machine } from '../kubernetes/machine.ts';
 import type { Write } from './history.ts';
 import type { MemberData } from './member-data.ts';
-import { type Change, changingMember, hasStarted, takesWrites, votersOf, writing } from './state.ts';
+import { type Change, changingMember, changingUsers, hasStarted, takesWrites, votersOf, writing } from './state.ts';
 
 export interface Running {
   readonly name: string;
@@ -113,6 +113,13 @@ export class Members {
     leader.data.append(writing(write, users.revision));
     for (const member of this.groupOf(leader)) member.data.follow(leader.data);
     return data.state.revision > revision;
+  }
+
+  /** etcd changes users and roles also while the alarm keeps clients out. */
+  addRole({ leader, data }: Running): boolean {
+    if (!leader || (data.state.isShut && data.engine !== 'Etcd')) return false;
+    this.commit(leader, changingUsers());
+    return true;
   }
 
   moveLeader(from: Running, to: Running): void {
