@@ -185,7 +185,12 @@ const facts: readonly Fact[] = [
     },
     [30, 5, 5, undefined],
   ],
-  ['a pod without a node goes at once', pods, (it) => it.create({ spec: podSpec }).then(() => it.delete().then(it.find)), undefined],
+  [
+    'a pod without a node goes at once',
+    pods,
+    (it) => it.create({ spec: podSpec }).then(() => it.delete().then(it.find)),
+    undefined,
+  ],
   [
     'an apply removes the fields that it has applied before, and keeps those of others',
     configMaps,

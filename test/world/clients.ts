@@ -1,6 +1,7 @@
 /** The clients of the cluster. They reach each member that is ready, also on a machine that is cut off. */
 import type { Acknowledged } from './checks/acknowledged.ts';
 
+import { recordKinds } from './records.ts';
 import { SECOND } from './time.ts';
 import type { World } from './world.ts';
 
@@ -12,11 +13,23 @@ export class Clients {
   constructor(world: World, acknowledged: Acknowledged) {
     this.#world = world;
     this.#acknowledged = acknowledged;
+    // Each write makes the operator reconcile. So clients write rarely, except when members come and go, or a record changes.
     const goOn = (): void => {
       this.write(100, false);
-      world.time.after(world.between(0, 6 * SECOND), goOn);
+      world.time.after(world.between(0, 60 * SECOND), goOn);
+    };
+    let isDue = false;
+    const writeSoon = (): void => {
+      if (isDue) return;
+      isDue = true;
+      world.time.after(world.between(0, 400), () => {
+        this.write(100, false);
+        isDue = false;
+      });
     };
     goOn();
+    world.members.listeners.push(writeSoon);
+    for (const kind of recordKinds) world.api.on(kind, writeSoon);
   }
 
   /** `replaces`: see `Write`. */

@@ -69,7 +69,12 @@ const facts: readonly Fact[] = [
   },
   {
     title: 'each write raises the revision of every member by one, and the proof of a write does not',
-    act: async ({ write, engine, all }) => [await engine.proveWrite(all), await write(1), await write(1), await write(1)],
+    act: async ({ write, engine, all }) => [
+      await engine.proveWrite(all),
+      await write(1),
+      await write(1),
+      await write(1),
+    ],
     ask: ({ engine, all }) => Promise.all(all.map(async (one) => (await engine.fingerprint(one)).revision)),
     answer: [4, 4, 4],
   },
@@ -124,13 +129,23 @@ const facts: readonly Fact[] = [
     },
     ask: async (cluster) => {
       const { engine, all } = cluster;
-      const calls = [engine.proveWrite(all), engine.compact(all, 4), engine.users!.greet(all), engine.users!.areOn(all)];
+      const calls = [
+        engine.proveWrite(all),
+        engine.compact(all, 4),
+        engine.users!.greet(all),
+        engine.users!.areOn(all),
+      ];
       const outcomes = await Promise.all([...calls, engine.defragment(all[2])].map(outcomeOf));
       return [await alarmsOf(cluster), await cluster.isReady(), await cluster.write(1), ...outcomes];
     },
     answer: [['Shut'], false, false, 'ENGINE_REFUSED', 'ENGINE_REFUSED', 'done', 'done', 'done'],
   },
-  { title: 'only etcd lets a client add a role meanwhile', ask: ({ addRole }) => addRole(), answer: true, embedded: false },
+  {
+    title: 'only etcd lets a client add a role meanwhile',
+    ask: ({ addRole }) => addRole(),
+    answer: true,
+    embedded: false,
+  },
   {
     title: 'a write above the quota is refused, and then every write is',
     act: async ({ engine, all, write }) => [await engine.open(all), await write(QUOTA_BYTES)],
@@ -187,7 +202,8 @@ const facts: readonly Fact[] = [
   },
 ];
 
-const answerOf = (fact: Fact, type: EngineType) => (type === 'Embedded' && 'embedded' in fact ? fact.embedded : fact.answer);
+const answerOf = (fact: Fact, type: EngineType) =>
+  type === 'Embedded' && 'embedded' in fact ? fact.embedded : fact.answer;
 
 function modelled(type: EngineType, ground: Ground): Cluster {
   const members = new Members(ground);

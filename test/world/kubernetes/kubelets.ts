@@ -181,8 +181,8 @@ export class Kubelets {
       const { code: exitCode, message } = await this.#execute(sandbox, life, command);
       const terminated = { exitCode, message, startedAt, finishedAt: time.stamp() };
       // The report of a volume differs each time.
-const words = message?.trim().split('\n').at(-1);
-if (words && !words.startsWith('VOLUME'))
+      const words = message?.trim().split('\n').at(-1);
+      if (words && !words.startsWith('VOLUME'))
         story.sayOnce(`    ${pod.metadata.name} ${name} ends with ${exitCode}: ${words.slice(0, 300)}`);
       if (isInit && exitCode === 0) return set({ terminated });
       set({ waiting: { reason: 'CrashLoopBackOff' } }, { lastState: { terminated } });

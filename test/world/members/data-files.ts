@@ -51,7 +51,9 @@ export class DataFiles {
     if (!data) return `${folder} has no log`;
     if (!data.state.isShut) return 'its member ended before the cluster was shut';
     const { compacted, revision } = data.state;
-    return hasRevision(data.state, until) ? data : `it has revisions ${compacted} to ${revision}, and ${until} is wanted`;
+    return hasRevision(data.state, until)
+      ? data
+      : `it has revisions ${compacted} to ${revision}, and ${until} is wanted`;
   }
 
   readonly readLogEnd = async (folder: string) => {

@@ -82,7 +82,8 @@ function memberFiles(files: DataFiles, { machine }: Process, options: NodeOption
       const isSurvivor = 'survivor' in origin;
       const file = options.restoreArchive;
       const archive = file === undefined ? undefined : (machine.volume.find(file) as Archive | undefined);
-      const source = from === undefined ? archive : isSurvivor ? files.getSurvivor(from) : files.getSource(from, until!);
+      const source =
+        from === undefined ? archive : isSurvivor ? files.getSurvivor(from) : files.getSource(from, until!);
       if (typeof source !== 'object') return source ?? 'there is no archive';
       const { state } = source;
       const raised = isSurvivor ? survivorRevision(revision, state.revision) : revision;
@@ -109,7 +110,11 @@ function peersOf({ machine, life }: Process, members: Members, joined: Joined): 
       if (self && (hasStarted(self) || !self.isLearner)) throw new RefusedError('it has taken part', 'started');
       if (!leader) throw new RefusedError('not known right now');
       if (!self) throw new RefusedError('it is not a member', 'unknown');
-      const identity = { clusterId: data.clusterId, memberId: asMemberId(self.id), genesis: { token: '', members: [] } };
+      const identity = {
+        clusterId: data.clusterId,
+        memberId: asMemberId(self.id),
+        genesis: { token: '', members: [] },
+      };
       joined.set(identity, MemberData.join(data, self.id));
       return identity;
     },

@@ -135,9 +135,11 @@ export function openModelEngine(
 
   const users: EngineUsers = {
     greet: (endpoints, options) => askOne(endpoints[0]!, options, () => {}),
-names: (endpoints, options) => askAll(endpoints, options, ({ state }) => state.users.names),
-isRootPassword: (endpoints, password, options) => askAll(endpoints, options, ({ state }) => state.users.rootPassword === password),
-setRootPassword: (endpoints, rootPassword, options) => askAll(endpoints, options, (agreed) => changeUsers(agreed, { rootPassword })),
+    names: (endpoints, options) => askAll(endpoints, options, ({ state }) => state.users.names),
+    isRootPassword: (endpoints, password, options) =>
+      askAll(endpoints, options, ({ state }) => state.users.rootPassword === password),
+    setRootPassword: (endpoints, rootPassword, options) =>
+      askAll(endpoints, options, (agreed) => changeUsers(agreed, { rootPassword })),
     areOn: (endpoints, options) => askAll(endpoints, options, ({ state }) => state.users.areOn),
     has: (endpoints, name, options) => askAll(endpoints, options, ({ state }) => state.users.names.includes(name)),
     turnOn: (endpoints, { name, rootPassword }, options) =>
@@ -151,7 +153,7 @@ setRootPassword: (endpoints, rootPassword, options) => askAll(endpoints, options
       askAll(endpoints, options, (agreed) => {
         const { users: had } = agreed.state;
         expect(rootPassword === undefined || rootPassword === had.rootPassword, 'ENGINE_FORBIDDEN');
-        
+
         if (!had.names.includes(name)) changeUsers(agreed, { names: [...had.names, name] });
       }),
     rolesOf: () => Promise.reject(ground.story.lack('rolesOf')),
@@ -234,8 +236,10 @@ setRootPassword: (endpoints, rootPassword, options) => askAll(endpoints, options
         const revision = asked ?? member.data.state.revision;
         return fingerprintOf(atRevision(member, revision), revision);
       }),
-    ...(!isEtcd && { volume: async (endpoint, options) => askOne(endpoint, options, (member) => member.measureVolume?.()) }),
-downgrade: () => Promise.reject(ground.story.lack('downgrade')),
+    ...(!isEtcd && {
+      volume: async (endpoint, options) => askOne(endpoint, options, (member) => member.measureVolume?.()),
+    }),
+    downgrade: () => Promise.reject(ground.story.lack('downgrade')),
     openSnapshot: () => Promise.reject(ground.story.lack('openSnapshot')),
     close() {},
   };

@@ -1,9 +1,10 @@
 /** What `raftsman job` does in Jobs, and the bucket with the archives. */
-import type { Modelled } from '../kubernetes/volume.ts';
+
 import { profileOf } from '../../../src/engines/register.ts';
 import { type ArchiveResult, exitStatus, type Outcome } from '../../../src/jobs/result.ts';
 import type { Ground } from '../ground.ts';
 import { type Command, type Exit, flagIn } from '../kubernetes/pod-spec.ts';
+import type { Modelled } from '../kubernetes/volume.ts';
 import { upTo } from './history.ts';
 import type { MemberData } from './member-data.ts';
 import type { Members } from './members.ts';

@@ -3,11 +3,11 @@
  * leader reaches has its whole log.
  */
 import { quorumOf } from '../../../src/engines/engine.ts';
-import type { Ground } from '../ground.ts';
 import type { VolumeReport } from '../../../src/lineage.ts';
+import type { Ground } from '../ground.ts';
 import type { Process } from '../kubernetes/kubelets.ts';
-import { flagIn } from '../kubernetes/pod-spec.ts';
 import type { Machine } from '../kubernetes/machine.ts';
+import { flagIn } from '../kubernetes/pod-spec.ts';
 import type { Write } from './history.ts';
 import type { MemberData } from './member-data.ts';
 import { type Change, changingMember, changingUsers, hasStarted, takesWrites, votersOf, writing } from './state.ts';
@@ -19,7 +19,7 @@ export interface Running {
   readonly data: MemberData;
   readonly quotaBytes: number;
   readonly measureVolume?: (() => Promise<VolumeReport>) | undefined;
-/** Ends its process. */
+  /** Ends its process. */
   readonly endAsRemoved: () => void;
   /** The member that it follows, or itself. */
   leader?: Running | undefined;
@@ -71,10 +71,16 @@ export class Members {
   }
 
   /** Runs a member with these data. Resolves when it learns that it was removed. */
-  serve(process: Pick<Process, 'pod' | 'ip' | 'machine' | 'args'>, data: MemberData, measureVolume?: Running['measureVolume']): Promise<void> {
+  serve(
+    process: Pick<Process, 'pod' | 'ip' | 'machine' | 'args'>,
+    data: MemberData,
+    measureVolume?: Running['measureVolume'],
+  ): Promise<void> {
     const { pod: name, ip, machine } = process;
     const quotaBytes = Number(flagIn(process, 'quota-backend-bytes') ?? DEFAULT_QUOTA_BYTES);
-    return new Promise((endAsRemoved) => this.#start({ name, ip, machine, data, quotaBytes, measureVolume, endAsRemoved }));
+    return new Promise((endAsRemoved) =>
+      this.#start({ name, ip, machine, data, quotaBytes, measureVolume, endAsRemoved }),
+    );
   }
 
   #start(member: Running): void {
