@@ -1,6 +1,6 @@
 import { heldIn } from './held.ts';
 import { exactJson, JsonFields, parseJson, uint64Limit } from './json.ts';
-import { decodeTimes, encodeTimes } from './revision-times.ts';
+import { decodeTimes, encodeTimes, thinTimes } from './revision-times.ts';
 import { ArchiveError, type ArchiveFacts, type ArchiveMeta, type ArchiveServer, type Suffrage } from './types.ts';
 
 /** HashiCorp's module for archives refuses a `meta.json` of 8192 bytes and more (NS-22), so we write none. */
@@ -13,8 +13,9 @@ const suffrages: readonly Suffrage[] = ['voter', 'nonvoter', 'staging'];
 /** Compact JSON and a newline (NS-14), the fields in HashiCorp's order. */
 export function encodeMeta(meta: ArchiveMeta, limit = metaLimit): Uint8Array {
   const { raftsman, times = [] } = meta;
-  if (raftsman !== undefined && times.length > 0) {
-    const whole = encoded(meta, { ...raftsman, times: encodeTimes(times) });
+  // If the samples do not all fit, fewer of them do.
+  for (let most = times.length; raftsman !== undefined && most > 0; most = most < 5 ? 0 : Math.floor(most * 0.8)) {
+    const whole = encoded(meta, { ...raftsman, times: encodeTimes(thinTimes(times, most)) });
     if (whole.length < limit) return whole;
   }
   const bytes = encoded(meta, raftsman);

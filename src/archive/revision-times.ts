@@ -16,6 +16,42 @@ export type RevisionTimes = readonly RevisionTime[];
 export const reachedAt = (times: RevisionTimes, time: number): RevisionTime | undefined =>
   times.findLast((one) => one.time <= time);
 
+/** The first sample that has this revision or a later one. */
+export const firstSeen = (times: RevisionTimes, revision: number): RevisionTime | undefined =>
+  times.find((one) => one.revision >= revision);
+
+/** How long before a requested time the nearest sample may have been taken. */
+const NEAR_MS = 600_000;
+
+/** The samples around a time, and the revision that stands for it. That is undefined if much may have changed since the sample before. */
+export function resolveTime(times: RevisionTimes, time: number) {
+  const before = reachedAt(times, time);
+  const after = times.find((one) => one.time > time);
+  const isKnown = before !== undefined && (time - before.time <= NEAR_MS || before.revision === after?.revision);
+  return { before, after, revision: isKnown ? before.revision : undefined };
+}
+
+/**
+ * At most `most` samples, which must be 4 or more. The newest fill half of that. Of the others, samples are left out where the gap that
+ * results is small for their age. So the first and last sample of a long quiet time stay.
+ */
+export function thinTimes(times: RevisionTimes, most: number): RevisionTimes {
+  const exact = Math.floor(most / 2);
+  const newest = times.at(-1)?.time ?? 0;
+  let kept = times;
+  for (let share = 1 / 4096; kept.length > most; share *= 1.25) {
+    const all = kept;
+    let earlier = all[0]!;
+    kept = all.filter((one, at) => {
+      const isNeeded =
+        at === 0 || at >= all.length - exact || all[at + 1]!.time - earlier.time > (newest - one.time + 1) * share;
+      if (isNeeded) earlier = one;
+      return isNeeded;
+    });
+  }
+  return kept;
+}
+
 /** Samples of one cluster, in any order, up to the revision `newest`. If two contradict each other, the lower one counts. */
 export function joinTimes(samples: readonly RevisionTime[], newest: number): RevisionTimes {
   let lowest = newest;

@@ -12,6 +12,7 @@ import { literal, progressPort } from '../engines/member-containers.ts';
 import { audience } from '../engines/products/product.ts';
 import type { Verb } from '../jobs/result.ts';
 import type { Manifest, OwnerReference } from '../kube/objects.ts';
+import { quantity } from '../kube/quantity.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import {
   certificatesAt,
@@ -34,8 +35,12 @@ const FOLDER = '/tmp';
 const LOGIN_TOKEN = 'login-token';
 /** Where a Job has the program of a server, and what unseals it. */
 const [PROGRAM, UNSEAL] = [`${FOLDER}/server`, '/unseal'];
+/** Where a Job has the volume of a member. */
+const ASIDE = '/member';
 /** A Job that hangs ends after this long; a whole archive of the largest embedded state takes minutes. */
 const JOB_DEADLINE_SECONDS = 3600;
+
+type Resources = NonNullable<PodTemplate['resources']>;
 
 export interface JobInput {
   readonly name: string;
@@ -59,7 +64,18 @@ export interface JobInput {
   readonly speaksWith?: AnyCluster;
   /** A server of Vault, Nomad or Consul that the Job starts. */
   readonly server?: JobServer;
+  /** For `moment`: earlier lineages to look in, too. */
+  readonly aside?: JobAside | undefined;
   readonly settings: PodSettings;
+}
+
+/** The data of earlier lineages on the volume of one member. */
+export interface JobAside {
+  /** The newest first. At least one. */
+  readonly lineages: readonly number[];
+  readonly claim: string;
+  /** The node of that member's pod: a volume can be mounted only there. */
+  readonly nodeName: string;
 }
 
 export interface JobServer {
@@ -71,7 +87,7 @@ export interface JobServer {
 }
 
 export function jobManifest(input: JobInput): Manifest {
-  const { verb, store, storeName, source, worksFor, speaksWith, server, settings } = input;
+  const { verb, store, storeName, source, worksFor, speaksWith, server, aside, settings } = input;
   const two = source && store && { source, target: store };
   const template = jobPods(
     settings,
@@ -93,6 +109,7 @@ export function jobManifest(input: JobInput): Manifest {
   const unseals = server?.unsealSecretName !== undefined;
   const notes = verb === 'note' || verb === 'try' || input.args.some((argument) => argument.startsWith('--note='));
   const writes = verb === 'save' || verb === 'copy' || verb === 'delete' || verb === 'check' || notes;
+  const resources = jobResources(server?.resources ?? template.resources, members);
   const container = furnished(
     {
       name: JOB_CONTAINER,
@@ -102,12 +119,13 @@ export function jobManifest(input: JobInput): Manifest {
       env: two ? twoEnvironments(two) : store ? storeEnvironment(store) : [],
       ports: [{ name: 'progress', containerPort: progressPort }],
       terminationMessagePolicy: 'File',
-      resources: jobResources(server?.resources ?? template.resources, members),
+      resources: aside ? withMemoryOfMember(resources, members) : resources,
       securityContext: containerSecurityContext,
       volumeMounts: [
         ...(hasFolder ? [] : [{ name: 'job-tmp', mountPath: FOLDER }]),
         ...(credentials?.volume ? [certificatesMount] : []),
         ...(unseals ? [{ name: 'job-unseal', mountPath: UNSEAL, readOnly: true }] : []),
+        ...(aside ? [{ name: 'job-aside', mountPath: ASIDE, readOnly: true }] : []),
         ...(two ? twoMounts(two) : store ? storeMounts(store, !writes) : []),
       ],
     },
@@ -123,6 +141,8 @@ export function jobManifest(input: JobInput): Manifest {
     ...(spread === undefined
       ? {}
       : { topologySpreadConstraints: spread.map((one) => ({ labelSelector: { matchLabels: ownLabels }, ...one })) }),
+    // The scheduler is left out: it would refuse a cordoned node, on which the member still runs.
+    ...(aside && { nodeName: aside.nodeName }),
     restartPolicy: 'Never',
     ...(server && { initContainers: [copyingProgram(server, container)] }),
     containers: [container],
@@ -130,6 +150,7 @@ export function jobManifest(input: JobInput): Manifest {
       ...(hasFolder ? [] : [{ name: 'job-tmp', emptyDir: {} }]),
       ...(credentials?.volume ? [credentials.volume] : []),
       ...(unseals ? [unsealVolume(server.unsealSecretName)] : []),
+      ...(aside ? [{ name: 'job-aside', persistentVolumeClaim: { claimName: aside.claim, readOnly: true } }] : []),
       ...(two ? twoVolumes(two) : store ? storeVolumes(store, !writes) : []),
       ...volumes,
     ],
@@ -139,6 +160,7 @@ export function jobManifest(input: JobInput): Manifest {
     verb,
     ...input.args,
     ...(credentials?.args ?? []),
+    ...(aside ? [`--aside=${aside.lineages.join()}`, `--volume=${ASIDE}`] : []),
     ...(server ? [`--program=${PROGRAM}`] : []),
     ...(unseals ? [`--unseal-dir=${UNSEAL}`] : []),
   ];
@@ -174,6 +196,14 @@ export function jobManifest(input: JobInput): Manifest {
       template: { metadata, spec: { ...pod, containers: [{ ...container, args }] } },
     },
   };
+}
+
+/** To read the data of an embedded member, a Job holds them in memory as the member does. So it has no lower limit than members have. */
+function withMemoryOfMember(own: Resources, members: Resources | undefined): Resources {
+  const { memory, ...others } = own.limits ?? {};
+  const wanted = members?.limits?.['memory'];
+  if (wanted === undefined) return { ...own, limits: others };
+  return (quantity(wanted) ?? 0) > (quantity(memory) ?? 0) ? { ...own, limits: { ...others, memory: wanted } } : own;
 }
 
 /** The Job runs the program itself, since it has to stop a Vault and start it again. */

@@ -1,6 +1,6 @@
 /** Finds the revision that a user means by a moment, in a state that has it in its history. */
-import { expectRevision } from '../archive/moment.ts';
-import { type RevisionTimes, reachedAt } from '../archive/revision-times.ts';
+import { expectRevision, type History } from '../archive/moment.ts';
+import { firstSeen, type RevisionTimes, resolveTime } from '../archive/revision-times.ts';
 import { ArchiveError } from '../archive/types.ts';
 import { type DigestOptions, inTurns } from '../engines/digest/digest-file.ts';
 import { type Deletion, describeUnreadable, KeyDeletions } from '../engines/key-deletions.ts';
@@ -17,49 +17,81 @@ export type Moment =
   | { readonly kind: 'beforeDeletion'; readonly key: string; readonly notBefore?: number }
   | { readonly kind: 'last' };
 
-/** The flags have been checked: there is exactly one of them. */
-export function momentFrom({ revision, time, 'before-deletion-of': key }: Flags): Moment {
+/** How far the clock of a user or of the operator may be ahead of this node's. */
+const SKEW_MS = 2_000;
+
+/** The flags have been checked: there is exactly one of them. Throws `ARCHIVE_MOMENT_MISSING` for a time in the future. */
+export function momentFrom({ revision, time: said, 'before-deletion-of': key }: Flags, now = Date.now()): Moment {
   if (revision !== undefined) return { kind: 'revision', revision: Number(revision) };
-  if (time !== undefined) return { kind: 'time', time: timeOf(time)!.getTime() };
-  return key === undefined ? { kind: 'last' } : { kind: 'beforeDeletion', key };
+  if (said === undefined) return key === undefined ? { kind: 'last' } : { kind: 'beforeDeletion', key };
+  const time = timeOf(said)!.getTime();
+  if (time > now + SKEW_MS)
+    throw missing(`${inUtc(time)} is in the future: it is ${inUtc(now)}. Check the time and its zone`);
+  return { kind: 'time', time };
 }
 
 /** The data at the moment, as the result of a Job tells them. */
 export type MomentFacts = Omit<MomentResult, 'key'>;
 
-/** How long before a requested time the nearest known revision may have been reached. */
-const NEAR_MS = 600_000;
 /** The most revisions that a message names. */
 const mostNamed = 5;
+/** The operator asks members every 3 seconds, and rounds times up. A result mentions a longer gap between samples. */
+const POLL_MS = 4_000;
 
-/** Throws `ARCHIVE_MOMENT_MISSING` if the history does not contain the moment. */
+export interface Found {
+  readonly revision: number;
+  readonly notes?: readonly string[];
+}
+
+/** Throws `ARCHIVE_MOMENT_MISSING` if the history of an archive does not contain the moment. */
 export async function factsAt(
   history: StateHistory,
   times: RevisionTimes,
   moment: Moment,
   options: DigestOptions,
 ): Promise<MomentFacts> {
-  const { revision, notes = [] } = await findRevision(history, times, moment, options.signal);
-  expectRevision(revision, history);
+  const found = await findRevision(history, times, moment, options.signal);
+  expectRevision(found.revision, history);
+  return collectFacts(history, times, found, options);
+}
+
+/** The history must contain the revision. */
+export async function collectFacts(
+  history: StateHistory,
+  times: RevisionTimes,
+  { revision, notes = [] }: Found,
+  options: DigestOptions,
+): Promise<MomentFacts> {
   const live = history.places();
   const fingerprint = await history.fingerprint(revision, { ...options, live });
-  const reached = times.find((one) => one.revision >= revision);
+  const reached = firstSeen(times, revision);
+  let newerChanges = 0;
+  const counting = history.changes((_buffer, _record, changedAt) => {
+    if (changedAt > revision) newerChanges++;
+  });
+  await inTurns(counting, options.signal);
   return {
     ...fingerprint,
     recordsHash: await history.recordsHash(revision, live, options.signal),
     oldestRevision: history.oldest,
     newestRevision: history.newest,
+    newerChanges,
     ...(reached === undefined ? {} : { reachedAt: new Date(reached.time).toISOString() }),
     ...(notes.length === 0 ? {} : { notes }),
   };
 }
 
-interface Found {
-  readonly revision: number;
-  readonly notes?: readonly string[];
+/** `revisions 8 to 12 (from … to …)`, with the times that can be restored, as far as samples tell them. */
+export function describeSpan({ oldest, newest }: History, times: RevisionTimes): string {
+  const within = times.filter(({ revision }) => oldest <= revision && revision <= newest);
+  const when = within.length === 0 ? '' : ` (from ${inUtc(within[0]!.time)} to ${inUtc(within.at(-1)!.time)})`;
+  return `${oldest === newest ? `only revision ${newest}` : `revisions ${oldest} to ${newest}`}${when}`;
 }
 
-async function findRevision(
+const inUtc = (time: number): string => new Date(time).toISOString().replace(/\.\d+Z$/, 'Z');
+
+/** The revision of a time or a number may be outside of the history. Throws `ARCHIVE_MOMENT_MISSING` if it is not known. */
+export async function findRevision(
   history: StateHistory,
   times: RevisionTimes,
   moment: Moment,
@@ -71,7 +103,7 @@ async function findRevision(
     case 'last':
       return { revision: history.newest };
     case 'time':
-      return { revision: revisionAt(times, moment.time) };
+      return findAtTime(times, moment.time);
     case 'beforeDeletion':
       return findBeforeDeletion(history, moment, signal);
   }
@@ -134,15 +166,18 @@ export function narrowMoment(moment: Moment, refusal: Error): Moment {
 export const missing = (message: string): ArchiveError => new ArchiveError('ARCHIVE_MOMENT_MISSING', message);
 
 /** The newest revision that was certainly reached at that time. Refuses if much may have changed between then and that time. */
-export function revisionAt(times: RevisionTimes, time: number): number {
-  const before = reachedAt(times, time);
-  const after = times.find((one) => one.time > time);
-  const isNear = before !== undefined && time - before.time <= NEAR_MS;
-  if (before !== undefined && (isNear || before.revision === after?.revision)) return before.revision;
-  const known = [before, after].flatMap((one) =>
-    one === undefined ? [] : [`revision ${one.revision} was reached by ${new Date(one.time).toISOString()}`],
-  );
-  throw missing(
-    `it is not known which revision was reached at ${new Date(time).toISOString()}${known.length === 0 ? '' : `: ${known.join(', and ')}`}. Name a revision or a deleted key instead: raftsman archive log lists the changes`,
-  );
+export function findAtTime(times: RevisionTimes, time: number): Found {
+  const { before, after, revision } = resolveTime(times, time);
+  if (before === undefined || revision === undefined) {
+    const known = [before, after].flatMap((one) =>
+      one === undefined ? [] : [`revision ${one.revision} was reached by ${new Date(one.time).toISOString()}`],
+    );
+    throw missing(
+      `it is not known which revision was reached at ${new Date(time).toISOString()}${known.length === 0 ? '' : `: ${known.join(', and ')}`}`,
+    );
+  }
+  const gapMs = time - before.time;
+  if (gapMs <= POLL_MS || after?.revision === revision) return { revision };
+  const note = `the last known revision is that of ${inUtc(before.time)}, so changes of the ${Math.round(gapMs / 1000)} s before the requested time may be missing`;
+  return { revision, notes: [note] };
 }

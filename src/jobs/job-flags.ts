@@ -61,6 +61,9 @@ export const usage = `usage: raftsman job VERB [flags]        what the operator 
                                         before it became Terminating
              --last                     the moment: the newest revision
              --times LIST               when revisions were reached, as the archive stores it
+             --aside N[,N...]           with --endpoints: if the members' history lacks the moment, look in the data of these earlier
+                                        lineages, the newest first
+             --volume DIR               the volume of a member that keeps them aside. It is only read
   fetch    write an archive to a file, and verify it on the way
              --key KEY                  the key of the archive
              --output FILE              the file to write
@@ -153,6 +156,8 @@ const flags = {
   'before-deletion-of': { type: 'string' },
   last: { type: 'boolean' },
   times: { type: 'string' },
+  aside: { type: 'string' },
+  volume: { type: 'string' },
   'login-role': { type: 'string' },
   'login-token': { type: 'string' },
   'login-path': { type: 'string' },
@@ -181,7 +186,10 @@ const verbs: Readonly<Record<Verb, { readonly required: readonly Flag[]; readonl
   copy: { required: ['from', 'key'], optional: ['checksum', 'size', 'lock-days'] },
   verify: { required: ['key'], optional: ['checksum', 'engine', 'note'] },
   find: { required: ['prefix'], optional: ['engine', 'newest', 'not-after', 'proven', 'restores'] },
-  moment: { required: [], optional: ['prefix', 'endpoints', 'engine', ...access, ...moments, 'times'] },
+  moment: {
+    required: [],
+    optional: ['prefix', 'endpoints', 'engine', ...access, ...moments, 'times', 'aside', 'volume'],
+  },
   fetch: {
     required: ['key', 'output'],
     optional: ['checksum', 'engine', 'unless-exists', 'if-older', 'extract', 'clear'],
@@ -240,7 +248,11 @@ function checkMoment(given: Flags): void {
   };
   choose(['prefix', 'endpoints']);
   choose(moments);
-  const { revision } = given;
+  const { revision, aside, volume, endpoints } = given;
+  if ((aside ?? volume) !== undefined && !(aside && volume && endpoints))
+    throw new UsageError('--aside and --volume need each other, and --endpoints');
+  if (aside !== undefined && !/^[1-9]\d{0,8}(,[1-9]\d{0,8})*$/.test(aside))
+    throw new UsageError(`--aside must be numbers of lineages such as 3,1, not "${aside}"`);
   if (revision !== undefined && !/^[1-9]\d{0,15}$/.test(revision))
     throw new UsageError(`--revision must be a revision, not "${revision}"`);
 }
@@ -248,6 +260,8 @@ function checkMoment(given: Flags): void {
 /** Without samples that cannot be read: an archive is as good without them. */
 export const timesFrom = ({ times: said }: Flags): RevisionTimes =>
   decodeTimes(said === undefined ? [] : said.split(',').map(Number));
+
+export const asideFrom = ({ aside }: Flags): readonly number[] => aside?.split(',').map(Number) ?? [];
 
 function parseStrictly(argv: readonly string[]) {
   try {

@@ -61,7 +61,9 @@ export async function momentInArchives(work: MomentWork, moment: Moment): Promis
       refusals.push(`${key}: ${error.message}`);
     }
   }
-  throw refusals.length === 0 ? tooNew(newest, moment) : missing(refusals.join('; '));
+  throw refusals.length === 0
+    ? tooNew(newest, moment)
+    : missing(`${refusals.join('; ')}. raftsman archive log lists the changes in an archive`);
 }
 
 /** Undefined for a file that is no archive. */

@@ -119,6 +119,8 @@ export interface MomentFacts {
   /** The revisions that could have been chosen. */
   readonly oldestRevision: number;
   readonly newestRevision: number;
+  /** How many changes of keys follow the revision in the same history. Absent in results of Raftsman 0.3.0. */
+  readonly newerChanges?: number;
   /** For `find --newest` and `moment`: which archives were skipped, and what to know about the choice. */
   readonly notes?: readonly string[];
 }
@@ -126,6 +128,8 @@ export interface MomentFacts {
 /** The result of `moment` with running members. The key is empty. */
 export interface MomentResult extends MomentFacts {
   readonly key: string;
+  /** The earlier lineage whose data have the moment. Absent: the members' present one. */
+  readonly lineage?: number;
 }
 
 export interface DeleteResult {
@@ -166,7 +170,8 @@ export function parseOutcome(message: string | undefined): Outcome | undefined {
   if (!('checksum' in value)) {
     const contents = value['contents'];
     const moment = momentIn(value);
-    if (moment.recordsHash !== undefined) return { key, ...(moment as MomentFacts), ...notesIn(value) };
+    if (moment.recordsHash !== undefined)
+      return { key, ...(moment as MomentFacts), ...numbers(value, ['lineage']), ...notesIn(value) };
     return { key, ...notesIn(value), ...(contents === undefined ? {} : { contents: contents as PackedContents }) };
   }
   const { index, term, sizeBytes, checksum } = value;
@@ -218,7 +223,7 @@ export function isArchiveResult(outcome: Outcome): outcome is ArchiveResult {
 }
 
 const momentIn = (value: Record<string, unknown>) => ({
-  ...numbers(value, ['revision', 'keys', 'recordsHash', 'oldestRevision', 'newestRevision']),
+  ...numbers(value, ['revision', 'keys', 'recordsHash', 'oldestRevision', 'newestRevision', 'newerChanges']),
   ...strings(value, ['hash', 'reachedAt']),
 });
 

@@ -14,6 +14,7 @@ import type { StoreSecrets } from '../backups/store/store-credentials.ts';
 import { CLUSTER_CONTROLLER, clusterController } from '../clusters/cluster/cluster-controller.ts';
 import { SETTLE_MS } from '../clusters/cluster/operator-update.ts';
 import { compactionController } from '../clusters/compaction/compaction-controller.ts';
+import { openRevisionMemory, RevisionSampler } from '../clusters/compaction/revision-sampler.ts';
 import { EXTERNAL_CONTROLLER, externalController, externalMembers } from '../clusters/external/external-controller.ts';
 import { tlsController } from '../clusters/tls/tls-controller.ts';
 import { USERS_CONTROLLER, usersController } from '../clusters/users/users-controller.ts';
@@ -198,9 +199,9 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     for (const controller of [CLUSTER_CONTROLLER, USERS_CONTROLLER]) manager.enqueue(controller, key);
   });
   const stores = storeController(deps, { secrets: options.storeSecrets });
-  const compactions = compactionController(deps);
-  const snapshots = snapshotController(deps, stores.recheck, compactions.revisions);
-  const restores = restoreController(deps, compactions.revisions);
+  const revisions = openRevisionMemory(deps);
+  const snapshots = snapshotController(deps, stores.recheck, revisions);
+  const restores = restoreController(deps, revisions);
   const recoveries = recoveryController(deps, clusters);
   const proofs = proofController(deps);
   const telling = new TellBeyond(manager, events);
@@ -219,7 +220,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   add(restores.definition);
   add(recoveries.definition);
   add(proofs.definition);
-  add(compactions.definition);
+  add(compactionController(deps, revisions));
   add(compactionPolicyController(deps));
   const known: MetricsSource = {
     views,
@@ -227,6 +228,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     members: (key) => (views.external.get(key) ? externalMembers(deps, key) : clusters.members(key)),
   };
   registerMetrics(manager.metrics, known);
+  manager.run('revisions', (signal) => new RevisionSampler(deps, revisions, known, log).run(signal));
   const page: Page | undefined = options.page && openPage({ ...options.page, ...known, manager, clock, log });
   if (responsibility) manager.run('responsibility', responsibility.run);
   return {
@@ -236,17 +238,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
       try {
         await Promise.all([manager.start(signal).finally(() => ended.abort()), page?.keepSamples(ended.signal)]);
       } finally {
-        for (const one of [
-          clusters,
-          deps.external,
-          certificates,
-          stores,
-          snapshots,
-          restores,
-          recoveries,
-          proofs,
-          compactions,
-        ])
+        for (const one of [clusters, deps.external, certificates, stores, snapshots, restores, recoveries, proofs])
           one.close();
         for (const engine of engines.values()) engine.close();
         await events.flush();

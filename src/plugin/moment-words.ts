@@ -56,6 +56,9 @@ export function momentIn(words: readonly string[], now: number): Moment {
 const clockForm =
   /^(?:(today|yesterday) |(\d{4})-(\d\d)-(\d\d)[ t])?(?:at )?(\d\d?):(\d\d)(?::(\d\d)(?:\.\d{1,9})?)? ?(am|pm)? ?(z|utc|[+-]\d\d:?\d\d)?$/;
 
+/** A time of day that comes within this time is not taken for yesterday's. */
+const SOON_MS = 6 * 3_600_000;
+
 function timeIn(text: string, now: number): number {
   const ago = text.endsWith(' ago') ? durationIn(text.slice(0, -4)) : undefined;
   if (ago !== undefined && ago < now) return now - ago;
@@ -76,11 +79,12 @@ function timeIn(text: string, now: number): number {
     return fieldsOf(Date.UTC(y, m - 1, d - days), 0).slice(0, 3);
   };
   let time = on(year === undefined ? daysAgo(relative === 'yesterday' ? 1 : 0) : [year, month, day].map(Number));
-  // Shortly after midnight, 23:50 is yesterday's.
-  if (time > now && year === undefined && relative === undefined) time = on(daysAgo(1));
+  const isBare = year === undefined && relative === undefined;
+  // Shortly after midnight, 23:50 is yesterday's. At 20:16, 20:30 is more likely a mistake, or of another zone.
+  if (isBare && time - now > SOON_MS) time = on(daysAgo(1));
   if (time > now)
     throw new UsageError(
-      `"${text}" is in the future: it is ${new Date(now).toISOString().slice(0, 16).replace('T', ' ')} UTC`,
+      `"${text}" is in the future: it is ${new Date(now).toISOString().slice(0, 16).replace('T', ' ')} UTC${isBare ? `. For the day before, say "yesterday ${text}"` : ''}`,
     );
   return time;
 }

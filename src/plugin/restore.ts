@@ -3,8 +3,11 @@ import { type AnyCluster, engineTypeOf, isExternal, productOf, usualReplicas } f
 import { findCondition, timestamp } from '../api/conditions.ts';
 import { raftRestore, raftSnapshot } from '../api/kinds.ts';
 import { type RaftRestore, type RaftRestoreSpec, targetName } from '../api/restore.ts';
+import { firstSeen, type RevisionTimes, resolveTime } from '../archive/revision-times.ts';
 import { notFound } from '../controllers/not-found.ts';
+import { decodeRecord, recordRefOf } from '../controllers/revision-record.ts';
 import { counted, heldWords } from '../controllers/units.ts';
+import { configMaps } from '../kube/kinds.ts';
 import type { Live } from '../kube/objects.ts';
 import { pluginCommand } from '../overview/cluster-state.ts';
 import { outcomeOf, runRow } from '../overview/rows.ts';
@@ -44,7 +47,10 @@ export async function restore(session: Session, { words: [name = '', ...said], f
     screen.tell(
       `A new RaftCluster ${session.namespace}/${targetName(manifest)} gets the data of ${name} ${words}. No existing cluster changes.`,
     );
-  else if (!productOf(cluster)) await confirm(session, preview(cluster, words, revision));
+  else if (!productOf(cluster)) {
+    const known = await lookUpMoment(session, cluster, moment);
+    await confirm(session, preview(cluster, `${words}${known?.words ?? ''}`, known?.revision ?? revision));
+  }
   let run = await client.create(raftRestore, manifest);
   if (flags['no-wait']) return report(session, run);
   const asks = (one: RaftRestore) => awaitedValue(one) !== undefined;
@@ -54,6 +60,25 @@ export async function restore(session: Session, { words: [name = '', ...said], f
   const { undoUntil } = run.status?.replacement ?? {};
   if (undoUntil !== undefined)
     screen.tell(`To undo this, until ${undoUntil}:`, pluginCommand('restore', session.ref(name), 'undo'));
+}
+
+/** The revision of a time, or the time of a revision. Undefined if the operator's samples do not tell, or the user may not read them. */
+async function lookUpMoment({ client }: Session, cluster: Live<AnyCluster>, moment: Moment) {
+  if (!('time' in moment || 'revision' in moment)) return undefined;
+  const map = await client.find(configMaps, recordRefOf(cluster)).catch(() => undefined);
+  const { times = [] } = decodeRecord(cluster, map) ?? {};
+  const revision = 'time' in moment ? revisionAt(times, moment.time, cluster) : moment.revision;
+  const reached = revision === undefined ? undefined : firstSeen(times, revision);
+  if (reached === undefined) return undefined;
+  const which = 'time' in moment ? `: revision ${revision}` : '';
+  return { revision, words: `${which}, which was reached by ${timestamp(new Date(reached.time))}` };
+}
+
+/** The newest samples are not saved yet. So a time after the last saved one is known only if the cluster has not changed since. */
+function revisionAt(times: RevisionTimes, time: number, { status }: AnyCluster): number | undefined {
+  const { before, after, revision } = resolveTime(times, time);
+  if (after !== undefined) return revision;
+  return before?.revision === status?.revision ? before?.revision : undefined;
 }
 
 function preview({ metadata, status }: AnyCluster, words: string, revision: number | undefined): string {

@@ -50,7 +50,7 @@ export interface RestoreController {
 /** `revisions`: which revision each cluster has reached at what time. */
 export function restoreController(
   deps: Dependencies,
-  revisions: Pick<RevisionMemory, 'of'> = new RevisionMemory(),
+  revisions: Pick<RevisionMemory, 'ofAllLineages'> = new RevisionMemory(),
 ): RestoreController {
   const { client, views } = deps;
   const own = new OwnedJobs<RaftRestore>(deps, {
@@ -192,7 +192,7 @@ async function observe(
 
 interface Existing {
   readonly replaced: ReplacedMembersPolls;
-  readonly revisions: Pick<RevisionMemory, 'of'>;
+  readonly revisions: Pick<RevisionMemory, 'ofAllLineages'>;
 }
 
 /** What only a restore into an existing cluster needs to know. */
@@ -211,7 +211,7 @@ function ofExisting(
   return {
     kept: target && views.restores.cache.byIndex('target', keyOf(target)).filter(keeps).length,
     replaced: isAsked ? replaced.said(key, questionsOf(restore, target), target, pods) : undefined,
-    revisions: revisions.of(target?.status?.clusterId ?? ''),
+    revisions: revisions.ofAllLineages(target),
     ...observeSafety(views, restore),
     undone: undoOf === undefined ? undefined : views.restores.get(keyBeside(restore, undoOf)),
   };

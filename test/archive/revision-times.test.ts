@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { decodeMeta, encodeMeta } from '../../src/archive/meta.ts';
-import { decodeTimes, encodeTimes, type RevisionTime, reachedAt } from '../../src/archive/revision-times.ts';
+import { decodeTimes, encodeTimes, type RevisionTime, reachedAt, thinTimes } from '../../src/archive/revision-times.ts';
 import { sampleMeta } from './samples.ts';
 
 const at = (seconds: number, revision: number): RevisionTime => ({ time: seconds * 1000, revision });
@@ -32,12 +32,33 @@ test('a revision counts from the first recorded time at which it existed', () =>
   ]);
 });
 
-test('an archive contains them if its meta.json has room', () => {
+test('an archive contains as many as its meta.json has room for', () => {
   const times = Array.from({ length: 300 }, (_, n) => at(1_800_000_000 + n * 60, 10_000 + n * 500));
   const meta = { ...sampleMeta(5), times };
   expect(decodeMeta(encodeMeta(meta)).times).toEqual(times);
   const small = encodeMeta(meta, 1_000);
   expect(small.length).toBeLessThan(1_000);
-  const { times: none, raftsman } = decodeMeta(small);
-  expect([none, raftsman]).toEqual([undefined, meta.raftsman]);
+  const { times: some = [], raftsman } = decodeMeta(small);
+  expect([some[0], some.slice(-5), raftsman]).toEqual([times[0], times.slice(-5), meta.raftsman]);
+  const without = encodeMeta(sampleMeta(5));
+  expect(encodeMeta(meta, without.length + 1)).toEqual(without);
+});
+
+test('thinning keeps the oldest sample and the newest ones, and invents none', () => {
+  const gaps = fc.array(fc.oneof(fc.nat(3), fc.nat(100_000)), { maxLength: 200, size: 'max' });
+  fc.assert(
+    fc.property(gaps, fc.integer({ min: 4, max: 100 }), (all, most) => {
+      let seconds = 0;
+      const times = all.map((gap, n) => {
+        seconds += gap;
+        return at(seconds, n);
+      });
+      const kept = thinTimes(times, most);
+      expect(kept.length).toBeLessThanOrEqual(most);
+      expect(kept).toEqual(times.filter((one) => kept.includes(one)));
+      const newest = -Math.floor(most / 2);
+      expect([kept[0], kept.slice(newest)]).toEqual([times[0], times.slice(newest)]);
+    }),
+    { seed: 20261227 },
+  );
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import type { PodTemplate } from '../../src/api/pod.ts';
 import { jobManifest } from '../../src/controllers/job-manifest.ts';
 import { readJob } from '../../src/controllers/job-state.ts';
 import { obstacleOf } from '../../src/controllers/pods.ts';
@@ -34,6 +35,41 @@ const input = (verb: 'save' | 'verify') => ({
 });
 
 describe('the manifest of a Job', () => {
+  test('for earlier lineages, it reads the volume of a member on that node, as the members’ user and with their memory', () => {
+    const aside = { lineages: [3, 1], claim: 'data-c-1', nodeName: 'two' };
+    const podOf = (podTemplate: PodTemplate) => {
+      const job = jobManifest({
+        ...input('save'),
+        verb: 'moment',
+        args: [],
+        store: undefined,
+        worksFor: { podTemplate },
+        aside,
+      });
+      return (job['spec'] as { template: { spec: { containers: { resources: { limits: object } }[] } } }).template.spec;
+    };
+    const securityContext = { runAsUser: 1234, fsGroup: 99 };
+    expect(podOf({ securityContext, resources: { limits: { memory: '4Gi' } } })).toMatchObject({
+      nodeName: 'two',
+      securityContext,
+      containers: [
+        {
+          args: ['job', 'moment', '--aside=3,1', '--volume=/member'],
+          volumeMounts: [{ name: 'job-tmp' }, { name: 'job-aside', mountPath: '/member', readOnly: true }],
+          resources: { limits: { memory: '4Gi' }, requests: { memory: '128Mi' } },
+        },
+      ],
+      volumes: [
+        { name: 'job-tmp' },
+        { name: 'job-aside', persistentVolumeClaim: { claimName: 'data-c-1', readOnly: true } },
+      ],
+    });
+    expect(podOf({}).containers[0]!.resources.limits).toEqual({});
+    expect(podOf({ resources: { limits: { memory: '64Mi' } } }).containers[0]!.resources.limits).toEqual({
+      memory: '512Mi',
+    });
+  });
+
   test('a permanent error ends the Job; a drained node does not', () => {
     expect(jobManifest(input('save'))).toMatchObject({
       spec: {

@@ -77,7 +77,7 @@ async function stateAt(client: EtcdClient, revision = 0) {
 }
 
 /** Resolves with the last revision, which all members have. */
-async function shut(members: Members): Promise<number> {
+export async function shut(members: Members): Promise<number> {
   const { engine } = members;
   await engine.shut(endpointsOf(members));
   const [first, ...others] = await everywhere(members, (name) =>
@@ -93,7 +93,7 @@ async function shut(members: Members): Promise<number> {
 }
 
 /** All members begin the lineage after a `kill -9`, hold the same data, and take no writes. */
-async function begin(members: Members, client: EtcdClient, lineage: Lineage & { readonly revision: number }) {
+export async function begin(members: Members, client: EtcdClient, lineage: Lineage & { readonly revision: number }) {
   const { engine, names } = members;
   const statuses = () => everywhere(members, (name) => engine.status(members.endpoint(name)));
   const [before] = await statuses();

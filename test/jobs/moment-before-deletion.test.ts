@@ -62,7 +62,10 @@ test.each([
   await write(object(false), 'other', object(true), 'other', object(true), 'delete');
   expect(await find()).toMatchObject({
     revision: 3,
-    notes: ['Kubernetes began to delete key "/ns" at revision 4, and finished at revision 7'],
+    notes: [
+      '4 later changes are taken out',
+      'Kubernetes began to delete key "/ns" at revision 4, and finished at revision 7',
+    ],
   });
   const advised = /Kubernetes began to delete \/ns at revision 4\. To restore what was there before: .*=3 /;
   expect(await advice('--what=delete')).toMatch(advised);
@@ -77,6 +80,7 @@ test('an object that is still Terminating counts before an earlier deletion', as
   expect(await find()).toMatchObject({
     revision: 5,
     notes: [
+      '2 later changes are taken out',
       expect.stringContaining('at revisions 3, 6.'),
       expect.stringContaining('at revision 6, and has not finished'),
     ],
@@ -114,11 +118,14 @@ test('an older archive gives the beginning of the same deletion, and never an ea
 test('of an encrypted value that was changed, the result says what it cannot know', async () => {
   const doubt = 'at revision 5 is encrypted, so it is not known whether Kubernetes had begun to delete the object';
   await write(encryptedObject, 'delete');
-  expect(await find()).not.toHaveProperty('notes');
+  expect(await find()).toMatchObject({ notes: ['1 later change is taken out'] });
   await write(encryptedObject, encryptedObject);
   await client.compact(4);
   expect(await find()).toMatchObject(refusal(doubt));
   await write('delete');
-  expect(await find()).toMatchObject({ revision: 5, notes: [expect.stringContaining(doubt)] });
+  expect(await find()).toMatchObject({
+    revision: 5,
+    notes: ['1 later change is taken out', expect.stringContaining(doubt)],
+  });
   expect(await advice()).toContain(doubt);
 });

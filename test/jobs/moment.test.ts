@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { encodeTimes } from '../../src/archive/revision-times.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
-import { revisionAt } from '../../src/jobs/find-moment.ts';
+import { findAtTime } from '../../src/jobs/find-moment.ts';
 import type { JobFailure } from '../../src/jobs/result.ts';
 import { patientClient } from '../etcd/client.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
@@ -143,10 +143,35 @@ test('in a running member', async () => {
   });
   const times = encodeTimes([{ time: at('10:00'), revision: 9 }]);
   expect(await of('--time=2026-12-01T10:01:00Z', `--times=${times}`)).toMatchObject({ outcome: { revision: 9 } });
-  expect(await of('--revision=7')).toMatchObject({
-    status: 3,
-    outcome: { error: { message: expect.stringContaining('The oldest revision here is 8') } },
-  });
+  const refusals = [
+    ['--revision=7', 'revision 7 is not in the history of the members'],
+    ['--before-deletion-of=/none', 'key "/none" was not deleted between revision 8 and revision 12'],
+    ['--time=2026-12-01T09:00:00Z', 'it is not known which revision was reached at 2026-12-01T09:00:00.000Z'],
+  ] as const;
+  for (const [flag, cause] of refusals) {
+    const { status, outcome } = await of(flag, `--times=${times}`);
+    const { message } = (outcome as JobFailure).error;
+    expect([status, message.slice(0, cause.length)]).toEqual([3, cause]);
+    expect(message).toMatch(
+      /\. The members have revisions 8 to 12 \(from 2026-12-01T10:00:00Z to \S+Z\)\. Name one of these/,
+    );
+  }
+});
+
+test('the result says how many changes are taken out', async () => {
+  const of = async (flag: string) => (await job('moment', `--endpoints=${member.url}`, flag)).outcome;
+  expect(await of('--revision=9')).toMatchObject({ newerChanges: 3, notes: ['3 later changes are taken out'] });
+  expect(await of('--revision=11')).toMatchObject({ newerChanges: 1, notes: ['1 later change is taken out'] });
+  expect(await of('--last')).toMatchObject({ newerChanges: 0 });
+});
+
+test('a time in the future is refused', async () => {
+  const soon = new Date(Date.now() + 9 * 60_000).toISOString();
+  for (const source of [`--endpoints=${member.url}`, '--prefix=ns/demo/'])
+    expect(await job('moment', source, `--time=${soon}`)).toMatchObject({
+      status: 3,
+      outcome: { error: { code: 'ARCHIVE_MOMENT_MISSING', message: expect.stringContaining('is in the future') } },
+    });
 });
 
 test('a time is refused if much may have changed since the nearest known revision', () => {
@@ -155,13 +180,19 @@ test('a time is refused if much may have changed since the nearest known revisio
     { time: at('12:00'), revision: 5 },
     { time: at('14:00'), revision: 9 },
   ];
-  expect(revisionAt(times, at('11:30'))).toBe(5);
-  expect(revisionAt(times, at('12:10'))).toBe(5);
-  const refusal = (time: number) => () => revisionAt(times, time);
+  expect(findAtTime(times, at('11:30'))).toEqual({ revision: 5 });
+  expect(findAtTime(times, at('12:00') + 3_000)).toEqual({ revision: 5 });
+  expect(findAtTime(times, at('12:10'))).toEqual({
+    revision: 5,
+    notes: [
+      'the last known revision is that of 2026-12-01T12:00:00Z, so changes of the 600 s before the requested time may be missing',
+    ],
+  });
+  const refusal = (time: number) => () => findAtTime(times, time);
   expect(refusal(at('13:00'))).toThrow(
-    'it is not known which revision was reached at 2026-12-01T13:00:00.000Z: revision 5 was reached by 2026-12-01T12:00:00.000Z, and revision 9 was reached by 2026-12-01T14:00:00.000Z. Name a revision',
+    'it is not known which revision was reached at 2026-12-01T13:00:00.000Z: revision 5 was reached by 2026-12-01T12:00:00.000Z, and revision 9 was reached by 2026-12-01T14:00:00.000Z',
   );
-  expect(refusal(at('09:00'))).toThrow('revision 5 was reached by 2026-12-01T10:00:00.000Z. Name');
+  expect(refusal(at('09:00'))).toThrow('revision 5 was reached by 2026-12-01T10:00:00.000Z');
 });
 
 test.each([
@@ -169,6 +200,9 @@ test.each([
   [['--prefix=ns/demo/'], 'moment needs exactly one of --revision, --time, --before-deletion-of, --last'],
   [['--prefix=ns/demo/', '--last', '--revision=3'], 'moment needs exactly one of --revision'],
   [['--prefix=ns/demo/', '--revision=newest'], '--revision must be a revision, not "newest"'],
+  [['--endpoints=u', '--last', '--aside=1'], '--aside and --volume need each other, and --endpoints'],
+  [['--prefix=p', '--last', '--aside=1', '--volume=v'], '--aside and --volume need each other, and --endpoints'],
+  [['--endpoints=u', '--last', '--aside=../1', '--volume=v'], '--aside must be numbers of lineages such as 3,1'],
 ])('%j is wrong usage', async (flags, message) => {
   const { parseJob } = await import('../../src/jobs/job-flags.ts');
   expect(() => parseJob(['moment', ...flags])).toThrow(message);

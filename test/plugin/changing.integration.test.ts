@@ -2,7 +2,8 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { LEADER } from '../../src/controllers/labels.ts';
-import { services } from '../../src/kube/kinds.ts';
+import { encodeRecord } from '../../src/controllers/revision-record.ts';
+import { configMaps, services } from '../../src/kube/kinds.ts';
 import type { ResourceType } from '../../src/kube/objects.ts';
 import { moveLeader } from '../../src/plugin/move-leader.ts';
 import { UsageError } from '../../src/plugin/plugin-flags.ts';
@@ -246,6 +247,24 @@ describe('restore', () => {
     const { ended, screen } = begin(`restore ${words} --no-wait`, { answer: 'n' });
     await expect(ended).rejects.toThrow('nothing was changed');
     expect(screen.told.join(' ')).toMatch(said);
+  });
+
+  test('before it asks about a time, it names the revision, when that was reached, and how many go', async () => {
+    await here.put(kinds.cluster, 'timed', small, serving('timed'));
+    const cluster = await server.client.get(kinds.cluster, here.ref('timed'));
+    const at = (time: string, revision: number) => ({ time: Date.parse(`2020-01-01T${time}Z`), revision });
+    const times = [at('10:00:00', 700), at('11:59:59', 700), at('12:00:00', 990), at('14:00:00', 1000)];
+    await server.client.create(configMaps, encodeRecord(cluster, { times, clusterId: 'id', since: 0 }));
+    const question = async (words: string) => {
+      const { ended, screen } = begin(`restore timed ${words} --no-wait`, { answer: 'n' });
+      await expect(ended).rejects.toThrow('nothing was changed');
+      return screen.told.join(' ');
+    };
+    const known = /revision 700, which was reached by 2020-01-01T10:00:00Z\..* at least 300 revisions/;
+    expect(await question('2020-01-01 11:30 UTC')).toMatch(known);
+    expect(await question('revision 700')).toMatch(known);
+    expect(await question('2020-01-01 13:00 UTC')).not.toContain('revision');
+    expect(await question('2020-01-02 13:00 UTC')).toContain(': revision 1000, which');
   });
 
   test.concurrent('at the end, it says how to undo it', async () => {

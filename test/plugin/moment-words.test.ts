@@ -37,6 +37,7 @@ test.each([
   ['2 months ago', 'is no moment'],
   ['12/11/2026 14:00', 'is no moment'],
   ['today 16:00 UTC', 'is in the future'],
+  ['15:14 UTC', 'is in the future: it is 2026-12-22 15:00 UTC. For the day before, say "yesterday 15:14 utc"'],
   ['2026-02-30 10:00 UTC', 'there is no such time'],
   ['25:00 UTC', 'there is no such time'],
   ['before revision 1', 'the first revision is 1'],

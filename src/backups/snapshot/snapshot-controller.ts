@@ -130,7 +130,7 @@ function observe(
     cluster,
     urls: cluster && isExternal(cluster) ? external.urls(cluster) : undefined,
     // Only a Job that is created now takes them along.
-    revisions: jobs.jobs.length > 0 || ended ? [] : revisions.of(cluster?.status?.clusterId ?? ''),
+    revisions: jobs.jobs.length > 0 || ended ? [] : revisions.of(cluster),
     store,
     others: ended
       ? []

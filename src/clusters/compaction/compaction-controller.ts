@@ -1,5 +1,5 @@
 /** Reconciles RaftCompactions: one at a time for each cluster, under the cluster's one lock. */
-import type { AnyCluster, RaftCluster } from '../../api/cluster.ts';
+import type { RaftCluster } from '../../api/cluster.ts';
 import type { RaftCompaction } from '../../api/compaction.ts';
 import { raftCluster, raftCompaction, raftRestore, raftSnapshot } from '../../api/kinds.ts';
 import { targetName } from '../../api/restore.ts';
@@ -18,23 +18,19 @@ import { act } from './compaction-actions.ts';
 import { RunMemory } from './compaction-memory.ts';
 import { observe } from './compaction-observe.ts';
 import { hasEnded, planCompaction } from './compaction-plan.ts';
-import { RevisionMemory } from './revision-history.ts';
+import type { RevisionMemory } from './revision-history.ts';
 
 export const COMPACTION_CONTROLLER = 'compaction';
 
-export interface CompactionController {
-  readonly definition: ControllerDefinition<RaftCompaction>;
-  /** Which revision each cluster has reached at what time. */
-  readonly revisions: Pick<RevisionMemory, 'of'>;
-  close(): void;
-}
-
 const CONFLICT_RETRY_MS = 50;
 
-export function compactionController(deps: Dependencies): CompactionController {
+/** `revisions`: which revision each cluster has reached at what time. */
+export function compactionController(
+  deps: Dependencies,
+  revisions: RevisionMemory,
+): ControllerDefinition<RaftCompaction> {
   const { views } = deps;
   const runs = new Map<Key, RunMemory>();
-  const revisions = new RevisionMemory();
 
   async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
     const compaction = views.compactions.get(key);
@@ -57,32 +53,12 @@ export function compactionController(deps: Dependencies): CompactionController {
   }
 
   return {
-    definition: {
-      name: COMPACTION_CONTROLLER,
-      kind: raftCompaction,
-      selector: selections(deps.namespace).own,
-      watches: watchesOf(deps),
-      workers: deps.workers,
-      reconcile,
-    },
-    revisions,
-    close: noteRevisions(deps, revisions),
-  };
-}
-
-/** Records which revision each cluster has reached at what time, until the returned function is called. */
-function noteRevisions({ clock, views }: Dependencies, revisions: RevisionMemory): () => void {
-  const note = (before: Live<AnyCluster> | undefined, after: Live<AnyCluster> | undefined): void => {
-    const { clusterId, revision } = after?.status ?? {};
-    const was = before?.status;
-    if (was?.clusterId !== undefined && was.clusterId !== clusterId) revisions.forget(was.clusterId);
-    if (clusterId === undefined || revision === undefined) return;
-    if (was?.revision !== revision || was.clusterId !== clusterId)
-      revisions.note(clusterId, revision, new Date(clock.now()));
-  };
-  const stops = [views.clusters.cache.subscribe(note), views.external.cache.subscribe(note)];
-  return () => {
-    for (const stop of stops) stop();
+    name: COMPACTION_CONTROLLER,
+    kind: raftCompaction,
+    selector: selections(deps.namespace).own,
+    watches: watchesOf(deps),
+    workers: deps.workers,
+    reconcile,
   };
 }
 

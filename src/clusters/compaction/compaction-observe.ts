@@ -64,7 +64,7 @@ function samplesOf(
   const policies = views.compactionPolicies.cache
     .byIndex('cluster', keyOf(cluster))
     .flatMap((policy) => (policy.status?.clusterId === id ? [policy.status.revisions ?? []] : []));
-  return merge(past([revisions.of(id), ...policies, runSamples(status, id)].flat(), new Date(clock.now())));
+  return merge(past([revisions.of(cluster), ...policies, runSamples(status, id)].flat(), new Date(clock.now())));
 }
 
 /**

@@ -2,8 +2,12 @@
  * Samples of which revision a cluster had reached at what time. Each says that the newest revision was then at least this one. So what
  * follows from them may keep too much history, and never too little. Pure.
  */
+import type { AnyCluster } from '../../api/cluster.ts';
 import type { RaftCompactionStatus, RevisionSample } from '../../api/compaction.ts';
 import { timestamp } from '../../api/conditions.ts';
+import { type RevisionTimes, thinTimes } from '../../archive/revision-times.ts';
+import type { RevisionRecord } from '../../controllers/revision-record.ts';
+import type { Live } from '../../kube/objects.ts';
 
 /** Oldest first, one for each time. Revisions never fall. */
 export type Samples = readonly RevisionSample[];
@@ -77,32 +81,106 @@ export function runSamples(status: RaftCompactionStatus | undefined, clusterId: 
   return [sampleOf(revision, new Date(Date.parse(startTime) + 1000))];
 }
 
-/**
- * Times in the past are known to within a sixty-fourth of their age. A restore of a moment needs that. It takes some three hundred samples
- * for a day, and six hundred for a year.
- */
-const MEMORY_DIVISOR = 64;
+/** Half of these are never thinned out: an hour of a cluster that changes between any two polls, and far longer for a quiet one. */
+const KEPT = 2_400;
+/** Thinning reads all samples, so it waits until this many more have come. */
+const SLACK = 200;
+/** The `meta.json` of an archive has no room for many more. */
+const FOR_ARCHIVES = 1_000;
+/** Members are asked every 3 seconds. A revision that was seen for less than this was seen by one poll. */
+const POLL_SECONDS = 4;
+/** A member that is behind may be the only one that answers. So a lower revision counts only after this time. */
+const BEHIND_SECONDS = 60;
 
-/** The samples of this process, by cluster ID: a cluster that is created again starts over. */
-export class RevisionMemory {
+interface Series {
   /** Seconds and revisions in turn: there can be a thousand clusters, and objects would take ten times the memory. */
-  readonly #samples = new Map<string, readonly number[]>();
+  numbers: number[];
+  clusterId: string;
+  since: number;
+}
 
-  note(clusterId: string, revision: number, now: Date): void {
-    const samples = merge(past(this.of(clusterId), now), [sampleOf(revision, now)]);
-    const numbers = thin(samples, now, MEMORY_DIVISOR).flatMap((one) => [ms(one) / 1000, one.revision]);
-    this.#samples.set(clusterId, numbers);
+type Cluster = Live<AnyCluster>;
+
+/** The samples of each cluster. A cluster that is created again starts over. */
+export class RevisionMemory {
+  readonly #series = new Map<string, Series>();
+  readonly #load: (cluster: Cluster) => RevisionRecord | undefined;
+
+  /** `load`: the samples that an earlier process has left. */
+  constructor(load: (cluster: Cluster) => RevisionRecord | undefined = () => undefined) {
+    this.#load = load;
   }
 
-  of(clusterId: string): Samples {
-    const numbers = this.#samples.get(clusterId) ?? [];
-    return Array.from({ length: numbers.length / 2 }, (_, at) => ({
-      time: timestamp(new Date(numbers[2 * at]! * 1000)),
-      revision: numbers[2 * at + 1]!,
-    }));
+  /** Notes that the members with this cluster ID have this revision now. Returns whether that is another revision than before. */
+  note(cluster: Cluster, clusterId: string, revision: number, now: Date): boolean {
+    const seconds = Math.ceil(now.getTime() / 1000);
+    const series = this.#seriesOf(cluster) ?? { numbers: [], clusterId, since: seconds * 1000 };
+    this.#series.set(cluster.metadata.uid, series);
+    const last = series.numbers.at(-1);
+    // A clock that was set back has noted these. They would hold back all that follow.
+    while (series.numbers.length > 0 && series.numbers.at(-2)! >= seconds) series.numbers.length -= 2;
+    const [lastSeconds = 0, lastRevision = 0] = series.numbers.slice(-2);
+    if (clusterId !== series.clusterId) {
+      // A restore by Raftsman raises the revision. Otherwise these are other data, whose revisions have nothing to do with the old ones.
+      if (revision <= lastRevision) series.numbers = [];
+      Object.assign(series, { clusterId, since: seconds * 1000 });
+    } else if (revision < lastRevision) {
+      if (seconds - lastSeconds < BEHIND_SECONDS) return false;
+      series.numbers = series.numbers.map((one, at) => (at % 2 === 0 ? one : Math.min(one, revision)));
+    }
+    series.since = Math.min(series.since, seconds * 1000);
+    append(series.numbers, seconds, revision);
+    if (series.numbers.length > 2 * (KEPT + SLACK)) series.numbers = pack(thinTimes(unpack(series.numbers), KEPT));
+    return revision !== last;
   }
 
-  forget(clusterId: string): void {
-    this.#samples.delete(clusterId);
+  /** The samples of the cluster's present data, as many as an archive takes. */
+  of(cluster: Cluster | undefined): Samples {
+    const record = cluster && this.recordOf(cluster);
+    if (record === undefined || record.clusterId !== cluster?.status?.clusterId) return [];
+    const present = record.times.filter(({ time }) => time >= record.since);
+    return asSamples(thinTimes(present, FOR_ARCHIVES));
+  }
+
+  /** All samples, also those from before a restore or a recovery. */
+  ofAllLineages(cluster: Cluster | undefined): Samples {
+    return asSamples((cluster && this.recordOf(cluster)?.times) ?? []);
+  }
+
+  recordOf(cluster: Cluster): RevisionRecord | undefined {
+    const series = this.#seriesOf(cluster);
+    return series && { times: unpack(series.numbers), clusterId: series.clusterId, since: series.since };
+  }
+
+  /** Forgets all clusters but those with these UIDs. */
+  keepOnly(uids: ReadonlySet<string>): void {
+    for (const uid of this.#series.keys()) if (!uids.has(uid)) this.#series.delete(uid);
+  }
+
+  #seriesOf(cluster: Cluster): Series | undefined {
+    const known = this.#series.get(cluster.metadata.uid);
+    if (known !== undefined) return known;
+    const record = this.#load(cluster);
+    return record && { numbers: pack(record.times), clusterId: record.clusterId, since: record.since };
   }
 }
+
+/** A revision gets two samples: when it was first and last seen. Between these, the cluster certainly had no other one. */
+function append(numbers: number[], seconds: number, revision: number): void {
+  if (numbers.length >= 4) {
+    const [first, earlier, last, latest] = numbers.slice(-4) as [number, number, number, number];
+    if (earlier === latest && (revision === latest || last - first < POLL_SECONDS)) numbers.length -= 2;
+  }
+  numbers.push(seconds, revision);
+}
+
+const pack = (times: RevisionTimes): number[] => times.flatMap(({ time, revision }) => [time / 1000, revision]);
+
+const unpack = (numbers: readonly number[]): RevisionTimes =>
+  Array.from({ length: numbers.length / 2 }, (_, at) => ({
+    time: numbers[2 * at]! * 1000,
+    revision: numbers[2 * at + 1]!,
+  }));
+
+const asSamples = (times: RevisionTimes): Samples =>
+  times.map(({ time, revision }) => sampleOf(revision, new Date(time)));
