@@ -133,6 +133,10 @@ export const checkers: Readonly<Record<CheckerName, (folder: string, mutant: Mut
   leases: (folder) => tests('leases', folder, ['lessor.test']),
   watches: (folder) => tests('watches', folder, ['watch/history.test', 'watch/watches.test']),
   recovery: (folder) => tests('recovery', folder, ['restores/recovery/', 'lineage-folders.test']),
+  world: (folder, { shows, deeds = [] }) =>
+    seeds('world', 300, shows ?? /./, (from, count) =>
+      seek('world', ['test/world/main.ts', '--first', ...deeds, '--from', `${from}`, '--seeds', `${count}`], folder),
+    ),
   cluster: (folder, { shows }) => {
     const program = ['test/sim/sim.ts', '--source', join(folder, 'src'), '--no-shrink', '--processes', '1'];
     return seeds('cluster', 2000, shows ?? /./, (from, count) =>

@@ -11,7 +11,7 @@ import { type CheckerName, type Copy, copyOf, type Mutant, unchanged } from './m
 const usage = `usage: main.ts [--only NAME]... [--checker NAME]
 
   --only NAME     this mutant (again for more); control is the source as it is
-  --checker NAME  only core, log, snapshots, cluster, leases, watches or recovery, also where it need not catch the mutant
+  --checker NAME  only core, log, snapshots, cluster, leases, watches, recovery or world, also where it need not catch the mutant
 `;
 
 interface Row {

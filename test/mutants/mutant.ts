@@ -8,9 +8,9 @@ const copies = join(root, '.mutants');
 
 /**
  * The checkers in `checkers.ts`: the simulation of the core alone, the crash tests of the log and of snapshots, the simulation of whole
- * clusters, the property tests of leases and watches, and the tests of a recovery.
+ * clusters, the property tests of leases and watches, the tests of a recovery, and the simulation of the operator.
  */
-export type CheckerName = 'core' | 'log' | 'snapshots' | 'cluster' | 'leases' | 'watches' | 'recovery';
+export type CheckerName = 'core' | 'log' | 'snapshots' | 'cluster' | 'leases' | 'watches' | 'recovery' | 'world';
 
 export interface Change {
   /** Relative to src. */
@@ -27,8 +27,10 @@ export interface Mutant {
   /** The source of the rule: the thesis, or an ID from docs/conformance.md. */
   readonly source: string;
   readonly changes: readonly Change[];
-  /** In the simulation of whole clusters, a mutant can cause many errors. Only those that match count. Default: all. */
+  /** In the simulations of whole clusters and of the operator, a mutant can cause many errors. Only those that match count. Default: all. */
   readonly shows?: RegExp;
+  /** For the simulation of the operator: flags of `test/world/main.ts` that choose the deeds which the rule is about. */
+  readonly deeds?: readonly string[];
   /** Each of them must catch the mutant. */
   readonly checkers: readonly CheckerName[];
 }
@@ -39,7 +41,7 @@ export const unchanged: Mutant = {
   rule: 'none: the source as it is',
   source: '',
   changes: [],
-  checkers: ['core', 'log', 'snapshots', 'cluster', 'leases', 'watches', 'recovery'],
+  checkers: ['core', 'log', 'snapshots', 'cluster', 'leases', 'watches', 'recovery', 'world'],
 };
 
 /** Throws unless the text to replace occurs exactly once. A mutant without a change would prove nothing. */
@@ -69,7 +71,7 @@ export default { ...config.projects[0], testTimeout: config.testTimeout, rootDir
 const tests = [
   ...['test/raft', 'test/storage', 'test/mvcc', 'test/etcd/single.ts'],
   ...['test/node/serve/lease', 'test/node/manual-clock.ts', 'test/node/serve/watch'],
-  ...['test/restores/recovery', 'test/controllers/objects.ts', 'test/soak/random.ts'],
+  ...['test/restores/recovery', 'test/controllers/objects.ts', 'test/soak/random.ts', 'test/world'],
 ];
 
 export interface Copy {

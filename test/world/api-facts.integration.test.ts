@@ -47,6 +47,7 @@ const outcomeOf = (call: Promise<unknown>) =>
 const versionOf = ({ metadata }: Live) => metadata.resourceVersion;
 
 const recovery = { spec: { clusterName: 'c' } };
+const unobserved = { observedGeneration: 0 };
 const held = { metadata: { finalizers: ['example.com/held'] } };
 const podSpec = { containers: [{ name: 'one', image: 'one' }], automountServiceAccountToken: false };
 const labels = { app: 'one' };
@@ -120,7 +121,17 @@ const facts: readonly Fact[] = [
       const { spec, status } = await it.patch({ spec: { acknowledge: 'yes' }, status: { best: 'c-2' } }, 'status');
       return [made['status'], patched['status'], spec, status];
     },
-    [undefined, undefined, recovery.spec, { best: 'c-2' }],
+    [unobserved, unobserved, recovery.spec, { ...unobserved, best: 'c-2' }],
+  ],
+  [
+    'a status is refused for a text that is too long, and for two items of a list with the same key',
+    raftRecovery,
+    async (it) => {
+      await it.create(recovery);
+      const statuses = [{ mayLose: 'x'.repeat(64) }, { survivors: [{ member: 'c-0' }, { member: 'c-0', index: 1 }] }];
+      return Promise.all(statuses.map((status) => outcomeOf(it.patch({ status }, 'status'))));
+    },
+    ['422 Invalid', '422 Invalid'],
   ],
   [
     'the generation grows with spec and with the deletion, and with nothing else',
@@ -141,7 +152,7 @@ const facts: readonly Fact[] = [
     'a field that a patch removes gets its default again',
     raftCluster,
     async (it) => {
-      await it.create({ spec: { replicas: 1 } });
+      await it.create({ spec: { replicas: 1, storage: { size: '1Gi' } } });
       return ((await it.patch({ spec: { replicas: null } }))['spec'] as { replicas: number }).replicas;
     },
     3,

@@ -42,6 +42,14 @@ export class Clients {
       this.#acknowledged.add(through.data);
   }
 
+  /** A client has ceased to keep its lease alive. Its watchers are told of the keys that go. */
+  loseLease(): void {
+    const { members, time } = this.#world;
+    for (const leader of members.leaders())
+      if (members.endLease(leader, { id: ++this.#writes, bytes: 50, replaces: true, at: time.now() }))
+        this.#acknowledged.add(leader.data);
+  }
+
   /** Over a connection that is open already, so also while no member is ready. */
   addRole(): void {
     const { members } = this.#world;

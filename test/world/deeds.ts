@@ -5,7 +5,7 @@ import { persistentVolumeClaims } from '../../src/kube/kinds.ts';
 import type { Chance } from '../soak/random.ts';
 import { hasEnded, recordKinds } from './records.ts';
 import { type Scene, SMALL_QUOTA_BYTES } from './scene.ts';
-import { DAY, HOUR, Life, MINUTE, SECOND } from './time.ts';
+import { DAY, HOUR, MINUTE, SECOND } from './time.ts';
 import { CLUSTER, STORE } from './world.ts';
 
 /** Each deed has its own chance, so that it stays the same when others are left out. */
@@ -117,8 +117,11 @@ export const harmlessDeeds = {
   enableUsers,
   /** A client adds a role five times a second, for half a minute. */
   addRoles({ world, clients }) {
-    const client = new Life(world.time);
-    for (let ms = 0; ms < 30 * SECOND; ms += 190) client.after(ms, () => clients.addRole());
+    for (let ms = 0; ms < 30 * SECOND; ms += 190) world.time.after(ms, () => clients.addRole());
+  },
+  /** Leases end, one after the other, for half a minute. */
+  loseLeases({ world, clients }) {
+    for (let ms = 0; ms < 30 * SECOND; ms += 700) world.time.after(ms, () => clients.loseLease());
   },
   writeMuch({ clients }, chance) {
     const replaces = chance.next() < 0.7;

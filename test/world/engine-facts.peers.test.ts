@@ -166,7 +166,7 @@ const facts: readonly Fact[] = [
     answer: [[], true],
   },
   {
-    title: 'while a voter is down, writes go on, and etcd adds no learner',
+    title: 'while a voter is down, writes go on, and no learner is added',
     act: ({ kill }) => kill(2),
     ask: async (cluster) => {
       const { engine, all } = cluster;
@@ -176,7 +176,6 @@ const facts: readonly Fact[] = [
       return [await outcomeOf(engine.status(all[2])), await cluster.write(1), added];
     },
     answer: ['refused', true, 'ENGINE_UNSAFE'],
-    embedded: ['refused', true, 'done'],
   },
   {
     title: 'a member without a majority answers for itself alone',

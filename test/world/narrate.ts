@@ -14,6 +14,8 @@ export function narrate({ api, story, members }: World): void {
     api.on(kind, ({ type, object, before }) => {
       const { reason, message = '' } = completeOf(object) ?? {};
       if (type === 'DELETED') story.say(`  ${object.metadata.name} is gone`);
+      const { step } = object.status?.replacement ?? {};
+      if (step !== undefined) story.reached.add(`${kind.kind} ${step}`);
       if (reason === undefined || reason === stateOf(before)) return;
       story.say(`  ${object.metadata.name}: ${reason}: ${message.slice(0, 240)}`);
       story.reached.add(`${kind.kind} ${reason}`);

@@ -39,7 +39,9 @@ export function planOf(seed: number, { only, without = [], engine }: Choice = {}
   const [ofUsers, ofFaults] = [chance.pick([0.1, 0.2, 0.35]), chance.pick([0, 0.1, 0.2])];
   const some = (Object.keys(deeds) as DeedName[]).filter((name) => happens(name in faults ? ofFaults : ofUsers));
   const restore = chance.pick(['moment', 'archive'] as const);
-  const kinds = (only ?? [restore, restore, ...some]).filter((name) => !without.includes(name));
+  // Without these, few runs would reach the steps of a recovery, or an undo.
+  const theme = chance.pick([restore, restore, 'loseMajority', 'undo'] as const);
+  const kinds = (only ?? [restore, theme, ...some]).filter((name) => !without.includes(name));
   const drawn = chance.pick(['Etcd', 'Embedded'] as const);
   const setting = {
     engine: engine ?? drawn,

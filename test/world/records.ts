@@ -5,7 +5,11 @@ import type { Condition } from '../../src/kube/kinds.ts';
 import type { KubeObject, ResourceType } from '../../src/kube/objects.ts';
 
 export interface AnyRecord extends KubeObject {
-  readonly status?: { readonly conditions?: readonly Condition[]; readonly completionTime?: string };
+  readonly status?: {
+    readonly conditions?: readonly Condition[];
+    readonly completionTime?: string;
+    readonly replacement?: { readonly step: string };
+  };
 }
 
 export const recordKinds = [raftRestore, raftRecovery, raftCompaction, raftSnapshot] as ResourceType<AnyRecord>[];

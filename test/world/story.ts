@@ -16,6 +16,7 @@ export const failureKinds = {
   'never-whole': 'a member that could run does not vote',
   'never-ends': 'a record neither ends nor waits for something that is missing',
   'never-rests': 'the operator goes on writing after all has ended',
+  'status-refused': 'the operator writes a status that its CRD refuses',
   'operator-throws': 'the operator has a programming error',
   'model-lacks': 'the operator uses something that the model does not know',
 } as const;

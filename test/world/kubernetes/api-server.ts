@@ -1,9 +1,10 @@
 /** The objects of an API server with one namespace: versions, finalizers, graceful deletion, owners and server-side apply. */
-import { kinds, withDefaults } from '../../../src/api/kinds.ts';
+
 import type { DeleteOptions, JsonPatch } from '../../../src/kube/contract.ts';
 import { ApiError } from '../../../src/kube/errors.ts';
 import { apiVersionOf, type KubeObject, type Live, type ResourceType } from '../../../src/kube/objects.ts';
 import { type Ground, idOf } from '../ground.ts';
+import { fillDefaults, fillStatus, findFaultInStatus } from './custom-resources.ts';
 import { applyJsonPatch, copyOf, droppedFields, type Fields, fieldsV1Of, isEqual, merge } from './patches.ts';
 
 export const namespace = 'default';
@@ -66,7 +67,7 @@ export class ApiServer {
       creationTimestamp: this.#ground.time.stamp(),
     };
     const made = { ...object, apiVersion: apiVersionOf(type), kind: type.kind, metadata };
-    return this.#store(undefined, defaulted(made)) as Live<T>;
+    return this.#store(undefined, fillDefaults(made)) as Live<T>;
   }
 
   /** An array is a JSON patch, an object a merge patch. */
@@ -135,7 +136,7 @@ export class ApiServer {
 
   #update(there: Stored, wanted: Stored, subresource?: string): Stored {
     expectSame(there.metadata, wanted.metadata);
-    if (subresource === 'status') return this.#store(there, { ...there, status: wanted.status });
+    if (subresource === 'status') return this.#updateStatus(there, fillStatus(there.kind, wanted.status));
     if (subresource !== undefined) throw this.#ground.story.lack(`the subresource ${subresource}`);
     const isChanged = (field: string) => !isEqual(there.spec?.[field], wanted.spec?.[field]);
     if (there.kind === 'StatefulSet' && ['selector', 'volumeClaimTemplates'].some(isChanged))
@@ -144,10 +145,17 @@ export class ApiServer {
     const { finalizers = [] } = wanted.metadata;
     if (deletionTimestamp && finalizers.some((one) => !there.metadata.finalizers?.includes(one)))
       throw refusal(422, 'Invalid');
-    const next = defaulted(wanted);
+    const next = fillDefaults(wanted);
     const grown = generation + (isEqual(there.spec, next.spec) ? 0 : 1);
     const metadata = { ...wanted.metadata, uid, creationTimestamp, resourceVersion, generation: grown };
     return this.#store(there, { ...next, metadata, status: there.status });
+  }
+
+  #updateStatus(there: Stored, status: unknown): Stored {
+    const fault = findFaultInStatus(there.kind, status);
+    if (fault === undefined) return this.#store(there, { ...there, status });
+    this.#ground.story.fail('status-refused', there.kind, fault);
+    throw refusal(422, 'Invalid');
   }
 
   #store(before: Stored | undefined, after: Stored): Stored {
@@ -190,9 +198,4 @@ type Identity = { readonly uid?: string; readonly resourceVersion?: string };
 
 function expectSame(there: Identity, { uid = there.uid, resourceVersion = there.resourceVersion }: Identity): void {
   if (uid !== there.uid || resourceVersion !== there.resourceVersion) throw refusal(409, 'Conflict');
-}
-
-function defaulted(object: Stored): Stored {
-  const definition = kinds.find(({ kind }) => kind === object.kind);
-  return definition ? (withDefaults(definition as never, object as never) as Stored) : object;
 }

@@ -166,7 +166,10 @@ export function openModelEngine(
     members: (endpoints, options) => askAll(endpoints, options, ({ state }) => [...state.members]),
     addMember: (endpoints, { peerUrls, learner }, options) =>
       askAll(endpoints, options, ({ state, group, commit }) => {
-        expect(!isEtcd || votersOf(state).every(({ id }) => isIn(group, id)), 'ENGINE_UNSAFE');
+        expect(
+          votersOf(state).every(({ id }) => isIn(group, id)),
+          'ENGINE_UNSAFE',
+        );
         expect(!state.members.some((one) => one.peerUrls[0] === peerUrls[0]), 'ENGINE_MEMBER_EXISTS');
         expect(state.members.filter(({ isLearner }) => isLearner).length < 2, 'ENGINE_BUSY');
         const member = { id: idOf(`${ground.chance.next()}`), name: '', peerUrls, clientUrls: [], isLearner: learner };

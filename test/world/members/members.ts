@@ -10,7 +10,16 @@ import type { Machine } from '../kubernetes/machine.ts';
 import { flagIn } from '../kubernetes/pod-spec.ts';
 import type { Write } from './history.ts';
 import type { MemberData } from './member-data.ts';
-import { type Change, changingMember, changingUsers, hasStarted, takesWrites, votersOf, writing } from './state.ts';
+import {
+  type Change,
+  changingMember,
+  changingUsers,
+  endingLease,
+  hasStarted,
+  takesWrites,
+  votersOf,
+  writing,
+} from './state.ts';
 
 export interface Running {
   readonly name: string;
@@ -116,9 +125,15 @@ export class Members {
     const { data, leader } = through;
     if (!leader || !takesWrites(data.state) || !this.hasRoom(through, write.bytes)) return false;
     const { revision, users } = data.state;
-    leader.data.append(writing(write, users.revision));
-    for (const member of this.groupOf(leader)) member.data.follow(leader.data);
+    this.#replicate(leader, writing(write, users.revision));
     return data.state.revision > revision;
+  }
+
+  /** Whether the lease has ended. The leader decides that by itself, also while no client reaches it. */
+  endLease(leader: Running, write: Write): boolean {
+    const { revision } = leader.data.state;
+    this.#replicate(leader, endingLease(write));
+    return leader.data.state.revision > revision;
   }
 
   /** etcd changes users and roles also while the alarm keeps clients out. */
@@ -147,6 +162,12 @@ export class Members {
       if (all.some(knows)) this.#ground.time.after(100, member.endAsRemoved);
     }
     for (const listener of this.listeners) listener();
+  }
+
+  /** For entries that change neither members nor alarms. */
+  #replicate(leader: Running, change: Change): void {
+    leader.data.append(change);
+    for (const member of this.groupOf(leader)) member.data.follow(leader.data);
   }
 
   #elect(candidate: Running, all: readonly Running[], hasLed: boolean): void {

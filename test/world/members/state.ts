@@ -68,6 +68,14 @@ export const writing =
     return { ...state, revision: revision + 1, history: append(history, revision + 1, write) };
   };
 
+/** The end of a lease deletes its keys. That needs no room, so only the alarm that keeps clients out stops it. */
+export const endingLease =
+  (write: Write): Change =>
+  (state) =>
+    state.isShut
+      ? state
+      : { ...state, revision: state.revision + 1, history: append(state.history, state.revision + 1, write) };
+
 export const changingUsers =
   (change: Partial<Users> = {}): Change =>
   (state) => ({ ...state, users: { ...state.users, ...change, revision: state.users.revision + 1 } });
