@@ -57,11 +57,9 @@ export function enableUsers(scene: Scene): void {
 /** After these, no restore may keep clients out and then fail. */
 export const harmlessDeeds = {
   moment(scene, chance) {
-    const { history, revision: now } = scene.acknowledged;
-    const earlier = [history, history.previous, history.previous?.previous?.previous].flatMap(
-      (one) => one?.revision ?? [],
-    );
-    restore(scene, chance, { moment: { clusterName: CLUSTER, revision: chance.pick([now, ...earlier]) } });
+    const seen = scene.acknowledged.revisions();
+    const revision = pickAny(chance, chance.next() < 0.7 ? seen.slice(-3) : seen) ?? 1;
+    restore(scene, chance, { moment: { clusterName: CLUSTER, revision } });
   },
   archive(scene, chance) {
     const snapshot = pickAny(chance, scene.world.api.all(raftSnapshot));
@@ -172,7 +170,9 @@ export const disturbingDeeds = {
       scene.setting = { ...scene.setting, engine };
       if (!keepsVolumes) scene.acknowledged.forget();
       scene.createCluster();
-      if (keepsVolumes) scene.editCluster({ spec: { storage: cluster.spec.storage, engine: cluster.spec.engine } });
+      // A new cluster with a refused flag would get no members at all.
+      const same = { storage: cluster.spec.storage, engine: { ...cluster.spec.engine, flags: null } };
+      if (keepsVolumes) scene.editCluster({ spec: same });
     };
     when(scene, isGone, () => {
       if (!keepsVolumes) for (const claim of api.all(persistentVolumeClaims)) api.delete(claim, claim.metadata.name);

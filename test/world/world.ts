@@ -35,7 +35,7 @@ export class World extends Ground {
 
   constructor(seed: number) {
     super(seed);
-    runJobs(this, this.api, jobPrograms(this, this.members, this.bucket));
+    runJobs(this, this.api, this.sets, jobPrograms(this, this.members, this.bucket));
     this.members.listeners.push(() => this.kubelets.probe());
   }
 

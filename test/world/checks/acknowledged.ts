@@ -31,6 +31,11 @@ export class Acknowledged {
     });
   }
 
+  /** All that clients have seen, also of earlier lineages, the oldest first. */
+  revisions(): number[] {
+    return [...this.#atRevision.keys()];
+  }
+
   /** The user has deleted the cluster with its volumes. */
   forget(): void {
     [this.history, this.revision, this.clusterId, this.#wereUsersOn] = [noWrites, 1, undefined, false];

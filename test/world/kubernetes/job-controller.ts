@@ -1,13 +1,18 @@
 /** The Job controller, and the kubelets of Jobs' pods. */
 import { JOB_CONTAINER, POINTLESS } from '../../../src/controllers/job-state.ts';
 import { type Job, jobs } from '../../../src/kube/kinds.ts';
-import { type Live, ownedBy } from '../../../src/kube/objects.ts';
+import { controllerOf, type Live, ownedBy } from '../../../src/kube/objects.ts';
 import type { Ground } from '../ground.ts';
 import { Life, SECOND } from '../time.ts';
 import type { ApiServer } from './api-server.ts';
+import type { Machine } from './machine.ts';
 import { type Command, commandOf, type Exit, type PodTemplate, wholePods } from './pod-spec.ts';
+import type { StatefulSets } from './stateful-sets.ts';
 
-export function runJobs(ground: Ground, api: ApiServer, program: (command: Command) => Exit): void {
+/** `machine`: the one that the pod is bound to, for its volume. */
+export type JobProgram = (command: Command, machine: Machine | undefined) => Exit;
+
+export function runJobs(ground: Ground, api: ApiServer, sets: StatefulSets, program: JobProgram): void {
   const { time } = ground;
   const lives = new Map<string, Life>();
 
@@ -22,13 +27,27 @@ export function runJobs(ground: Ground, api: ApiServer, program: (command: Comma
       life.after(keptSeconds * SECOND, () => api.delete(jobs, name));
   });
 
+  // The kubelet of a pod that is bound to a machine confirms its end.
+  api.on(wholePods, ({ type, object: pod }) => {
+    const { name, deletionGracePeriodSeconds } = pod.metadata;
+    if (type === 'MODIFIED' && deletionGracePeriodSeconds && controllerOf(pod)?.kind === 'Job')
+      time.after(SECOND, () => api.delete(wholePods, name, { gracePeriodSeconds: 0 }));
+  });
+
   async function run(job: Live<Job>, life: Life): Promise<void> {
-    const { backoffLimit = 6 } = job.spec;
+    const { backoffLimit = 6, activeDeadlineSeconds } = job.spec;
+    const tried = new Life(life);
+    life.after(Number(activeDeadlineSeconds) * SECOND, () => {
+      if (tried.hasEnded) return;
+      tried.hasEnded = true;
+      api.setStatus(jobs, job, { conditions: [{ type: 'Failed', status: 'True', reason: 'DeadlineExceeded' }] });
+    });
     for (let tries = 0; ; tries++) {
-      await life.pass(tries === 0 ? SECOND : 5 * SECOND * 2 ** tries);
-      const code = await runPod(job, life, tries);
+      await tried.pass(tries === 0 ? SECOND : 5 * SECOND * 2 ** tries);
+      const code = await runPod(job, tried, tries);
       if (code !== 0 && !POINTLESS.includes(code) && tries < backoffLimit) continue;
-      await life.pass(SECOND);
+      await tried.pass(SECOND);
+      tried.hasEnded = true;
       const conditions = [{ type: code === 0 ? 'Complete' : 'Failed', status: 'True' }];
       return api.setStatus(jobs, job, { conditions, completionTime: code === 0 ? time.stamp() : undefined });
     }
@@ -38,11 +57,13 @@ export function runJobs(ground: Ground, api: ApiServer, program: (command: Comma
     const { metadata, spec } = job.spec['template'] as PodTemplate;
     const name = `${job.metadata.name}-${job.metadata.uid.slice(1, 5)}${tries}`;
     const pod = api.create(wholePods, { metadata: { ...metadata, name, ownerReferences: [ownedBy(job)] }, spec });
+    const machine = sets.machines.get(spec.nodeName ?? '');
+    while (machine && machine.state !== 'Up') await life.pass(10 * SECOND);
     const startedAt = time.stamp();
     const running = [{ name: JOB_CONTAINER, state: { running: { startedAt } } }];
     api.setStatus(wholePods, pod, { phase: 'Running', podIP: '10.9.9.9', containerStatuses: running });
     await life.pass(ground.between(500, 2500));
-    const { code: exitCode, message } = program(commandOf(api, name, spec.containers[0]!)!);
+    const { code: exitCode, message } = program(commandOf(api, name, spec.containers[0]!)!, machine);
     const terminated = { exitCode, message, startedAt, finishedAt: time.stamp() };
     const containerStatuses = [{ name: JOB_CONTAINER, state: { terminated } }];
     api.setStatus(wholePods, pod, { phase: exitCode === 0 ? 'Succeeded' : 'Failed', containerStatuses });

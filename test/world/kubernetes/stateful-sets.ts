@@ -56,7 +56,7 @@ export class StatefulSets {
     return this.machines.get(this.#api.find(claims, claimOf(pod))?.spec.volumeName ?? '');
   }
 
-  /** The members' pods: those of Jobs have no node here. */
+  /** The members' pods. */
   pods(): Live<WholePod>[] {
     return this.#api.all(wholePods).filter((pod) => controllerOf(pod)?.kind !== 'Job');
   }

@@ -1,12 +1,16 @@
 /** What `raftsman job` does in Jobs, and the bucket with the archives. */
 
+import { dataFolder } from '../../../src/engines/member-containers.ts';
 import { profileOf } from '../../../src/engines/register.ts';
 import { type ArchiveResult, exitStatus, type Outcome } from '../../../src/jobs/result.ts';
+import { asideName } from '../../../src/storage/aside-folders.ts';
 import type { Ground } from '../ground.ts';
+import type { JobProgram } from '../kubernetes/job-controller.ts';
+import type { Machine } from '../kubernetes/machine.ts';
 import { type Command, type Exit, flagIn } from '../kubernetes/pod-spec.ts';
 import type { Modelled } from '../kubernetes/volume.ts';
 import { upTo } from './history.ts';
-import type { MemberData } from './member-data.ts';
+import { MemberData } from './member-data.ts';
 import type { Members } from './members.ts';
 import { bytesInUse, fingerprintOf, hasRevision, type State } from './state.ts';
 
@@ -46,7 +50,7 @@ function exitAfter(error: unknown): Exit {
   return { code: permanent ? exitStatus.permanent : exitStatus.failed, message: JSON.stringify(outcome) };
 }
 
-export function jobPrograms({ time, story }: Ground, members: Members, bucket: Bucket): (command: Command) => Exit {
+export function jobPrograms({ time, story }: Ground, members: Members, bucket: Bucket): JobProgram {
   /** Jobs reach members by their names, so also those that are not ready. */
   function leaderData(): MemberData {
     const leader = members.leaders().find(({ machine }) => machine.state === 'Up');
@@ -78,21 +82,31 @@ export function jobPrograms({ time, story }: Ground, members: Members, bucket: B
     return archives.get(key)!.result;
   }
 
-  function findMoment(command: Command): Outcome {
-    const { state } = leaderData();
+  /** In the members' history, and then in the lineages that the machine keeps aside. */
+  function findMoment(command: Command, machine: Machine | undefined): Outcome {
+    const places: { readonly state: State; readonly lineage?: number }[] = [{ state: leaderData().state }];
+    for (const lineage of flagIn(command, 'aside')?.split(',').map(Number) ?? [])
+      for (const [, file] of machine!.volume.files(`${dataFolder}/${asideName(lineage)}`))
+        if (file instanceof MemberData) places.push({ state: file.state, lineage });
     const revision = Number(flagIn(command, 'revision'));
     if (Number.isNaN(revision)) throw story.lack('a moment that is no revision');
-    if (!hasRevision(state, revision)) throw coded('ARCHIVE_MOMENT_MISSING', `the members lack revision ${revision}`);
-    const range = { oldestRevision: Math.max(1, state.compacted), newestRevision: state.revision };
+    const { state, lineage } = places.find((place) => hasRevision(place.state, revision)) ?? {};
+    if (!state) throw coded('ARCHIVE_MOMENT_MISSING', `the members lack revision ${revision}`);
+    const range = {
+      oldestRevision: Math.max(1, state.compacted),
+      newestRevision: state.revision,
+      newerChanges: state.revision - revision,
+      lineage,
+    };
     return { key: '', ...fingerprintOf(state, revision), recordsHash: upTo(state.history, revision).hash, ...range };
   }
 
-  function perform(command: Command): Outcome {
+  function perform(command: Command, machine: Machine | undefined): Outcome {
     const [, verb] = command.args;
     const key = flagIn(command, 'key') ?? '';
     if (verb === 'save') return save(command, key);
     if (verb === 'verify') return bucket.read(command.env, key).result;
-    if (verb === 'moment' && flagIn(command, 'endpoints') !== undefined) return findMoment(command);
+    if (verb === 'moment' && flagIn(command, 'endpoints') !== undefined) return findMoment(command, machine);
     if (verb !== 'delete' && verb !== 'note' && verb !== 'check' && verb !== 'find') throw story.lack(`job ${verb}`);
     const archives = bucket.reach(command.env);
     if (verb === 'delete') archives.delete(key);
@@ -101,9 +115,9 @@ export function jobPrograms({ time, story }: Ground, members: Members, bucket: B
     return found?.[1].result ?? { key };
   }
 
-  return (command) => {
+  return (command, machine) => {
     try {
-      return { code: exitStatus.done, message: JSON.stringify(perform(command)) };
+      return { code: exitStatus.done, message: JSON.stringify(perform(command, machine)) };
     } catch (error) {
       return exitAfter(error);
     }
