@@ -9,6 +9,11 @@ export interface Lineage {
   readonly number: number;
   /** The revision at which the new data begin. It is higher than any that clients have seen. A survivor may begin higher: `survivorRevision`. */
   readonly revision?: number;
+  /**
+   * The index after which the log of an etcd begins: above every index of earlier lineages. etcd lets a call wait until its log reaches the index
+   * in the caller's token, so a client that signed in before would wait instead of signing in again. Absent: the log begins at its beginning.
+   */
+  readonly index?: number;
   /** The pods that begin it. Any other member joins them, as one without data does. */
   readonly members?: readonly string[];
   /** Absent: members of this lineage exist already, and all others join them. */
@@ -62,11 +67,12 @@ export const shutId = '73687574';
 /** Undefined if the text is no such record, or one that this version does not understand. Fields that it does not know do not matter. */
 export function lineageFrom(text: string): Lineage | undefined {
   const record = objectIn(text);
-  const { number, revision, members, origin } = record;
+  const { number, revision, index, members, origin } = record;
   if (!isCount(number, 2) || !isOptional(revision, isRevision) || !isOptional(members, areNames)) return undefined;
-  if (origin === undefined) return { number, revision, members };
+  if (!isOptional(index, isRevision)) return undefined;
+  if (origin === undefined) return { number, revision, index, members };
   const from = originFrom(origin);
-  return from && { number, revision, members, origin: from };
+  return from && { number, revision, index, members, origin: from };
 }
 
 function originFrom(value: unknown): LineageOrigin | undefined {
@@ -199,6 +205,10 @@ export const fetchedArchive = 'restore.tar.gz';
 /** The cluster token of members of this lineage. It gives them other ids than those of earlier lineages. */
 export const tokenOf = (token: string, lineage: Pick<Lineage, 'number'> | undefined): string =>
   lineage === undefined ? token : `${token}/${lineage.number}`;
+
+/** Undoes `tokenOf`. */
+export const firstTokenOf = (token: string, lineage: Pick<Lineage, 'number'> | undefined): string =>
+  lineage === undefined ? token : token.replace(new RegExp(`/${lineage.number}$`), '');
 
 function objectIn(text: string): Readonly<Record<string, unknown>> {
   try {

@@ -23,7 +23,10 @@ describe('the record of a lineage', () => {
       'that begins with the old data of its members',
       { number: 3, revision: 1_000_000_007, members: ['demo-0', 'demo-2'], origin: { aside: 1, until: 7 } },
     ],
-    ['that begins with an archive', { number: 2, revision: 1_000_000_007, members: ['demo-0'], origin: { archive } }],
+    [
+      'that begins with an archive',
+      { number: 2, index: 1_000_000_040, revision: 1_000_000_007, members: ['demo-0'], origin: { archive } },
+    ],
     ['that begins with an earlier state of an archive', { number: 2, origin: { archive, until: 5 } }],
     ['that begins with all that one member has', { number: 4, members: ['demo-1'], origin: { survivor: 'demo-1' } }],
     ['that takes earlier data as they are', { number: 3, origin: { untouched: 1 } }],

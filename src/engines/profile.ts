@@ -178,7 +178,8 @@ export interface EngineProfile {
   readonly quotaBounds: 'sizeBytes' | 'sizeInUseBytes';
   /**
    * The free bytes that a member's volume needs to make and start the data of a new lineage. `sizeBytes`: the size of the state that they are
-   * made of, as `MemberStatus.sizeBytes` or an archive's facts give it.
+   * made of, as `MemberStatus.sizeBytes` or an archive's facts give it. A state of the embedded engine grows when it becomes one of etcd, mostly to
+   * less than twice its size: that is not counted here.
    */
   roomToRenew(sizeBytes: number, fromArchive: boolean): number;
   /** The revision at which a restored cluster holds exactly the archive's data. `archive`: the archive's own revision. */

@@ -118,10 +118,10 @@ async function renew(
   from: string | undefined,
   { lineage, member, files, env, log }: Renewal,
 ): Promise<Made> {
-  const { number, members, origin, revision } = lineage;
+  const { number, members, origin, revision, index } = lineage;
   const begins = (each: string) => members?.includes(each.split('=')[0] ?? '') ?? true;
   const initialCluster = member.initialCluster.split(',').filter(begins).join(',');
-  const next = { ...member, initialCluster, revision, isShut: true };
+  const next = { ...member, initialCluster, revision, index, isShut: true };
   if (origin && 'archive' in origin) {
     await files.makeFromArchive(into, { ...next, ...origin.archive, until: origin.until }, env, log);
     await files.sync(into);

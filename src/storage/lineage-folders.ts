@@ -113,6 +113,7 @@ export async function discardPresent(folders: MemberFolders, source: number, dis
     await disk.syncFolder(folder);
   }
   for (const name of await disk.list(folder)) if (name !== basename(mark)) await disk.remove(join(folder, name));
+  await disk.syncFolder(folder);
   return true;
 }
 

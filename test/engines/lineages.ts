@@ -1,13 +1,16 @@
 /** What holds for members of every engine when other data take the place of a cluster's, under clients that write on. */
+import { randomBytes } from 'node:crypto';
 import { readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import type { Endpoint, Engine, EngineError } from '../../src/engines/engine.ts';
 import type { MemberArchive } from '../../src/engines/profile.ts';
+import { profileOf } from '../../src/engines/register.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { methods } from '../../src/etcd/methods.ts';
 import { runJob } from '../../src/jobs/job-command.ts';
-import { type Lineage, raisedAbove } from '../../src/lineage.ts';
+import { isSameBeginning, type Lineage, raisedAbove, type VolumeReport } from '../../src/lineage.ts';
+import { realMeter } from '../../src/storage/volume-report.ts';
 import { patientClient } from '../etcd/client.ts';
 import { newFolder } from '../folder.ts';
 import { bytes, textOf } from '../node/members.ts';
@@ -31,6 +34,8 @@ export interface Members {
   kill(name: string): Promise<void>;
   /** What its probe for clients says. */
   readyz(name: string): Promise<number | undefined>;
+  /** What it reports of its volume. */
+  volume(name: string): Promise<VolumeReport | undefined>;
   /** What it has said so far. */
   log(name: string): string;
   /** The archive that members fetch, and how they reach it. */
@@ -97,7 +102,7 @@ export async function begin(members: Members, client: EtcdClient, lineage: Linea
   const { engine, names } = members;
   const statuses = () => everywhere(members, (name) => engine.status(members.endpoint(name)));
   const [before] = await statuses();
-  members.lineage = lineage;
+  members.lineage = { ...lineage, index: lineage.revision };
   await everywhere(members, (name) => members.kill(name));
   await everywhere(members, (name) => members.start(name));
   const { revision } = lineage;
@@ -133,6 +138,12 @@ export async function takeUpAndGiveBack(members: Members): Promise<void> {
   const second = { ...common, number: 2, revision: raisedAbove(wanted, last), origin: { aside: 1, until: wanted } };
   await begin(members, client, second);
   expect(await stateAt(client)).toEqual(earlier);
+  const reports = await everywhere(members, async (name) => (await members.volume(name))!);
+  for (const { freeBytes, presentBytes, aside, begunWith } of reports) {
+    expect([aside.map(({ lineage }) => lineage), begunWith?.lineage]).toEqual([[1], 2]);
+    expect(Math.min(freeBytes, presentBytes, aside[0]!.bytes)).toBeGreaterThan(10_000);
+    expect(isSameBeginning(begunWith!, reports[0]!.begunWith!)).toBe(true);
+  }
   // The lease of a key that had ended since.
   const { keys } = await client.call(methods.leaseTimeToLive, { ID: lease, keys: true });
   expect(keys.map(textOf)).toEqual(['leased']);
@@ -238,4 +249,132 @@ export async function takeUpArchive(members: Members, number: number): Promise<v
     client.close();
     rmSync(store, { recursive: true, force: true });
   }
+}
+
+/** Adds a member that has only earlier data as a learner, and gives it its vote. `voters`: the members that serve. */
+export async function addAgain(members: Members, name: string, voters: readonly string[]): Promise<void> {
+  const { engine } = members;
+  const others = voters.map((each) => members.endpoint(each));
+  const peerUrls = [members.peerUrl(name)];
+  const listed = (await until('a list', () => engine.members(others))).find((one) => one.peerUrls[0] === peerUrls[0]);
+  if (listed) await until('removed', () => engine.removeMember(others, listed.id).then(() => true));
+  const { id } = await until('added', () => engine.addMember(others, { peerUrls, learner: true }));
+  members.mayJoin(name, true, [...voters, name]);
+  // An embedded member ends once more, to say which data it has put aside.
+  if (engine.type === 'Embedded') expect(await members.refused(name)).toContain('NODE_DATA_ASIDE');
+  await members.start(name);
+  await until('promoted', () =>
+    engine.promoteMember(others, id).then(
+      () => true,
+      (error: EngineError) => error.code === 'ENGINE_NOT_LEARNER',
+    ),
+  );
+  members.mayJoin(name, false);
+  await until('ready', async () => (await members.readyz(name)) === 200);
+}
+
+/**
+ * Members go back to the data that they had before a restore, as these are. Then one of them is away during a restore from an archive, and
+ * starts when its pod has no store any more. `code`: of what it says.
+ */
+export async function takeUntouchedAndComeLate(members: Members, code: string): Promise<void> {
+  const { engine, names } = members;
+  const [first, second, third] = names as [string, string, string];
+  const client = clientOf(members);
+  const idsOf = (name: string) =>
+    until('an answer', async () => {
+      const { clusterId, memberId } = await engine.status(members.endpoint(name));
+      return { clusterId, memberId };
+    });
+  const stateOf = async (name: string) => {
+    const own = patientClient({ endpoints: [members.endpoint(name).url] });
+    return until(`the keys of ${name}`, () => stateAt(own)).finally(() => own.close());
+  };
+  const wanted = (await client.put({ key: bytes('wanted') })).header!.revision;
+  await client.put({ key: bytes('later') });
+  const [ids, all] = [await everywhere(members, idsOf), await stateAt(client)];
+  const last = await shut(members);
+  const origin = { aside: 1, until: wanted };
+  await begin(members, client, { number: 2, revision: raisedAbove(wanted, last), members: names, origin });
+
+  members.lineage = { number: 3, origin: { untouched: 1 } };
+  await everywhere(members, (name) => members.kill(name));
+  for (const name of [first, second]) await members.start(name);
+  await until('open', () => engine.open(endpointsOf(members).slice(0, 2)).then(() => true));
+  expect(await stateOf(first)).toEqual(all);
+  await until('a write', () => client.put({ key: bytes('meanwhile') }));
+  await members.start(third);
+  expect(await everywhere(members, idsOf)).toEqual(ids);
+  const more = await stateOf(first);
+  expect([more.length, await stateOf(third)]).toEqual([all.length + 1, more]);
+
+  // The members' ids are of lineage 1 and their token is of lineage 3. A member that lacks lineage 1 joins them all the same.
+  await members.kill(third);
+  rmSync(join(members.disk(third), members.data), { recursive: true });
+  renameSync(join(members.disk(third), 'before-2'), join(members.disk(third), members.data));
+  expect(await members.refused(third)).toMatch(new RegExp(`${code}: .*its disk has no data of lineage 1`));
+  await addAgain(members, third, [first, second]);
+  expect(await stateOf(third)).toEqual(more);
+
+  const store = newFolder();
+  const { env, list } = volumeStore(store);
+  const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(store, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
+  const flags = [`--endpoints=${members.endpoint(first).url}`, `--engine=${engine.type}`, '--key=a.snap'];
+  expect(await runJob(['save', ...flags], job, { stdout: () => {}, stderr: () => {} })).toBe(0);
+  const seen = await shut(members);
+  await everywhere(members, (name) => members.kill(name));
+  const revision = raisedAbove(seen, seen);
+  members.lineage = { number: 4, revision, members: names, origin: { archive: { key: 'a.snap' } } };
+  members.archive = { key: 'a.snap', env: list, volumeMounts: [], volumes: [] };
+  for (const name of [first, second]) await members.start(name);
+  await until('open', () => engine.open(endpointsOf(members).slice(0, 2)).then(() => true));
+  members.archive = undefined;
+  expect(await members.refused(third)).toContain(`${code}: the disk of ${third} holds only earlier data`);
+  await addAgain(members, third, [first, second]);
+  expect(await stateOf(third)).toEqual(more);
+  expect((await members.volume(third))?.aside.map(({ lineage }) => lineage)).toEqual([2, 3]);
+  client.close();
+}
+
+/** Members get new data out of their own, and out of an archive that cannot be packed. Neither takes more room than their profile says. */
+export async function renewWithinRoom(members: Members): Promise<void> {
+  const { engine, names } = members;
+  const [first] = names as [string];
+  const client = clientOf(members);
+  for (let key = 0; key < 100; key++) await client.put({ key: bytes(`big/${key}`), value: randomBytes(1 << 20) });
+  const store = newFolder();
+  const { env, list } = volumeStore(store);
+  const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(store, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
+  const flags = [`--endpoints=${members.endpoint(first).url}`, `--engine=${engine.type}`, '--key=a.snap'];
+  expect(await runJob(['save', ...flags], job, { stdout: () => {}, stderr: () => {} })).toBe(0);
+  for (const [number, fromArchive] of [
+    [2, false],
+    [3, true],
+  ] as const) {
+    const last = await shut(members);
+    const { sizeBytes } = await engine.status(members.endpoint(first));
+    const origin = fromArchive ? { archive: { key: 'a.snap' } } : { aside: 1, until: last - 1 };
+    members.archive = fromArchive ? { key: 'a.snap', env: list, volumeMounts: [], volumes: [] } : undefined;
+    const before = await realMeter.usedBytes(members.disk(first));
+    let [most, isOver] = [0, false];
+    const begun = begin(members, client, { number, revision: raisedAbove(last, last), members: names, origin });
+    const end = () => {
+      isOver = true;
+    };
+    begun.then(end, end);
+    await until(
+      'the members have begun',
+      async () => {
+        const isLast = isOver;
+        most = Math.max(most, (await realMeter.usedBytes(members.disk(first))) - before);
+        return isLast;
+      },
+      { everyMs: 20 },
+    );
+    await begun;
+    expect(most).toBeGreaterThan(sizeBytes / 2);
+    expect(most).toBeLessThan(profileOf(engine.type).roomToRenew(sizeBytes, fromArchive));
+    await engine.open(endpointsOf(members));
+  }
+  client.close();
 }

@@ -4,6 +4,7 @@ import { embeddedProfile } from '../../src/engines/embedded/embedded-profile.ts'
 import { etcdProfile } from '../../src/engines/etcd/etcd-profile.ts';
 import type { EngineProfile, Json, MemberInput } from '../../src/engines/profile.ts';
 import { type Lineage, wantedLineage } from '../../src/lineage.ts';
+import { logReserveBytes } from '../../src/node/serve/disk-space.ts';
 import { clusterOf } from '../controllers/objects.ts';
 
 const inputOf = (type: 'Embedded' | 'Etcd', more: Partial<MemberInput> = {}): MemberInput => ({
@@ -90,4 +91,12 @@ describe.each<[string, EngineProfile, 'Embedded' | 'Etcd']>([
     expect(profile.readConfig(profile.writeConfig(config))).toMatchObject({ lineage, keepAsideUntil: 'then' });
     expect(profile.readConfig({ lineage: '{"number":"x"}' }).lineage).toBeUndefined();
   });
+});
+
+test('an embedded member with the room that its profile names raises no alarm for its new data', () => {
+  const sizeBytes = 1 << 20;
+  for (const fromArchive of [false, true])
+    expect(embeddedProfile.roomToRenew(sizeBytes, fromArchive) - sizeBytes).toBeGreaterThan(
+      logReserveBytes + sizeBytes,
+    );
 });

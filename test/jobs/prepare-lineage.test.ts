@@ -8,7 +8,7 @@ import { openEtcdHistory } from '../../src/engines/etcd/etcd-history.ts';
 import { makeMember } from '../../src/engines/etcd/new-member.ts';
 import { isShut } from '../../src/engines/etcd/renew-member.ts';
 import { runJob } from '../../src/jobs/job-command.ts';
-import type { Lineage } from '../../src/lineage.ts';
+import { type Lineage, volumeReportIn, wordsIn } from '../../src/lineage.ts';
 import { MvccStore } from '../../src/mvcc/store.ts';
 import { sampleMeta } from '../archive/samples.ts';
 import { newFolder } from '../folder.ts';
@@ -44,6 +44,8 @@ beforeEach(async () => {
 
 const second: Lineage = { number: 2, revision: later, members, origin: { aside: 1, until: last } };
 
+const ofArchive: Lineage = { ...second, origin: { archive: { key: 'gone.tar.gz' } } };
+
 async function prepare(lineage: Lineage | undefined, env: Record<string, string> = {}) {
   let said = '';
   const say = (text: string) => {
@@ -52,6 +54,7 @@ async function prepare(lineage: Lineage | undefined, env: Record<string, string>
   const given = {
     POD_NAME: 'c-1',
     RAFTSMAN_TERMINATION_LOG: message,
+    RAFTSMAN_PROGRESS_PORT: '0',
     RAFTSMAN_INITIAL_CLUSTER_STATE: 'existing',
     RAFTSMAN_JOINING: '',
     RAFTSMAN_INITIAL_CLUSTER: initialCluster,
@@ -115,6 +118,8 @@ describe('a member whose cluster gets another lineage', () => {
   test.each<[string, Lineage, RegExp]>([
     ['that others begin', { ...second, members: ['c-0'] }, /lineage 2 begins without c-1/],
     ['that has begun', { number: 2 }, /lineage 2 exists already/],
+    ['of an archive, without a store', ofArchive, /STORE_SPEC_INVALID/],
+    ['that goes back to data that it never had', { number: 5, origin: { untouched: 4 } }, /no data of lineage 4/],
     ['at a revision that it lacks', { ...second, origin: { aside: 1, until: last + 1 } }, /and 1000000001 is wanted/],
     [
       'made of data that it never had',
@@ -143,6 +148,37 @@ describe('a member whose cluster gets another lineage', () => {
     expect(folders()).toEqual(['etcd']);
   });
 
+  test('ends as a lost one if the archive is gone, and leaves nothing half-made', async () => {
+    const store = { RAFTSMAN_STORE: '{"volume":{"claimName":"claim"}}', RAFTSMAN_STORE_MOUNT: newFolder() };
+    expect((await prepare(ofArchive, store)).last).toMatch(/^ETCD_DATA_LOST: .*gone\.tar\.gz/);
+    expect(folders()).toEqual(['etcd']);
+  });
+
+  test('makes no data once the operator has added it anew: they would have an id that was removed', async () => {
+    expect(await prepare(second, { RAFTSMAN_JOINING: 'c-1' })).toMatchObject({ status: 0 });
+    expect([folders(), readdirSync(join(disk, 'etcd/member'))]).toEqual([['before-1', 'etcd'], ['lineage']]);
+    const said = readFileSync(message, 'utf8');
+    expect([volumeReportIn(said)?.aside.length, wordsIn(said)]).toEqual([1, { old: { lineage: 1, revision: last } }]);
+  });
+
+  test('reports its volume at each start, with the users that its data began with', async () => {
+    const report = () => volumeReportIn(readFileSync(message, 'utf8'));
+    await prepare(undefined);
+    const { presentBytes } = report()!;
+    expect(report()).toEqual({ freeBytes: expect.any(Number), presentBytes, aside: [] });
+    expect(presentBytes).toBeGreaterThan(16_000);
+    for (let start = 0; start < 2; start++) {
+      await prepare(second);
+      expect(report()).toMatchObject({ aside: [{ lineage: 1 }], begunWith: { lineage: 2, usersOn: false } });
+    }
+  });
+
+  test('begins its log at the index that it is told, and can say where that log ends', async () => {
+    await prepare({ ...second, index: later });
+    const { last: words } = await prepare({ number: 3, origin: { logEnd: true } });
+    expect(wordsIn(words)).toEqual({ logEnd: { lineage: 2, term: 1, index: later } });
+  });
+
   test('takes no damaged data', async () => {
     writeFileSync(join(disk, 'etcd/member/wal/0000000000000000-0000000000000000.wal'), '');
     expect((await prepare(second)).last).toMatch(/^ETCD_DATA_LOST: .* has no first record/);
@@ -160,6 +196,14 @@ describe('a member whose cluster gets another lineage', () => {
 describe('data that were replaced', () => {
   const yesterday = { RAFTSMAN_KEEP_ASIDE_UNTIL: new Date(Date.now() - 86_400_000).toISOString() };
   const tomorrow = { RAFTSMAN_KEEP_ASIDE_UNTIL: new Date(Date.now() + 86_400_000).toISOString() };
+
+  test('are deleted as the cluster’s record says, whatever the time, and while clients are kept out', async () => {
+    await prepare(second);
+    await prepare(second, { ...yesterday, RAFTSMAN_KEEP_ASIDE: '{"below":2,"keep":[1]}' });
+    expect(folders()).toEqual(['before-1', 'etcd']);
+    await prepare(second, { ...tomorrow, RAFTSMAN_KEEP_ASIDE: '{"below":2,"keep":[]}' });
+    expect(folders()).toEqual(['etcd']);
+  });
 
   test('are deleted at a start after their time, unless clients are still kept out', async () => {
     await prepare(second, yesterday);

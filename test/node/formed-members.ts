@@ -59,6 +59,7 @@ export async function formedMembers(cluster: TestCluster): Promise<Members> {
     kill: async (name) => {
       await of(name).stop('SIGKILL');
     },
+    volume: (name) => members.engine.volume!(members.endpoint(name)),
     log: (name) => of(name).output,
     readyz: async (name) => (await of(name).http('/readyz')).status,
     refused: async (name) => {

@@ -87,12 +87,23 @@ export const embeddedProfile: EngineProfile = {
   writeConfig,
   readConfig,
   quotaBounds: 'sizeInUseBytes',
-  roomToRenew: (sizeBytes, fromArchive) => (fromArchive ? 3 : 2) * sizeBytes + (64 << 20),
+  roomToRenew,
   restoredRevision,
   raisedHash: (records) => records,
   maxLearners: () => 2,
   crash,
 };
+
+/** The first file of a new log, and what a member keeps free for its log (`logReserveBytes`). */
+const [logBytes, reserveBytes] = [3 << 20, 81 << 20];
+
+/**
+ * The new data are one snapshot. A member takes writes only while it has room for another one, and for its reserve. Before that, the archive
+ * is on the volume too, and so is the database in it, if it is one of etcd.
+ */
+function roomToRenew(sizeBytes: number, fromArchive: boolean): number {
+  return logBytes + Math.max(2 * sizeBytes + reserveBytes, fromArchive ? 3 * sizeBytes : 0);
+}
 
 function member(input: MemberInput): MemberParts {
   const { settings, config } = input;

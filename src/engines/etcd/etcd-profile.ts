@@ -94,8 +94,8 @@ export const etcdProfile: EngineProfile = {
   // etcd 3.5 knows no flag for it.
   maxLearners: (version) => (before(parseVersion(version) ?? parseVersion('3.5.0')!, '3.6.0') ? 1 : 2),
   quotaBounds: 'sizeBytes',
-  // A copy of the database, the log's file, and the next one, which etcd allocates ahead.
-  roomToRenew: (sizeBytes) => Math.ceil(1.1 * sizeBytes) + 2 * 64_000_000,
+  // A copy of the database, a step by which it grows, the log's file, and the next one, which etcd allocates ahead. No archive is stored.
+  roomToRenew: (sizeBytes) => sizeBytes + (16 << 20) + 2 * 64_000_000,
   restoredRevision,
   // An empty record raises the revision.
   raisedHash: (records, raised) => crc32c(records, revisionKey(raised, 0)),

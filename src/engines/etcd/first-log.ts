@@ -15,11 +15,13 @@ export interface FirstMember {
 export interface FirstMembers {
   readonly clusterId: bigint;
   readonly members: readonly FirstMember[];
+  /** The index of their first snapshot, if it is to be later than their own entries. */
+  readonly index?: number | undefined;
 }
 
-/** The only term that there has been, and the index of the last member's entry. */
+/** The only term that there has been, and the index of the first snapshot. */
 export const firstTerm = 1;
-export const firstIndex = ({ members }: FirstMembers): number => members.length;
+export const firstIndex = ({ members, index = 0 }: FirstMembers): number => Math.max(members.length, index);
 
 /** The log of one member. */
 export function firstLog(cluster: FirstMembers, self: bigint): Buffer {

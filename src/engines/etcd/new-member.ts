@@ -29,6 +29,8 @@ export interface NewMember {
   readonly until?: number | undefined;
   /** The revision at which its data begin. Default: as for a new cluster. */
   readonly revision?: number | undefined;
+  /** See `Lineage.index`. */
+  readonly index?: number | undefined;
   /** Clients are kept out until the operator opens the cluster. No other alarm stays. */
   readonly isShut?: boolean;
 }
@@ -71,7 +73,7 @@ async function write(path: string, bytes: Uint8Array, length = bytes.length): Pr
 }
 
 /** Ids as etcd derives them. */
-function membersOf({ initialCluster, token }: NewMember): FirstMembers {
+function membersOf({ initialCluster, token, index }: NewMember): FirstMembers {
   const peerUrls = new Map<string, string[]>();
   for (const each of initialCluster.split(',')) {
     const [name = '', url = ''] = each.split(/=(.*)/s);
@@ -80,7 +82,7 @@ function membersOf({ initialCluster, token }: NewMember): FirstMembers {
   const members = [...peerUrls]
     .map(([name, urls]) => ({ id: idOf(urls.join('') + token), name, peerUrls: urls }))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
-  return { members, clusterId: idOf(Buffer.concat(members.map(({ id }) => uint64(id)))) };
+  return { members, index, clusterId: idOf(Buffer.concat(members.map(({ id }) => uint64(id)))) };
 }
 
 const idOf = (data: string | Uint8Array): bigint => createHash('sha1').update(data).digest().readBigUInt64BE();

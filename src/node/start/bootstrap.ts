@@ -3,7 +3,7 @@
  * exists whole or not at all.
  */
 import { basename, dirname, join } from 'node:path';
-import type { Lineage } from '../../lineage.ts';
+import { firstTokenOf, type Lineage } from '../../lineage.ts';
 import type { Log } from '../../log.ts';
 import type { Restored } from '../../mvcc/restore.ts';
 import { configurationOf, initialState } from '../../raft/configuration.ts';
@@ -180,7 +180,9 @@ async function readOwner(
 ): Promise<Owner> {
   if (!(await holds(disk, paths.genesis))) {
     checkInitialCluster(options);
-    const named = identityOf(options);
+    // Such data were made in the first lineage.
+    const initialClusterToken = firstTokenOf(options.initialClusterToken, options.lineage);
+    const named = identityOf({ ...options, initialClusterToken });
     if (named.clusterId !== clusterId || named.memberId !== memberId) {
       const flags = `member ${named.memberId} of cluster ${named.clusterId}`;
       const why = 'check --data-dir, --name, --initial-cluster and --initial-cluster-token';

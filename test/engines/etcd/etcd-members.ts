@@ -1,6 +1,7 @@
+import { readFileSync } from 'node:fs';
 import { expect } from '@jest/globals';
 import type { MemberArchive } from '../../../src/engines/profile.ts';
-import type { Lineage } from '../../../src/lineage.ts';
+import { type Lineage, volumeReportIn } from '../../../src/lineage.ts';
 import type { Members } from '../lineages.ts';
 import type { Pods } from './pods.ts';
 
@@ -29,6 +30,7 @@ export async function formedEtcds(pods: Pods): Promise<Members> {
     disk: (name) => pods.disk(name),
     start: (name) => pods.start(name),
     kill: (name) => pods.kill(name),
+    volume: async (name) => volumeReportIn(readFileSync(pods.termination(name), 'utf8')),
     log: (name) => pods.log(name),
     readyz: (name) => pods.probe(name, '/readyz'),
     refused: async (name) => {

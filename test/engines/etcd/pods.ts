@@ -93,6 +93,11 @@ export class Pods {
     return join(this.folder, name);
   }
 
+  /** The file with the termination message of its last init container. */
+  termination(name: string): string {
+    return join(this.folder, `${name}.termination`);
+  }
+
   endpoint(name: string): Endpoint {
     return { url: `http://${this.#address(name)}:2379` };
   }
@@ -256,7 +261,7 @@ export class Pods {
     const say = (text: string) => {
       output += text;
     };
-    const own = { RAFTSMAN_TERMINATION_LOG: join(this.folder, `${name}.termination`), RAFTSMAN_PROGRESS_PORT: '0' };
+    const own = { RAFTSMAN_TERMINATION_LOG: this.termination(name), RAFTSMAN_PROGRESS_PORT: '0' };
     if (command === undefined && !this.#ownProcesses) {
       const status = await runJob(args.slice(1), { ...env, ...own }, { stdout: say, stderr: say });
       return { status, output };

@@ -1,10 +1,11 @@
-/** The data of a member of the embedded engine whose cluster has lost its majority, on real files. */
+/** The data of a member of the embedded engine whose cluster gets another lineage, on real files. */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { embeddedProfile } from '../../../src/engines/embedded/embedded-profile.ts';
 import { PutRequest } from '../../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../../src/etcd/requests.ts';
-import { type Lineage, lineageVariable, raisedAbove, wordsIn } from '../../../src/lineage.ts';
+import { type Lineage, lineageVariable, raisedAbove, tokenOf, wordsIn } from '../../../src/lineage.ts';
 import { createLog } from '../../../src/log.ts';
 import { parseFlags } from '../../../src/node/flags/node-options.ts';
 import { identityOf } from '../../../src/node/peers/member-ids.ts';
@@ -22,15 +23,16 @@ import { everyKey } from '../data.ts';
 const choosing: Lineage = { number: 2, members: ['m1', 'm2'], origin: { logEnd: true } };
 const surviving: Lineage = { number: 3, revision: 1_000_000, members: ['m1'], origin: { survivor: 'm1' } };
 
-function optionsOf(lineage?: Lineage) {
+function optionsOf(lineage?: Lineage, env: Record<string, string> = {}) {
   const flags = [
     '--name=m1',
+    `--initial-cluster-token=${tokenOf('token', lineage)}`,
     '--initial-cluster-state=existing',
     '--initial-cluster=m1=http://m1:2380,m2=http://m2:2380',
     '--initial-advertise-peer-urls=http://m1:2380',
     `--data-dir=${paths.root}`,
   ];
-  const parsed = parseFlags(flags, lineage === undefined ? {} : { [lineageVariable]: JSON.stringify(lineage) });
+  const parsed = parseFlags(flags, lineage === undefined ? {} : { [lineageVariable]: JSON.stringify(lineage), ...env });
   if (parsed.help) throw new Error('no help was asked for');
   const log = createLog({ write: () => {} });
   return { options: parsed.options, log, onDiskFailure: () => {}, onDiskWrite: () => {} };
@@ -79,10 +81,10 @@ const silent: Peers = {
 };
 
 /** Resolves with the state that was made. */
-async function start(open: ReturnType<typeof optionsOf>) {
+async function start(open: ReturnType<typeof optionsOf>, peers = silent) {
   waitedMs = 0;
   const files = realFiles(paths, open);
-  await chooseData(open.options, { disk: realDisk, log: open.log, files, peers: silent });
+  await chooseData(open.options, { disk: realDisk, log: open.log, files, peers });
   return files.begun;
 }
 
@@ -151,3 +153,49 @@ describe('the survivor', () => {
     expect(wordsIn(said)).toEqual({ old: { lineage: 1, revision: 3 } });
   });
 });
+
+describe('a member that cannot make the new data', () => {
+  const ofArchive: Lineage = { number: 2, members: ['m1', 'm2'], origin: { archive: { key: 'a' } } };
+
+  test.each<[string, Lineage, Record<string, string>, RegExp]>([
+    ['without an archive', ofArchive, {}, /begins with an archive, and this member was given none/],
+    ['with an archive that is gone', ofArchive, { RAFTSMAN_RESTORE_ARCHIVE: 'gone.tar.gz' }, /gone\.tar\.gz/],
+    ['of a lineage that has begun', { number: 2 }, {}, /lineage 2 exists already/],
+    [
+      'out of data that were never shut',
+      { number: 2, origin: { aside: 1, until: 1 } },
+      {},
+      /before the cluster was shut/,
+    ],
+  ])('%s says within seconds that they are lost, and joins when the others let it', async (_, lineage, env, cause) => {
+    const open = optionsOf(lineage, env);
+    const said = await start(open).then(() => '', lastLineOf);
+    expect(embeddedProfile.crash(said)).toEqual({ verdict: 'lost', text: expect.stringMatching(cause) });
+    expect(waitedMs).toBeLessThan(5_000);
+    expect(readdirSync(paths.root)).toEqual(['member']);
+
+    const welcoming = { ...silent, askToJoin: async () => identityOf(open.options) };
+    await expect(start(open, welcoming)).rejects.toMatchObject({ code: 'NODE_DATA_ASIDE' });
+    await start(open, welcoming);
+    expect(readdirSync(paths.root)).toEqual(['before-1', 'member']);
+  });
+});
+
+test('a member deletes the data that its cluster’s record gives up', async () => {
+  await start(optionsOf(surviving));
+  await start(optionsOf(surviving, { RAFTSMAN_KEEP_ASIDE: '{"below":3,"keep":[1]}' }));
+  expect(readdirSync(paths.root)).toEqual(['before-1', 'member']);
+  await start(optionsOf(surviving, { RAFTSMAN_KEEP_ASIDE: '{"below":3,"keep":[]}' }));
+  expect(readdirSync(paths.root)).toEqual(['member']);
+});
+
+test.each<Lineage>([surviving, { number: 3, origin: { untouched: 1 } }])(
+  'data of version 0.1, whose ids only the flags tell, lead to %j',
+  async (lineage) => {
+    rmSync(paths.genesis);
+    const open = optionsOf(lineage);
+    const { wal, keyValues, restored } = await readDataDir(paths, open, await start(open));
+    await wal.close();
+    expect(everyKey(keyValues).length + restored.entries.length).toBe(2);
+  },
+);
