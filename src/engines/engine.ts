@@ -251,7 +251,10 @@ export interface Engine {
    * all writes before it.
    */
   shut(endpoints: readonly Endpoint[], options?: CallOptions): Promise<void>;
-  /** Ends that. All leases have their whole time again, except those of an etcd with a single member. */
+  /**
+   * Ends that, and revokes the leases that a restore has changed (archive/changed-leases.ts). All others have their whole time again, except
+   * those of an etcd with a single member. After an interruption, call it again to finish.
+   */
   open(endpoints: readonly Endpoint[], options?: CallOptions): Promise<void>;
   /**
    * The hash of all changes that this member keeps, up to `revision`. It is equal on members with the same data and the same

@@ -30,11 +30,14 @@ import {
   type RecordsHash,
 } from './engine.ts';
 import { EtcdUsers } from './etcd-users.ts';
+import { listMarked, revokeMarked } from './marked-leases.ts';
 import { isUnwelcome, knock, knockMs, reasonOf } from './unreachable.ts';
 
 const callTimeoutMs = 5_000;
 /** A connection that was not used for this long is closed: members' addresses come and go. */
 const idleMs = 30_000;
+/** How long clients wait for a member that may not tell its leases. */
+const listMs = 1_000;
 
 const codes: Partial<Record<EtcdErrorCode, EngineErrorCode>> = {
   ETCD_COMPACTED: 'ENGINE_REVISION_UNAVAILABLE',
@@ -264,8 +267,19 @@ export abstract class EtcdProtocol implements Engine {
     });
   }
 
-  open(endpoints: readonly Endpoint[], options: CallOptions = {}): Promise<void> {
-    return this.disarm(endpoints, { type: 'Shut', memberId: shutId }, options);
+  async open(endpoints: readonly Endpoint[], options: CallOptions = {}): Promise<void> {
+    // Members refuse to revoke a lease under the alarm. The list comes first, so that the leases end right after it.
+    const marked = await this.#findMarked(endpoints, options);
+    await this.disarm(endpoints, { type: 'Shut', memberId: shutId }, options);
+    await this.call(endpoints, options, (client, limits) => revokeMarked(client, marked, limits));
+  }
+
+  /** Asks every member, since one that could not read its old data has marked nothing. */
+  async #findMarked(endpoints: readonly Endpoint[], options: CallOptions): Promise<ReadonlySet<string>> {
+    const soon = { ...options, timeoutMs: listMs };
+    const asked = await Promise.allSettled(endpoints.map((endpoint) => this.call([endpoint], soon, listMarked)));
+    const lists = asked.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
+    return new Set(lists.length > 0 ? lists.flat() : await this.call(endpoints, options, listMarked));
   }
 
   recordsHash(endpoint: Endpoint, revision: number, options: CallOptions = {}): Promise<RecordsHash> {

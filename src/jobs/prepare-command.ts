@@ -11,11 +11,12 @@ import {
   wantedLineage,
 } from '../lineage.ts';
 import { createLog, type Log } from '../log.ts';
+import { findGivenUp } from '../storage/given-up-data.ts';
 import type { Made, MemberFolders } from '../storage/lineage-folders.ts';
 import { measureVolume } from '../storage/volume-report.ts';
 import type { Env, Output } from './command-io.ts';
 import { prepare } from './prepare.ts';
-import { type EtcdFiles, type PrepareMachine, realMachine } from './prepare-machine.ts';
+import { type PrepareMachine, realMachine } from './prepare-machine.ts';
 import { exitStatus } from './result.ts';
 
 const prepareFlags = {
@@ -73,7 +74,9 @@ export async function runPrepare(
       lineage,
       // The others have removed the ID that new data would have.
       renew: async (into: string, from: string | undefined) =>
-        isJoining ? `${name} was added anew` : renew(into, from, { lineage: lineage!, member, files, env, log }),
+        isJoining
+          ? `${name} was added anew`
+          : renew(into, from, { lineage: lineage!, member, folders, machine, env, log }),
       keepAside: keepAsideIn(env[keepAsideListVariable]),
       keepAsideUntil: Date.parse(env[keepAsideVariable] ?? ''),
     } as const;
@@ -107,7 +110,8 @@ async function report(folders: MemberFolders, words: string | undefined, machine
 interface Renewal {
   readonly lineage: Lineage;
   readonly member: NewMember;
-  readonly files: EtcdFiles;
+  readonly folders: MemberFolders;
+  readonly machine: PrepareMachine;
   readonly env: Env;
   readonly log: Log;
 }
@@ -116,20 +120,25 @@ interface Renewal {
 async function renew(
   into: string,
   from: string | undefined,
-  { lineage, member, files, env, log }: Renewal,
+  { lineage, member, folders, machine: { files, disk }, env, log }: Renewal,
 ): Promise<Made> {
   const { number, members, origin, revision, index } = lineage;
   const begins = (each: string) => members?.includes(each.split('=')[0] ?? '') ?? true;
   const initialCluster = member.initialCluster.split(',').filter(begins).join(',');
   const next = { ...member, initialCluster, revision, index, isShut: true };
+  const finish = async () => {
+    const givenUp = await findGivenUp(folders, lineage, from, disk);
+    await files.endLeases?.(into, { source: from, givenUp }, lineage, log);
+    await files.sync(into);
+  };
   if (origin && 'archive' in origin) {
     await files.makeFromArchive(into, { ...next, ...origin.archive, until: origin.until }, env, log);
-    await files.sync(into);
+    await finish();
     return undefined;
   }
   if (from === undefined || !(origin && 'aside' in origin)) return `lineage ${number} begins without ${member.name}`;
   const why = await files.makeFromFolder(into, from, origin.until, next);
   if (why !== undefined) return why;
-  await files.sync(into);
+  await finish();
   return files.readUsers(from);
 }

@@ -2,6 +2,7 @@
 import { open, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncFolder } from '../durable-files.ts';
+import { endChangedLeases } from '../engines/etcd/end-leases.ts';
 import { damageIn } from '../engines/etcd/etcd-damage.ts';
 import { DamagedLog } from '../engines/etcd/etcd-log.ts';
 import type { NewMember } from '../engines/etcd/new-member.ts';
@@ -26,6 +27,8 @@ export interface EtcdFiles extends Required<Omit<DataFiles, 'make'>> {
   makeFromFolder(into: string, from: string, until: number, member: NewMember): Promise<string | undefined>;
   /** `env` names the store. */
   makeFromArchive(into: string, order: RestoreOrder, env: Env, log: Log): Promise<void>;
+  /** Ends the leases in the new data whose keys the restore changes. Absent where data have no leases. */
+  readonly endLeases?: typeof endChangedLeases;
   /** Makes all files in the folder durable. */
   sync(folder: string): Promise<void>;
 }
@@ -51,6 +54,7 @@ export const realMachine: PrepareMachine = {
     makeFromFolder: renewMember,
     // Each start of a member waits for this container, so it loads the stores only when it needs one.
     makeFromArchive: async (...given) => (await import('./restore.ts')).restoreInto(...given),
+    endLeases: endChangedLeases,
     sync: syncTree,
     readLogEnd: async (folder) => (await readWhole(folder)).log.last,
     readLastRevision: async (folder) => {

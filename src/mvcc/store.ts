@@ -195,6 +195,11 @@ export class MvccStore {
     this.#commit();
   }
 
+  /** The keys of a lease as they are now. Fails with `MVCC_LEASE_NOT_FOUND`. */
+  leasedKeys(id: LeaseId): Pick<KeyRecord, 'key' | 'createRevision'>[] {
+    return Array.from(this.#lease(id).keys, (key) => this.#live(key)!);
+  }
+
   /** Notes how much time a lease has left, for the next leader. Does nothing if the lease has ended. */
   checkpointLease(id: LeaseId, remaining: number): void {
     this.#leases.checkpoint(id, remaining);

@@ -86,7 +86,7 @@ function preview({ metadata, status }: AnyCluster, words: string, revision: numb
   // A restore raises the revision by a billion, so a difference across one counts no writes.
   const behind = revision === undefined || present === undefined ? 0 : present - revision;
   const count = behind > 0 && behind < 500_000_000 ? `: at least ${counted(behind, 'revision')}` : '';
-  return `RaftCluster ${metadata.namespace}/${metadata.name} gets back the data ${words}. All that was written later is taken out${count}. Clients wait for some seconds. You can undo this for 24 hours.`;
+  return `RaftCluster ${metadata.namespace}/${metadata.name} gets back the data ${words}. All that was written later is taken out${count}. Clients wait for some seconds. Locks and elections start again: each lease that loses or gains a key ends, and its keys go. Users and passwords from a snapshot or an undo replace the present ones. You can undo this for 24 hours.`;
 }
 
 async function confirm({ screen, flags }: Session, what: string, isAgreed = flags.yes): Promise<void> {

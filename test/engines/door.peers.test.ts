@@ -3,6 +3,7 @@
  * nothing changes.
  */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { markOf } from '../../src/archive/changed-leases.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { Endpoint, Engine } from '../../src/engines/engine.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
@@ -135,5 +136,15 @@ describe.each([
     await until('the lease ends', async () => !(await keys()).includes('leased'));
     // As often as the operator needs it.
     await engine.open(endpoints);
+  });
+
+  test('ends the marked leases and their marks when it is opened, and no other lease', async () => {
+    const { engine, endpoints } = members;
+    for (const ID of ['1', '2', markOf('1')]) await client.call(methods.leaseGrant, { ID, TTL: 3_600 });
+    for (const lease of ['1', '2']) await client.put({ key: bytes(`of ${lease}`), lease });
+    await engine.shut(endpoints);
+    await engine.open(endpoints);
+    expect((await keys()).filter((key) => key.startsWith('of '))).toEqual(['of 2']);
+    expect((await client.call(methods.leaseTimeToLive, { ID: markOf('1'), keys: false })).TTL).toBe(-1);
   });
 });

@@ -27,7 +27,7 @@ export async function cutDatabase(file: FileHandle, until: number): Promise<void
   await file.truncate(writer.sizeBytes);
 }
 
-async function leasesIn(bucket: Bucket | undefined): Promise<LeaseEntry[]> {
+export async function leasesIn(bucket: Bucket | undefined): Promise<LeaseEntry[]> {
   const leases: LeaseEntry[] = [];
   for await (const [key, value] of bucket?.entries(mostLeasePages) ?? []) leases.push([Buffer.from(key), value]);
   return leases;

@@ -1,8 +1,13 @@
 /** Gives a member the data of the lineage that its cluster wants: made of its own older ones, or of an archive. */
+import type { HeldKeys } from '../../archive/changed-leases.ts';
 import { survivorRevision } from '../../lineage.ts';
 import type { Restored } from '../../mvcc/restore.ts';
 import { configurationOf } from '../../raft/configuration.ts';
 import { type DataPaths, dataPaths } from '../../storage/data-dir.ts';
+import { realDisk } from '../../storage/disk.ts';
+import { findGivenUp } from '../../storage/given-up-data.ts';
+import { embeddedFolders } from '../../storage/lineage-folders.ts';
+import { prepareLeaseEnds, readHeldKeys } from '../state/end-leases.ts';
 import { begin } from '../state/restored-state.ts';
 import { type Beginning, type Seed, seed, seedFromArchive } from '../state/seed-from-archive.ts';
 import { type DataOptions, fillDataDir, fillFirst, type OpenedData, readDataDir } from './bootstrap.ts';
@@ -35,19 +40,29 @@ export function realFiles(
       const configuration = configurationOf(genesis.members.map(({ id }) => id));
       const until = origin && 'until' in origin ? origin.until : undefined;
       const beginning = { configuration, genesis, revision, until, isShut: true };
+      const isSurvivor = origin !== undefined && 'survivor' in origin;
+      // Before the other data are read, so that only one state is in use at a time.
+      const givenUp = await readGivenUp(root, from, open);
       if (from === undefined) {
         if (archive === undefined) return `lineage ${number} begins with an archive, and this member was given none`;
-        const taking = { ...beginning, archive, aside: into, log: open.log };
+        const endLeases = prepareLeaseEnds({ givenUp }, lineage!);
+        const taking = { ...beginning, endLeases, archive, aside: into, log: open.log };
         begun = await fillDataDir(into, identity, open, (snapshots) => seedFromArchive({ ...taking, snapshots }));
         return undefined;
       }
-      const isSurvivor = origin !== undefined && 'survivor' in origin;
       const old = await (isSurvivor ? readSurvivor : readOld)(dataPaths(root, from), open);
       const why = isSurvivor ? undefined : unfit(old, until!);
       if (why !== undefined) return why;
       const { users, revision: own } = old.keyValues;
       const firstUsers = { authRevision: users.revision, usersOn: users.isEnabled };
-      const raised = { ...beginning, revision: isSurvivor && revision ? survivorRevision(revision, own) : revision };
+      const endLeases = isSurvivor
+        ? undefined
+        : prepareLeaseEnds({ source: readHeldKeys(old.keyValues.store), givenUp }, lineage!);
+      const raised = {
+        ...beginning,
+        endLeases,
+        revision: isSurvivor && revision ? survivorRevision(revision, own) : revision,
+      };
       begun = await fillDataDir(into, identity, open, (snapshots) => seedFromAside(old, snapshots, raised));
       return firstUsers;
     },
@@ -72,6 +87,19 @@ async function readOld(paths: DataPaths, open: DataOptions): Promise<OpenedData>
   await old.wal.close();
   await applyAll(old, old.restored.hardState.commit);
   return old;
+}
+
+/** The leases of the data that the new ones replace, unless those are `from`. */
+async function readGivenUp(root: string, from: string | undefined, open: DataOptions): Promise<HeldKeys | undefined> {
+  const folder = await findGivenUp(embeddedFolders(root), open.options.lineage!, from, open.ground?.disk ?? realDisk);
+  if (folder === undefined) return undefined;
+  try {
+    return readHeldKeys((await readOld(dataPaths(root, folder), open)).keyValues.store);
+  } catch (error) {
+    // Damage may be the reason for the restore. The other members mark the leases.
+    open.log.warn('cannot read the leases of the data that are given up', { folder, error });
+    return undefined;
+  }
 }
 
 function unfit({ keyValues }: OpenedData, until: number): string | undefined {

@@ -212,7 +212,7 @@ export class KeyValues {
   }
 
   /** For reads and for local decisions; changes go through `propose` and `apply`. */
-  get store(): Pick<MvccStore, 'range' | 'txn' | 'revision' | 'compactRevision' | 'leases' | 'history'> {
+  get store(): Pick<MvccStore, 'range' | 'txn' | 'revision' | 'compactRevision' | 'leases' | 'leasedKeys' | 'history'> {
     return this.#store;
   }
 

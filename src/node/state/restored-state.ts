@@ -18,6 +18,7 @@ import { writeAll } from '../../durable-files.ts';
 import { isSealed } from '../../etcd/maintenance-stream.ts';
 import { type Restored, renewStore, restoreStore } from '../../mvcc/restore.ts';
 import type { Snapshot, SnapshotHeader } from '../../mvcc/types.ts';
+import type { EndLeases } from './end-leases.ts';
 import { savedMetaOf, verifySeal } from './saved-state.ts';
 import { piecesOf, type StatePiece } from './state-pieces.ts';
 
@@ -32,6 +33,8 @@ export interface Taking {
   readonly until?: number | undefined;
   /** The revision that it is raised to. Default: as for a new cluster. */
   readonly revision?: number | undefined;
+  /** Absent: all leases stay. */
+  readonly endLeases?: EndLeases | undefined;
   /**
    * Gets the snapshot's bytes, one piece after the other, and the CRC-64 of some pieces. A piece may be used again when this has resolved.
    */
@@ -64,7 +67,7 @@ async function takeOurs(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
   const { archive, attachment, until, revision, write } = taking;
   const form = meta.isSaved !== true ? 'archive' : isSealed(meta.size) ? 'stream' : 'snapshot';
   const pieces = piecesOf({ path: archive, size: meta.size, form });
-  if (until !== undefined) {
+  if (until !== undefined || taking.endLeases !== undefined) {
     const state = await restoreStore(pieces, { isAlone: true });
     expectSaid(state.header, meta, facts);
     return begin(state, lastOf(meta), taking);
@@ -146,13 +149,14 @@ async function takeDatabase(path: string, meta: SaidMeta, facts: TakenFacts, tak
 export async function begin(
   { store, sections }: Pick<Restored, 'store' | 'sections'>,
   last: Pick<SnapshotHeader, 'index' | 'term'>,
-  { attachment, until, revision: raised, write }: Omit<Taking, 'archive' | 'aside'>,
+  { attachment, until, revision: raised, endLeases, write }: Omit<Taking, 'archive' | 'aside'>,
 ): Promise<Restored> {
   if (until !== undefined) {
     const oldest = Math.max(1, store.compactRevision);
     expectRevision(until, { oldest, newest: Math.max(oldest, store.revision) });
     if (until < store.revision) store.rewind(until, unknownLeaseSeconds);
   }
+  endLeases?.(store);
   const revision = raised ?? restoredRevision(store.revision);
   store.restoreRevisions(revision, revision);
   while (store.sweep());

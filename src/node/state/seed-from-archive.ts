@@ -8,6 +8,7 @@ import { asIndex, asTerm, type Configuration, type RestoredState } from '../../r
 import { openSnapshotFolder } from '../../storage/snapshots.ts';
 import { NodeError } from '../flags/node-error.ts';
 import type { Genesis } from '../peers/member-ids.ts';
+import type { EndLeases } from './end-leases.ts';
 import { KeyValues } from './kv.ts';
 import { lastOf, metaOf, type Taking, takeState } from './restored-state.ts';
 import { isSavedState } from './saved-state.ts';
@@ -22,6 +23,8 @@ export interface Beginning {
   readonly revision?: number | undefined;
   /** Clients are kept out until the operator lets them in. */
   readonly isShut?: boolean;
+  /** Absent: all leases stay. */
+  readonly endLeases?: EndLeases | undefined;
 }
 
 export interface SeedOptions extends Beginning {
@@ -66,7 +69,7 @@ export async function seed(
  * archive has been verified. Index and term are kept; the members are the new cluster's. Rejects with NODE_ARCHIVE_UNUSABLE, saying why.
  */
 export async function seedFromArchive(options: SeedOptions): Promise<Seed> {
-  const { archive, aside, snapshots, log, until, revision } = options;
+  const { archive, aside, snapshots, log, until, revision, endLeases } = options;
   let diskFailure: unknown;
   const attempt = <T>(reading: Promise<T>): Promise<T> =>
     reading.catch(async (error: unknown) => {
@@ -79,7 +82,15 @@ export async function seedFromArchive(options: SeedOptions): Promise<Seed> {
         diskFailure = error;
         throw error;
       });
-    const taking = { archive, aside: join(aside, 'restored.bin'), attachment, until, revision, write: noting };
+    const taking = {
+      archive,
+      aside: join(aside, 'restored.bin'),
+      attachment,
+      until,
+      revision,
+      endLeases,
+      write: noting,
+    };
     return attempt(takeState(said, taking));
   });
   const { revision: raised, keys } = begun.state.store;

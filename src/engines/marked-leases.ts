@@ -1,0 +1,30 @@
+/** Finds and revokes the leases that members have marked when they began a lineage (archive/changed-leases.ts). */
+import { findMarked, markOf } from '../archive/changed-leases.ts';
+import type { EtcdClient, CallOptions as Limits } from '../etcd/client.ts';
+import { EtcdError } from '../etcd/errors.ts';
+import { methods } from '../etcd/methods.ts';
+
+/** Members commit requests together that arrive together. */
+const atOnce = 128;
+
+/** By the member's own state. */
+export async function listMarked(client: EtcdClient, limits: Limits): Promise<string[]> {
+  const { leases } = await client.call(methods.leaseLeases, {}, limits);
+  return findMarked(new Set(leases.map(({ ID }) => ID)));
+}
+
+/** A mark goes after its lease, so a call that is interrupted leaves the rest for the next one. */
+export async function revokeMarked(client: EtcdClient, ids: ReadonlySet<string>, limits: Limits): Promise<void> {
+  const revoke = (ID: string) =>
+    client.call(methods.leaseRevoke, { ID }, limits).catch((error: unknown) => {
+      if (!(error instanceof EtcdError && error.code === 'ETCD_LEASE_NOT_FOUND')) throw error;
+    });
+  const left = [...ids];
+  const work = async () => {
+    for (let id = left.pop(); id !== undefined; id = left.pop()) {
+      await revoke(id);
+      await revoke(markOf(id));
+    }
+  };
+  await Promise.all(Array.from({ length: atOnce }, work));
+}
