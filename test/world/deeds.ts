@@ -126,9 +126,7 @@ export const harmlessDeeds = {
     for (let left = 1 + chance.below(4); left > 0; left--) clients.write(SMALL_QUOTA_BYTES / 4 - 20_000, replaces);
   },
   updateOperator({ world }) {
-    world.killOperator();
-    world.release++;
-    world.startOperator();
+    world.restartOperator(() => world.release++);
   },
 } satisfies Record<string, Deed>;
 
@@ -148,7 +146,8 @@ export const disturbingDeeds = {
   passDays({ world }, chance) {
     const ms = chance.pick([2 * HOUR, 2 * DAY, 31 * DAY]);
     world.story.say(`>   ${ms / HOUR} hours`);
-    world.time.skip(ms);
+    // An operator that ran on would reckon times from its own clock, which has not moved.
+    world.restartOperator(() => world.time.skip(ms));
   },
   /** Deletes the cluster, with its volumes or without, and creates it again. */
   recreate(scene, chance) {

@@ -71,6 +71,14 @@ export class World extends Ground {
       .catch((error: Error) => this.story.fail('operator-throws', error.message, error.stack));
   }
 
+  /** `change` happens while no operator runs. One that was away stays away. */
+  restartOperator(change: () => void): void {
+    const runs = this.#operator !== undefined;
+    this.killOperator();
+    change();
+    if (runs) this.startOperator();
+  }
+
   killOperator(): void {
     if (this.#operator) this.#operator.hasEnded = true;
     this.#operator = undefined;
