@@ -110,7 +110,7 @@ export const harmlessDeeds = {
     scene.editCluster({ spec: { replicas: scene.setting.size } });
   },
   growVolumes(scene) {
-    scene.editCluster({ spec: { storage: { size: '2Gi' } } });
+    if (scene.world.cluster()?.spec.storage.size === '1Gi') scene.editCluster({ spec: { storage: { size: '2Gi' } } });
   },
   enableUsers,
   /** A client adds a role five times a second, for half a minute. */

@@ -98,8 +98,8 @@ export const faults = {
     machine.killsAfter = chance.below(12);
   }),
   fillVolume: ofOneMember((scene, chance, { volume, name }) => {
-    // The member that runs has room to go on, but not for another folder.
-    volume.foreignBytes += Math.max(0, volume.freeBytes - 30_000_000);
+    // With more, a member of either engine goes on, and one of etcd has no room for another folder. With less, `Embedded` has none either.
+    volume.foreignBytes += Math.max(0, volume.freeBytes - chance.pick([2_000_000, 110_000_000]));
     scene.endAfter(pickDuration(chance), `fillVolume of ${name}`, () => {
       volume.foreignBytes = 0;
     });

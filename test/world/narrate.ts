@@ -1,6 +1,7 @@
 import type { RaftCluster } from '../../src/api/cluster.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import { raftCluster } from '../../src/api/kinds.ts';
+import { fullMembersOf } from './members/state.ts';
 import { completeOf, recordKinds, stateOf } from './records.ts';
 import type { World } from './world.ts';
 
@@ -27,7 +28,7 @@ export function narrate({ api, story, members }: World): void {
         .groupOf(leader)
         .map(({ name, data }) => `${name}${data.self?.isLearner ? ' (learner)' : ''}`);
       const { state, lineage } = leader.data;
-      const alarms = `${state.isShut ? ', shut' : ''}${state.withoutSpace.length > 0 ? ', full' : ''}`;
+      const alarms = `${state.isShut ? ', shut' : ''}${fullMembersOf(state).length > 0 ? ', full' : ''}`;
       return `${names.sort().join(' ')} of ${state.members.length}, lineage ${lineage}${alarms}`;
     });
     const words = groups.join(' | ') || 'no majority';

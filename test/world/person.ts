@@ -51,10 +51,10 @@ export function helpCluster(scene: Scene): void {
   const { api, story } = scene.world;
   const { spec, status } = scene.world.cluster() ?? {};
   if (status?.alarms?.some(({ type }) => type === 'NoSpace')) {
-    story.say('> the quota is raised, and the cluster is compacted');
+    story.say('> the quota is raised, the volumes grow, and the cluster is compacted');
     const quotaBytes = 2 * (spec?.engine.quotaBytes ?? SMALL_QUOTA_BYTES);
     const flags = Object.fromEntries(Object.keys(spec?.engine.flags ?? {}).map((name) => [name, null]));
-    scene.editCluster({ spec: { engine: { quotaBytes, flags } } });
+    scene.editCluster({ spec: { engine: { quotaBytes, flags }, storage: { size: '4Gi' } } });
     if (api.all(raftCompaction).every(hasEnded)) compact(scene);
   } else if (!isTrue(status?.conditions, 'Available')) recover(scene);
 }

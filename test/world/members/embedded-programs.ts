@@ -5,6 +5,7 @@ import { createLog } from '../../../src/log.ts';
 import { type NodeOptions, parseFlags } from '../../../src/node/flags/node-options.ts';
 import { RefusedError } from '../../../src/node/peers/hello.ts';
 import type { MemberIdentity } from '../../../src/node/peers/member-ids.ts';
+import { logReserveBytes } from '../../../src/node/serve/disk-space.ts';
 import { chooseData, type MemberFiles, startOrderOf } from '../../../src/node/start/choose-data.ts';
 import { type Peers, removedMember } from '../../../src/node/start/join.ts';
 import { lastLineOf } from '../../../src/node/start/last-words.ts';
@@ -57,11 +58,27 @@ export async function runNode(process: Process, members: Members): Promise<Exit>
       else if (!data.state.isShut) void deleteExpired(order, life.now(), { disk, log });
     };
     life.after(SECOND, tidyOnceCaughtUp);
+    life.after(SECOND, () => watchRoom(process, members));
     await members.serve(process, data, () => measureVolume(order.folders, disk, files.meter));
     throw removedMember(data.memberId, options.dataDir);
   } catch (error) {
     return { code: 1, message: lastLineOf(error) };
   }
+}
+
+/** Raises the alarm `NOSPACE` while the volume lacks room for the log and a snapshot, and lifts it again. */
+function watchRoom(process: Process, members: Members): void {
+  const { ip, machine, life } = process;
+  life.after(4 * SECOND, () => watchRoom(process, members));
+  const { leader, data } = members.at(ip)!;
+  const { memberId, state, fileBytes } = data;
+  const isRaised = state.withoutRoom.includes(memberId);
+  const isDue = machine.volume.freeBytes < (logReserveBytes + fileBytes) * (isRaised ? 1.25 : 1);
+  if (!leader || isDue === isRaised) return;
+  members.commit(leader, (was) => ({
+    ...was,
+    withoutRoom: isDue ? [...was.withoutRoom, memberId] : was.withoutRoom.filter((id) => id !== memberId),
+  }));
 }
 
 /** The data for each identity that another member has given. */

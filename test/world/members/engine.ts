@@ -26,6 +26,7 @@ import {
   changingUsers,
   compacting,
   fingerprintOf,
+  fullMembersOf,
   hasRevision,
   recordsHashOf,
   removing,
@@ -203,7 +204,7 @@ export function openModelEngine(
       }),
     proveWrite: (endpoints, options) =>
       askAll(endpoints, options, ({ state, through }) => {
-        const hasRoom = members.hasRoom(through, 256) && state.withoutSpace.length === 0;
+        const hasRoom = members.hasRoom(through, 256) && fullMembersOf(state).length === 0;
         expect(hasRoom, 'ENGINE_REFUSED', 'etcdserver: mvcc: database space exceeded');
         expectNotShut(state);
       }),
@@ -251,7 +252,7 @@ export function openModelEngine(
 function statusOf({ name, data, leader, quotaBytes }: Running): MemberStatus {
   const { state, last, memberId, clusterId, engine, self } = data;
   const isLearner = self?.isLearner ?? false;
-  const full = state.withoutSpace.map((id) => ({ type: 'NoSpace', memberId: id }) as const);
+  const full = fullMembersOf(state).map((id) => ({ type: 'NoSpace', memberId: id }) as const);
   return {
     memberId,
     clusterId,

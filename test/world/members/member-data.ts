@@ -18,10 +18,12 @@ export interface Beginning {
   readonly token: string;
   /** `NAME=URL,NAME=URL` */
   readonly initialCluster: string;
+  /** Where the log begins. */
+  readonly index?: number | undefined;
 }
 
-/** The room that an engine reserves for its log. */
-const LOG_BYTES = 64_000_000;
+/** The room that an engine allocates for its log. */
+const logBytes: Readonly<Record<EngineType, number>> = { Etcd: 128_000_000, Embedded: 3 << 20 };
 
 /** All files of one member's data, as one value on its volume. */
 export class MemberData implements Modelled {
@@ -46,14 +48,18 @@ export class MemberData implements Modelled {
   }
 
   /** The data of a member of a new cluster of etcd. Its IDs follow from the token and the addresses. */
-  static begin(engine: EngineType, { name, token, initialCluster }: Beginning, state = emptyState): MemberData {
+  static begin(
+    engine: EngineType,
+    { name, token, initialCluster, index = 1 }: Beginning,
+    state = emptyState,
+  ): MemberData {
     const members = initialCluster.split(',').map((each): Member => {
       const [name = '', url = ''] = each.split('=');
       return { id: idOf(url + token), name, peerUrls: [url], clientUrls: [], isLearner: false };
     });
     const self = members.find((member) => member.name === name);
     if (!self) throw new Error(`${name} is none of the members ${initialCluster}`);
-    return new MemberData(engine, idOf(members.map(({ id }) => id).join()), self.id, { ...state, members }, 1);
+    return new MemberData(engine, idOf(members.map(({ id }) => id).join()), self.id, { ...state, members }, index);
   }
 
   /** The data of a member that joins the cluster of `peer`. It knows only the members so far. */
@@ -62,7 +68,7 @@ export class MemberData implements Modelled {
   }
 
   get sizeBytes(): number {
-    return LOG_BYTES + this.fileBytes;
+    return logBytes[this.engine] + this.fileBytes;
   }
 
   /** Undefined once it was removed. */

@@ -24,8 +24,10 @@ export interface State {
   /** The revision at which restored data began. */
   readonly raisedTo?: number;
   readonly isShut: boolean;
-  /** The IDs of the members that have raised the alarm `NOSPACE`. */
+  /** The IDs of the members that have raised the alarm `NOSPACE` for their quota. */
   readonly withoutSpace: readonly string[];
+  /** Those of the engine `Embedded` that have raised it for their volumes. They lift it by themselves. */
+  readonly withoutRoom: readonly string[];
   readonly users: Users;
 }
 
@@ -43,11 +45,16 @@ export const emptyState: State = {
   freedBytes: 0,
   isShut: false,
   withoutSpace: [],
+  withoutRoom: [],
   users: { areOn: false, revision: 1, names: [] },
 };
 
 export const bytesInUse = ({ history, freedBytes }: State): number => EMPTY_BYTES + history.writtenBytes - freedBytes;
-export const takesWrites = ({ isShut, withoutSpace }: State): boolean => !isShut && withoutSpace.length === 0;
+/** The IDs of the members with the alarm `NOSPACE`. */
+export const fullMembersOf = ({ withoutSpace, withoutRoom }: State): string[] => [
+  ...new Set([...withoutSpace, ...withoutRoom]),
+];
+export const takesWrites = (state: State): boolean => !state.isShut && fullMembersOf(state).length === 0;
 export const votersOf = ({ members }: State): Member[] => members.filter(({ isLearner }) => !isLearner);
 export const memberAt = ({ members }: State, peerUrl: string): Member | undefined =>
   members.find(({ peerUrls }) => peerUrls.includes(peerUrl));
@@ -93,7 +100,12 @@ export const changingMember =
 
 export const removing =
   (id: string): Change =>
-  (state) => ({ ...state, members: state.members.filter((one) => one.id !== id), removed: [...state.removed, id] });
+  (state) => ({
+    ...state,
+    members: state.members.filter((one) => one.id !== id),
+    removed: [...state.removed, id],
+    withoutRoom: state.withoutRoom.filter((each) => each !== id),
+  });
 
 /** The data of revision `until`, which now have the higher revision `raisedTo` and no past. Users do not go back with keys. */
 export function restoredState(from: State, until: number, raisedTo: number, isShut: boolean): State {
