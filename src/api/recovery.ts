@@ -65,6 +65,8 @@ const replacement = Type.Object(
       'The current step. Choosing: the members say where their logs end. Applying: the chosen member starts alone, and applies its whole log. Renewing: its data get new IDs and a higher revision. Opening: clients are let in again.',
     ),
     since: time('The time when this step began.'),
+    failure: Type.Optional(text('Why the recovery cannot succeed. It then only brings the members to rest.', 4096)),
+    attempts: Type.Optional(count('How often a chosen member did not start in time.')),
     lineage: Type.Optional(lineage),
     before: Type.Object(
       {

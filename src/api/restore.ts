@@ -256,6 +256,7 @@ const replacement = Type.Object(
     expectedHash: Type.Optional(
       count('The hash that the members must report for the restored data, as etcd computes it.'),
     ),
+    compared: Type.Optional(count('How many members were compared, and had the same data.')),
     undoUntil: Type.Optional(time('Until this time, the members keep the data that the cluster held before.')),
   },
   { description: 'The progress of a restore that replaces the data of an existing cluster.' },
@@ -291,6 +292,7 @@ export const restoreStatus = Type.Object(
           storeName: Type.Optional(nameOf('The RaftSnapshotStore with the archive.')),
           key: Type.Optional(archiveKey('The key of the archive in the store.')),
           sizeBytes: Type.Optional(count('The size of the archive, in bytes.')),
+          stateBytes: Type.Optional(count('The size of the data in the archive, in bytes.')),
           ...archiveFacts,
         },
         {

@@ -5,6 +5,7 @@ import { timestamp } from '../api/conditions.ts';
 import { raftCompaction, raftRecovery, raftRestore } from '../api/kinds.ts';
 import type { Replacement } from '../api/restore.ts';
 import { type KubeObject, keyOf, type Live } from '../kube/objects.ts';
+import { ownDeadlines } from './deadlines.ts';
 import type { Dependencies, Views } from './dependencies.ts';
 import { writeClusterStatus } from './dependencies.ts';
 
@@ -18,6 +19,8 @@ export const REPLACING_FINALIZER = 'raftsman.dev/replacing';
 /** Which data the members are to hold, and how far the object is that wants it. */
 export interface WantedData extends Pick<Replacement, 'lineage'> {
   readonly step: string;
+  /** Otherwise it is a RaftRecovery. */
+  readonly isRestore?: boolean;
 }
 
 /** The name of a holder in the status. */
@@ -50,13 +53,20 @@ export function releaseLock(cluster: Locked, holder: KubeObject): LockAction[] {
 }
 
 /**
- * The operation that `holder` has to wait for. Undefined if it has the lock, or may take it. A RaftRecovery begins only without a majority.
- * The cluster's own operations cannot go on then, so it does not wait for them.
+ * The operation that `holder` has to wait for. Undefined if it has the lock, or may take it.
+ *
+ * A RaftRecovery begins only without a majority, and no other operation can go on then. It waits only for a holder that has begun to give the
+ * members other data: that one first brings them back to one lineage, and then ends. A RaftRestore takes the lock from an operation of the
+ * cluster itself that is overdue `now`.
  */
-export function lockedAgainst(cluster: Locked, holder: KubeObject): Operation | undefined {
+export function lockedAgainst(cluster: Locked, holder: KubeObject, now?: Date): Operation | undefined {
   const operation = cluster?.status?.operation;
   if (operation === undefined || holdsLock(cluster, holder)) return undefined;
-  return holder.kind === raftRecovery.kind && operation.holder === undefined ? undefined : operation;
+  const isOwn = operation.holder === undefined;
+  if (holder.kind === raftRecovery.kind) return isOwn || operation.type !== 'Restore' ? undefined : operation;
+  const isOverdue =
+    now !== undefined && now.getTime() - Date.parse(operation.since) >= ownDeadlines[operation.type].deadlineMs;
+  return holder.kind === raftRestore.kind && isOwn && isOverdue ? undefined : operation;
 }
 
 /** `cluster`: as the plan saw it. The API server refuses the write (409) if another controller has written since. */
@@ -96,9 +106,9 @@ export function replacementOf(cluster: Live<AnyCluster>, views: Holders): Wanted
   if (holder?.status?.completionTime !== undefined) return undefined;
   if (holder?.kind === raftRecovery.kind) return holder.status?.replacement;
   const replacement = holder?.kind === raftRestore.kind ? holder.status?.replacement : undefined;
-  if (!replacement || !isGivenUp(replacement)) return replacement;
-  const { lineage: _, ...rest } = replacement;
-  return rest;
+  if (!replacement) return undefined;
+  const { step, lineage } = replacement;
+  return { step, isRestore: true, ...(lineage && !isGivenUp(replacement) && { lineage }) };
 }
 
 /** Whether the cluster did not take up the new data in time, and is to keep what it has. */

@@ -10,7 +10,7 @@ import { RevisionMemory } from '../clusters/compaction/revision-history.ts';
 import { anyCluster, byLabel, type Dependencies, selections, type Views } from '../controllers/dependencies.ts';
 import { runningPods } from '../controllers/job-state.ts';
 import { CLUSTER, isMember, RESTORE } from '../controllers/labels.ts';
-import { REPLACING_FINALIZER, writeLock } from '../controllers/lock.ts';
+import { holdsLock, REPLACING_FINALIZER, writeLock } from '../controllers/lock.ts';
 import { jobNames } from '../controllers/names.ts';
 import { writeRecord } from '../controllers/outcome.ts';
 import { OwnedJobs, type OwnerAction } from '../controllers/owned-jobs.ts';
@@ -28,16 +28,14 @@ import {
   watch,
 } from '../runtime/runtime-types.ts';
 import { createOnce } from '../runtime/writes.ts';
-import type { InPlaceFacts } from './in-place/in-place-types.ts';
-import { questionsOf } from './in-place/replacing-data.ts';
+import type { InPlaceObserver } from './in-place/observe-members.ts';
+import { inPlaceObserver } from './in-place/observe-members.ts';
 import { isOfRestore } from './new-cluster/cluster-name.ts';
 import { type RestoredMembers, restoredMembers } from './new-cluster/new-members.ts';
-import { type ReplacedMembersPolls, replacedMembers } from './replacement/replaced-members.ts';
 import type { AnyRestoreObserved } from './restore-plan.ts';
 import { planRestore } from './restore-plan.ts';
 import { planEnd } from './restore-status.ts';
 import type { Archive, RestoreAction } from './restore-types.ts';
-import type { SafetyFacts } from './source/safety-snapshot.ts';
 import { observeSafety } from './source/safety-snapshot.ts';
 
 export const RESTORE_CONTROLLER = 'restore';
@@ -61,20 +59,20 @@ export function restoreController(
   });
   const wake = (key: Key) => deps.manager.enqueue(RESTORE_CONTROLLER, key);
   const members = restoredMembers(deps, wake);
-  const replaced = replacedMembers(deps, wake);
+  const inPlace = inPlaceObserver(deps, revisions, wake);
 
   async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
     const { log, signal } = context;
     const now = new Date(context.now);
     const restore = await readableByEarlier(deps, views.restores.get(key));
-    if (!restore || (restore.metadata.deletionTimestamp !== undefined && !isUnderway(restore))) {
+    if (!restore || (restore.metadata.deletionTimestamp !== undefined && !isNeeded(views, restore))) {
       if (restore) await removeFinalizer(client, raftRestore, restore, REPLACING_FINALIZER);
       members.forget(key);
-      replaced.forget(key);
+      inPlace.forget(key);
       own.forget(key);
       return {};
     }
-    if (hasEnded(restore) && hasFinalizer(restore, REPLACING_FINALIZER))
+    if (hasEnded(restore) && !isNeeded(views, restore) && hasFinalizer(restore, REPLACING_FINALIZER))
       await removeFinalizer(client, raftRestore, restore, REPLACING_FINALIZER);
     /** Why the API server will always refuse the cluster. */
     let refused: string | undefined;
@@ -101,7 +99,7 @@ export function restoreController(
           return current;
       }
     };
-    const observed = await observe(deps, own, { members, replaced, revisions }, restore, now, signal);
+    const observed = await observe(deps, own, { members, inPlace }, restore, now, signal);
     const result = await own.carryOut(restore, planRestore(observed, now), context, perform);
     if (refused === undefined) return result;
     const current = views.restores.get(key) ?? restore;
@@ -125,7 +123,7 @@ export function restoreController(
     close: () => {
       own.close();
       members.close();
-      replaced.close();
+      inPlace.close();
     },
   };
 }
@@ -149,7 +147,7 @@ async function readableByEarlier(
 async function observe(
   deps: Dependencies,
   own: OwnedJobs<RaftRestore>,
-  { members, ...existing }: { readonly members: RestoredMembers } & Existing,
+  { members, inPlace }: { readonly members: RestoredMembers; readonly inPlace: InPlaceObserver },
   restore: Live<RaftRestore>,
   now: Date,
   signal: AbortSignal,
@@ -169,6 +167,8 @@ async function observe(
   const mine = target && !hasEnded(restore) && isOfRestore(restore, target) ? target : undefined;
   const memberPods = mine ? views.pods.byIndex('cluster', targetKey).filter(isMember) : [];
   const jobs = own.of(restore);
+  const isInPlace = !isNew && target !== undefined && !isExternal(target) && !hasEnded(restore);
+  if (!isInPlace) inPlace.forget(key);
   return {
     ...jobs,
     restore,
@@ -182,44 +182,27 @@ async function observe(
     copies: source.snapshotName === undefined ? [] : copiesOf(views, restore, source.snapshotName),
     store,
     target,
+    newestOf: source.newest && anyCluster(views, keyBeside(restore, source.newest.clusterName)),
     disks: views.disks.byIndex('cluster', targetKey),
     // The Job reads the archive, and later each member fetches it.
     progress: own.progress(key, mine ? memberPods.filter(isFetching) : hasEnded(restore) ? [] : runningPods(jobs, now)),
     ...(mine ? members.said(key, restore, mine, memberPods) : members.forget(key)),
-    ...(isNew ? {} : ofExisting(deps, existing, restore, target)),
-  };
-}
-
-interface Existing {
-  readonly replaced: ReplacedMembersPolls;
-  readonly revisions: Pick<RevisionMemory, 'ofAllLineages'>;
-}
-
-/** What only a restore into an existing cluster needs to know. */
-function ofExisting(
-  { clock, views }: Dependencies,
-  { replaced, revisions }: Existing,
-  restore: Live<RaftRestore>,
-  target: Live<RaftCluster> | undefined,
-): InPlaceFacts & SafetyFacts {
-  const key = keyOf(restore);
-  const { undoOf } = restore.spec.source;
-  const pods = target ? views.pods.byIndex('cluster', keyOf(target)).filter(isMember) : [];
-  if (!target || hasEnded(restore)) replaced.forget(key);
-  const isAsked = target && !hasEnded(restore) && !isExternal(target);
-  const keeps = ({ status }: RaftRestore) => Date.parse(status?.replacement?.undoUntil ?? '') > clock.now();
-  return {
-    kept: target && views.restores.cache.byIndex('target', keyOf(target)).filter(keeps).length,
-    replaced: isAsked ? replaced.said(key, questionsOf(restore, target), target, pods) : undefined,
-    revisions: revisions.ofAllLineages(target),
-    ...observeSafety(views, restore),
-    undone: undoOf === undefined ? undefined : views.restores.get(keyBeside(restore, undoOf)),
+    ...(isNew ? {} : observeSafety(views, restore)),
+    ...(isInPlace ? inPlace.observe(restore, target) : {}),
   };
 }
 
 /** Whether clients may be kept out of a cluster for this restore. */
 const isUnderway = ({ status }: RaftRestore): boolean =>
   status?.replacement !== undefined && status.completionTime === undefined;
+
+/** After its end, the cluster's controller still has to record what the restore has kept aside. It does so when it releases the lock. */
+function isNeeded(views: Views, restore: Live<RaftRestore>): boolean {
+  if (isUnderway(restore)) return true;
+  const cluster = views.clusters.get(keyBeside(restore, targetName(restore)));
+  const isLocking = holdsLock(cluster, restore) && cluster?.metadata.deletionTimestamp === undefined;
+  return isLocking && restore.status?.replacement !== undefined;
+}
 
 function isFetching({ status }: Live<Pod>): boolean {
   return status?.initContainerStatuses?.some(({ state }) => state?.running !== undefined) ?? false;

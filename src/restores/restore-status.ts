@@ -1,4 +1,5 @@
 /** The status of a restore while it runs, waits and ends, and the event that goes with it. Pure. */
+import { productOf } from '../api/cluster.ts';
 import { findCondition, type Observation, setCondition, setRun, timestamp } from '../api/conditions.ts';
 import type { RaftRestore, RaftRestoreStatus, Replacement, Sending } from '../api/restore.ts';
 import { expiries } from '../controllers/job-state.ts';
@@ -20,6 +21,8 @@ export interface RestoreFacts {
   readonly restored?: RaftRestoreStatus['restored'];
   readonly replacement?: Replacement;
   readonly sending?: Sending;
+  /** Stays in the status only while the restore asks for it. */
+  readonly acknowledge?: string;
   readonly percent?: number;
   readonly bytes?: number;
   readonly totalBytes?: number;
@@ -44,8 +47,10 @@ export function restoreStatus(
     ) as typeof conditions;
   }
   const progress = progressOf(old?.progress, facts);
+  const { acknowledge: _, ...lasting } = old ?? {};
   return {
-    ...old,
+    ...lasting,
+    ...(facts.acknowledge && { acknowledge: facts.acknowledge }),
     observedGeneration: metadata.generation,
     conditions,
     ...(facts.started && old?.startTime === undefined ? { startTime: timestamp(now) } : {}),
@@ -90,12 +95,16 @@ export function planProgress(
 
 /** The restore waits for a user or for something else. The message says for whom, and for what. */
 export function planWait(
-  { restore }: RestoreObserved,
+  { restore, target }: RestoreObserved,
   reason: string,
-  message: string,
+  why: string,
   now: Date,
   facts: RestoreFacts = {},
 ): RestorePlan {
+  // A user may take the wait for a refusal, and forget the restore. One into Vault and its kin asks before it changes anything.
+  const runsLater =
+    restore.spec.target.cluster && !restore.status?.replacement && !facts.acknowledge && !productOf(target);
+  const message = runsLater ? `${why}. This restore will run by itself: delete it if you do not want that` : why;
   const before = findCondition(restore.status?.conditions, 'Complete');
   const status = restoreStatus(restore, [incomplete(reason, message)], now, facts);
   const actions: RestoreAction[] = same(status, restore.status) ? [] : [{ kind: 'status', status }];
@@ -141,4 +150,10 @@ function incomplete(reason: string, message: string): Observation {
 /** All bytes of an archive that has been verified. */
 export function allBytesOf({ sizeBytes }: Archive): Pick<RestoreFacts, 'bytes' | 'totalBytes'> {
   return sizeBytes === undefined ? {} : { bytes: sizeBytes, totalBytes: sizeBytes };
+}
+
+export function howToAcknowledge({ metadata, spec }: Live<RaftRestore>, acknowledge: string): string {
+  const wrong =
+    spec.acknowledge === undefined ? '' : `spec.acknowledge is "${spec.acknowledge}", which is not this value. `;
+  return `To go on: ${wrong}kubectl patch raftrestore ${metadata.name} --namespace ${metadata.namespace} --type merge -p '{"spec":{"acknowledge":"${acknowledge}"}}'`;
 }

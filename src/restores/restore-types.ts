@@ -1,6 +1,6 @@
 /** The input and the output of a restore's plan, whatever gets the data. */
 
-import type { NewClusterSpec, RaftCluster } from '../api/cluster.ts';
+import type { AnyCluster, NewClusterSpec, RaftCluster } from '../api/cluster.ts';
 import type { Product } from '../api/external.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../api/restore.ts';
 import type { RaftSnapshot } from '../api/snapshot.ts';
@@ -28,6 +28,8 @@ export interface RestoreObserved extends JobsObserved {
   /** Disks with the names that the target's disks would have. */
   readonly disks: readonly Live<PersistentVolumeClaim>[];
   readonly progress?: Progress;
+  /** The cluster whose newest archive is wanted, if it exists. */
+  readonly newestOf?: Live<AnyCluster> | undefined;
 }
 
 export type RestoreAction =

@@ -71,7 +71,7 @@ const filesToFollow: Readonly<Record<string, number>> = {
 
 /** A reader follows one kind of restore at a time, so each kind has the limit, and not their controller. */
 const filesOfRestores: Readonly<Record<string, number>> = {
-  'restores/in-place/in-place-plan.ts': 16,
+  'restores/in-place/in-place-plan.ts': 18,
   'restores/new-cluster/new-cluster-plan.ts': 10,
   'restores/product/product-plan.ts': 10,
 };

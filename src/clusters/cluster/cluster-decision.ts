@@ -1,13 +1,14 @@
 /** Decides what the operator does to a cluster now: one thing at a time, and nothing if the cluster is blocked. Pure. */
 
 import type { QuorumLoss, RaftCluster } from '../../api/cluster.ts';
-import { LEADER } from '../../controllers/labels.ts';
+import { LEADER, TEMPLATE } from '../../controllers/labels.ts';
 import { foreignLock } from '../../controllers/lock.ts';
 import { DISK } from '../../controllers/names.ts';
 import type { UsersReport } from '../../controllers/users-state.ts';
+import { knowsLeader } from '../../engines/engine.ts';
 import { profileOf } from '../../engines/register.ts';
 import { type ClusterFacts, objectsInput } from './cluster-facts.ts';
-import { withoutOldMarks } from './cluster-lineage.ts';
+import { recordIn, withoutOldMarks } from './cluster-lineage.ts';
 import type { MemberObserved } from './cluster-members.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 import { foreignDisk } from './cluster-ownership.ts';
@@ -79,7 +80,7 @@ function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: bool
   const { cluster, children, policies, settings, snapshots } = observed;
   const { members, leader, formed } = facts;
   const profile = profileOf(cluster.spec.engine.type);
-  return planUpdate({
+  const plan = planUpdate({
     cluster,
     members,
     statefulSet: children.statefulSet,
@@ -95,6 +96,16 @@ function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: bool
     replacesData: observed.replacement?.lineage !== undefined,
     now,
   });
+  // A restore gives all members new pods at once. A change that does not work would stop all of them, so it waits.
+  return observed.replacement?.isRestore && hasPendingChange(observed, facts) ? { ...plan, keepsTemplate: true } : plan;
+}
+
+/** Whether spec asks for another template than the StatefulSet has, apart from the lineage. */
+function hasPendingChange(observed: ClusterObserved, facts: ClusterFacts): boolean {
+  const { statefulSet } = observed.children;
+  if (statefulSet === undefined) return false;
+  const { annotations } = wantedOf({ ...objectsInput(observed, facts), lineage: recordIn(statefulSet) });
+  return annotations[TEMPLATE] !== templateAnnotations(statefulSet)[TEMPLATE];
 }
 
 function blockedBy({ children, tls }: ClusterObserved, facts: ClusterFacts, update: UpdatePlan): Blocked | undefined {
@@ -113,6 +124,8 @@ function workOf(observed: ClusterObserved, facts: ClusterFacts, membership: Work
   const sight = planSight(cluster, members, users);
   // An operator that cannot see the members does not act.
   if (sight.waiting ?? sight.recheckMs) return sight;
+  const reopening = planReopening(observed, facts);
+  if (reopening) return reopening;
   const renewable = !update.keepsTemplate && update.refused === undefined;
   const growth = planDisks({ cluster, disks, size, formed, statefulSet: children.statefulSet, renewable, mayGrow });
   return firstWork(observed, members, onOwnDisks(membership, foreignDisks), [
@@ -120,6 +133,16 @@ function workOf(observed: ClusterObserved, facts: ClusterFacts, membership: Work
     growth,
     planLeader(cluster, facts, now),
   ]);
+}
+
+/** A restore or recovery has ended while no majority could let clients in. The lock keeps the next one from shutting them out meanwhile. */
+function planReopening({ cluster, holderEnded }: ClusterObserved, { members, formed }: ClusterFacts): Work | undefined {
+  const isShut = members.some(
+    ({ status }) => knowsLeader(status) && status!.alarms.some(({ type }) => type === 'Shut'),
+  );
+  if (!formed || !isShut || foreignLock(cluster, holderEnded)) return undefined;
+  const operation = { type: 'Restore', message: 'clients are let in again' } as const;
+  return { operation, step: { kind: 'letClientsIn' }, recheckMs: 1_000 };
 }
 
 /** Hands the lead to the member that a user has named. While a member is away, an election that fails could cost the majority. */

@@ -128,7 +128,6 @@ function startOf({ cluster, children, store, replacement }: ClusterObserved, for
 export function objectsInput(observed: ClusterObserved, facts: ClusterFacts): ClusterInput {
   const { cluster, children, pods, settings, tls } = observed;
   const { ownership, list, size, formed, start } = facts;
-  const config = profileOf(cluster.spec.engine.type).readConfig(children.config?.data ?? {});
   const running = children.statefulSet?.spec.replicas ?? 0;
   const isAbove = (pod: string) => (ordinalOf(cluster.metadata.name, pod) ?? 0) >= size;
   return {
@@ -146,8 +145,6 @@ export function objectsInput(observed: ClusterObserved, facts: ClusterFacts): Cl
     before: beforeOf(cluster, children),
     lineage: facts.lineage,
     onlyApplies: observed.replacement?.step === 'Applying',
-    // The time of an earlier replacement does not count for the data that are put aside now.
-    keepAsideUntil: observed.keepAsideUntil ?? (observed.replacement?.lineage ? undefined : config.keepAsideUntil),
   };
 }
 

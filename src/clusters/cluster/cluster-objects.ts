@@ -1,4 +1,5 @@
 /** The Kubernetes objects of a RaftCluster, as pure functions of it. */
+
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { NetworkPolicySettings } from '../../api/network.ts';
 import {
@@ -24,9 +25,10 @@ import {
   schemeOf,
 } from '../../controllers/names.ts';
 import { type Member, quorumOf } from '../../engines/engine.ts';
-import type { EngineProfile } from '../../engines/profile.ts';
+import type { ClusterConfig, EngineProfile } from '../../engines/profile.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { Manifest, OwnerReference } from '../../kube/objects.ts';
+import { withLineageOf } from './cluster-lineage.ts';
 import type { Born } from './disks.ts';
 import { recordOf } from './first-version.ts';
 import { memberTemplate, type TemplateInput } from './member-template.ts';
@@ -53,8 +55,8 @@ export interface ClusterInput extends TemplateInput {
   readonly keptTemplate?: Json;
   /** All members run what spec asks for. */
   readonly isMet?: boolean;
-  /** Until then, members keep the data that a RaftRestore has replaced. */
-  readonly keepAsideUntil?: string | undefined;
+  /** Which data of earlier lineages the members keep. */
+  readonly keeping?: Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'>;
 }
 
 export interface ClusterObjects {
@@ -68,6 +70,7 @@ export interface ClusterObjects {
 }
 
 export function clusterObjects(input: ClusterInput): ClusterObjects {
+  const { keptTemplate } = input;
   const template = memberTemplate(input);
   return {
     config: config(input, template.metadata.annotations),
@@ -75,7 +78,10 @@ export function clusterObjects(input: ClusterInput): ClusterObjects {
     client: client(input),
     disruptionBudget: disruptionBudget(input),
     networkPolicy: input.cluster.spec.networkPolicy.enabled ? networkPolicy(input) : undefined,
-    statefulSet: statefulSet(input, input.keptTemplate === undefined ? template : withoutRestart(input.keptTemplate)),
+    statefulSet: statefulSet(
+      input,
+      keptTemplate === undefined ? template : withLineageOf(template, withoutRestart(keptTemplate)),
+    ),
   };
 }
 
@@ -112,7 +118,7 @@ function config(input: ClusterInput, wanted: Labels): Manifest {
       joining,
       secured: schemeOf(cluster) === 'https',
       lineage: input.lineage,
-      keepAsideUntil: input.keepAsideUntil,
+      ...input.keeping,
     }),
   };
 }

@@ -2,13 +2,16 @@
  * What a cluster's plan is made from, and how it is observed: the caches are read, the members are asked and, where no cache can tell, the
  * API server.
  */
+
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import type { Dependencies, Views } from '../../controllers/dependencies.ts';
-import { CLUSTER, CONFIRMED, isMember } from '../../controllers/labels.ts';
-import { holderEnded, isGivenUp, replacementOf, type WantedData } from '../../controllers/lock.ts';
+import type { Replacers } from '../../controllers/kept-aside.ts';
+import { replacersOf } from '../../controllers/kept-aside.ts';
+import { CLUSTER, isMember } from '../../controllers/labels.ts';
+import { holderEnded, replacementOf, type WantedData } from '../../controllers/lock.ts';
 import { clusterNames, diskNames } from '../../controllers/names.ts';
 import type { RefusedPods } from '../../controllers/refused-pods.ts';
 import type { PodSettings } from '../../controllers/restricted.ts';
@@ -82,8 +85,7 @@ export interface ClusterObserved {
   readonly holderEnded?: boolean;
   /** What the RaftRestore or RaftRecovery that holds it does to the members' data. */
   readonly replacement?: WantedData;
-  /** Until then, members keep the data that the last RaftRestore has replaced. */
-  readonly keepAsideUntil?: string | undefined;
+  readonly replacers?: Replacers;
 }
 
 /** After this many refusals in a row the status says that the step waits: most wait only for a moment. */
@@ -146,7 +148,7 @@ export async function observe(
     ...(await classesOf(deps, cluster, disks, signal)),
     store: storeName === undefined ? undefined : views.stores.get(keyOf({ namespace, name: storeName })),
     tls: tls.kind === 'on' ? tls : undefined,
-    users: deps.users.of(cluster),
+    users: deps.users.of(cluster, replacement?.lineage?.number),
     views: withoutMember(answers, memory.removed),
     snapshots: views.snapshots.cache.byIndex('cluster', key),
     policies: views.policies.cache.byIndex('cluster', key),
@@ -155,27 +157,8 @@ export async function observe(
     waitsFor: memory.waitsFor,
     holderEnded: holderEnded(cluster, views),
     replacement,
-    keepAsideUntil: keptUntil(views, cluster),
+    replacers: replacersOf(views, cluster),
   };
-}
-
-/**
- * A user who marks the RaftRestore as confirmed wants the room on the volumes, and no undo. After a RaftRecovery, the data may exist nowhere
- * else. So they stay until a user marks it, also if a RaftRestore follows.
- */
-function keptUntil({ restores, recoveries }: Views, cluster: Live<RaftCluster>): string | undefined {
-  const begun = recoveries.cache.byIndex('cluster', keyOf(cluster)).filter(({ status }) => status?.replacement);
-  if (begun.some(({ metadata }) => metadata.annotations?.[CONFIRMED] === undefined)) return undefined;
-  const recovery = begun.find(({ status }) => status?.replacement?.lineage?.number === cluster.status?.lineage);
-  if (recovery) return recovery.status?.completionTime;
-  const last = restores.cache.byIndex('target', keyOf(cluster)).find(({ status }) => {
-    const { replacement } = status ?? {};
-    return replacement && !isGivenUp(replacement) && replacement.lineage?.number === cluster.status?.lineage;
-  });
-  const { replacement, completionTime } = last?.status ?? {};
-  // After a failure the cluster has its old data, and what it was to hold instead is of no use.
-  const isKept = last?.metadata.annotations?.[CONFIRMED] === undefined && replacement?.failure === undefined;
-  return isKept ? replacement?.undoUntil : completionTime;
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import type { Operation, RaftCluster, RaftClusterStatus } from '../../api/cluster.ts';
 import { findCondition, upTo } from '../../api/conditions.ts';
+import { keepingOrder, keptAside, nextExpiryMs, pastRestores } from '../../controllers/kept-aside.ts';
 import { ASKED, FORMED, KEPT, LINEAGE, MEMBER, TOKEN } from '../../controllers/labels.ts';
 import { foreignLock } from '../../controllers/lock.ts';
 import { DISK, ordinalOf } from '../../controllers/names.ts';
@@ -17,9 +18,11 @@ import { note, warning } from '../../runtime/event-words.ts';
 import { type Decision, decide, RECHECK_MS } from './cluster-decision.ts';
 import { type ClusterFacts, factsOf, objectsInput, type Start } from './cluster-facts.ts';
 import { makes, superseded } from './cluster-lineage.ts';
+import type { ClusterInput } from './cluster-objects.ts';
 import { type ClusterObjects, clusterObjects } from './cluster-objects.ts';
 import { type ClusterObserved, PARTS, type Part } from './cluster-observe.ts';
 import { isDisk } from './cluster-ownership.ts';
+import type { StatusInput } from './cluster-status.ts';
 import { clusterStatus } from './cluster-status.ts';
 import type { ClusterStep, Work } from './cluster-step.ts';
 import { isUnbound } from './disks.ts';
@@ -87,7 +90,8 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
   const facts = factsOf(observed);
   const decision = decide(observed, facts, now);
   const { acts, blocked, work } = decision;
-  const report = statusOf(observed, facts, decision, now);
+  const { remembered, keeping } = remember(observed, facts, decision, now);
+  const report = statusOf(observed, facts, decision, remembered, now);
   const { toWrite, waitMs } = worthWriting(observed, report.status, now);
   const isWaking =
     decision.loss === undefined && findCondition(report.status.conditions, 'Degraded')?.reason === 'QuorumLost';
@@ -99,7 +103,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
       objects: acts
         ? [
             ...unbound(observed),
-            ...applies(cluster, objectsOf(observed, facts, decision), children),
+            ...applies(cluster, objectsOf(observed, facts, decision, keeping), children),
             ...podsToEnd(observed, facts.lineage),
           ]
         : [],
@@ -114,6 +118,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
       blocked?.recheck ? RECHECK_MS : undefined,
       waitMs,
       work.recheckMs,
+      nextExpiryMs(remembered.keptAside, now),
       isWaking ? WAKES_MS : undefined,
     ),
   };
@@ -162,7 +167,28 @@ function soonest(...waits: readonly (number | undefined)[]): number | undefined 
   return known.length === 0 ? undefined : Math.min(...known);
 }
 
-function statusOf(observed: ClusterObserved, facts: ClusterFacts, decision: Decision, now: Date): StatusReport {
+/** What the status says of replaced data from now on, and which of these the members are told to keep. */
+function remember(
+  { cluster, children, replacers }: ClusterObserved,
+  facts: ClusterFacts,
+  { acts }: Decision,
+  now: Date,
+) {
+  // Once the status says so, the restore relies on it that the members get the new data.
+  const lineage = acts ? facts.lineage?.number : cluster.status?.lineage;
+  const told = profileOf(cluster.spec.engine.type).readConfig(children.config?.data ?? {});
+  const input = { cluster, lineage, told, restores: [], recoveries: [], ...replacers };
+  const remembered = { lineage, keptAside: keptAside(input, now), pastRestores: pastRestores(input) };
+  return { remembered, keeping: keepingOrder(input, remembered.keptAside, now) };
+}
+
+function statusOf(
+  observed: ClusterObserved,
+  facts: ClusterFacts,
+  decision: Decision,
+  remembered: Pick<StatusInput, 'lineage' | 'keptAside' | 'pastRestores'>,
+  now: Date,
+): StatusReport {
   const { members, size, formed } = facts;
   const { acts, blocked, loss, membership, update, work } = decision;
   return clusterStatus({
@@ -178,8 +204,7 @@ function statusOf(observed: ClusterObserved, facts: ClusterFacts, decision: Deci
     operation: operationOf(observed, loss ? { step: work.step } : work, now),
     loss,
     operatorUpdate: acts ? update.operatorUpdate : undefined,
-    // Once the status says so, the restore relies on it that the members get the new data.
-    lineage: acts ? facts.lineage?.number : observed.cluster.status?.lineage,
+    ...remembered,
     now,
   });
 }
@@ -215,6 +240,7 @@ function objectsOf(
   observed: ClusterObserved,
   facts: ClusterFacts,
   { membership, update, work }: Decision,
+  keeping: ClusterInput['keeping'],
 ): ClusterObjects {
   const { config, statefulSet } = observed.children;
   const comes = newcomersOf(work.step);
@@ -229,6 +255,7 @@ function objectsOf(
     .every((disk) => mayGo(disk, membership.marks.find((one) => one.disk === disk.metadata.name)?.member));
   return clusterObjects({
     ...input,
+    keeping,
     shrinks: input.shrinks && goes,
     names: names && [...names, ...comes],
     joining: [...membership.joining, ...comes],

@@ -52,6 +52,8 @@ export interface StatusInput {
   readonly operatorUpdate?: OperatorUpdate;
   /** Absent: the data that the cluster began with were never replaced. */
   readonly lineage?: number | undefined;
+  readonly keptAside?: RaftClusterStatus['keptAside'];
+  readonly pastRestores?: RaftClusterStatus['pastRestores'];
   /** A majority does not answer. */
   readonly loss?: QuorumLoss | undefined;
   readonly now: Date;
@@ -92,6 +94,8 @@ export function clusterStatus(input: StatusInput): StatusReport {
     leader: reported.leader ?? (members.some(({ state }) => state === 'Unseen') ? old?.leader : undefined),
     clusterId,
     lineage,
+    keptAside: input.keptAside,
+    pastRestores: input.pastRestores,
     term: reported.term ?? old?.term,
     revision: reported.revision ?? old?.revision,
     sizeBytes: reported.sizeBytes ?? old?.sizeBytes,

@@ -43,6 +43,8 @@ export type ClusterStep =
     }
   /** Has members keep their data in the format of the minor version before theirs, such as 3.5, or cancels that. */
   | { readonly kind: 'downgrade'; readonly action: 'enable' | 'cancel'; readonly to: string }
+  /** Ends the alarm that keeps clients out. */
+  | { readonly kind: 'letClientsIn' }
   /** Creates a RaftSnapshot ahead of a change of version. */
   | { readonly kind: 'createSnapshot'; readonly snapshot: Manifest }
   /** Asks for a larger volume. */

@@ -194,3 +194,84 @@ export function placement(cluster: string, template: PodTemplate | undefined): J
     topologySpreadConstraints: spread.map((constraint) => ({ ...here, ...constraint })),
   };
 }
+
+interface Container extends Json {
+  readonly args?: readonly string[];
+  readonly env?: readonly Json[];
+  readonly volumeMounts?: readonly Json[];
+}
+
+interface Template extends Json {
+  readonly metadata: { readonly annotations?: Labels };
+  readonly spec: {
+    readonly containers: readonly Container[];
+    readonly initContainers?: readonly Container[];
+    readonly volumes?: readonly Json[];
+  };
+}
+
+/**
+ * A template that is held back, with the lineage and the archive of the template that spec asks for. So a restore or recovery goes through,
+ * and the change of spec goes on waiting.
+ */
+export function withLineageOf(asked: Json, held: Json): Json {
+  const [wanted, kept] = [asked as Template, held as Template];
+  const { [LINEAGE]: lineage, [RESTORE_TEMPLATE]: archive } = wanted.metadata.annotations ?? {};
+  const { [LINEAGE]: keptLineage, [RESTORE_TEMPLATE]: keptArchive, ...annotations } = kept.metadata.annotations ?? {};
+  if (lineage === undefined || (lineage === keptLineage && archive === keptArchive)) return held;
+  const [[next = {}], [present = {}]] = [wanted.spec.containers, kept.spec.containers];
+  const member = {
+    ...present,
+    args: swapping(present.args, next.args, isLineageFlag),
+    env: swapping(present.env, next.env, isLineageVariable),
+  };
+  const initContainers = (wanted.spec.initContainers ?? []).map((one) => furnishedLike(member, next, one));
+  const mounted = [member, ...initContainers].flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name));
+  const isOfMember = ({ name }: Json) => present.volumeMounts?.some((mount) => mount['name'] === name) ?? false;
+  const isOfInit = (volume: Json) => mounted.includes(volume['name']) && !isOfMember(volume);
+  const volumes = [...(kept.spec.volumes ?? []).filter(isOfMember), ...(wanted.spec.volumes ?? []).filter(isOfInit)];
+  const { initContainers: _, volumes: __, ...pod } = kept.spec;
+  return {
+    ...kept,
+    metadata: {
+      ...kept.metadata,
+      annotations: { ...annotations, [LINEAGE]: lineage, ...(archive && { [RESTORE_TEMPLATE]: archive }) },
+    },
+    spec: {
+      ...pod,
+      ...(initContainers.length > 0 && { initContainers }),
+      containers: [member],
+      ...(volumes.length > 0 && { volumes }),
+    },
+  };
+}
+
+/** `present`, with those items of `next` in place of its own that `counts` picks. */
+const swapping = <T>(present: readonly T[] = [], next: readonly T[] = [], counts: (item: T) => boolean): T[] => [
+  ...present.filter((item) => !counts(item)),
+  ...next.filter(counts),
+];
+
+const isLineageFlag = (flag: string) => /^--(initial-cluster-token|restore-archive|restore-until)=/.test(flag);
+
+const isLineageVariable = ({ name }: Json) =>
+  [lineageVariable, keepAsideVariable, keepAsideListVariable, 'RAFTSMAN_RESTORE_ARCHIVE_ONCE'].includes(name as string);
+
+/** An init container gets the variables and mounts of spec.podTemplate, as the member does. Those that are held back may be why. */
+function furnishedLike(member: Container, asked: Container, init: Container): Container {
+  const inForce = (field: 'env' | 'volumeMounts') =>
+    (init[field] ?? []).flatMap((item) => {
+      if (!asked[field]?.some((one) => same(one, item))) return [item];
+      const key = field === 'env' ? 'name' : 'mountPath';
+      return member[field]?.filter((one) => one[key] === item[key]) ?? [];
+    });
+  const { envFrom: _, ...own } = init;
+  const { envFrom } = member;
+  return {
+    ...own,
+    env: inForce('env'),
+    volumeMounts: inForce('volumeMounts'),
+    ...(envFrom !== undefined && { envFrom }),
+  };
+}
+

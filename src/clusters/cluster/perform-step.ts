@@ -2,14 +2,16 @@
  * Performs a step. The plan may come from an outdated view, so the members and their linearizable list are asked again right before the
  * change. What is done already is left alone: a step can be tried any number of times.
  */
+
 import type { RaftCluster } from '../../api/cluster.ts';
 import { raftSnapshot } from '../../api/kinds.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { Dependencies } from '../../controllers/dependencies.ts';
-import { lineageOn, MEMBER } from '../../controllers/labels.ts';
+import { LINEAGE, lineageOn, MEMBER } from '../../controllers/labels.ts';
 import { clusterNames, DISK, identityOf } from '../../controllers/names.ts';
-import { podReady } from '../../controllers/pods.ts';
+import { endsOf, podReady } from '../../controllers/pods.ts';
 import { type CallOptions, EngineError, NEAR_ENTRIES, quorumOf } from '../../engines/engine.ts';
+import { profileOf } from '../../engines/register.ts';
 import type { EventInput } from '../../kube/contract.ts';
 import { isAlreadyExists, isConflict, isNotFound } from '../../kube/errors.ts';
 import { type PersistentVolumeClaim, persistentVolumeClaims, pods, statefulSets } from '../../kube/kinds.ts';
@@ -75,6 +77,7 @@ async function take(
       deps.views.statefulSets.gone(keyOf(ref));
       return 'done';
     }
+    case 'letClientsIn':
     case 'addMember':
     case 'promoteMember':
     case 'removeMember':
@@ -170,7 +173,7 @@ async function mayServe(
 
 type Change = Extract<
   ClusterStep,
-  { kind: 'addMember' | 'promoteMember' | 'removeMember' | 'moveLeader' | 'downgrade' | 'renewDisk' }
+  { kind: 'letClientsIn' | 'addMember' | 'promoteMember' | 'removeMember' | 'moveLeader' | 'downgrade' | 'renewDisk' }
 >;
 
 async function change(
@@ -222,6 +225,10 @@ async function change(
       if (leader.name !== step.from) return 'already';
       if (!serving(live, step.toId)) return { waitsFor: `${step.to} does not answer` };
       await engine.moveLeader(leader.endpoint, step.toId, options);
+      return 'done';
+    case 'letClientsIn':
+      if (!leader.status.alarms.some(({ type }) => type === 'Shut')) return 'already';
+      await engine.open(endpoints, options);
       return 'done';
     case 'downgrade':
       return downgrade(live, step, options);
@@ -286,12 +293,24 @@ async function releaseDisk(
   const { namespace = '' } = refOf(keyOf(cluster));
   const ref = { namespace, name: `${DISK}-${member}` };
   const disk = deps.views.disks.get(keyOf(ref));
-  const held = disk && heldOn(disk);
-  if (!disk || (held && (held.memberId !== id || held.as !== 'in'))) return;
+  if (!disk) return;
+  const isOlder = lineageOn(disk.metadata) < (cluster.status?.lineage ?? 1);
+  const held = isOlder ? undefined : heldOn(disk);
+  if (held && (held.memberId !== id || held.as !== 'in')) return;
+  // The next member can put older data aside. They may exist nowhere else, so the disk goes only if that member could not start on it.
+  const hasOwnData = present.some(({ status }) => status.memberId === id) || endsOnItsData(deps, cluster, member);
+  if (isOlder && !hasOwnData) return;
   // The member may have gone on alone, by --force-new-cluster, with writes that the others never had.
   const isAlone = present.some(({ status }) => status.memberId === id && leadsAlone(status, leader.status.memberId));
   const { clusterId } = leader.status;
-  await markDisk(deps, disk, { clusterId, memberId: id, as: isAlone ? 'apart' : 'left' }, signal);
+  await markDisk(deps, cluster, disk, { clusterId, memberId: id, as: isAlone ? 'apart' : 'left' }, signal);
+}
+
+function endsOnItsData({ views }: Dependencies, cluster: Live<RaftCluster>, member: string): boolean {
+  const pod = views.pods.get(keyBeside(cluster, member));
+  const { crash } = profileOf(cluster.spec.engine.type);
+  const verdicts = (pod ? endsOf(pod) : []).map(({ message }) => crash(message).verdict);
+  return verdicts.includes('removed') || verdicts.includes('corrupt');
 }
 
 /** Corrects the mark of a learner that was about to be removed, stays, and now gets a vote: from then on its disk is needed. */
@@ -303,16 +322,19 @@ async function keepDisk(
   signal: AbortSignal,
 ): Promise<void> {
   const disk = deps.views.disks.get(keyBeside(cluster, `${DISK}-${member}`));
-  if (disk && heldOn(disk)?.as === 'left') await markDisk(deps, disk, { clusterId, memberId: id, as: 'in' }, signal);
+  if (disk && heldOn(disk)?.as === 'left')
+    await markDisk(deps, cluster, disk, { clusterId, memberId: id, as: 'in' }, signal);
 }
 
 async function markDisk(
   { client }: Dependencies,
+  { status }: Live<RaftCluster>,
   { metadata: { namespace, name, uid } }: Live<PersistentVolumeClaim>,
   held: Held,
   signal: AbortSignal,
 ): Promise<void> {
-  const metadata = { uid, annotations: { [MEMBER]: markFor(held) } };
+  const lineage = status?.lineage === undefined ? {} : { [LINEAGE]: String(status.lineage) };
+  const metadata = { uid, annotations: { [MEMBER]: markFor(held), ...lineage } };
   try {
     await client.patch(persistentVolumeClaims, { namespace, name }, { metadata }, { signal });
   } catch (error) {
@@ -401,6 +423,12 @@ function stepEvent(step: ClusterStep): EventInput | undefined {
       );
     case 'renewDisk':
       return note('RenewingDisk', 'RenewDisk', `${step.disk} is deleted: member ${step.memberId} was removed`);
+    case 'letClientsIn':
+      return note(
+        'LettingClientsIn',
+        'Open',
+        'a restore or recovery has ended with clients kept out: they are let in again',
+      );
     case 'createSnapshot':
       return note('TakingSnapshot', 'TakeSnapshot', `RaftSnapshot "${step.snapshot.metadata.name}" is taken first`);
     case 'growDisk':

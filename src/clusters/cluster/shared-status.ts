@@ -34,7 +34,7 @@ const ours: Cures = {
 
 /** No member has raised it, and it ends with what the operator does. */
 const shut =
-  'the operator keeps clients out while other data take the place of this cluster’s. If no RaftRestore does that, end it (etcdctl alarm disarm)';
+  'the operator keeps clients out while other data take the place of this cluster’s. The operator ends this alarm itself: do not disarm it';
 
 /** etcd 3.5 does not say whose data are wrong. */
 const UNKNOWN = 'unknown';

@@ -1,176 +1,87 @@
 /**
- * The first half of a restore into an existing cluster: what it is to hold is found and verified, and a snapshot is taken of what it holds.
- * Until then clients notice nothing, and nothing has changed. Pure.
+ * A restore into an existing cluster, until it begins: what the cluster is to hold is found and verified, all that could keep the restore from
+ * ending is asked, and a snapshot is taken of what the cluster holds. Until then clients notice nothing, and nothing has changed. Pure.
  */
 
-import { hibernates, isExternal } from '../../api/cluster.ts';
-import { findCondition, isTrue } from '../../api/conditions.ts';
+import type { RaftCluster } from '../../api/cluster.ts';
 import { targetName } from '../../api/restore.ts';
-import { lockedAgainst, releaseLock } from '../../controllers/lock.ts';
-import { DISK } from '../../controllers/names.ts';
-import { notFound } from '../../controllers/not-found.ts';
-import { inUnits } from '../../controllers/units.ts';
-import { quantity } from '../../kube/quantity.ts';
-import { planEnd, planWait } from '../restore-status.ts';
+import { releaseLock } from '../../controllers/lock.ts';
+import { profileOf } from '../../engines/register.ts';
+import type { Live } from '../../kube/objects.ts';
+import { planEnd, planWait, restoreStatus } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { phrasesOfExisting } from '../restore-types.ts';
 import { planSafetySnapshot } from '../source/safety-snapshot.ts';
 import { planSource } from '../source/verifying-archive.ts';
-import type { InPlaceObserved } from './in-place-types.ts';
+import { goalOf } from './goal.ts';
+import type { InPlaceObserved, Obstacle, WithCluster } from './in-place-types.ts';
+import { isObstacle } from './in-place-types.ts';
 import { findMomentInMembers } from './moment-in-members.ts';
-import { type Goal, mayHave, planReplacement } from './replacing-data.ts';
+import { clusterObstacle, goalObstacle } from './obstacles.ts';
+import { isOrderedFor, outdatedOrder, questionOf, withoutCluster } from './order.ts';
+import { planReplacement } from './replacing-data.ts';
 
-interface Obstacle {
-  readonly reason: string;
-  readonly message: string;
-  /** It does not pass. */
-  readonly final?: boolean;
-}
-
-const memberOf = (disk: string): string => disk.slice(DISK.length + 1);
-
-const isObstacle = (found: object): found is Obstacle => 'message' in found;
+/** No watch reports that an operation of the cluster is overdue. */
+const RECHECK_MS = 30_000;
 
 export function planInPlace(observed: InPlaceObserved, now: Date): RestorePlan {
   const { target, restore } = observed;
   const { status } = restore;
+  const isThere = target !== undefined && isOrderedFor(restore, target);
   // The restore would hold up the deletion of its namespace.
-  if (status?.replacement && (!target || isGone(target, status.startTime)))
+  if (status?.replacement && !isThere)
     return planEnd(
       observed,
       'Failed',
       `RaftCluster "${targetName(restore)}" was deleted while its data were replaced`,
       now,
     );
-  const goal = goalOf(observed, now);
-  if (status?.replacement) return planReplacement(observed, goal && !isObstacle(goal) ? goal : undefined, now);
-  const held = obstacle(observed) ?? (goal && isObstacle(goal) ? goal : undefined);
-  if (held) return stop(observed, held, now);
-  if (goal === undefined) return readSource(observed, now);
-  return (
-    planSafetySnapshot(observed, restore.spec.target.cluster?.safetyStoreName, now) ??
-    planReplacement(observed, goal as Goal, now)
-  );
+  if (!isThere) return stop(observed, withoutCluster(restore), now);
+  const seen = { ...observed, target };
+  if (status?.replacement) return planReplacement(seen, now);
+  if (status?.orderedFor === undefined) return recordOrder(seen, now);
+  const early = outdatedOrder(seen, now) ?? clusterObstacle(seen, now) ?? questionOf(seen);
+  if (early) return stop(observed, early, now);
+  const goal = goalOf(seen);
+  if (goal === undefined) return readSource(seen, now);
+  if (observed.volumes?.isPending) return { actions: [] };
+  const late = isObstacle(goal) ? goal : goalObstacle(seen, goal);
+  if (late) return stop(observed, late, now);
+  return planSafetySnapshot(observed, restore.spec.target.cluster?.safetyStoreName, now) ?? planReplacement(seen, now);
 }
 
-/** A cluster that was created after the restore began is another one. */
-function isGone({ metadata }: NonNullable<InPlaceObserved['target']>, startTime = metadata.creationTimestamp): boolean {
-  return metadata.deletionTimestamp !== undefined || Date.parse(metadata.creationTimestamp) > Date.parse(startTime);
+function recordOrder({ restore, target }: WithCluster, now: Date): RestorePlan {
+  const orderedFor = { uid: target.metadata.uid, lineage: target.status?.lineage ?? 1 };
+  const message = `RaftCluster "${target.metadata.name}" is looked at`;
+  const looks = { type: 'Complete', status: 'False', reason: 'Verifying', message } as const;
+  const status = { ...restoreStatus(restore, restore.status?.conditions ? [] : [looks], now, {}), orderedFor };
+  return { actions: [{ kind: 'status', status }], requeueAfterMs: 1 };
 }
 
-function stop(observed: InPlaceObserved, { reason, message, final }: Obstacle, now: Date): RestorePlan {
-  const plan = final
+function stop(observed: InPlaceObserved, { reason, message, isFinal, acknowledge }: Obstacle, now: Date): RestorePlan {
+  const { actions } = isFinal
     ? planEnd(observed, 'Rejected', `${message}. Nothing was changed`, now)
-    : planWait(observed, reason, message, now);
-  return { actions: [...plan.actions, ...releaseLock(observed.target, observed.restore)] };
+    : planWait(observed, reason, message, now, { ...(acknowledge && { acknowledge }) });
+  return {
+    actions: [...actions, ...releaseLock(observed.target, observed.restore)],
+    ...(reason === 'WaitingForOperation' && { requeueAfterMs: RECHECK_MS }),
+  };
 }
 
-/** Why the cluster's data cannot be replaced now. */
-function obstacle({ restore, target, disks, kept = 0 }: InPlaceObserved): Obstacle | undefined {
-  const name = targetName(restore);
-  const cluster = `RaftCluster "${name}"`;
-  if (!target || target.metadata.deletionTimestamp !== undefined)
-    return {
-      reason: 'ClusterNotFound',
-      message: `spec.target.cluster.name: ${notFound('RaftCluster', { ...restore.metadata, name })}. To create it from the snapshot, use spec.target.newCluster in another RaftRestore`,
-    };
-  if (isExternal(target))
-    return {
-      reason: 'ClusterIsExternal',
-      message: `${cluster} runs outside of this operator, which cannot replace its data. Use spec.target.newCluster in another RaftRestore`,
-      final: true,
-    };
-  const { metadata, spec, status } = target;
-  if (metadata.beyond !== undefined) return { reason: 'SpecNotKnown', message: metadata.beyond };
-  if (spec.paused)
-    return { reason: 'ClusterPaused', message: `${cluster} is paused: the restore goes on once it is not` };
-  if (hibernates(target))
-    return {
-      reason: 'ClusterHibernated',
-      message: `${cluster} hibernates (spec.replicas is 0): the restore goes on once it runs`,
-    };
-  if (!status?.formed)
-    return {
-      reason: 'ClusterNotReady',
-      message: `${cluster} is still being started or restored: the restore goes on after that`,
-    };
-  const operation = lockedAgainst(target, restore);
-  if (operation)
-    return {
-      reason: 'WaitingForOperation',
-      message: `${operation.holder ?? cluster} is in progress (${operation.type}): the restore goes on after that`,
-    };
-  const available = findCondition(status.conditions, 'Available');
-  if (available?.status !== 'True')
-    return {
-      reason: 'QuorumLost',
-      message: `${cluster} does not serve, so its members cannot agree on anything: ${available?.message}. To have the data now, use spec.target.newCluster in another RaftRestore`,
-    };
-  const size = Math.min(...disks.flatMap((disk) => quantity(String(disk.status?.capacity?.storage ?? '')) ?? []));
-  const needed = roomFor(target, kept);
-  return size < needed
-    ? {
-        reason: 'VolumesTooSmall',
-        message: `the members keep their present data beside the restored ones, and need up to ${inUnits(needed)} for that, while a volume of ${cluster} has ${inUnits(size)}: set spec.storage.size to more, and the restore goes on`,
-      }
-    : undefined;
-}
-
-const LOG_BYTES = 512 * 2 ** 20;
-
-/**
- * Three states are on a volume at most: the present one, the restored one, and the present one again if something goes wrong. Those that earlier
- * restores have put aside come on top. The embedded engine has each state in up to two snapshots.
- */
-function roomFor({ spec, status }: NonNullable<InPlaceObserved['target']>, kept: number): number {
-  return (3 + kept) * (spec.engine.type === 'Embedded' ? 2 : 1) * (status?.sizeBytes ?? 0) + LOG_BYTES;
-}
-
-/** What the cluster is to hold. Undefined: that has to be found out first. */
-function goalOf(observed: InPlaceObserved, now: Date): Goal | Obstacle | undefined {
-  const { restore, target, undone, disks } = observed;
-  const { source } = restore.spec;
-  const { archive, conditions, moment, replacement } = restore.status ?? {};
-  const current = target?.status?.lineage ?? 1;
-  if (source.undoOf !== undefined) {
-    const { origin } = replacement?.lineage ?? {};
-    if (origin?.until !== undefined) return { origin, revision: origin.until };
-    const { lineage, before, undoUntil } = undone?.status?.replacement ?? {};
-    const name = `RaftRestore "${source.undoOf}"`;
-    if (!undone)
-      return {
-        reason: 'RestoreNotFound',
-        message: `spec.source.undoOf: ${notFound('RaftRestore', { ...restore.metadata, name: source.undoOf })}`,
-      };
-    if (undone.status?.completionTime === undefined)
-      return { reason: 'WaitingForRestore', message: `${name} has not ended yet: it is undone after that` };
-    const problem =
-      before === undefined || undoUntil === undefined || targetName(undone) !== targetName(restore)
-        ? `${name} has not replaced the data of RaftCluster "${targetName(restore)}"`
-        : now.getTime() > Date.parse(undoUntil)
-          ? `the members kept the data of before ${name} until ${undoUntil}`
-          : lineage?.number !== current
-            ? `the data of RaftCluster "${targetName(restore)}" were replaced again after ${name}, and only the last RaftRestore can be undone`
-            : disks.length > 0 && !disks.some(({ metadata }) => mayHave(observed, memberOf(metadata.name)))
-              ? `all volumes of RaftCluster "${targetName(restore)}" are newer than ${name}, so none has the data of before`
-              : undefined;
-    if (problem !== undefined) return { reason: 'NothingToUndo', message: problem, final: true };
-    return { origin: { aside: before!.lineage, until: before!.revision }, revision: before!.revision };
-  }
-  if (!isTrue(conditions, 'Verified') || archive?.revision === undefined) return undefined;
-  const { storeName, key, checksum, revision, keys, hash } = archive;
-  const isFromMembers = storeName === undefined || key === undefined;
-  // Another restore has replaced the data in which the moment was found.
-  if (isFromMembers && replacement === undefined && (moment?.lineage ?? current) !== current) return undefined;
-  const origin = isFromMembers
-    ? { aside: moment?.lineage ?? current, until: revision }
-    : { archive: { storeName, key, checksum }, ...(source.moment && !source.moment.last ? { until: revision } : {}) };
-  return { origin, revision, keys, hash };
-}
-
-function readSource(observed: InPlaceObserved, now: Date): RestorePlan {
+function readSource(observed: WithCluster, now: Date): RestorePlan {
   const { restore, target } = observed;
   const { moment } = restore.spec.source;
   if (moment && moment.storeName === undefined) return findMomentInMembers(observed, moment, now);
-  return planSource(observed, { name: targetName(restore), spec: target!.spec, phrases: phrasesOfExisting }, now);
+  return planSource(
+    observed,
+    { name: targetName(restore), spec: specInForce(target), phrases: phrasesOfExisting },
+    now,
+  );
+}
+
+/** The members start with the version that they run, also if spec asks for another one. */
+function specInForce({ spec, status }: Live<RaftCluster>): RaftCluster['spec'] {
+  const { version = '' } = status ?? {};
+  if (spec.engine.type !== 'Etcd' || !profileOf('Etcd').isVersion(version)) return spec;
+  return { ...spec, engine: { ...spec.engine, version } };
 }

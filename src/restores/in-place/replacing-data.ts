@@ -1,114 +1,98 @@
 /**
- * The second half of a restore into an existing cluster. Clients are kept out, every member puts its data aside and makes the new ones, and
- * clients are let in again once all members have the same, right data. Each step is in the status before it is taken, so an operator that
- * has restarted continues from there. Pure.
- *
- * There is no way back but forward: to give a cluster its old data again is one more replacement. Revisions would fall otherwise, and
- * clients that watch would wait without a word.
+ * A restore into an existing cluster that has begun. Clients are kept out, every member puts its data aside and makes the new ones, and
+ * clients are let in again once the members have the same, right data. Each step is in the status before it is taken, so an operator that
+ * has restarted continues from there. A step that does not end takes its exit (controllers/deadlines.ts). Pure.
  */
 
-import type { RaftCluster, RaftClusterStatus } from '../../api/cluster.ts';
-import { timestamp } from '../../api/conditions.ts';
-import { type RaftRestore, type Replacement, targetName } from '../../api/restore.ts';
-import { expiries } from '../../controllers/job-state.ts';
-import {
-  holdsLock,
-  isAbandonRecorded,
-  isGivenUp,
-  lockedAgainst,
-  recordAbandon,
-  releaseLock,
-  takeLock,
-} from '../../controllers/lock.ts';
-import { DISK } from '../../controllers/names.ts';
-import { counted } from '../../controllers/units.ts';
+import type { RaftCluster } from '../../api/cluster.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { RaftRestore } from '../../api/restore.ts';
+import { targetName } from '../../api/restore.ts';
+import type { RestoreStep } from '../../controllers/deadlines.ts';
+import { restoreDeadlines } from '../../controllers/deadlines.ts';
+import { holdsLock, isGivenUp, lockedAgainst, takeLock } from '../../controllers/lock.ts';
 import { quorumOf } from '../../engines/engine.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { Live } from '../../kube/objects.ts';
 import { raisedAbove } from '../../lineage.ts';
-import { note } from '../../runtime/event-words.ts';
 import type { Questions, ReplacedMember } from '../replacement/replaced-members.ts';
-import type { RestoreFacts } from '../restore-status.ts';
-import { planEnd, planProgress, planWait, restoreStatus } from '../restore-status.ts';
+import { planProgress, planWait } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
-import type { InPlaceObserved } from './in-place-types.ts';
+import { compareMembers } from './comparing-members.ts';
+import { goalOf } from './goal.ts';
+import type { Obstacle, WithCluster } from './in-place-types.ts';
+import { isObstacle } from './in-place-types.ts';
+import { endWithoutWrites, letClientsIn, mayOpen } from './letting-clients-in.ts';
+import { suspensionOf } from './obstacles.ts';
+import type { Pending, Underway } from './replacement-steps.ts';
+import { ABSENT_MS, abandon, beginners, namesOf, recordStep, revive, rollBack, stepOf } from './replacement-steps.ts';
 
 /** What the answers of members are waited for. They wake the controller. */
 const LOOK_AGAIN_MS = 1_000;
-/** After this time the restore goes on without members that do not answer, if the others are a quorum. They join later. */
-const ABSENT_MS = 10_000;
-/** After this time without success the cluster is left as it was. */
+/** The members confirm within this time that clients are kept out. */
 const SHUT_MS = 30_000;
-const TAKEN_UP_MS = 60_000;
-/** After this time the cluster gets its old data back. */
-const REPLACED_MS = 600_000;
+/** The cluster's controller takes up a lineage within this time, and pods are replaced. */
+const START_MS = 60_000;
 
-/** The state that replaces the cluster's data. */
-export interface Goal {
-  readonly origin: NonNullable<NonNullable<Replacement['lineage']>['origin']>;
-  /** The revision of that state, in the history that it is from. */
-  readonly revision: number;
-  readonly keys?: number;
-  readonly hash?: string;
-}
+const steps: Readonly<Record<RestoreStep, (underway: Underway) => RestorePlan | Pending>> = {
+  Shutting: shutClientsOut,
+  Replacing: awaitNewData,
+  Comparing: compareMembers,
+  Returning: awaitNewData,
+  Rechecking: compareMembers,
+  Reviving: awaitOldData,
+  Opening: letClientsIn,
+};
 
-/** `goal`: absent if what the cluster was to hold is not known any more, such as when the restore that it undoes was deleted. */
-export function planReplacement(observed: InPlaceObserved, goal: Goal | undefined, now: Date): RestorePlan {
-  const { replacement } = observed.restore.status ?? {};
-  const held = acquireLock(observed, now);
-  if (held) return held;
-  switch (replacement?.step) {
-    case 'Shutting':
-      return goal
-        ? shutClientsOut(observed, replacement, goal, now)
-        : abandon(observed, 'what the cluster was to hold is not known any more', now);
-    case 'Replacing':
-    case 'Returning':
-      return awaitNewData(observed, replacement, now);
-    case 'Comparing':
-      return compareMembers(observed, replacement, now);
-    case 'Opening':
-      return letClientsIn(observed, replacement, goal, now);
-    default:
-      return recordStep(observed, { step: 'Shutting' }, 'clients are kept out', now);
-  }
-}
+const exits = { Opening: abandon, Returning: rollBack, Reviving: revive, Failed: endWithoutWrites } as const;
 
-/** Records a step. It is taken in the reconciles after that. */
-function recordStep(
-  observed: InPlaceObserved,
-  next: Omit<Replacement, 'since'>,
-  message: string,
-  now: Date,
-  facts: RestoreFacts = {},
-): RestorePlan {
-  const replacement = { ...next, since: timestamp(now) };
-  const plan = planProgress(observed, next.step, message, now, { ...facts, started: true, replacement });
-  return { ...plan, requeueAfterMs: 1 };
-}
-
-function waitInStep(observed: InPlaceObserved, { step }: Replacement, message: string, now: Date): RestorePlan {
-  return { ...planProgress(observed, step, message, now, {}), requeueAfterMs: LOOK_AGAIN_MS };
-}
-
-/** For how long the step has been underway. After a time without an operator, members first get the time to answer. */
-function ageMs({ replaced }: InPlaceObserved, { since }: Replacement, now: Date): number {
+export function planReplacement(observed: WithCluster, now: Date): RestorePlan {
+  const { restore, replaced } = observed;
+  const { replacement, conditions } = restore.status ?? {};
+  const locking = acquireLock(observed, now);
+  if (locking) return locking;
+  if (replacement === undefined) return recordStep({ ...observed, now }, { step: 'Shutting' }, 'clients are kept out');
+  // After a time without an operator, members first get the time to answer.
   const { askedMs = 0 } = replaced ?? {};
-  return askedMs < ABSENT_MS ? askedMs : now.getTime() - Date.parse(since);
+  const ageMs = askedMs < ABSENT_MS ? askedMs : now.getTime() - Date.parse(replacement.since);
+  const underway = { ...observed, replacement, ageMs, now };
+  const step = stepOf(replacement);
+  const standstill = step === 'Shutting' ? undefined : standstillOf(underway);
+  // The time in which the members could do nothing does not count.
+  if (!standstill && findCondition(conditions, 'Complete')?.reason !== replacement.step)
+    return recordStep(underway, replacement, 'the restore goes on');
+  const outcome = isWithdrawn(underway) ? withdrawal : steps[step](underway);
+  if ('actions' in outcome) return outcome;
+  if (outcome.isHopeless && isUntaken(underway)) return abandon(underway, outcome.failure);
+  if (standstill)
+    return { ...planWait(observed, standstill.reason, standstill.message, now), requeueAfterMs: LOOK_AGAIN_MS };
+  const isLate = (limitMs: number) => ageMs >= limitMs && askedMs >= START_MS;
+  const yieldsLock = isLate(START_MS) && isRecoveryDue(underway);
+  if (outcome.isHopeless || yieldsLock || isLate(restoreDeadlines[step].deadlineMs))
+    return takeExit(underway, outcome.failure, yieldsLock);
+  return { ...planProgress(observed, replacement.step, outcome.message, now, {}), requeueAfterMs: LOOK_AGAIN_MS };
 }
 
-/** Sorted: members come in any order, and each other message would be written to the status. */
-const names = (members: readonly ReplacedMember[]) =>
-  members
-    .map(({ name }) => name)
-    .sort()
-    .join(', ');
+function takeExit(underway: Underway, why: string, isUrgent: boolean): RestorePlan {
+  const { replacement } = underway;
+  const { exit } = restoreDeadlines[stepOf(replacement)];
+  if (exit === 'Failed') return endWithoutWrites(underway, why);
+  if (exit === 'Opening' || isUntaken(underway)) return abandon(underway, why);
+  if (hasTakenWrites(underway))
+    return recordStep(
+      underway,
+      { ...replacement, step: 'Opening' },
+      'a client has ended the alarm and written, so the members keep these data',
+    );
+  // The first failure is the one that a user has to know of.
+  return exits[isUrgent ? 'Reviving' : exit](underway, replacement.failure ?? why);
+}
 
-/** What has to be done before anything else, so that this restore alone changes the cluster. Undefined: it does. */
-function acquireLock(observed: InPlaceObserved, now: Date): RestorePlan | undefined {
+/** The lock keeps the cluster's own controller, and everything else that changes members, from doing anything meanwhile. */
+function acquireLock(observed: WithCluster, now: Date): RestorePlan | undefined {
   const { restore, target } = observed;
   if (holdsLock(target, restore)) return undefined;
-  const operation = lockedAgainst(target, restore);
+  const operation = lockedAgainst(target, restore, now);
   if (operation === undefined) {
     const message = 'other data take the place of those of this cluster';
     return { actions: [takeLock(restore, { type: 'Restore', message }, now)], requeueAfterMs: 1 };
@@ -117,242 +101,176 @@ function acquireLock(observed: InPlaceObserved, now: Date): RestorePlan | undefi
   return planWait(observed, 'WaitingForOperation', message, now);
 }
 
+const withdrawal: Pending = {
+  message: '',
+  failure: 'this RaftRestore was deleted before it had ended',
+  isHopeless: true,
+};
+
+/** A user who deletes the restore before its data are accepted gets the cluster back as it was. */
+function isWithdrawn(underway: Underway): boolean {
+  const { restore, replacement } = underway;
+  const isStoppable = replacement.step !== 'Opening' && replacement.failure === undefined;
+  return restore.metadata.deletionTimestamp !== undefined && isStoppable;
+}
+
+/** Whether the cluster's controller has not begun to give the members the restored data. */
+function isUntaken(underway: Underway): boolean {
+  const { target, replacement } = underway;
+  const { step, before } = replacement;
+  return step === 'Replacing' && (target.status?.lineage ?? 1) === before?.lineage && beginners(underway).length === 0;
+}
+
+/** Why the members cannot get on, until a user acts. No exit would help, since each needs new pods. */
+function standstillOf(underway: Underway): Obstacle | undefined {
+  const { target, replacement, ageMs, restore } = underway;
+  if (isGivenUp(replacement) || isUntaken(underway)) return undefined;
+  const suspension = suspensionOf(target);
+  if (suspension || replacement.lineage === undefined || replacement.step === 'Opening') return suspension;
+  const progressing = findCondition(target.status?.conditions, 'Progressing');
+  const isTakenUp = target.status?.lineage === replacement.lineage.number && progressing?.reason !== 'Refused';
+  const isKnown =
+    ageMs >= START_MS / 2 || findCondition(restore.status?.conditions, 'Complete')?.reason === 'ClusterNotReady';
+  if (isTakenUp || !isKnown || beginners(underway).length > 0) return undefined;
+  return {
+    reason: 'ClusterNotReady',
+    message: `clients are kept out, and the members get no new pods: ${progressing?.message}`,
+  };
+}
+
+/** A RaftRecovery waits for the lock, and the members have no majority. */
+function isRecoveryDue(underway: Underway): boolean {
+  const { recoveries = [], replacement, replaced } = underway;
+  const members = replacement.lineage && !isGivenUp(replacement) ? beginners(underway) : (replaced?.members ?? []);
+  return (
+    recoveries.some(({ status }) => status?.state === 'Looking') && !members.some(({ status }) => status?.hasLeader)
+  );
+}
+
+/** After `etcdctl alarm disarm`. To take these data back would lose what clients were told is written. */
+function hasTakenWrites(underway: Underway): boolean {
+  const { revision = Number.POSITIVE_INFINITY } = underway.replacement.lineage ?? {};
+  return beginners(underway).some(({ status }) => status?.hasLeader && (!status.isShut || status.revision > revision));
+}
+
 /** All that clients were told is written must be in the data that are put aside. So the members first apply it, with nothing after it. */
-function shutClientsOut(observed: InPlaceObserved, replacement: Replacement, goal: Goal, now: Date): RestorePlan {
-  const { restore, target, replaced } = observed;
-  const { lineage: current = 1 } = target?.status ?? {};
+function shutClientsOut(underway: Underway): RestorePlan | Pending {
+  const { restore, target, replaced, replacement, ageMs } = underway;
+  const goal = goalOf(underway);
+  if (goal === undefined || isObstacle(goal))
+    return abandon(underway, goal?.message ?? 'what the cluster was to hold is not known any more');
+  const { lineage: present = 1 } = target.status ?? {};
   const { members = [], shutCall } = replaced ?? {};
   const shut = members.filter(({ status }) => status?.isShut);
   const voters = Math.max(...members.map(({ status }) => status?.voters ?? 0), 1);
-  const late = ageMs(observed, replacement, now);
-  const enough = shut.length >= quorumOf(voters) && (shut.length === members.length || late >= ABSENT_MS);
-  if (!enough) {
-    const absent = members.filter((member) => !shut.includes(member));
+  if (shut.length < quorumOf(voters) || (shut.length < members.length && ageMs < ABSENT_MS)) {
+    const absent = namesOf(members.filter((member) => !shut.includes(member))).join(', ');
     const why = shutCall?.error === undefined ? '' : `: ${shutCall.error}`;
-    if (late < SHUT_MS) return waitInStep(observed, replacement, `clients are being kept out${why}`, now);
-    return abandon(observed, `clients could not be kept out, because ${names(absent)} did not confirm it${why}`, now);
+    const failure = `clients could not be kept out, because ${absent || 'the members'} did not confirm it${why}`;
+    return { message: `clients are being kept out${why}`, failure, isHopeless: ageMs >= SHUT_MS };
   }
-  // Members compact their history at the request of clients, too, until they keep them out.
-  const { aside, until } = goal.origin;
-  if (aside !== undefined && aside === current) {
-    const lacking = shut.find(({ data }) => data?.code === 'ENGINE_REVISION_UNAVAILABLE');
-    if (lacking)
-      return abandon(
-        observed,
-        `the history before revision ${until} was compacted meanwhile: ${lacking.data?.error}`,
-        now,
-      );
-    if (shut.some(({ data }) => data?.hash === undefined))
-      return late < REPLACED_MS
-        ? waitInStep(observed, replacement, `the members are asked for their data at revision ${until}`, now)
-        : abandon(observed, `the members did not tell what data they have at revision ${until}`, now);
-    const contents = new Set(shut.map(({ data }) => data?.content));
-    const isDoubtful = new Set(shut.map(({ data }) => data?.hash)).size > 1;
-    if (isDoubtful && contents.has(undefined) && late < REPLACED_MS)
-      return waitInStep(observed, replacement, `the members' data at revision ${until} are read`, now);
-    if (isDoubtful && contents.size > 1)
-      return abandon(observed, `the members hold different data at revision ${until}: restore an archive instead`, now);
-  }
-  const begin = shut.filter(({ name }) => mayHave(observed, name));
+  const unsure = goal.origin.aside === present ? checkHistory(shut, goal.revision) : undefined;
+  if (unsure) return unsure;
+  const begin = namesOf(shut).filter((name) => goal.members?.includes(name) ?? true);
+  if (begin.length === 0)
+    return abandon(underway, `only ${goal.members?.join(', ')} can give the data, and did not answer`);
   const revision = Math.max(...shut.map(({ status }) => status?.revision ?? 0));
-  const lineage = {
-    number: current + 1,
-    revision: raisedAbove(goal.revision, revision),
-    members: begin.map(({ name }) => name),
-    origin: goal.origin,
-  };
-  const before = { lineage: current, revision };
+  const raised = raisedAbove(goal.revision, revision);
+  const lineage = { number: present + 1, revision: raised, members: begin, origin: goal.origin };
+  const before = { lineage: present, revision, members: namesOf(shut) };
   const { recordsHash } = restore.status?.moment ?? {};
-  const expectedHash =
-    recordsHash === undefined || !target
-      ? undefined
-      : profileOf(target.spec.engine.type).raisedHash(recordsHash, lineage.revision);
+  const expected =
+    recordsHash === undefined
+      ? {}
+      : { expectedHash: profileOf(target.spec.engine.type).raisedHash(recordsHash, raised) };
   return recordStep(
-    observed,
-    { ...replacement, step: 'Replacing', lineage, before, ...(expectedHash === undefined ? {} : { expectedHash }) },
-    `${names(begin)} start with the data of revision ${goal.revision}`,
-    now,
+    underway,
+    { ...replacement, step: 'Replacing', lineage, before, ...expected },
+    `${begin.join(', ')} start with the data of revision ${goal.revision}`,
     restore.status?.archive ? {} : { archive: { revision: goal.revision } },
   );
 }
 
-/** A volume that is newer than the restore to undo has none of the data of before. Its member joins the others. */
-export function mayHave({ disks, undone }: Pick<InPlaceObserved, 'disks' | 'undone'>, member: string): boolean {
-  const disk = disks.find(({ metadata }) => metadata.name === `${DISK}-${member}`);
-  const { startTime } = undone?.status ?? {};
-  return !disk || startTime === undefined || Date.parse(disk.metadata.creationTimestamp) <= Date.parse(startTime);
-}
-
-/** Nothing was replaced yet: clients are let in again, and the cluster is as it was. */
-function abandon(observed: InPlaceObserved, failure: string, now: Date): RestorePlan {
-  const { replacement } = observed.restore.status!;
-  return recordStep(
-    observed,
-    { ...replacement, step: 'Opening', failure },
-    `${failure}. Clients are let in again`,
-    now,
-  );
-}
-
-/**
- * Whether clients may be let in. The cluster's controller may be about to take up data that were given up. It writes the cluster's status
- * first, and is refused if that has changed. So the lock is written once more: then it either has taken them up, or never will.
- */
-export function mayOpen(replacement: Replacement, status: RaftClusterStatus | undefined): boolean {
-  return !isGivenUp(replacement) || isAbandonRecorded(status?.operation);
-}
-
-/** What the members are asked, and told to do, in the present step. */
-export function questionsOf(restore: Live<RaftRestore>, target: Live<RaftCluster>): Questions | undefined {
-  const { archive, replacement } = restore.status ?? {};
-  if (replacement === undefined || !holdsLock(target, restore)) return undefined;
-  const { step, since, lineage, expectedHash } = replacement;
-  const moves = step === 'Shutting' || (step === 'Opening' && mayOpen(replacement, target.status));
-  // Before members make an earlier state out of their own data, all must still have that one.
-  const own = archive?.storeName === undefined ? archive?.revision : undefined;
-  return {
-    step: `${step} ${since}`,
-    revision: step === 'Opening' ? undefined : (lineage?.revision ?? own),
-    lineage: lineage?.number,
-    expectedHash,
-    move: moves ? step : undefined,
-  };
-}
-
-/** The members that begin with the new data. */
-function beginners({ replaced }: InPlaceObserved, { lineage }: Replacement): readonly ReplacedMember[] {
-  return (replaced?.members ?? []).filter(({ name }) => lineage?.members?.includes(name));
+/** Members compact their history at the request of clients, too, until they keep them out. */
+function checkHistory(shut: readonly ReplacedMember[], until: number): Pending | undefined {
+  const fail = (failure: string) => ({ message: failure, failure, isHopeless: true });
+  const failure = `the members did not tell what data they have at revision ${until}`;
+  const lacking = shut.find(({ data }) => data?.code === 'ENGINE_REVISION_UNAVAILABLE');
+  if (lacking) return fail(`the history before revision ${until} was compacted meanwhile: ${lacking.data?.error}`);
+  if (shut.some(({ data }) => data?.hash === undefined))
+    return { message: `the members are asked for their data at revision ${until}`, failure };
+  if (new Set(shut.map(({ data }) => data?.hash)).size === 1) return undefined;
+  const contents = new Set(shut.map(({ data }) => data?.content));
+  if (contents.has(undefined)) return { message: `the members' data at revision ${until} are read`, failure };
+  if (contents.size === 1) return undefined;
+  return fail(`the members hold different data at revision ${until}: restore an archive instead`);
 }
 
 /** Waits until the members have started with their new data. */
-function awaitNewData(observed: InPlaceObserved, replacement: Replacement, now: Date): RestorePlan {
-  const { target } = observed;
-  const { lineage, before } = replacement;
-  const all = beginners(observed, replacement);
-  const there = all.filter(({ lineage: has, data }) => has === lineage?.number && data?.hash !== undefined);
-  const late = ageMs(observed, replacement, now);
-  const enough = there.length >= quorumOf(lineage?.members?.length ?? 1) && late >= 6 * ABSENT_MS;
-  if (there.length === lineage?.members?.length || enough)
-    return recordStep(observed, { ...replacement, step: 'Comparing' }, 'the data of the members are compared', now);
-  const isTakenUp =
-    target?.status?.lineage === lineage?.number || all.some(({ lineage: has }) => has === lineage?.number);
-  if (!isTakenUp && late >= TAKEN_UP_MS && replacement.step === 'Replacing')
-    return abandon(observed, `the cluster did not take up its new data: ${progressOf(observed)}`, now);
-  if (late >= REPLACED_MS && replacement.step === 'Replacing' && before)
-    return rollBack(observed, replacement, `${names(all.filter((one) => !there.includes(one)))} did not start`, now);
-  const missing = all.filter((one) => !there.includes(one));
-  return waitInStep(observed, replacement, `${names(missing) || 'the members'} start with the restored data`, now);
-}
-
-function progressOf({ target }: InPlaceObserved): string {
-  return target?.status?.conditions?.find(({ type }) => type === 'Progressing')?.message ?? 'nothing is known of it';
-}
-
-function compareMembers(observed: InPlaceObserved, replacement: Replacement, now: Date): RestorePlan {
-  const { expectedHash, failure, lineage } = replacement;
-  const compared = beginners(observed, replacement).filter(({ data }) => data?.hash !== undefined);
-  const [late, size] = [ageMs(observed, replacement, now), lineage?.members?.length ?? 1];
-  // An operator that has just begun knows no hash yet.
-  if (compared.length < (late < ABSENT_MS ? size : quorumOf(size))) {
-    if (late < REPLACED_MS || failure !== undefined)
-      return waitInStep(observed, replacement, 'the data of the members are compared', now);
-    return rollBack(observed, replacement, 'the members did not tell what data they have', now);
+function awaitNewData(underway: Underway): RestorePlan | Pending {
+  const { target, replacement, ageMs } = underway;
+  const { members: names = [] } = replacement.lineage ?? {};
+  const members = beginners(underway);
+  const there = members.filter(({ data }) => data?.hash !== undefined);
+  const crashed = members.filter((member) => member.hasCrashed && !there.includes(member));
+  const isAll = there.length + crashed.length === names.length;
+  if (there.length >= quorumOf(names.length) && (isAll || ageMs >= START_MS))
+    return recordStep(underway, { ...replacement, step: 'Comparing' }, 'the data of the members are compared');
+  const missing = names.filter((name) => !namesOf(there).includes(name)).join(', ');
+  const why = describeObstacle(crashed.length > 0 ? crashed : members);
+  const message = `${missing} start with ${replacement.failure === undefined ? 'the restored' : 'their old'} data${why}`;
+  if (isUntaken(underway)) {
+    const progress = findCondition(target.status?.conditions, 'Progressing')?.message ?? 'nothing is known of it';
+    return { message, failure: `the cluster did not take up its new data: ${progress}`, isHopeless: ageMs >= START_MS };
   }
-  const first = expectedHash ?? compared[0]?.data?.hash;
-  const doubtful = compared.filter(({ data }) => data?.hash !== first);
-  // An etcd that has started again may have another hash for the same data. So these are read whole before they count as different.
-  if (doubtful.length > 0 && compared.some(({ data }) => data?.content === undefined) && late < REPLACED_MS)
-    return waitInStep(
-      observed,
-      replacement,
-      `the data of the members are read, because ${names(doubtful)} may differ`,
-      now,
-    );
-  const { hash: verified } = observed.restore.status?.archive ?? {};
-  const [{ data: { content = '' } = {} } = {}] = compared;
-  const right = failure === undefined && verified?.length === content.length ? verified : content;
-  const differs = doubtful.length === 0 ? [] : compared.filter(({ data }) => !data?.content || data.content !== right);
-  if (differs.length === 0)
-    return recordStep(
-      observed,
-      { ...replacement, step: 'Opening' },
-      'the data of the members are equal. Clients are let in',
-      now,
-    );
-  const words = `the data of ${names(differs)} differ from ${expectedHash === undefined ? `those of ${compared[0]?.name}` : 'what was verified'}`;
-  // Both the new and the old data differ between the members. Only a person can tell what is right.
-  if (failure !== undefined)
-    return waitInStep(
-      observed,
-      replacement,
-      `${failure}. Then the data of before were put back, and ${words}. Clients are kept out: restore a snapshot into a new cluster (spec.target.newCluster)`,
-      now,
-    );
-  return rollBack(observed, replacement, words, now);
-}
-
-/** One more replacement, by the data that each member has put aside. */
-function rollBack(
-  observed: InPlaceObserved,
-  { lineage, before }: Replacement,
-  failure: string,
-  now: Date,
-): RestorePlan {
-  const { number = 1, revision = 0, members } = lineage ?? {};
-  const { lineage: aside, revision: until } = before!;
-  const next = { number: number + 1, revision: raisedAbove(until, revision), members, origin: { aside, until } };
-  return recordStep(
-    observed,
-    { step: 'Returning', failure, lineage: next, before },
-    `${failure}. The members get their old data back`,
-    now,
-  );
-}
-
-function letClientsIn(
-  observed: InPlaceObserved,
-  replacement: Replacement,
-  goal: Goal | undefined,
-  now: Date,
-): RestorePlan {
-  const { restore, replaced, target } = observed;
-  const { lineage, before, failure } = replacement;
-  const isAsBefore = before === undefined || isGivenUp(replacement);
-  if (failure !== undefined && isGivenUp(replacement)) {
-    if (target?.status?.lineage === lineage?.number) return rollBack(observed, replacement, failure, now);
-    if (!mayOpen(replacement, target?.status)) return { actions: [recordAbandon(restore, now)], requeueAfterMs: 1 };
-  }
-  if (!replaced?.takesWrites) {
-    const why = replaced?.shutCall?.error === undefined ? '' : `: ${replaced.shutCall.error}`;
-    return waitInStep(observed, replacement, `clients are let in again${why}`, now);
-  }
-  const release = releaseLock(target, restore);
-  const name = targetName(restore);
-  if (failure !== undefined) {
-    const state = isAsBefore ? 'Its data are as they were' : 'It has the data again that it had before';
-    const plan = planEnd(observed, 'Failed', `${failure}. RaftCluster "${name}" takes writes. ${state}`, now);
-    return { actions: [...plan.actions, ...release] };
-  }
-  const hours = restore.spec.target.cluster?.undoHours ?? 24;
-  const undoUntil = timestamp(new Date(now.getTime() + hours * 3_600_000));
-  const revision = lineage?.revision ?? 0;
-  const { keys, hash = '' } = goal ?? {};
-  const restored = goal?.revision ?? lineage?.origin?.until;
-  const what = keys === undefined ? 'the data' : `the ${counted(keys, 'key')}`;
-  const message = `all ${lineage?.members?.length} members of RaftCluster "${name}" hold ${what} of revision ${restored}, which is revision ${revision} now, and take writes. What was there before (up to revision ${before?.revision}) stays on their volumes until ${undoUntil}. To have it back, create a RaftRestore with spec: {source: {undoOf: ${restore.metadata.name}}, target: {cluster: {name: ${name}}}}`;
-  const status = restoreStatus(restore, [{ type: 'Complete', status: 'True', reason: 'Succeeded', message }], now, {
-    completed: true,
-    percent: 100,
-    clusterName: name,
-    replacement: { ...replacement, undoUntil },
-    ...(keys === undefined ? {} : { restored: { revision, keys, hash } }),
-  });
   return {
-    actions: [
-      { kind: 'status', status },
-      { kind: 'event', event: note('RestoreCompleted', 'CompareData', message) },
-      ...release,
-      ...expiries(observed.jobs, now),
-    ],
+    message,
+    failure: `${missing} did not start${why}`,
+    isHopeless: names.length - crashed.length < quorumOf(names.length),
+  };
+}
+
+/** The old data have the old member list, so their members decide by themselves whether they are a majority. */
+function awaitOldData(underway: Underway): RestorePlan | Pending {
+  const members = beginners(underway);
+  if (members.some(({ status }) => status?.hasLeader))
+    return recordStep(
+      underway,
+      { ...underway.replacement, step: 'Opening' },
+      'the members have their old data. Clients are let in',
+    );
+  const why = describeObstacle(members);
+  return {
+    message: `the members start with their old data as they left them${why}`,
+    failure: `no majority of its members runs${why}`,
+  };
+}
+
+function describeObstacle(members: readonly ReplacedMember[]): string {
+  const [first] = members.flatMap(({ obstacle }) => obstacle ?? []).sort();
+  return first === undefined ? '' : `: ${first}`;
+}
+
+/** What the members are asked, and told to do, in the present step. `areUsersReady`: the users are as spec says, or never will be. */
+export function questionsOf(
+  restore: Live<RaftRestore>,
+  target: Live<RaftCluster>,
+  areUsersReady: boolean,
+): Questions | undefined {
+  const { archive, moment, replacement } = restore.status ?? {};
+  if (replacement === undefined || !holdsLock(target, restore)) return undefined;
+  const { step, since, lineage, expectedHash } = replacement;
+  const { lineage: present = 1 } = target.status ?? {};
+  // Before members make an earlier state out of their present data, all must still have that one.
+  const isOfPresent = archive?.storeName === undefined && (moment?.lineage ?? present) === present;
+  const moves =
+    step === 'Shutting' ||
+    (step === 'Opening' && mayOpen(replacement, target.status) && (areUsersReady || replacement.failure !== undefined));
+  return {
+    step: `${step} ${since}`,
+    revision: step === 'Opening' ? undefined : lineage ? lineage.revision : isOfPresent ? archive?.revision : undefined,
+    lineage: isGivenUp(replacement) ? undefined : lineage?.number,
+    expectedHash,
+    move: moves ? step : undefined,
   };
 }

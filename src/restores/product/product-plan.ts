@@ -19,11 +19,11 @@ import type { Live, Manifest } from '../../kube/objects.ts';
 import { inShort, note } from '../../runtime/event-words.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { retryDelay } from '../../runtime/retry.ts';
-import { planEnd, planProgress, planWait, restoreStatus } from '../restore-status.ts';
+import { howToAcknowledge, planEnd, planProgress, planWait, restoreStatus } from '../restore-status.ts';
 import type { RestoreAction, RestoreObserved, RestorePlan, RestoreTarget } from '../restore-types.ts';
 import { phrasesOfExisting } from '../restore-types.ts';
 import type { SafetyFacts } from '../source/safety-snapshot.ts';
-import { planSafetySnapshot, safetyName } from '../source/safety-snapshot.ts';
+import { planSafetySnapshot, safetyName, safetyNameOf } from '../source/safety-snapshot.ts';
 import { planSource } from '../source/verifying-archive.ts';
 import { serversJob } from './servers-job.ts';
 
@@ -66,10 +66,10 @@ const receiverOf = ({ cluster, target, product }: Into): RestoreTarget => ({
   phrases: phrasesOfExisting,
 });
 
-function describeState({ restore }: RestoreObserved): string {
-  const { step } = restore.status?.sending ?? {};
+function describeState(observed: RestoreObserved & SafetyFacts): string {
+  const { step } = observed.restore.status?.sending ?? {};
   return step === 'Sending' || step === 'Comparing'
-    ? `Its servers may have the archive. RaftSnapshot "${safetyName(restore.metadata.name)}" has their data of before`
+    ? `Its servers may have the archive. RaftSnapshot "${safetyNameOf(observed)}" has their data of before`
     : 'Nothing was changed';
 }
 
@@ -224,9 +224,15 @@ function ask(into: Into, result: ArchiveResult & { readonly comparison: Comparis
     force: needsForce,
     ...(keys && { keys }),
   } as const;
-  const plan = planWait(into, 'NeedsAcknowledgement', `${words.join('. ')}. ${toGoOn(into, sending)}`, now, {
-    sending,
-  });
+  const plan = planWait(
+    into,
+    'NeedsAcknowledgement',
+    `${words.join('. ')}. ${howToAcknowledge(into.restore, sending.acknowledge)}`,
+    now,
+    {
+      sending,
+    },
+  );
   return { actions: [...plan.actions, ...expiries(into.jobs, now)], requeueAfterMs: 1 };
 }
 
@@ -244,15 +250,9 @@ function keysWords({ type = 'shamir', shares, threshold }: NonNullable<ArchiveRe
   return `Other keys have sealed the archive than this Vault has. So Vault seals itself with it, and only ${needed} open it`;
 }
 
-function toGoOn({ restore: { metadata, spec } }: Into, { acknowledge }: Sending): string {
-  const wrong =
-    spec.acknowledge === undefined ? '' : `spec.acknowledge is "${spec.acknowledge}", which is not this value. `;
-  return `To go on: ${wrong}kubectl patch raftrestore ${metadata.name} --namespace ${metadata.namespace} --type merge -p '{"spec":{"acknowledge":"${acknowledge}"}}'`;
-}
-
 function askAgain(into: Into, sending: Sending, now: Date): RestorePlan {
   const [facts] = findCondition(into.restore.status?.conditions, 'Complete')?.message.split('To go on: ') ?? [];
-  return planWait(into, 'NeedsAcknowledgement', `${facts}${toGoOn(into, sending)}`, now);
+  return planWait(into, 'NeedsAcknowledgement', `${facts}${howToAcknowledge(into.restore, sending.acknowledge)}`, now);
 }
 
 /** The Job runs once at most. Whatever else becomes of it, the servers' data tell what has happened. */
@@ -301,7 +301,7 @@ function sendArchive(into: Into, sending: Sending, now: Date): RestorePlan {
 
 function compareAfterSending(into: Into, { failure }: Sending, now: Date): RestorePlan {
   const { restore, product, safety, cluster, jobs } = into;
-  const before = `RaftSnapshot "${safetyName(restore.metadata.name)}"`;
+  const before = `RaftSnapshot "${safetyNameOf(into)}"`;
   const key = safety?.status?.key;
   if (key === undefined)
     return planEnd(

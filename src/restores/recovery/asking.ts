@@ -58,11 +58,12 @@ export function planQuestion(
   };
 }
 
+export const COMES_BACK = 'If a machine or a disk comes back, the recovery goes on';
+
 /** The way out where no member has data that can be used. */
 export function restoreInstead(status: RaftCluster['status']): string {
-  const { name, time } = status?.lastSnapshot ?? {};
-  const back = 'If a machine or a disk comes back, the recovery goes on';
+  const { name, time, beforeRestore } = status?.lastSnapshot ?? {};
   return name === undefined
-    ? `There is no RaftSnapshot of it either: archives in a store can be restored by spec.source.newest of a RaftRestore. ${back}`
-    : `Its newest backup is RaftSnapshot "${name}" of ${time}: create a RaftRestore with spec: {source: {snapshotName: ${name}}} and a new cluster as spec.target.newCluster. ${back}`;
+    ? 'There is no RaftSnapshot of it either: archives in a store can be restored by spec.source.newest of a RaftRestore'
+    : `Its newest backup is RaftSnapshot "${name}" of ${time}${beforeRestore ? ', from before the restore' : ''}: create a RaftRestore with spec: {source: {snapshotName: ${name}}} and a new cluster as spec.target.newCluster`;
 }

@@ -1,11 +1,15 @@
 /**
  * A recovery that has begun. One member goes on alone with all that it has, under new IDs, and clients are let in again. Each step is in the
- * status before it is taken. Whatever goes wrong, the way is forward: the members are asked again where their logs end. Pure.
+ * status before it is taken. If that member does not start, all are asked again where their logs end. A step that does not end takes its
+ * exit (controllers/deadlines.ts). Pure.
  */
 
 import type { RaftCluster } from '../../api/cluster.ts';
-import { timestamp } from '../../api/conditions.ts';
+import { hibernates } from '../../api/cluster.ts';
+import { findCondition, timestamp, upTo } from '../../api/conditions.ts';
 import type { RaftRecovery, RaftRecoveryStatus, RecoveryStep, Survivor } from '../../api/recovery.ts';
+import { recoveryDeadlines } from '../../controllers/deadlines.ts';
+import { isOfRecovery, lastLineageOf } from '../../controllers/kept-aside.ts';
 import { lineageOn } from '../../controllers/labels.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../controllers/lock.ts';
 import { DISK, memberNames } from '../../controllers/names.ts';
@@ -16,16 +20,16 @@ import type { Live } from '../../kube/objects.ts';
 import { type LastWords, raisedAbove, wordsIn } from '../../lineage.ts';
 import { note } from '../../runtime/event-words.ts';
 import type { Questions } from '../replacement/replaced-members.ts';
-import { LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
+import { cureOfFull, isFull } from '../replacement/replaced-members.ts';
+import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
 import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
 import { acknowledgementFor, bestOf, type Left, lossOf } from './what-is-left.ts';
 
 /** After this time the choice is made without survivors that have not said where their logs end. */
 const SPEAK_MS = 60_000;
-/** After this time without an answer of the chosen member, all members are asked again what they have. */
-const ABSENT_MS = 600_000;
-
+/** A recovery fails once so many chosen members have not started. */
+const MOST_ATTEMPTS = 2;
 /** The member that the recovery goes on with. */
 export const chosen = ({ replacement }: RaftRecoveryStatus): string | undefined =>
   replacement?.step === 'Choosing' ? undefined : replacement?.lineage?.members?.[0];
@@ -34,7 +38,13 @@ export const chosen = ({ replacement }: RaftRecoveryStatus): string | undefined 
 export function questionsOf({ status }: Live<RaftRecovery>): Questions | undefined {
   const { replacement, startTime, state } = status ?? {};
   if (startTime === undefined) return { step: 'Beginning' };
-  if (replacement === undefined || replacement.step === 'Choosing' || state === 'Growing') return undefined;
+  if (
+    replacement === undefined ||
+    replacement.step === 'Choosing' ||
+    replacement.failure !== undefined ||
+    state === 'Growing'
+  )
+    return undefined;
   const { step, since, lineage, before } = replacement;
   const isAsked = step === 'Renewing' && before.hash !== undefined;
   return {
@@ -52,7 +62,8 @@ export function begin(observed: RecoveryObserved, cluster: Live<RaftCluster>, le
   const { lineage = 1, revision: seen = 0 } = cluster.status ?? {};
   const { revision = seen } = observed.answers.get(member) ?? {};
   const { hash } = observed;
-  const before = { lineage, revision, ...(hash && { hash }) };
+  const unrecovered = unrecoveredLineage(observed, cluster);
+  const before = { lineage: unrecovered ?? lineage, revision, ...(hash && { hash }) };
   const facts = {
     survivors,
     others,
@@ -60,9 +71,21 @@ export function begin(observed: RecoveryObserved, cluster: Live<RaftCluster>, le
     startTime: timestamp(now),
     acknowledge: acknowledgementFor(cluster, left),
   };
-  return survivors.length === 1
+  return survivors.length === 1 && unrecovered === undefined
     ? goOnWith(observed, cluster, member, before, now, facts)
     : askForLogEnds(observed, cluster, before, now, facts);
+}
+
+/** The lineage of the members' data, if a recovery that failed has left them saying where their logs end. Then only another one starts them. */
+export function unrecoveredLineage({ pods }: RecoveryObserved, { status }: Live<RaftCluster>): number | undefined {
+  const { lineage = 1, keptAside } = status ?? {};
+  const said = pods.flatMap((pod) => {
+    const words = lastWordsOf(pod, lineage);
+    return words && 'logEnd' in words ? [words.logEnd.lineage] : [];
+  });
+  if (said.length === 0) return undefined;
+  const failed = keptAside?.find((one) => isOfRecovery(one) && lastLineageOf(one) === lineage - 1);
+  return failed?.lineage ?? Math.max(...said);
 }
 
 type Facts = Partial<RaftRecoveryStatus>;
@@ -74,9 +97,14 @@ function recordStep(
   message: string,
   now: Date,
   facts: Facts = {},
+  reason: string = next.step,
 ): RecoveryPlan {
-  const replacement = { ...next, since: timestamp(now) };
-  return { ...planStatus(observed, { state: next.step, message }, now, { ...facts, replacement }), requeueAfterMs: 1 };
+  const { attempts } = observed.recovery.status?.replacement ?? {};
+  const replacement = { ...(attempts && { attempts }), ...next, since: timestamp(now) };
+  return {
+    ...planStatus(observed, { state: next.step, reason, message }, now, { ...facts, replacement }),
+    requeueAfterMs: 1,
+  };
 }
 
 function planWait(observed: RecoveryObserved, message: string, now: Date, reason?: string): RecoveryPlan {
@@ -99,12 +127,13 @@ function askForLogEnds(
   now: Date,
   facts: Facts = {},
   why = '',
+  more: Pick<RecoveryStep, 'attempts' | 'failure'> = {},
 ): RecoveryPlan {
   const { name } = cluster.metadata;
   const members = memberNames(name, Math.max(cluster.status?.size ?? 0, cluster.spec.replicas));
   const lineage = { number: nextNumber(observed, cluster), members, origin: { logEnd: true } };
   const message = `${why}the members say where their logs end, and the cluster goes on with the one that has most`;
-  return recordStep(observed, { step: 'Choosing', lineage, before }, message, now, facts);
+  return recordStep(observed, { step: 'Choosing', lineage, before, ...more }, message, now, facts);
 }
 
 /**
@@ -150,6 +179,20 @@ export function planNextStep(observed: RecoveryObserved, cluster: Live<RaftClust
     const message = 'the cluster goes on with the data of a member that is left';
     return { actions: [takeLock(recovery, { type: 'Restore', message }, now)], requeueAfterMs: 1 };
   }
+  if (cluster.spec.paused || hibernates(cluster)) {
+    const [reason, how] = cluster.spec.paused ? ['ClusterPaused', 'is paused'] : ['ClusterHibernated', 'hibernates'];
+    return planWait(
+      observed,
+      `RaftCluster "${cluster.metadata.name}" ${how}: the recovery goes on after that`,
+      now,
+      reason,
+    );
+  }
+  // The time in which the members could do nothing does not count.
+  const { reason = '' } = findCondition(recovery.status?.conditions, 'Complete') ?? {};
+  if (['ClusterPaused', 'ClusterHibernated'].includes(reason))
+    return recordStep(observed, replacement, 'the recovery goes on', now);
+  if (replacement.failure !== undefined) return failAtRest(observed, cluster, replacement, now);
   switch (replacement.step) {
     case 'Choosing':
       return chooseSurvivor(observed, cluster, replacement, now);
@@ -159,6 +202,56 @@ export function planNextStep(observed: RecoveryObserved, cluster: Live<RaftClust
     case 'Opening':
       return letClientsIn(observed, cluster, replacement, now);
   }
+}
+
+/** After a time without an operator, members first get the time to answer. */
+function isOverdue({ replaced }: RecoveryObserved, replacement: RecoveryStep, now: Date): boolean {
+  const isHeard = replacement.step === 'Choosing' || (replaced?.askedMs ?? 0) >= SPEAK_MS;
+  return isHeard && ageMs(replacement, now) >= recoveryDeadlines[replacement.step].deadlineMs;
+}
+
+/** The members start with their folders as they left them. So the cluster serves again by itself if a majority of them comes back. */
+function revive(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  reason: string,
+  failure: string,
+  now: Date,
+): RecoveryPlan {
+  const { before } = observed.recovery.status!.replacement!;
+  const lineage = { number: nextNumber(observed, cluster), origin: { untouched: before.lineage } };
+  const message = `${failure}. The members start with their data as they left them`;
+  return recordStep(
+    observed,
+    { step: 'Renewing', lineage, before, failure: upTo(2048, failure) },
+    message,
+    now,
+    {},
+    reason,
+  );
+}
+
+/** A recovery that cannot succeed ends once the members' pods follow its last order. */
+function failAtRest(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  replacement: RecoveryStep,
+  now: Date,
+): RecoveryPlan {
+  const { lineage, failure = '', step } = replacement;
+  const isTakenUp = cluster.status?.lineage === lineage?.number;
+  if (!isTakenUp || ageMs(replacement, now) < recoveryDeadlines.Reviving.deadlineMs)
+    return { actions: [], requeueAfterMs: LOOK_AGAIN_MS };
+  const again =
+    step === 'Choosing'
+      ? 'No member starts until you create another RaftRecovery: do so once that is put right, or a machine or a disk is back'
+      : 'If a majority of the members comes back, the cluster serves again by itself. If fewer do, create another RaftRecovery';
+  return fail(observed, `${failure}. ${again}. ${restoreInstead(cluster.status)}`, now);
+}
+
+function fail(observed: RecoveryObserved, message: string, now: Date): RecoveryPlan {
+  const { actions } = planStatus(observed, { state: 'Failed', message }, now);
+  return { actions: [...actions, ...releaseLock(observed.cluster, observed.recovery)] };
 }
 
 /** What a member said when it last ended, in a pod of this lineage or a later one. */
@@ -199,12 +292,13 @@ function chooseSurvivor(
   const problem = damaged.length === 0 ? '' : `${damaged.join(', and ')}. `;
   if (best === undefined) {
     const why = problem || `${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not start. `;
-    return planWait(
-      observed,
-      `${why}No other member has its data. ${restoreInstead(cluster.status)}`,
-      now,
-      'NoSurvivor',
-    );
+    const failure = `${why}No other member has its data`;
+    if (!isOverdue(observed, replacement, now))
+      return planWait(observed, `${failure}. ${restoreInstead(cluster.status)}. ${COMES_BACK}`, now, 'NoSurvivor');
+    // An etcd that has begun to go on alone cannot be taken back.
+    return lineage!.number === before.lineage + 1
+      ? revive(observed, cluster, 'NoSurvivor', failure, now)
+      : recordStep(observed, { ...replacement, failure }, failure, now, {}, 'NoSurvivor');
   }
   const left = leftWith(survivors, others, ends);
   const accepted = lossOf(survivors, lostAt);
@@ -269,12 +363,10 @@ function awaitSurvivor(
   const { status, data } = there ?? {};
   const isAlone = status?.isShut && status.voters === 1 && status.listed === 1;
   if (there?.lineage !== number || !status || !isAlone || status.revision < least) {
-    if (ageMs(replacement, now) >= ABSENT_MS && (replaced?.askedMs ?? 0) >= ABSENT_MS)
-      return askForLogEnds(observed, cluster, before, now, {}, `${member} has not started for ten minutes. So `);
     const why =
       (pod && troubleOf(pod)) ?? (ageMs(replacement, now) < SPEAK_MS ? undefined : `kubectl logs ${member} says more`);
     const does = present === 'Applying' ? 'applies its whole log' : 'starts with its data under new IDs';
-    return planWait(observed, `${member} ${does}${why === undefined ? '' : `: ${why}`}`, now);
+    return awaitInTime(observed, cluster, `${member} ${does}${why === undefined ? '' : `: ${why}`}`, now);
   }
   if (present === 'Applying') return renewSurvivor(observed, cluster, replacement, status.revision, now);
   const opens = `clients are let in to ${member}`;
@@ -284,15 +376,22 @@ function awaitSurvivor(
     return recordStep(observed, { ...replacement, step: 'Opening', before: whole }, opens, now);
   }
   if (before.hash !== undefined && data?.content === undefined)
-    return planWait(observed, `the data of ${member} are compared with what they were before`, now);
+    return awaitInTime(observed, cluster, `the data of ${member} are compared with what they were before`, now);
   if (before.hash !== undefined && data?.content !== before.hash)
-    return planWait(
-      observed,
-      `the new data of ${member} differ from what they were before, so clients are kept out. Its old data are still on its volume. ${restoreInstead(cluster.status)}`,
-      now,
-      'DataDiffer',
-    );
+    return revive(observed, cluster, 'DataDiffer', `the new data of ${member} differ from what they were before`, now);
   return recordStep(observed, { ...replacement, step: 'Opening' }, opens, now);
+}
+
+/** Waits for the chosen member until the step's deadline. Then all members are asked again what they have. */
+function awaitInTime(observed: RecoveryObserved, cluster: Live<RaftCluster>, message: string, now: Date): RecoveryPlan {
+  const status = observed.recovery.status!;
+  const replacement = status.replacement!;
+  if (!isOverdue(observed, replacement, now)) return planWait(observed, message, now);
+  const attempts = (replacement.attempts ?? 0) + 1;
+  const failure =
+    attempts < MOST_ATTEMPTS ? {} : { failure: upTo(2048, `no chosen member has started. Last: ${message}`) };
+  const why = `${chosen(status)} has not started for ten minutes. So `;
+  return askForLogEnds(observed, cluster, replacement.before, now, {}, why, { attempts, ...failure });
 }
 
 /** Why the pod does not start, and what to do if its disk is full. */
@@ -334,13 +433,23 @@ function renewSurvivor(
 function letClientsIn(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
-  { lineage }: RecoveryStep,
+  replacement: RecoveryStep,
   now: Date,
 ): RecoveryPlan {
   const { replaced, recovery } = observed;
+  const { lineage } = replacement;
   const member = chosen(recovery.status!)!;
   if (!replaced?.takesWrites) {
     const why = replaced?.shutCall?.error === undefined ? '' : `: ${replaced.shutCall.error}`;
+    const { name } = cluster.metadata;
+    const refuses = `RaftCluster "${name}" has the data of ${member}, but takes no writes${why}`;
+    if (replaced && isFull(replaced)) return fail(observed, `${refuses}. ${cureOfFull(name)}`, now);
+    if (isOverdue(observed, replacement, now))
+      return fail(
+        observed,
+        `${refuses}. The operator lets clients in once ${member} runs. ${restoreInstead(cluster.status)}`,
+        now,
+      );
     return planWait(observed, `clients are let in to ${member}${why}`, now);
   }
   const { mayLose } = recovery.status!;

@@ -13,8 +13,8 @@ import { mayHaveRun, pastOf } from '../../controllers/outcome.ts';
 import { knowsLeader, quorumOf } from '../../engines/engine.ts';
 import type { Live } from '../../kube/objects.ts';
 import { note } from '../../runtime/event-words.ts';
-import { LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
-import { begin, planNextStep } from './recovering.ts';
+import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
+import { begin, planNextStep, unrecoveredLineage } from './recovering.ts';
 import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
 import { planGrowth } from './regrowing.ts';
@@ -83,7 +83,7 @@ function planBeforeBegin(observed: RecoveryObserved, now: Date): RecoveryPlan {
     return withRelease(observed, planStatus(observed, { state: 'NotNeeded', message }, now, nothing));
   }
   const left = whatIsLeft(own, observed, now);
-  if (!left || waitsFor(own, left)) return keepLooking(observed, own, left, now);
+  if (!left || waitsFor(observed, own, left)) return keepLooking(observed, own, left, now);
   return beginIfAcknowledged(observed, own, left, now) ?? withRelease(observed, planQuestion(observed, own, left, now));
 }
 
@@ -93,7 +93,7 @@ function keepLooking(
   left: Left | undefined,
   now: Date,
 ): RecoveryPlan {
-  const { reason = 'Looking', message } = waitsFor(cluster, left) ?? {
+  const { reason = 'Looking', message } = waitsFor(observed, cluster, left) ?? {
     message: `the members of RaftCluster "${cluster.metadata.name}" are asked what they have`,
   };
   const { survivors, others } = left ?? {};
@@ -169,12 +169,17 @@ function obstacleOf({ recovery, cluster, others }: RecoveryObserved): Obstacle |
 }
 
 /** Why the members that are left are not enough to begin, or why none is needed yet. */
-function waitsFor({ metadata, status }: Live<RaftCluster>, left: Left | undefined): Obstacle | undefined {
+function waitsFor(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  left: Left | undefined,
+): Obstacle | undefined {
+  const { metadata, status } = cluster;
   const name = `RaftCluster "${metadata.name}"`;
   if (!left) return undefined;
   const { survivors, unseen, starting, others } = left;
   const all = survivors.length + others.length;
-  if (survivors.length >= quorumOf(all))
+  if (survivors.length >= quorumOf(all) && unrecoveredLineage(observed, cluster) === undefined)
     return {
       reason: 'MembersStarting',
       message: `${listed(survivors)} still ${survivors.length === 1 ? 'has its' : 'have their'} data, which is a majority of ${name}: without any loss, it serves again once they do. kubectl describe raftcluster ${metadata.name} says what they wait for`,
@@ -190,7 +195,10 @@ function waitsFor({ metadata, status }: Live<RaftCluster>, left: Left | undefine
       message: `${starting.join(' and ')} ${starting.length === 1 ? 'has a new pod' : 'have new pods'}, and may come back with data: the operator waits for half a minute`,
     };
   if (survivors.length > 0) return undefined;
-  return { reason: 'NoSurvivor', message: `no member of ${name} has its data any more. ${restoreInstead(status)}` };
+  return {
+    reason: 'NoSurvivor',
+    message: `no member of ${name} has its data any more. ${restoreInstead(status)}. ${COMES_BACK}`,
+  };
 }
 
 const listed = (survivors: Left['survivors']) => survivors.map(({ member }) => member).join(' and ');

@@ -2,9 +2,11 @@
  * The operator's calls to the members of a cluster whose data are replaced: it keeps clients out, reads hashes of the data, and lets clients
  * in again. Which of these is due, the status of the RaftRestore or RaftRecovery says. The calls run beside the reconciles.
  */
+
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { Dependencies } from '../../controllers/dependencies.ts';
 import { lineageOn } from '../../controllers/labels.ts';
+import { obstacleOf } from '../../controllers/pods.ts';
 import { type Endpoint, type Engine, knowsLeader, type MemberStatus } from '../../engines/engine.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Key, Live } from '../../kube/objects.ts';
@@ -29,6 +31,10 @@ export interface ReplacedMember {
   readonly name: string;
   /** Which data its pod holds (lineage.ts). */
   readonly lineage: number;
+  /** Why its pod does not start. */
+  readonly obstacle?: string | undefined;
+  /** It has failed at its start, and again at the next. */
+  readonly hasCrashed?: boolean;
   /** Absent while it does not answer. */
   readonly status?: Pick<MemberStatus, 'memberId' | 'revision'> & {
     /** It has applied that clients are kept out, and so all that they wrote before. */
@@ -39,6 +45,8 @@ export interface ReplacedMember {
     readonly listed: number;
     /** It is part of a majority. */
     readonly hasLeader: boolean;
+    /** The cluster refuses writes for lack of space. */
+    readonly isFull?: boolean;
   };
   /** The hash of its data at the revision that matters now, or why there is none. */
   readonly data?: Refusal & {
@@ -125,7 +133,9 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         const { name, uid } = pod.metadata;
         return endpoint ? [{ id: name, of: `${uid} ${endpoint.url}`, endpoint, lineage: lineageOn(pod.metadata) }] : [];
       });
-      const endpoints = reached.map(({ endpoint }) => endpoint);
+      // Members of an earlier lineage may still run, and be a majority of theirs. They must stay shut.
+      const present = reached.filter(({ lineage }) => lineage === (questions.lineage ?? lineage));
+      const endpoints = present.map(({ endpoint }) => endpoint);
       shutCalls.ask(
         key,
         move ? [{ id: move, of: move, ask: (signal) => shutOrOpen(engine, endpoints, move, signal) }] : [],
@@ -137,9 +147,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         key,
         reached.map(({ id, of, endpoint }) => ({ id, of, again, ask: (signal) => look(engine, endpoint, signal) })),
       );
-      const compares = reached.filter(
-        ({ lineage }) => revision !== undefined && lineage === (questions.lineage ?? lineage),
-      );
+      const compares = revision === undefined ? [] : present;
       hashes.ask(
         key,
         (isWhole ? [] : compares).map(({ id, of, endpoint }) => ({
@@ -170,6 +178,8 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
           return {
             name,
             lineage: lineageOn(pod.metadata),
+            obstacle: obstacleOf(pod),
+            hasCrashed: hasCrashed(pod),
             ...(answer?.value && answer.failures === 0 ? { status: answer.value } : {}),
             ...(hash || content
               ? {
@@ -194,6 +204,13 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
   };
 }
 
+function hasCrashed({ status }: Live<Pod>): boolean {
+  const { initContainerStatuses = [], containerStatuses = [] } = status ?? {};
+  return [...initContainerStatuses, ...containerStatuses].some(
+    ({ restartCount = 0, state }) => restartCount > 0 && state?.waiting?.reason === 'CrashLoopBackOff',
+  );
+}
+
 /** Only the fields that matter here: the others change every time, and would wake the controller for nothing. */
 async function look(engine: Engine, endpoint: Endpoint, signal: AbortSignal): Promise<Look> {
   const status = await engine.status(endpoint, { signal, timeoutMs: CALL_TIMEOUT_MS });
@@ -205,6 +222,7 @@ async function look(engine: Engine, endpoint: Endpoint, signal: AbortSignal): Pr
     voters: members.filter((member) => !member.isLearner).length,
     listed: members.length,
     hasLeader: knowsLeader(status),
+    isFull: alarms.some(({ type }) => type === 'NoSpace'),
   };
 }
 
@@ -239,3 +257,10 @@ export function refusalOf(answer: Answer<unknown> | undefined): Refusal {
   const code = (error as { code?: unknown } | undefined)?.code;
   return { code: typeof code === 'string' ? code : undefined, error: messageOf(error) };
 }
+
+/** Whether clients are let in, and their writes are refused for lack of space. No time cures that, and the cure needs the cluster's lock. */
+export const isFull = ({ members }: ReplacedMembers): boolean =>
+  members.some(({ status }) => status?.isFull && status.hasLeader && !status.isShut);
+
+export const cureOfFull = (cluster: string): string =>
+  `Raise spec.engine.quotaBytes, or delete keys. Then create a RaftCompaction with spec: {clusterName: ${cluster}}, which ends the alarm`;

@@ -1,6 +1,6 @@
 /** The Jobs that read the source of a restore: an archive, or the history that members have. */
 
-import type { RaftCluster } from '../../api/cluster.ts';
+import type { AnyCluster, RaftCluster } from '../../api/cluster.ts';
 import type { RevisionSample } from '../../api/compaction.ts';
 import type { Moment, RaftRestore } from '../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
@@ -9,6 +9,7 @@ import { type JobInput, jobManifest } from '../../controllers/job-manifest.ts';
 import { LINEAGE, RESTORE } from '../../controllers/labels.ts';
 import type { PodSettings } from '../../controllers/restricted.ts';
 import { checksumFlag, keyFlag, literal, timesFlag } from '../../engines/member-containers.ts';
+import { restoresFlag } from '../../given-up.ts';
 import type { Live, Manifest, OwnerReference } from '../../kube/objects.ts';
 import type { RestoreTarget } from '../restore-types.ts';
 
@@ -16,6 +17,7 @@ export interface VerifyInput {
   readonly name: string;
   readonly restore: RaftRestore;
   readonly receiver: RestoreTarget;
+  readonly newestOf?: Live<AnyCluster> | undefined;
   readonly owner: OwnerReference;
   readonly store: RaftSnapshotStore;
   /** Absent if the Job looks for the archive. */
@@ -26,8 +28,8 @@ export interface VerifyInput {
 }
 
 export function verifyJob(input: VerifyInput): Manifest {
-  const { name, restore, receiver, owner, store, key, checksum, settings } = input;
-  const { verb, args } = taskOf(restore, key);
+  const { name, restore, receiver, owner, store, checksum, settings } = input;
+  const { verb, args } = taskOf(input);
   return jobManifest({
     name,
     namespace: restore.metadata.namespace ?? 'default',
@@ -76,7 +78,7 @@ export function membersJob({ name, restore, owner, cluster, moment, revisions, s
   });
 }
 
-function taskOf({ metadata, spec }: RaftRestore, key: string | undefined): Pick<JobInput, 'verb' | 'args'> {
+function taskOf({ restore: { metadata, spec }, key, newestOf }: VerifyInput): Pick<JobInput, 'verb' | 'args'> {
   const { newest, moment } = spec.source;
   const prefixOf = (clusterName: string) => `--prefix=${metadata.namespace ?? 'default'}/${clusterName}/`;
   // Even if the archive is known by now, only `moment` reads the data of the moment.
@@ -84,7 +86,7 @@ function taskOf({ metadata, spec }: RaftRestore, key: string | undefined): Pick<
   if (key !== undefined || !newest) return { verb: 'verify', args: [keyFlag(key ?? '')] };
   const { clusterName, notAfter, verified } = newest;
   const only = [...(notAfter === undefined ? [] : [`--not-after=${notAfter}`]), ...(verified ? ['--proven'] : [])];
-  return { verb: 'find', args: ['--newest', prefixOf(clusterName), ...only] };
+  return { verb: 'find', args: ['--newest', prefixOf(clusterName), ...only, ...restoresFlag(newestOf)] };
 }
 
 /** For the Job that finds a moment. */

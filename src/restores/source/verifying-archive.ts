@@ -224,6 +224,7 @@ function jobOf(
     name,
     restore,
     receiver,
+    newestOf: observed.newestOf,
     owner: ownedBy(restore),
     store,
     key,
@@ -236,7 +237,7 @@ function jobOf(
 function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveResult, now: Date): RestorePlan {
   const { restore } = observed;
   const key = archive.key ?? result.key;
-  const { revision, keys, hash, sizeBytes } = result;
+  const { revision, keys, hash, sizeBytes, stateBytes } = result;
   if (revision === undefined || keys === undefined || hash === undefined) {
     const message = `archive "${key}" was written by another program. It does not say what its data must be, so a restore could not be checked. ${nothingDone(observed)}`;
     return refuseArchive(observed, 'Rejected', message, now);
@@ -248,7 +249,13 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
   }
   const receiver = observed.receiver;
   // The key as the store has it. Users may have written it as the bucket lists it.
-  const facts: Archive = { ...archive, key: result.key, sizeBytes, ...archiveFacts(result) };
+  const facts: Archive = {
+    ...archive,
+    key: result.key,
+    sizeBytes,
+    ...(stateBytes !== undefined && { stateBytes }),
+    ...archiveFacts(result),
+  };
   const { newest, moment } = restore.spec.source;
   const { reachedAt, notes = [] } = result;
   const reached = reachedAt === undefined ? '' : `, which was reached by ${reachedAt}`;

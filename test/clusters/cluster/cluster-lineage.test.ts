@@ -7,7 +7,16 @@ import { planCluster } from '../../../src/clusters/cluster/cluster-plan.ts';
 import { LINEAGE, MEMBER } from '../../../src/controllers/labels.ts';
 import type { ConfigMap, Pod, StatefulSet } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { condition, diskOf, formedStatus, listOf, now, viewsOf } from '../../controllers/objects.ts';
+import {
+  clusterOf,
+  condition,
+  diskOf,
+  formedStatus,
+  listOf,
+  now,
+  storeOf,
+  viewsOf,
+} from '../../controllers/objects.ts';
 import { applied, running, token } from './scene.ts';
 
 const lineage = { number: 2, revision: 1_000_000_007, members: ['c-0', 'c-1', 'c-2'], origin: { aside: 1, until: 7 } };
@@ -243,4 +252,58 @@ test('the pod in which an etcd only applies its log elects itself and ends soone
   const { replacement: _, ...left } = applying(asked);
   expect(templateOf(left)).toContain('"--election-timeout=1000"');
   expect(templateOf(left)).toContain('preStop');
+});
+
+describe.each(['Embedded', 'Etcd'] as const)('a change of spec that is held back in a cluster of %s', (type) => {
+  const present = running({ status, spec: { engine: { type } } });
+  const templateOf = (observed: ClusterObserved) =>
+    JSON.stringify((objectIn(observed, 'statefulSet')['spec'] as { template: unknown }).template);
+  const asking = (spec: object, more: Partial<ClusterObserved>) => ({
+    ...present,
+    cluster: clusterOf('c', { engine: { type }, ...spec }, status),
+    ...more,
+  });
+  const env = [{ name: 'HELD_BACK', value: 'x' }];
+  const archive = { storeName: 's', key: 'some/archive' };
+
+  test.each([
+    ['a refused flag, during a restore', { engine: { type, flags: { name: 'HELD_BACK' } } }, true],
+    ['a refused flag, during a recovery', { engine: { type, flags: { name: 'HELD_BACK' } } }, false],
+    ['a good change, during a restore', { podTemplate: { env } }, true],
+  ])('stays held back, and the members get their lineage: %s', (_, spec, isRestore) => {
+    const observed = asking(spec, { replacement: { ...replacement, isRestore } });
+    expect(templateOf(observed)).not.toContain('HELD_BACK');
+    expect(templateOf(observed)).toContain('--initial-cluster-token=default-c-uid-of-c/2');
+    expect(templateOf(observed)).toContain('"RAFTSMAN_KEEP_ASIDE"');
+    expect(plan(applying(observed)).filter(({ kind }) => kind === 'endPods')).toHaveLength(1);
+  });
+
+  test('gets the archive for as long as the restore runs', () => {
+    const refused = { engine: { type, flags: { name: 'HELD_BACK' } } };
+    const wanted = { ...replacement, isRestore: true, lineage: { ...lineage, origin: { archive } } };
+    const during = asking(refused, { replacement: wanted, store: storeOf('s') });
+    expect(templateOf(during)).toContain('RAFTSMAN_STORE');
+    const { replacement: _, ...ended } = renewed(applying(during));
+    expect(templateOf(ended)).not.toMatch(/RAFTSMAN_STORE|--restore-archive|HELD_BACK/);
+  });
+
+  test('is not mistaken for the lineage itself, which would replace the members once more', () => {
+    const restoring = asking({}, { replacement: { ...replacement, isRestore: true } });
+    expect(templateOf(restoring)).toEqual(templateOf(asking({}, { replacement })));
+  });
+});
+
+describe('a cluster that is shut', () => {
+  const views = viewsOf('c', 0, 3, { alarms: [{ type: 'Shut', memberId: '73687574' }] });
+  const stepsOf = (observed: ClusterObserved) =>
+    plan(observed).flatMap((action) => (action.kind === 'step' ? [action.step.kind] : []));
+
+  test('stays so while a restore holds the lock', () => expect(stepsOf(running({ status, views }))).toEqual([]));
+
+  test('lets clients in once the restore has ended, and takes the lock before', () => {
+    const observed = running({ status, views, holderEnded: true });
+    expect(stepsOf(observed)).toEqual(['letClientsIn']);
+    const [first] = plan(observed).filter(({ kind }) => kind === 'status' || kind === 'step');
+    expect(first).toMatchObject({ status: { operation: { type: 'Restore', message: 'clients are let in again' } } });
+  });
 });

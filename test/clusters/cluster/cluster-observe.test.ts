@@ -1,23 +1,11 @@
 /** What the controller knows of a cluster before it plans. */
 import { describe, expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../../src/api/cluster.ts';
-import type { RaftRecovery } from '../../../src/api/recovery.ts';
-import type { RaftRestore } from '../../../src/api/restore.ts';
 import type { MemberViews } from '../../../src/clusters/cluster/cluster-members.ts';
 import { ClusterMemory, observe } from '../../../src/clusters/cluster/cluster-observe.ts';
-import { CONFIRMED } from '../../../src/controllers/labels.ts';
 import type { KubeObject, Live, ObjectRef, ResourceType } from '../../../src/kube/objects.ts';
 import { fakeDependencies, type Given } from '../../controllers/fake-dependencies.ts';
-import {
-  clusterOf,
-  diskOf,
-  formedStatus,
-  meta,
-  recoveryOf,
-  restoreOf,
-  view,
-  viewsOf,
-} from '../../controllers/objects.ts';
+import { clusterOf, diskOf, formedStatus, meta, view, viewsOf } from '../../controllers/objects.ts';
 
 const silent: MemberViews = new Map([['c-0', { failures: 0 }]]);
 
@@ -58,40 +46,6 @@ describe('a cluster is observed', () => {
     const observed = await look([service, diskOf('c', 1, 't')], { views: { disks: view(diskOf('c', 0, 't')) } });
     expect(observed?.children).toEqual({ peers: service });
     expect(observed?.foreignDisks).toEqual(['data-c-1']);
-  });
-});
-
-describe('data that were put aside', () => {
-  const ended = '2026-11-22T02:30:00Z';
-  const replacement = { lineage: { number: 2 }, since: ended, before: { lineage: 1, revision: 7 } };
-  const marked = (isMarked: boolean) => (isMarked ? { annotations: { [CONFIRMED]: 'yes' } } : {});
-  const recovered = (isMarked: boolean, number = 2) => {
-    const status = { completionTime: ended, replacement: { ...replacement, step: 'Opening', lineage: { number } } };
-    const recovery = recoveryOf({}, status as never);
-    return { ...recovery, metadata: { ...recovery.metadata, ...marked(isMarked) } };
-  };
-  const restored = restoreOf(
-    {} as never,
-    {
-      completionTime: ended,
-      replacement: { ...replacement, step: 'Opening', undoUntil: '2026-11-23T02:30:00Z' },
-    } as never,
-  );
-  const keptUntil = async (recovery?: Live<RaftRecovery>, restore?: Live<RaftRestore>) => {
-    const recoveries = view(...(recovery ? [recovery] : []));
-    const views = { recoveries, restores: view(...(restore ? [restore] : [])) };
-    return (await look([], { views } as never, viewsOf('c'), new ClusterMemory(), { ...formedStatus, lineage: 2 }))
-      ?.keepAsideUntil;
-  };
-
-  test('by a RaftRestore stay until its undo ends', async () =>
-    expect(await keptUntil(undefined, restored)).toBe('2026-11-23T02:30:00Z'));
-
-  test('by a RaftRecovery stay until a user lets go of them, also if a RaftRestore follows', async () => {
-    expect(await keptUntil(recovered(false))).toBeUndefined();
-    expect(await keptUntil(recovered(false, 1), restored)).toBeUndefined();
-    expect(await keptUntil(recovered(true))).toBe(ended);
-    expect(await keptUntil(recovered(true, 1), restored)).toBe('2026-11-23T02:30:00Z');
   });
 });
 

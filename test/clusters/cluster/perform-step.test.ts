@@ -250,3 +250,23 @@ test('pods are removed only if the member list does not contain them', async () 
   answers.clear();
   expect(await proveSize(world(), cluster, 3, signal)).toHaveProperty('waitsFor');
 });
+
+describe('a learner that is removed from a disk with data of an earlier lineage', () => {
+  const recovered = clusterOf('c', {}, { ...formedStatus, lineage: 3 });
+  const remove = () => performStep(world(), recovered, { kind: 'removeMember', member: 'c-2', id: 'new' }, signal);
+  beforeEach(() => {
+    list = [...listOf('c', [0, 1]), learner(2, 'new')];
+    answers.delete('c-2');
+  });
+
+  test('leaves that disk as it is if it has never started', async () => {
+    await remove();
+    expect(done).toEqual(['remove new']);
+  });
+
+  test('marks it with the present lineage if it has, so that the next member does not start with its ID', async () => {
+    answer('c-2', { memberId: 'new', isLearner: true });
+    await remove();
+    expect(done).toEqual(['mark data-c-2 cafe/new left,3', 'remove new']);
+  });
+});

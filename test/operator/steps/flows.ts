@@ -99,12 +99,16 @@ export const flows: Readonly<Record<string, Told>> = {
     rest: ['r: Succeeded', 'u: Succeeded'],
     served: ['all', 'all until 700', 'all'],
   },
-  'two restores want to replace the data of a cluster: the second one looks at the new data': {
+  'two restores want to replace the data of a cluster: the second one asks, and looks at the new data': {
     acts: {
       0: cluster,
       1: (world) => {
         replace(world, 'r', moment);
         replace(world, 's', moment);
+      },
+      70: (world) => {
+        const { acknowledge } = world.server.one<RaftRestore>('RaftRestore', 's')!.status!;
+        world.edit('RaftRestore', 's', { spec: { acknowledge } });
       },
     },
     minutes: 140,

@@ -1,12 +1,14 @@
 /** The members of a cluster whose data are replaced, and the part of the cluster's own controller that gives them other data. */
+
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { RaftRestore, Replacement } from '../../../src/api/restore.ts';
+import { keptAside, pastRestores } from '../../../src/controllers/kept-aside.ts';
 import { LINEAGE } from '../../../src/controllers/labels.ts';
 import { holderEnded, replacementOf } from '../../../src/controllers/lock.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import type { Outcome } from '../../../src/jobs/result.ts';
 import type { KubeObject, Live } from '../../../src/kube/objects.ts';
-import { condition, formedStatus, memberPod, viewsOf } from '../../controllers/objects.ts';
+import { condition, diskOf, formedStatus, memberPod, viewsOf } from '../../controllers/objects.ts';
 import type { ManualClock } from '../../kube/manual-clock.ts';
 import type { ApiServer } from './api-server.ts';
 
@@ -77,7 +79,12 @@ export class Members {
   };
 
   form(cluster: Live<RaftCluster>): void {
-    for (let ordinal = 0; ordinal < cluster.spec.replicas; ordinal++) this.#startPod(cluster, ordinal);
+    for (let ordinal = 0; ordinal < cluster.spec.replicas; ordinal++) {
+      const { metadata, ...disk } = diskOf(cluster.metadata.name, ordinal, 't');
+      const { name, namespace } = metadata;
+      this.#server.create({ ...disk, metadata: { name, namespace, labels: objectLabels(cluster.metadata.name, 'member') } });
+      this.#startPod(cluster, ordinal);
+    }
     this.#server.tell(cluster, {
       ...formedStatus,
       conditions: [condition('Available', 'True', 'QuorumServes'), condition('Ready', 'True', 'MembersReady')],
@@ -99,14 +106,26 @@ export class Members {
     } as never;
     if (cluster.status.operation.holder?.startsWith('RaftRecovery/')) return;
     const { operation: _, ...free } = cluster.status;
-    if (holderEnded(cluster, views)) return void this.#server.tell(cluster, free);
+    if (holderEnded(cluster, views)) return void this.#server.tell(cluster, { ...free, ...this.#remember(cluster) });
     const { lineage } = replacementOf(cluster, views) ?? {};
     if (lineage === undefined || lineage.number <= this.#lineage) return;
     this.#take(lineage);
-    this.#server.tell(cluster, { ...cluster.status, lineage: lineage.number });
+    this.#server.tell(cluster, { ...cluster.status, ...this.#remember(cluster) });
     const pods = [0, 1, 2].map((ordinal) => ({ namespace: 'default', name: `c-${ordinal}` }));
     for (const pod of pods) this.#server.delete('Pod', pod);
     this.#clock.after(STARTS_MS, () => pods.forEach((__, ordinal) => void this.#startPod(cluster, ordinal)));
+  }
+
+  #remember(cluster: Live<RaftCluster>) {
+    const lineage = this.#lineage === 1 ? undefined : this.#lineage;
+    const input = {
+      cluster,
+      lineage,
+      told: {},
+      restores: this.#server.all('RaftRestore') as Live<RaftRestore>[],
+      recoveries: [],
+    };
+    return { lineage, keptAside: keptAside(input, new Date(this.#clock.now())), pastRestores: pastRestores(input) };
   }
 
   #take({ number, revision = 0, origin }: NonNullable<Replacement['lineage']>): void {

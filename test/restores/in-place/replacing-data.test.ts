@@ -9,7 +9,7 @@ import type { RaftRestore, RaftRestoreStatus, Replacement } from '../../../src/a
 import { replacementOf } from '../../../src/controllers/lock.ts';
 import { quorumOf } from '../../../src/engines/engine.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { mayOpen } from '../../../src/restores/in-place/replacing-data.ts';
+import { mayOpen } from '../../../src/restores/in-place/letting-clients-in.ts';
 import type { ReplacedMember } from '../../../src/restores/replacement/replaced-members.ts';
 import type { AnyRestoreObserved } from '../../../src/restores/restore-plan.ts';
 import { planRestore } from '../../../src/restores/restore-plan.ts';

@@ -1,12 +1,15 @@
 /** What a recovery says and does before anything is changed: each mistake and each obstacle gets words that say the next step. */
+
 import { describe, expect, test } from '@jest/globals';
 import type { AnyCluster, QuorumLoss, RaftClusterStatus } from '../../../src/api/cluster.ts';
-import type { RaftRecovery } from '../../../src/api/recovery.ts';
+import { timestamp } from '../../../src/api/conditions.ts';
+import type { RaftRecovery, RecoveryStep } from '../../../src/api/recovery.ts';
 import type { MemberStatus } from '../../../src/engines/engine.ts';
 import type { Pod } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { planRecovery } from '../../../src/restores/recovery/recovery-plan.ts';
 import type { RecoveryObserved } from '../../../src/restores/recovery/recovery-types.ts';
+import type { ReplacedMember } from '../../../src/restores/replacement/replaced-members.ts';
 import { clusterOf, formedStatus, memberPod, now, recoveryOf, viewsOf } from '../../controllers/objects.ts';
 
 const loss: QuorumLoss = {
@@ -267,4 +270,63 @@ test('a disk without room for the new data is named, with what to do', () => {
   const pods = [ended(1, 'ENOSPC: no space left on device, write')];
   const { message } = look({ recovery, pods, cluster: clusterOf('c', {}, { ...lost, operation }) });
   expect(message).toContain('make it larger (kubectl edit pvc data-c-1), and the recovery goes on');
+});
+
+describe('a recovery that cannot go on', () => {
+  const before = { lineage: 1, revision: 7 };
+  const choosing = { step: 'Choosing', before, lineage: { number: 2, origin: { logEnd: true } } } as const;
+  const alone = { before, lineage: { number: 3, members: ['c-1'], origin: { survivor: 'c-1' } } };
+  const planAfter = (minutes: number, step: Omit<RecoveryStep, 'since'>, members: readonly ReplacedMember[] = []) => {
+    const since = timestamp(new Date(now.getTime() - minutes * 60_000));
+    const survivors = [{ member: 'c-1' }];
+    const recovery = recoveryOf({}, { state: step.step, startTime: since, survivors, replacement: { ...step, since } });
+    const cluster = clusterOf(
+      'c',
+      {},
+      { ...lost, lineage: step.lineage?.number, operation: { ...held, holder: 'RaftRecovery/y' } },
+    );
+    return look({ recovery, cluster, replaced: { members, askedMs: minutes * 60_000, takesWrites: false } });
+  };
+
+  test('starts the untouched folders if no member has data for ten minutes, and then releases the lock', () => {
+    expect(planAfter(9, choosing).reason).toBe('NoSurvivor');
+    const { replacement } = planAfter(10, choosing).status!;
+    expect(replacement?.lineage).toEqual({ number: 3, origin: { untouched: 1 } });
+    expect(planAfter(1, replacement!)).toMatchObject({ kinds: ['status', 'event', 'lock'], reason: 'Failed' });
+  });
+
+  test('chooses again once, and then leaves the members to another recovery', () => {
+    expect(planAfter(10, { step: 'Renewing', ...alone }).status?.replacement).toMatchObject({
+      step: 'Choosing',
+      attempts: 1,
+    });
+    const { replacement } = planAfter(10, { step: 'Renewing', ...alone, attempts: 1 }).status!;
+    expect(planAfter(1, replacement!)).toMatchObject({
+      reason: 'Failed',
+      message: expect.stringContaining('No member starts until you create another RaftRecovery'),
+    });
+  });
+
+  test('ends if its survivor does not let clients in', () => {
+    expect(planAfter(1, { step: 'Opening', ...alone }).reason).toBe('Opening');
+    expect(planAfter(2, { step: 'Opening', ...alone })).toMatchObject({
+      kinds: ['status', 'event', 'lock'],
+      reason: 'Failed',
+    });
+    const status = { memberId: '1a', revision: 9, isShut: false, voters: 1, listed: 1, hasLeader: true, isFull: true };
+    expect(planAfter(0, { step: 'Opening', ...alone }, [{ name: 'c-1', lineage: 3, status }]).message).toContain(
+      'create a RaftCompaction',
+    );
+  });
+
+  test('is followed by one that does not wait for a majority that only says where its logs end', () => {
+    const words = 'LOG_ENDS: the last entry of lineage 1 has term 2 and index 900';
+    const pods = [0, 1, 2].map((ordinal) => ended(ordinal, words));
+    expect(look({ pods, answers: new Map() }).reason).toBe('NeedsAcknowledgement');
+  });
+});
+
+test('a recovery does not wait for a compaction, which cannot go on without a majority', () => {
+  const operation = { type: 'Compaction', holder: 'RaftCompaction/x', since: '2026-11-22T02:13:00Z' } as const;
+  expect(look({ cluster: clusterOf('c', {}, { ...lost, operation }) }).reason).toBe('NeedsAcknowledgement');
 });

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "81"
+    raftsman.dev/extent: "83"
 spec:
   group: raftsman.dev
   names:
@@ -332,6 +332,16 @@ spec:
                       description: The time when this step began.
                       type: string
                       format: date-time
+                    failure:
+                      description: Why the recovery cannot succeed. It then only brings the members to rest.
+                      type: string
+                      maxLength: 4096
+                    attempts:
+                      description: How often a chosen member did not start in time.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                     lineage:
                       description: The data that the members of the cluster are to hold from now on.
                       type: object

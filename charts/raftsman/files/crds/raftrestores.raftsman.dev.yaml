@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "611"
+    raftsman.dev/extent: "613"
 spec:
   group: raftsman.dev
   names:
@@ -2688,6 +2688,12 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    stateBytes:
+                      description: The size of the data in the archive, in bytes.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                     index:
                       description: The Raft index of the last log entry in the archive.
                       type: integer
@@ -2998,6 +3004,12 @@ spec:
                             maxLength: 253
                     expectedHash:
                       description: The hash that the members must report for the restored data, as etcd computes it.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    compared:
+                      description: How many members were compared, and had the same data.
                       type: integer
                       format: int64
                       minimum: 0
