@@ -28,10 +28,9 @@ import { type Member, quorumOf } from '../../engines/engine.ts';
 import type { ClusterConfig, EngineProfile } from '../../engines/profile.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { Manifest, OwnerReference } from '../../kube/objects.ts';
-import { withLineageOf } from './cluster-lineage.ts';
 import type { Born } from './disks.ts';
 import { recordOf } from './first-version.ts';
-import { memberTemplate, type TemplateInput } from './member-template.ts';
+import { memberTemplate, type TemplateInput, withLineageOf } from './member-template.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 

@@ -1,4 +1,5 @@
 /** The template of members' pods, where these run, and what running pods are compared with. Pure. */
+
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { PodTemplate } from '../../api/pod.ts';
 import type { RaftSnapshotStoreSpec } from '../../api/store.ts';
@@ -24,7 +25,8 @@ import { storeEnvironment, storeMounts, storeVolumes } from '../../controllers/s
 import type { MemberArchive } from '../../engines/profile.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { Lineage } from '../../lineage.ts';
-import { hashOf } from '../../runtime/manifests.ts';
+import { keepAsideListVariable, keepAsideVariable, lineageVariable } from '../../lineage.ts';
+import { hashOf, same } from '../../runtime/manifests.ts';
 import { askedHash, type Before, runsHash, type Wanted } from './template-revision.ts';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -274,4 +276,3 @@ function furnishedLike(member: Container, asked: Container, init: Container): Co
     ...(envFrom !== undefined && { envFrom }),
   };
 }
-

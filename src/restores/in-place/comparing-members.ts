@@ -3,6 +3,7 @@
 import { quorumOf } from '../../engines/engine.ts';
 import { compareBeginnings, isSameBeginning, raisedAbove } from '../../lineage.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
+import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
 import { ABSENT_MS, beginners, namesOf, recordStep } from './replacement-steps.ts';
@@ -71,7 +72,7 @@ function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): 
   const { failure, before } = replacement;
   const lineage = {
     number: number + 1,
-    revision: raisedAbove(revision, revision),
+    ...beginningAt(raisedAbove(revision, revision)),
     members: best,
     origin: { aside: number, until: revision },
   };

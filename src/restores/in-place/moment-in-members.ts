@@ -2,9 +2,11 @@
 
 import type { Moment } from '../../api/restore.ts';
 import { targetName } from '../../api/restore.ts';
+import type { JobInput } from '../../controllers/job-manifest.ts';
 import { currentJob, expiries } from '../../controllers/job-state.ts';
 import { LINEAGE } from '../../controllers/labels.ts';
-import { jobNames } from '../../controllers/names.ts';
+import { DISK, jobNames } from '../../controllers/names.ts';
+import { podReady } from '../../controllers/pods.ts';
 import { counted } from '../../controllers/units.ts';
 import type { MomentResult } from '../../jobs/result.ts';
 import type { KubeObject } from '../../kube/objects.ts';
@@ -12,6 +14,7 @@ import { ownedBy } from '../../kube/objects.ts';
 import { planEnd, planProgress, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { membersJob } from '../source/source-jobs.ts';
+import { keepersOf } from './goal.ts';
 import type { InPlaceObserved } from './in-place-types.ts';
 
 const RECHECK_MS = 1_000;
@@ -19,7 +22,10 @@ const RECHECK_MS = 1_000;
 /** The lineage of the data that a Job reads. */
 const numberOn = ({ metadata }: KubeObject): number => Number(metadata.labels?.[LINEAGE] ?? 1);
 
-/** A Job asks the members for their history, and finds the moment in it. They keep it since the last compaction. */
+/**
+ * A Job asks the members for their history, and finds the moment in it. They keep it since the last compaction or restore. If it is not there,
+ * a second Job reads the data that one member keeps aside.
+ */
 export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, now: Date): RestorePlan {
   const { restore, target, settings, revisions, refused } = observed;
   const { name } = restore.metadata;
@@ -28,6 +34,8 @@ export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, n
     return planEnd(observed, 'Rejected', message, now);
   }
   const [first, again] = [jobNames.verify(name), jobNames.verifyAgain(name)];
+  const [kept, keptAgain] = [`${first}-3`, `${first}-4`];
+  const aside = asideToRead(observed);
   const looks = (message: string) => planProgress(observed, 'Verifying', message, now, { started: true });
   const start = (jobName: string): RestorePlan => {
     const why = refused === undefined ? '' : `: Kubernetes refuses the Job, and the operator tries again: ${refused}`;
@@ -38,12 +46,13 @@ export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, n
       cluster: target!,
       moment,
       revisions,
+      aside: [kept, keptAgain].includes(jobName) ? aside : undefined,
       settings,
     });
     const { actions } = looks(`the moment is looked for in the history of the members${why}`);
     return { actions: [...actions, { kind: 'createJob', job }] };
   };
-  const [job, state] = currentJob(observed, [again, first], now);
+  const [job, state] = currentJob(observed, [keptAgain, kept, again, first], now);
   if (!job || !state) return start(first);
   // It has read data that another restore has replaced since.
   if (numberOn(job) !== (target?.status?.lineage ?? 1)) {
@@ -58,11 +67,12 @@ export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, n
       return { ...looks(obstacle ?? 'a member sends its history'), requeueAfterMs: RECHECK_MS };
     }
     case 'lost':
-      return job.metadata.name === again
+      return [again, keptAgain].includes(job.metadata.name)
         ? planEnd(observed, 'Failed', 'the Job that read the members’ history left no result. Nothing was changed', now)
-        : start(again);
+        : start(job.metadata.name === kept ? keptAgain : again);
     case 'failed': {
       const reason = state.code === 'ARCHIVE_MOMENT_MISSING' ? 'Rejected' : 'Failed';
+      if (reason === 'Rejected' && aside && [first, again].includes(job.metadata.name)) return start(kept);
       return planEnd(observed, reason, `${state.message} (${state.code}). Nothing was changed`, now, {
         failureCode: state.code,
       });
@@ -72,9 +82,20 @@ export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, n
   }
 }
 
-function recordMoment(observed: InPlaceObserved, result: MomentResult, lineage: number, now: Date): RestorePlan {
+/** The volume of the ready member that keeps most earlier data. The Job has to run on that member's node. */
+function asideToRead(observed: InPlaceObserved): JobInput['aside'] {
+  const { target, memberPods = [] } = observed;
+  const entries = target?.status?.keptAside?.toReversed() ?? [];
+  const volumes = memberPods.filter(podReady).flatMap(({ metadata: { name }, spec: { nodeName } }) => {
+    const lineages = entries.filter((entry) => keepersOf(observed, entry).includes(name)).map(({ lineage }) => lineage);
+    return nodeName === undefined || lineages.length === 0 ? [] : [{ lineages, claim: `${DISK}-${name}`, nodeName }];
+  });
+  return volumes.sort((a, b) => b.lineages.length - a.lineages.length || a.claim.localeCompare(b.claim))[0];
+}
+
+function recordMoment(observed: InPlaceObserved, result: MomentResult, present: number, now: Date): RestorePlan {
   const { restore, jobs } = observed;
-  const { revision, keys, hash, recordsHash, reachedAt, notes = [] } = result;
+  const { revision, keys, hash, recordsHash, reachedAt, lineage = present, notes = [] } = result;
   const reached = reachedAt === undefined ? '' : `, which was reached by ${reachedAt}`;
   const message = [
     `the members still have revision ${revision}${reached}, with ${counted(keys, 'key')}`,

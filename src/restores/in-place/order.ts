@@ -82,7 +82,7 @@ export function questionOf(observed: WithCluster): Obstacle | undefined {
 
 function doubtOf({ restore, target }: WithCluster): string | undefined {
   const { metadata, spec, status } = restore;
-  const { pastRestores = [], lineage = 1 } = target.status ?? {};
+  const { pastRestores = [], keptAside = [], lineage = 1 } = target.status ?? {};
   const cluster = `RaftCluster "${target.metadata.name}"`;
   const source = hashOf(spec.source);
   const namesake = pastRestores.findLast((past) => past.name === metadata.name && past.source === source);
@@ -91,7 +91,11 @@ function doubtOf({ restore, target }: WithCluster): string | undefined {
   if (Date.parse(target.metadata.creationTimestamp) > Date.parse(metadata.creationTimestamp) + TOGETHER_MS)
     return `${cluster} was created after this restore, which would replace all its data`;
   const last = pastRestores.at(-1);
-  const undoesLast = last?.lineage === lineage && last.name === spec.source.undoOf;
+  const { undoOf } = spec.source;
+  const undone = pastRestores.findLast(({ name }) => name === undoOf);
+  if (undone && undone !== last && keptAside.some(({ uid }) => uid === undone.uid))
+    return `RaftRestore "${last?.name}" has replaced the data of ${cluster} again after "${undoOf}". This one would take the cluster back to before both`;
+  const undoesLast = last?.lineage === lineage && last === undone;
   // The operator may have seen this restore only after the other one had begun.
   const isSame = lineage === status?.orderedFor?.lineage && (last?.time ?? '') <= metadata.creationTimestamp;
   if (isSame || undoesLast) return undefined;

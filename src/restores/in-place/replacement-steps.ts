@@ -1,9 +1,11 @@
 /** What the steps of a replacement share: how one is recorded, and the ways back. Pure. */
+
 import { timestamp, upTo } from '../../api/conditions.ts';
 import type { Replacement } from '../../api/restore.ts';
 import type { RestoreStep } from '../../controllers/deadlines.ts';
 import { raisedAbove } from '../../lineage.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
+import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestoreFacts } from '../restore-status.ts';
 import { planProgress } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
@@ -65,7 +67,7 @@ export function rollBack(underway: Underway, failure: string): RestorePlan {
   const { lineage, before } = underway.replacement;
   const { number = 1, revision = 0 } = lineage ?? {};
   const { lineage: aside, revision: until, members = lineage?.members } = before!;
-  const next = { number: number + 1, revision: raisedAbove(until, revision), members, origin: { aside, until } };
+  const next = { number: number + 1, ...beginningAt(raisedAbove(until, revision)), members, origin: { aside, until } };
   const message = `${failure}. The members get their old data back`;
   return recordStep(underway, { step: 'Returning', failure, lineage: next, before }, message);
 }

@@ -16,6 +16,7 @@ import { profileOf } from '../../engines/register.ts';
 import type { Live } from '../../kube/objects.ts';
 import { raisedAbove } from '../../lineage.ts';
 import type { Questions, ReplacedMember } from '../replacement/replaced-members.ts';
+import { beginningAt } from '../replacement/replaced-members.ts';
 import { planProgress, planWait } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { compareMembers } from './comparing-members.ts';
@@ -176,7 +177,7 @@ function shutClientsOut(underway: Underway): RestorePlan | Pending {
     return abandon(underway, `only ${goal.members?.join(', ')} can give the data, and did not answer`);
   const revision = Math.max(...shut.map(({ status }) => status?.revision ?? 0));
   const raised = raisedAbove(goal.revision, revision);
-  const lineage = { number: present + 1, revision: raised, members: begin, origin: goal.origin };
+  const lineage = { number: present + 1, ...beginningAt(raised), members: begin, origin: goal.origin };
   const before = { lineage: present, revision, members: namesOf(shut) };
   const { recordsHash } = restore.status?.moment ?? {};
   const expected =

@@ -20,7 +20,7 @@ import type { Live } from '../../kube/objects.ts';
 import { type LastWords, raisedAbove, wordsIn } from '../../lineage.ts';
 import { note } from '../../runtime/event-words.ts';
 import type { Questions } from '../replacement/replaced-members.ts';
-import { cureOfFull, isFull } from '../replacement/replaced-members.ts';
+import { beginningAt, cureOfFull, isFull } from '../replacement/replaced-members.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
 import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
@@ -417,7 +417,7 @@ function renewSurvivor(
   const number = lineage?.number ?? 1;
   const next = {
     number: number + 1,
-    revision: raisedAbove(revision, Math.max(revision, cluster.status?.revision ?? 0)),
+    ...beginningAt(raisedAbove(revision, Math.max(revision, cluster.status?.revision ?? 0))),
     members: [member],
     origin: { aside: number, until: revision },
   };

@@ -264,3 +264,9 @@ export const isFull = ({ members }: ReplacedMembers): boolean =>
 
 export const cureOfFull = (cluster: string): string =>
   `Raise spec.engine.quotaBytes, or delete keys. Then create a RaftCompaction with spec: {clusterName: ${cluster}}, which ends the alarm`;
+
+/**
+ * Where new data begin. etcd's sign-in tokens name an index of its log, and a member waits until it has reached that one. So the index is
+ * raised as far as the revision.
+ */
+export const beginningAt = (revision: number) => ({ revision, index: revision });

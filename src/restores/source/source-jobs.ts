@@ -49,12 +49,22 @@ export function verifyJob(input: VerifyInput): Manifest {
 export interface MembersInput extends Omit<VerifyInput, 'receiver' | 'store' | 'key' | 'checksum'> {
   readonly cluster: Live<RaftCluster>;
   readonly moment: Moment;
+  readonly aside?: JobInput['aside'];
   /** When revisions were reached, as far as the operator knows. */
   readonly revisions?: readonly RevisionSample[];
 }
 
 /** The Job that finds a moment in the past of a running cluster: its result is a `MomentResult`. */
-export function membersJob({ name, restore, owner, cluster, moment, revisions, settings }: MembersInput): Manifest {
+export function membersJob({
+  name,
+  restore,
+  owner,
+  cluster,
+  moment,
+  revisions,
+  aside,
+  settings,
+}: MembersInput): Manifest {
   return jobManifest({
     name,
     namespace: restore.metadata.namespace ?? 'default',
@@ -74,6 +84,7 @@ export function membersJob({ name, restore, owner, cluster, moment, revisions, s
     ],
     worksFor: cluster.spec,
     speaksWith: cluster,
+    aside,
     settings,
   });
 }

@@ -3,7 +3,7 @@
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { RaftRestore, Replacement } from '../../../src/api/restore.ts';
 import { keptAside, pastRestores } from '../../../src/controllers/kept-aside.ts';
-import { LINEAGE } from '../../../src/controllers/labels.ts';
+import { LINEAGE, objectLabels } from '../../../src/controllers/labels.ts';
 import { holderEnded, replacementOf } from '../../../src/controllers/lock.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import type { Outcome } from '../../../src/jobs/result.ts';
@@ -66,6 +66,7 @@ export class Members {
       hash: revision <= OLD || this.#present.data !== FIRST ? OLD_HASH : 6,
       compactRevision: 1,
     }),
+    volume: async () => undefined,
     shut: async () => {
       this.#isShut = true;
     },
@@ -82,7 +83,10 @@ export class Members {
     for (let ordinal = 0; ordinal < cluster.spec.replicas; ordinal++) {
       const { metadata, ...disk } = diskOf(cluster.metadata.name, ordinal, 't');
       const { name, namespace } = metadata;
-      this.#server.create({ ...disk, metadata: { name, namespace, labels: objectLabels(cluster.metadata.name, 'member') } });
+      this.#server.create({
+        ...disk,
+        metadata: { name, namespace, labels: objectLabels(cluster.metadata.name, 'member') },
+      });
       this.#startPod(cluster, ordinal);
     }
     this.#server.tell(cluster, {

@@ -2,8 +2,9 @@ import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster, RaftClusterStatus } from '../../../src/api/cluster.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../../src/api/restore.ts';
-import { CONFIRMED } from '../../../src/controllers/labels.ts';
+import { CONFIRMED, LINEAGE } from '../../../src/controllers/labels.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import { goalOf } from '../../../src/restores/in-place/goal.ts';
 import type { AnyRestoreObserved } from '../../../src/restores/restore-plan.ts';
 import { planRestore } from '../../../src/restores/restore-plan.ts';
 import { safetyName } from '../../../src/restores/source/safety-snapshot.ts';
@@ -14,8 +15,10 @@ import {
   condition,
   diskOf,
   endedPod,
+  failedJob,
   formedStatus,
   jobOf,
+  memberPod,
   meta,
   now,
   ownerOf,
@@ -302,6 +305,44 @@ describe('a restore that has not begun', () => {
   });
 });
 
+test('a moment that the present history lacks is looked for on a volume, and restored from the data that are kept there', () => {
+  const keptAside = [{ lineage: 1, since: after, members: ['c-1'] }];
+  const memberPods = [0, 1].map((ordinal) => ({ ...memberPod('c', ordinal), spec: { nodeName: `node-${ordinal}` } }));
+  const known = {
+    restore: restoreInto(moment, inSecond),
+    ...target({}, { ...replaced, keptAside }),
+    disks: disksOf('1Gi'),
+    memberPods,
+  };
+  const ended = (name: string, outcome: object) => {
+    const made = jobOf(name, ownerOf('RaftRestore', 'r'), 'error' in outcome ? failedJob() : completeJob);
+    const job = { ...made, metadata: { ...made.metadata, labels: { ...made.metadata.labels, [LINEAGE]: '2' } } };
+    return { jobs: [job], pods: [endedPod(job, JSON.stringify(outcome))] };
+  };
+  const missing = { error: { code: 'ARCHIVE_MOMENT_MISSING', message: 'it is not there', permanent: true } };
+  const second = JSON.stringify(actionsOf(look({ ...known, ...ended('r-verify', missing) })).at(-1));
+  for (const part of ['r-verify-3', '--aside=1', 'data-c-1', 'node-1']) expect(second).toContain(part);
+  expect(completeIn(look({ ...known, ...ended('r-verify-3', missing) }))).toMatchObject({ reason: 'Rejected' });
+
+  const result = {
+    key: '',
+    revision: 41,
+    keys: 7,
+    hash: 'h',
+    recordsHash: 5,
+    oldestRevision: 3,
+    newestRevision: 90,
+    lineage: 1,
+  };
+  const { status } = actionsOf(look({ ...known, ...ended('r-verify-3', result) })).find(
+    (one) => one.kind === 'status',
+  )!;
+  expect(goalOf({ ...look(known), ...known, restore: restoreInto(moment, status) })).toMatchObject({
+    origin: { aside: 1, until: 41 },
+    members: ['c-1'],
+  });
+});
+
 describe('an undo', () => {
   const entry = { lineage: 1, since: after, uid: 'uid-of-first', members: ['c-0', 'c-1'] };
   const kept = { ...replaced, keptAside: [entry], pastRestores: [pastOf('first', moment)] };
@@ -309,6 +350,14 @@ describe('an undo', () => {
     look({ restore: restoreInto({ undoOf: 'first' }, inSecond), ...target({}, kept), disks: disksOf('1Gi'), ...more });
   const undone = (status: RaftRestoreStatus, more: object = {}) => ({
     undone: { ...restoreInto(moment, status), metadata: meta('first', more) },
+  });
+
+  test('asks if other restores have followed the one that it undoes', () => {
+    const pastRestores = [...kept.pastRestores, pastOf('second', moment)];
+    expect(completeIn(undo(target({}, { ...kept, pastRestores })))).toMatchObject({
+      reason: 'NeedsAcknowledgement',
+      message: expect.stringContaining('RaftRestore "second" has replaced the data of RaftCluster "c" again after "first"'),
+    });
   });
 
   test('needs only the record of the cluster', () => expect(actionsOf(undo({}))).toMatchObject([{ kind: 'lock' }]));

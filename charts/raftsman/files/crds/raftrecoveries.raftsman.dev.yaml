@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "83"
+    raftsman.dev/extent: "84"
 spec:
   group: raftsman.dev
   names:
@@ -356,6 +356,12 @@ spec:
                           maximum: 1000000
                         revision:
                           description: The revision at which the new data begin.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        index:
+                          description: The index at which the log of a new etcd begins.
                           type: integer
                           format: int64
                           minimum: 0
