@@ -147,7 +147,7 @@ export function keepingOrder(
   next: readonly KeptAside[] = [],
   now: Date,
 ): Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'> {
-  if (lineage === undefined) return told;
+  if (lineage === undefined) return { keepAsideUntil: told.keepAsideUntil };
   const stored = cluster.status?.keptAside?.filter((one) => !next.some(({ lineage }) => lineage === one.lineage));
   const entries = [...(stored ?? []), ...next];
   const keep = entries.flatMap((one) =>

@@ -1,17 +1,10 @@
-/**
- * Which lineage the members' data are of (lineage.ts). A RaftRestore or a RaftRecovery asks for the next one. The members
- * then all get new pods at once, and each makes the new data out of what it has. Pure.
- */
-
-import type { Labels } from '../../controllers/labels.ts';
-import { LINEAGE, lineageOn, MEMBER, RESTORE_TEMPLATE } from '../../controllers/labels.ts';
+import { lineageOn, MEMBER } from '../../controllers/labels.ts';
 import type { WantedData } from '../../controllers/lock.ts';
 import type { Json } from '../../engines/profile.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
 import type { KubeObject, Live } from '../../kube/objects.ts';
-import { keepAsideListVariable, keepAsideVariable, type Lineage, lineageFrom, lineageVariable } from '../../lineage.ts';
-import { same } from '../../runtime/manifests.ts';
+import { type Lineage, lineageFrom, lineageVariable } from '../../lineage.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 
 type LineageInput = Pick<ClusterObserved, 'cluster' | 'children' | 'disks' | 'replacement'>;
@@ -67,4 +60,3 @@ export function makes({ metadata, spec, status }: Live<StatefulSet>, { number }:
   const isSeen = (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
   return isSeen && lineageOn(pod) >= number;
 }
-

@@ -99,20 +99,17 @@ export const flows: Readonly<Record<string, Told>> = {
     rest: ['r: Succeeded', 'u: Succeeded'],
     served: ['all', 'all until 700', 'all'],
   },
-  'two restores want to replace the data of a cluster: the second one asks, and looks at the new data': {
+  'two restores want to replace the data of a cluster: the second one waits for an answer, and is deleted': {
     acts: {
       0: cluster,
       1: (world) => {
         replace(world, 'r', moment);
         replace(world, 's', moment);
       },
-      70: (world) => {
-        const { acknowledge } = world.server.one<RaftRestore>('RaftRestore', 's')!.status!;
-        world.edit('RaftRestore', 's', { spec: { acknowledge } });
-      },
+      70: (world) => void world.server.delete('RaftRestore', { namespace: 'default', name: 's' }),
     },
     minutes: 140,
-    rest: ['r: Succeeded', 's: Rejected'],
+    rest: ['r: Succeeded'],
     served: ['all', 'all until 700'],
   },
   'a policy takes snapshots, copies them, and deletes expired ones': { ...policy, minutes: 170 },
