@@ -57,7 +57,10 @@ export function keptAside(input: Remembered, now: Date): KeptAside[] | undefined
   return withNewEntries(input, records, now).flatMap((entry) => {
     const record = records.find(({ metadata }) => metadata.uid === entry.uid);
     const until = entry.until ?? (record && untilOf(record));
-    const dated = { ...entry, ...(until !== undefined && { until }) };
+    // Members that take their untouched folders back have nothing aside. One that is late still has.
+    const { members: _, sizeBytes: __, ...bare } = entry;
+    const isTakenBack = record?.status?.replacement?.lineage?.origin?.untouched !== undefined;
+    const dated = { ...(isTakenBack ? bare : entry), ...(until !== undefined && { until }) };
     return isOver(cluster, dated, record, now) ? [] : [dated];
   });
 }

@@ -63,8 +63,9 @@ export class Orders {
     order.hasBegun = true;
     order.archived = bucket.archives.get(key)?.state.history;
     if (spec.acknowledge !== undefined) return;
-    // The author of an undo expects the restore that it undoes.
-    const since = this.#events.slice(order.eventsBefore).find(({ restore }) => !restore || restore !== undoOf);
+    // The author of an undo expects the restore that it undoes, and wants the data that this one found.
+    const undone = undoOf === undefined ? -1 : this.#events.findLastIndex(({ restore }) => restore === undoOf);
+    const [since] = this.#events.slice(Math.max(order.eventsBefore, undone + 1));
     if (since) story.fail('other-history', `after ${since.what}`, metadata.name);
     const repeats = ({ restore, effect }: Order) =>
       effect && restore.metadata.name === metadata.name && isEqual(restore.spec.source, spec.source);
