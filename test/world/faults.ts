@@ -107,7 +107,7 @@ export const faults = {
   /** `etcdctl alarm disarm` */
   disarm({ world: { members } }) {
     for (const leader of members.leaders())
-      members.commit(leader, (state) => ({ ...state, isShut: false, withoutSpace: [] }));
+      members.commit(leader, (state) => ({ ...state, isShut: false, withoutSpace: [], withoutRoom: [] }));
   },
   limitPods(scene, chance) {
     const { sets } = scene.world;

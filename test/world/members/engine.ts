@@ -216,7 +216,11 @@ export function openModelEngine(
       askAll(endpoints, options, ({ commit }) =>
         commit((was) =>
           alarm.type === 'NoSpace'
-            ? { ...was, withoutSpace: was.withoutSpace.filter((id) => id !== alarm.memberId) }
+            ? {
+                ...was,
+                withoutSpace: was.withoutSpace.filter((id) => id !== alarm.memberId),
+                withoutRoom: was.withoutRoom.filter((id) => id !== alarm.memberId),
+              }
             : { ...was, isShut: was.isShut && alarm.memberId !== shutId },
         ),
       ),

@@ -26,7 +26,7 @@ export interface State {
   readonly isShut: boolean;
   /** The IDs of the members that have raised the alarm `NOSPACE` for their quota. */
   readonly withoutSpace: readonly string[];
-  /** Those of the engine `Embedded` that have raised it for their volumes. They lift it by themselves. */
+  /** Those of the engine `Embedded` that have raised it for their volumes. They lift it by themselves, unless they were removed. */
   readonly withoutRoom: readonly string[];
   readonly users: Users;
 }
@@ -104,7 +104,6 @@ export const removing =
     ...state,
     members: state.members.filter((one) => one.id !== id),
     removed: [...state.removed, id],
-    withoutRoom: state.withoutRoom.filter((each) => each !== id),
   });
 
 /** The data of revision `until`, which now have the higher revision `raisedTo` and no past. Users do not go back with keys. */
