@@ -57,6 +57,10 @@ export function enableUsers(scene: Scene): void {
 /** After these, no restore may keep clients out and then fail. */
 export const harmlessDeeds = {
   moment(scene, chance) {
+    if (chance.next() < 0.25) {
+      const time = scene.world.time.stamp(-chance.below(chance.pick([10 * SECOND, 2 * MINUTE])));
+      return restore(scene, chance, { moment: { clusterName: CLUSTER, time } });
+    }
     const seen = scene.acknowledged.revisions();
     const revision = pickAny(chance, chance.next() < 0.7 ? seen.slice(-3) : seen) ?? 1;
     restore(scene, chance, { moment: { clusterName: CLUSTER, revision } });

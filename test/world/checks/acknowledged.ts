@@ -7,6 +7,9 @@ import { hasEnded } from '../records.ts';
 import type { World } from '../world.ts';
 import type { Order, Orders } from './orders.ts';
 
+/** How much further a restore to a time may go back: the operator asks members every 3 s, rounds up, and may have just restarted. */
+const EARLIER_MS = 10_000;
+
 export class Acknowledged {
   history = noWrites;
   /** The highest revision that a client has seen. */
@@ -14,7 +17,7 @@ export class Acknowledged {
   /** Of the members that last let clients in. */
   clusterId: string | undefined;
   #wereUsersOn = false;
-  readonly #atRevision = new Map<number, History>();
+  readonly #atRevision = new Map<number, { readonly history: History; readonly since: number }>();
   /** The last recovery that has begun, until clients find other members. */
   #recovery: RaftRecovery | undefined;
   readonly #world: World;
@@ -63,7 +66,7 @@ export class Acknowledged {
     if (history.hash !== this.history.hash || data.clusterId !== this.clusterId) this.#explain(data);
     if (this.#wereUsersOn && !users.areOn) story.fail('users-off');
     [this.history, this.revision, this.clusterId, this.#wereUsersOn] = [history, revision, data.clusterId, users.areOn];
-    this.#atRevision.set(revision, history);
+    if (!this.#atRevision.has(revision)) this.#atRevision.set(revision, { history, since: this.#world.time.now() });
   }
 
   /** Clients find other data, or other members. */
@@ -72,7 +75,7 @@ export class Acknowledged {
     const recovery = this.#recovery;
     this.#recovery = undefined;
     const begun = this.#orders.all.filter(({ hasBegun }) => hasBegun);
-    const asksFor = (order: Order) => !order.effect && this.#askedBy(order)?.hash === history.hash;
+    const asksFor = (order: Order) => !order.effect && this.#askedBy(order).some((one) => one?.hash === history.hash);
     const restored = begun.find((order) => !hasEnded(order.restore) && asksFor(order));
     if (restored) {
       restored.effect = { before: this.history, after: history, clusterId };
@@ -93,11 +96,24 @@ export class Acknowledged {
       story.fail('writes-lost', 'a recovery loses more than it said', details);
   }
 
-  #askedBy({ restore, archived }: Order): History | undefined {
+  /** The data that a restore may give. */
+  #askedBy({ restore, archived }: Order): (History | undefined)[] {
     const { moment, undoOf } = restore.spec.source;
-    if (moment) return this.#atRevision.get(moment.revision!);
-    if (undoOf === undefined) return archived;
-    return this.#orders.all.find((other) => other.effect && other.restore.metadata.name === undoOf)?.effect?.before;
+    if (moment?.time !== undefined) return this.#around(Date.parse(moment.time));
+    if (moment) return [this.#atRevision.get(moment.revision!)?.history];
+    if (undoOf === undefined) return [archived];
+    return [this.#orders.all.find((other) => other.effect && other.restore.metadata.name === undoOf)?.effect?.before];
+  }
+
+  /** The data at this time, or shortly before. An operator that could not look knows only of earlier ones. */
+  #around(time: number): History[] {
+    // The first data of a lineage are there before clients are let in.
+    const isFirst = (revision: number) => !this.#atRevision.has(revision - 1);
+    const all = [...this.#atRevision];
+    const later = all.findIndex(([, { since }]) => since > time);
+    const until = (later < 0 ? all : all.slice(0, later + Number(isFirst(all[later]![0])))).map(([, seen]) => seen);
+    const first = this.#orders.hasFault ? 0 : until.findLastIndex(({ since }) => since <= time - EARLIER_MS);
+    return until.slice(Math.max(0, first)).map(({ history }) => history);
   }
 }
 

@@ -90,11 +90,15 @@ export function openModelEngine(
   async function call<T>(find: () => Running | Unavailable, act: (member: Running) => T, options: CallOptions = {}) {
     const { signal, timeoutMs = 5 * SECOND } = options;
     await life.pass(ground.between(1, 4));
-    const found = find();
-    if (typeof found === 'string') {
-      if (found !== 'refused') await pause(life, Math.min(timeoutMs - 100, 5 * SECOND), signal);
-      throw unavailable(signal?.aborted ? 'cancelled' : found);
+    const end = life.monotonic() + Math.min(timeoutMs - 100, 5 * SECOND);
+    let found = find();
+    // A call waits for its answer, which comes if a leader is elected or the network heals in time.
+    for (let ms = 100; typeof found === 'string' && found !== 'refused' && life.monotonic() < end; ms *= 3) {
+      await pause(life, Math.min(ms, end - life.monotonic()) + 1, signal);
+      found = signal?.aborted ? 'cancelled' : find();
+      if (found === 'cancelled') break;
     }
+    if (typeof found === 'string') throw unavailable(found);
     const answer = act(found);
     if (link.lossRate > 0 && ground.chance.next() < link.lossRate) throw unavailable('interrupted');
     return answer;

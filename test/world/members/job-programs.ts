@@ -1,7 +1,9 @@
 /** What `raftsman job` does in Jobs, and the bucket with the archives. */
 
+import { decodeTimes, joinTimes } from '../../../src/archive/revision-times.ts';
 import { dataFolder } from '../../../src/engines/member-containers.ts';
 import { profileOf } from '../../../src/engines/register.ts';
+import { findAtTime } from '../../../src/jobs/find-moment.ts';
 import { type ArchiveResult, exitStatus, type Outcome } from '../../../src/jobs/result.ts';
 import { asideName } from '../../../src/storage/aside-folders.ts';
 import type { Ground } from '../ground.ts';
@@ -82,14 +84,22 @@ export function jobPrograms({ time, story }: Ground, members: Members, bucket: B
     return archives.get(key)!.result;
   }
 
+  /** A time is resolved by the samples that the operator has given to the Job. */
+  function revisionFor(command: Command, newest: number): number {
+    const [asked, at] = [flagIn(command, 'revision'), flagIn(command, 'time')];
+    if (asked !== undefined) return Number(asked);
+    if (at === undefined) throw story.lack('a moment that is neither a revision nor a time');
+    const samples = decodeTimes(flagIn(command, 'times')?.split(',').map(Number));
+    return findAtTime(joinTimes([...samples, { time: time.now(), revision: newest }], newest), Date.parse(at)).revision;
+  }
+
   /** In the members' history, and then in the lineages that the machine keeps aside. */
   function findMoment(command: Command, machine: Machine | undefined): Outcome {
     const places: { readonly state: State; readonly lineage?: number }[] = [{ state: leaderData().state }];
     for (const lineage of flagIn(command, 'aside')?.split(',').map(Number) ?? [])
       for (const [, file] of machine!.volume.files(`${dataFolder}/${asideName(lineage)}`))
         if (file instanceof MemberData) places.push({ state: file.state, lineage });
-    const revision = Number(flagIn(command, 'revision'));
-    if (Number.isNaN(revision)) throw story.lack('a moment that is no revision');
+    const revision = revisionFor(command, places[0]!.state.revision);
     const { state, lineage } = places.find((place) => hasRevision(place.state, revision)) ?? {};
     if (!state) throw coded('ARCHIVE_MOMENT_MISSING', `the members lack revision ${revision}`);
     const range = {
