@@ -4,6 +4,7 @@ import type { Mutant } from './mutant.ts';
 import { node } from './node.ts';
 import { raft } from './raft.ts';
 import { recovery } from './recovery.ts';
+import { restores } from './restores.ts';
 import { storage } from './storage.ts';
 import { watches } from './watches.ts';
 
@@ -15,4 +16,5 @@ export const mutants: readonly Mutant[] = [
   ...leases,
   ...watches,
   ...recovery,
+  ...restores,
 ];

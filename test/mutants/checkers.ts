@@ -106,6 +106,25 @@ async function seeds(
   return { caught: false, after: runsOf(count), what: '' };
 }
 
+/** A seed that also fails with the source as it is says nothing about the mutant. */
+async function seekInWorld(folder: string, mutant: Mutant, from: number, count: number): Promise<Found> {
+  const program = (first: number, seeds: number) => [
+    'test/world/main.ts',
+    '--first',
+    ...(mutant.search ?? []),
+    '--from',
+    `${first}`,
+    '--seeds',
+    `${seeds}`,
+  ];
+  const found = await seek('world', program(from, count), folder);
+  if (found.seed === undefined || mutant.changes.length === 0) return found;
+  const unchanged = await seek('world', program(found.seed, 1), root);
+  if (unchanged.seed === undefined) return found;
+  process.stderr.write(`world passes over seed ${found.seed}, which fails without the mutant too: ${unchanged.what}\n`);
+  return seekInWorld(folder, mutant, found.seed + 1, from + count - found.seed - 1);
+}
+
 const runsOf = (count: number): string => (count === 1 ? '1 run' : `${count} runs`);
 
 /** Runs the project's own tests in the copy's folder. A failing property test tells which of its runs failed. */
@@ -133,10 +152,7 @@ export const checkers: Readonly<Record<CheckerName, (folder: string, mutant: Mut
   leases: (folder) => tests('leases', folder, ['lessor.test']),
   watches: (folder) => tests('watches', folder, ['watch/history.test', 'watch/watches.test']),
   recovery: (folder) => tests('recovery', folder, ['restores/recovery/', 'lineage-folders.test']),
-  world: (folder, { shows, deeds = [] }) =>
-    seeds('world', 300, shows ?? /./, (from, count) =>
-      seek('world', ['test/world/main.ts', '--first', ...deeds, '--from', `${from}`, '--seeds', `${count}`], folder),
-    ),
+  world: (folder, mutant) => seeds('world', 100, /./, (from, count) => seekInWorld(folder, mutant, from, count)),
   cluster: (folder, { shows }) => {
     const program = ['test/sim/sim.ts', '--source', join(folder, 'src'), '--no-shrink', '--processes', '1'];
     return seeds('cluster', 2000, shows ?? /./, (from, count) =>

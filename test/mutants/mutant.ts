@@ -29,8 +29,8 @@ export interface Mutant {
   readonly changes: readonly Change[];
   /** In the simulations of whole clusters and of the operator, a mutant can cause many errors. Only those that match count. Default: all. */
   readonly shows?: RegExp;
-  /** For the simulation of the operator: flags of `test/world/main.ts` that choose the deeds which the rule is about. */
-  readonly deeds?: readonly string[];
+  /** For the simulation of the operator: flags of `test/world/main.ts` that choose the deeds and the kind of failure. */
+  readonly search?: readonly string[];
   /** Each of them must catch the mutant. */
   readonly checkers: readonly CheckerName[];
 }

@@ -5,7 +5,7 @@ import { type History, noWrites, writesAfter } from '../members/history.ts';
 import type { MemberData } from '../members/member-data.ts';
 import { hasEnded } from '../records.ts';
 import type { World } from '../world.ts';
-import type { Order, Orders } from './orders.ts';
+import { mayReplace, type Order, type Orders } from './orders.ts';
 
 /** How much further a restore to a time may go back: the operator asks members every 3 s, rounds up, and may have just restarted. */
 const EARLIER_MS = 10_000;
@@ -76,7 +76,7 @@ export class Acknowledged {
     this.#recovery = undefined;
     const begun = this.#orders.all.filter(({ hasBegun }) => hasBegun);
     const asksFor = (order: Order) => !order.effect && this.#askedBy(order).some((one) => one?.hash === history.hash);
-    const restored = begun.find((order) => !hasEnded(order.restore) && asksFor(order));
+    const restored = begun.find((order) => mayReplace(order.restore) && asksFor(order));
     if (restored) {
       restored.effect = { before: this.history, after: history, clusterId };
       return;

@@ -26,6 +26,10 @@ interface HistoryEvent {
   readonly restore?: string;
 }
 
+/** A restore that has failed may leave its data all the same. It then says until when it can be undone. */
+export const mayReplace = (restore: RaftRestore): boolean =>
+  !hasEnded(restore) || restore.status?.replacement?.undoUntil !== undefined;
+
 export class Orders {
   /** The newest first. Deleted ones stay. */
   readonly all: Order[] = [];
@@ -83,7 +87,13 @@ export class Orders {
     const cluster = this.#world.cluster();
     if (hasBegun && !this.hasFault && deletionTimestamp === undefined)
       story.fail('shut-in-vain', '', `${name}: ${completeOf(restore)?.message}`);
-    if (effect && effect.before.hash !== effect.after.hash && cluster && !cluster.metadata.deletionTimestamp)
+    if (
+      !mayReplace(restore) &&
+      effect &&
+      effect.before.hash !== effect.after.hash &&
+      cluster &&
+      !cluster.metadata.deletionTimestamp
+    )
       story.fail('untrue-status', 'a failed restore has replaced the data', name);
   }
 

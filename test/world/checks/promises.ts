@@ -17,8 +17,10 @@ interface Promised {
 export class Promises {
   /** By lineage. A promise holds also after its record, or its entry in the cluster's status, is gone. */
   readonly #promised = new Map<number, Promised>();
-  /** The UIDs of records, and the numbers of lineages. */
+  /** The UIDs of records. */
   readonly #confirmed = new Set<string>();
+  /** The annotation on the cluster gives up the data of all lineages up to this one. */
+  #confirmedUpTo = 0;
   readonly #world: World;
 
   constructor(world: World) {
@@ -37,13 +39,13 @@ export class Promises {
     api.on(raftCluster, ({ type, object }) => {
       if (type === 'MODIFIED') return this.#read(object as RaftCluster);
       this.#promised.clear();
-      this.#confirmed.clear();
+      this.#confirmedUpTo = 0;
     });
   }
 
   holds(lineage: number): boolean {
     const { until = 0, record = '' } = this.#promised.get(lineage) ?? {};
-    return until > this.#world.time.now() && !this.#confirmed.has(record) && !this.#confirmed.has(`${lineage}`);
+    return until > this.#world.time.now() && !this.#confirmed.has(record) && lineage > this.#confirmedUpTo;
   }
 
   #noteConfirmed({ metadata }: Live): void {
@@ -51,14 +53,12 @@ export class Promises {
   }
 
   #read({ metadata, status }: RaftCluster): void {
-    const confirmed = metadata.annotations?.[CONFIRMED];
-    if (confirmed !== undefined) this.#confirmed.add(confirmed);
+    this.#confirmedUpTo = Math.max(this.#confirmedUpTo, Number(metadata.annotations?.[CONFIRMED] ?? 0));
     for (const { lineage, lastLineage = lineage, until, record, uid } of status?.keptAside ?? []) {
       // A restore has no time yet while it runs, and may end without putting anything aside.
       if (until === undefined && record?.startsWith('RaftRestore/')) continue;
       for (let each = lineage; each <= lastLineage; each++) {
         this.#promise(each, { until: until === undefined ? Number.POSITIVE_INFINITY : Date.parse(until), record: uid });
-        if (confirmed === `${lineage}`) this.#confirmed.add(`${each}`);
       }
     }
   }
