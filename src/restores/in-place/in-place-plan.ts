@@ -50,8 +50,8 @@ export function planInPlace(observed: InPlaceObserved, now: Date): RestorePlan {
   return planSafetySnapshot(observed, restore.spec.target.cluster?.safetyStoreName, now) ?? planReplacement(seen, now);
 }
 
-function recordOrder({ restore, target }: WithCluster, now: Date): RestorePlan {
-  const orderedFor = { uid: target.metadata.uid, lineage: target.status?.lineage ?? 1 };
+function recordOrder({ restore, target, replacedLineage }: WithCluster, now: Date): RestorePlan {
+  const orderedFor = { uid: target.metadata.uid, lineage: replacedLineage ?? target.status?.lineage ?? 1 };
   const message = `RaftCluster "${target.metadata.name}" is looked at`;
   const looks = { type: 'Complete', status: 'False', reason: 'Verifying', message } as const;
   const status = { ...restoreStatus(restore, restore.status?.conditions ? [] : [looks], now, {}), orderedFor };

@@ -16,6 +16,8 @@ export interface InPlaceFacts {
   readonly revisions?: readonly RevisionSample[];
   /** The restore that `source.undoOf` names. */
   readonly undone?: Live<RaftRestore> | undefined;
+  /** The lineage that clients last had, if another restore is replacing it right now. */
+  readonly replacedLineage?: number | undefined;
   readonly recoveries?: readonly Live<RaftRecovery>[];
   /** The pods of the members. */
   readonly memberPods?: readonly Live<Pod>[];

@@ -6,6 +6,7 @@ import { templateAnnotations } from '../../clusters/cluster/template-revision.ts
 import type { RevisionMemory } from '../../clusters/compaction/revision-history.ts';
 import type { Dependencies } from '../../controllers/dependencies.ts';
 import { isMember, TEMPLATE } from '../../controllers/labels.ts';
+import { holdsLock } from '../../controllers/lock.ts';
 import { clusterNames } from '../../controllers/names.ts';
 import { endsOf, podReady } from '../../controllers/pods.ts';
 import type { Pod } from '../../kube/kinds.ts';
@@ -76,6 +77,7 @@ export function inPlaceObserver(
       const { undoOf } = restore.spec.source;
       const pods = views.pods.byIndex('cluster', keyOf(target)).filter(isMember);
       const statefulSet = views.statefulSets.get(keyBeside(target, clusterNames(target.metadata.name).statefulSet));
+      const holder = views.restores.byIndex('target', keyOf(target)).find((one) => holdsLock(target, one));
       const runs = templateAnnotations(statefulSet)[TEMPLATE];
       const { isSettled, changes } = deps.users.settled(target);
       const areUsersReady = isSettled || clock.now() - Date.parse(restore.status?.replacement?.since ?? '') >= USERS_MS;
@@ -84,6 +86,7 @@ export function inPlaceObserver(
         userChanges: changes,
         revisions: revisions.ofAllLineages(target),
         undone: undoOf === undefined ? undefined : views.restores.get(keyBeside(restore, undoOf)),
+        replacedLineage: holder?.status?.completionTime ? undefined : holder?.status?.replacement?.before?.lineage,
         recoveries: views.recoveries.byIndex('cluster', keyOf(target)),
         memberPods: pods,
         volumes: volumesOf(restore, target, pods),

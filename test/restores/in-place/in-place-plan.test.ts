@@ -248,6 +248,15 @@ describe('a restore that has not begun', () => {
     expect(actionsOf(look({ restore, ...target({}, replaced) }))).toMatchObject([{ kind: 'status', status: inSecond }]);
   });
 
+  test('was not made for the data of a restore that has not ended', () => {
+    const more = {
+      restore: restoreInto(moment, { orderedFor: undefined }),
+      ...target({}, replaced),
+      replacedLineage: 1,
+    };
+    expect(actionsOf(look(more))).toMatchObject([{ status: { orderedFor: { lineage: 1 } } }]);
+  });
+
   test.each<[string, Partial<AnyRestoreObserved>, RegExp]>([
     ['its cluster was deleted', { target: undefined as never }, /was deleted while this restore waited/],
     ['its cluster was created again', { target: clusterOf('c', {}, serving, { uid: 'other' }) }, /was deleted while/],
@@ -356,7 +365,9 @@ describe('an undo', () => {
     const pastRestores = [...kept.pastRestores, pastOf('second', moment)];
     expect(completeIn(undo(target({}, { ...kept, pastRestores })))).toMatchObject({
       reason: 'NeedsAcknowledgement',
-      message: expect.stringContaining('RaftRestore "second" has replaced the data of RaftCluster "c" again after "first"'),
+      message: expect.stringContaining(
+        'RaftRestore "second" has replaced the data of RaftCluster "c" again after "first"',
+      ),
     });
   });
 
