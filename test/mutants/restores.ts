@@ -44,7 +44,7 @@ export const restores: readonly Mutant[] = [
         to: 'holder.kind === raftRestore.kind ?',
       },
     ],
-    search: ['--only', 'moment,archive'],
+    search: ['--kind', 'untrue-status', '--only', 'moment,archive,compact,scale,restart'],
     checkers,
   },
   {
@@ -72,7 +72,7 @@ export const restores: readonly Mutant[] = [
         to: 'if (why !== undefined) throw new Error(why);',
       },
     ],
-    search: ['--kind', 'never-whole', '--only', 'archive,switchOff'],
+    search: ['--kind', 'lock-kept', '--only', 'archive,switchOff'],
     checkers,
   },
   {
