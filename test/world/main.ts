@@ -1,7 +1,6 @@
 /** `make world`: runs seeds and groups their failures, or tells the story of one seed. */
 import { parseArgs } from 'node:util';
 import { engineTypes } from '../../src/api/engine.ts';
-import { knownFailures } from './known.ts';
 import { type Choice, type DeedName, deeds, type Plan, planOf } from './plan.ts';
 import { run } from './run.ts';
 import { shrink } from './shrink.ts';
@@ -13,7 +12,7 @@ const usage = `usage: main.ts [--seeds N] [--from N] [--seconds N] [--first] [--
 
   --seeds N      how many seeds to run (default 100), from the seed --from on (default 1)
   --seconds N    begin no run after this much real time
-  --first        end at the first failure that is not known, or at the first of --kind
+  --first        end at the first failure, or at the first of --kind
   --json         print one line for each run, for tests
   --seed N       tell the story of this seed. If it fails, first leave out the deeds that it does not need
   --kind KIND    the failure that counts (default: the first): ${Object.keys(failureKinds).join(', ')}
@@ -70,8 +69,7 @@ async function tell(plan: Plan, given: Given): Promise<number> {
 
 async function search({ seeds, from, seconds = Number.POSITIVE_INFINITY, choice, ...given }: Given): Promise<number> {
   const reports: Report[] = [];
-  const counts = ({ kind }: Failure) =>
-    given.kind === undefined ? !knownFailures.includes(kind) : kind === given.kind;
+  const counts = ({ kind }: Failure) => kind === (given.kind ?? kind);
   let virtualMs = 0;
   for (let seed = from; seed < from + seeds && process.uptime() < seconds; seed++) {
     const { story, digest, virtualMs: ms } = await run(planOf(seed, choice));
@@ -91,7 +89,7 @@ async function search({ seeds, from, seconds = Number.POSITIVE_INFINITY, choice,
 function summaryOf(reports: readonly Report[], virtualMs: number): string {
   const failures = reports.flatMap(({ seed, failures }) => failures.map((failure) => ({ seed, ...failure })));
   const lines = [...Map.groupBy(failures, ({ kind }) => kind)].flatMap(([kind, ofKind]) => [
-    `${ofKind.length} ${kind}${knownFailures.includes(kind) ? ' (known)' : ''}: ${failureKinds[kind]}`,
+    `${ofKind.length} ${kind}: ${failureKinds[kind]}`,
     ...[...Map.groupBy(ofKind, ({ cause }) => cause)].map(([cause, same]) => {
       const seeds = same.slice(0, 6).map(({ seed }) => seed);
       return `${`${same.length}`.padStart(6)} ${cause === '' ? '' : `${cause}: `}seed ${seeds.join(', ')}`;

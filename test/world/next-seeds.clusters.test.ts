@@ -1,9 +1,9 @@
 /** A file of its own, so that two workers share the seeds. */
 import { describe, test } from '@jest/globals';
-import { expectOnlyKnownFailures, runSeeds } from './process.ts';
+import { expectNoFailures, runSeeds } from './process.ts';
 
 describe('the operator in a simulated Kubernetes', () => {
   test('keeps its promises among users and faults: seeds 46 to 100', async () => {
-    expectOnlyKnownFailures(await runSeeds(46, 55));
+    expectNoFailures(await runSeeds(46, 55));
   });
 });

@@ -2,7 +2,6 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
-import { knownFailures } from './known.ts';
 import type { Report } from './main.ts';
 
 const main = join(import.meta.dirname, 'main.ts');
@@ -23,11 +22,9 @@ export async function runSeeds(from: number, seeds: number): Promise<Report[]> {
   return lines.map((line) => JSON.parse(line) as Report);
 }
 
-export function expectOnlyKnownFailures(reports: readonly Report[]): void {
-  const unknown = reports.flatMap(({ seed, failures }) =>
-    failures
-      .filter(({ kind }) => !knownFailures.includes(kind))
-      .map(({ kind, cause }) => `make world SEED=${seed} ARGS='--kind ${kind}' (${cause})`),
+export function expectNoFailures(reports: readonly Report[]): void {
+  const failed = reports.flatMap(({ seed, failures }) =>
+    failures.map(({ kind, cause }) => `make world SEED=${seed} ARGS='--kind ${kind}' (${cause})`),
   );
-  expect(unknown).toEqual([]);
+  expect(failed).toEqual([]);
 }

@@ -1,9 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { recoveryStatus } from '../../src/api/recovery.ts';
 import { restoreStatus } from '../../src/api/restore.ts';
-import { knownFailures } from './known.ts';
 import type { Report } from './main.ts';
-import { expectOnlyKnownFailures, runSeeds } from './process.ts';
+import { expectNoFailures, runSeeds } from './process.ts';
 
 const [SEEDS, IN_ONE_TEST] = [5_000, 250];
 const firsts = Array.from({ length: SEEDS / IN_ONE_TEST }, (_, at) => 1 + at * IN_ONE_TEST);
@@ -17,7 +16,7 @@ describe('the operator in a simulated Kubernetes', () => {
     const half = IN_ONE_TEST / 2;
     const ran = (await Promise.all([runSeeds(first, half), runSeeds(first + half, half)])).flat();
     reports.push(...ran);
-    expectOnlyKnownFailures(ran);
+    expectNoFailures(ran);
   });
 
   test('these seeds have reached every step of a restore and of a recovery', () => {
@@ -29,10 +28,5 @@ describe('the operator in a simulated Kubernetes', () => {
       ...['Growing', 'NotNeeded', 'NeedsAcknowledgement'].map((state) => `RaftRecovery ${state}`),
     ];
     expect(steps.filter((step) => !reached.has(step))).toEqual([]);
-  });
-
-  test('each kind of failure that is listed as known has happened: strike those that have not', () => {
-    const kinds = new Set(reports.flatMap(({ failures }) => failures.map(({ kind }) => kind)));
-    expect(knownFailures.filter((kind) => !kinds.has(kind))).toEqual([]);
   });
 });
