@@ -276,6 +276,9 @@ test('two tabs follow a restore by themselves, and markup in its message stays t
     ]),
   );
   await one.page.getByText('Last chance to undo restore rehearsal').waitFor();
+  expect((await one.rows('Kept aside')).map((row) => row.slice(0, 3))).toEqual([
+    ['From before RaftRestore rehearsal', expect.stringMatching(/^in \d+ /), 'before-1'],
+  ]);
   expect(await list.inaccessible()).toEqual([]);
   await list.page.getByRole('searchbox').fill(markup);
   await list.page.getByText(`1 result for “${markup}”`).waitFor();
