@@ -1,13 +1,20 @@
 import { describe, expect, test } from '@jest/globals';
+import type { Report } from './main.ts';
 import { expectNoFailures, runMain, runSeeds } from './process.ts';
 
 describe('the operator in a simulated Kubernetes', () => {
-  test('keeps its promises among users and faults: seeds 1 to 45, and each gives the same history again', async () => {
-    const reports = await runSeeds(1, 45);
-    expectNoFailures(reports);
-    expect(new Set(reports.map(({ digest }) => digest)).size).toBe(45);
+  const reports: Report[] = [];
+
+  test.each([1, 21])('keeps its promises among users and faults: 20 seeds from %i on', async (first) => {
+    const ran = await runSeeds(first, 20);
+    reports.push(...ran);
+    expectNoFailures(ran);
+  });
+
+  test('each seed has a history of its own, and gives it again', async () => {
+    expect(new Set(reports.map(({ digest }) => digest)).size).toBe(40);
     // Another process, in which other runs have not gone before.
-    expect(await runSeeds(41, 5)).toEqual(reports.slice(40));
+    expect(await runSeeds(36, 5)).toEqual(reports.slice(35));
   });
 
   test('a deed that does not exist is refused with those that do', async () => {

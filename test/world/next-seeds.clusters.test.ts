@@ -3,7 +3,7 @@ import { describe, test } from '@jest/globals';
 import { expectNoFailures, runSeeds } from './process.ts';
 
 describe('the operator in a simulated Kubernetes', () => {
-  test('keeps its promises among users and faults: seeds 46 to 100', async () => {
-    expectNoFailures(await runSeeds(46, 55));
+  test.each([41, 61, 81])('keeps its promises among users and faults: 20 seeds from %i on', async (first) => {
+    expectNoFailures(await runSeeds(first, 20));
   });
 });
