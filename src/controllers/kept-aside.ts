@@ -35,6 +35,8 @@ export interface Remembered extends Replacers {
   readonly cluster: Live<RaftCluster>;
   /** The lineage of the cluster from now on. */
   readonly lineage: number | undefined;
+  /** By how much the operator's clock is ahead of the API server's. A time is over only by both. */
+  readonly clockAheadMs?: number | undefined;
   /** What the members were told so far. It counts for data that no record speaks of, as after an update from version 0.3. */
   readonly told: Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'>;
 }
@@ -54,6 +56,7 @@ export function keptAside(input: Remembered, now: Date): KeptAside[] | undefined
   const { cluster, lineage } = input;
   if (lineage === undefined) return undefined;
   const records = [...input.restores, ...input.recoveries].filter((record) => hasReplaced(cluster, record));
+  const surely = new Date(now.getTime() - Math.max(0, input.clockAheadMs ?? 0));
   return withNewEntries(input, records, now).flatMap((entry) => {
     const record = records.find(({ metadata }) => metadata.uid === entry.uid);
     const until = entry.until ?? (record && untilOf(record));
@@ -61,7 +64,7 @@ export function keptAside(input: Remembered, now: Date): KeptAside[] | undefined
     const { members: _, sizeBytes: __, ...bare } = entry;
     const isTakenBack = record?.status?.replacement?.lineage?.origin?.untouched !== undefined;
     const dated = { ...(isTakenBack ? bare : entry), ...(until !== undefined && { until }) };
-    return isOver(cluster, dated, record, now) ? [] : [dated];
+    return isOver(cluster, dated, record, surely) ? [] : [dated];
   });
 }
 
@@ -136,7 +139,10 @@ function isOver(cluster: Live<RaftCluster>, entry: KeptAside, record: Replacer |
 
 /** When the next entry ends by itself, in milliseconds from now. */
 export function nextExpiryMs(entries: readonly KeptAside[] = [], now: Date): number | undefined {
-  const waits = entries.map(({ until = '' }) => Date.parse(until) - now.getTime()).filter((wait) => wait > 0);
+  // An entry that is over by the operator's clock may not be by the API server's.
+  const waits = entries
+    .map(({ until = '' }) => Date.parse(until) - now.getTime())
+    .flatMap((wait) => (Number.isNaN(wait) ? [] : [wait > 0 ? wait + 1_000 : 60_000]));
   // A timer holds less than a month.
   return waits.length === 0 ? undefined : Math.min(...waits, 24 * HOUR_MS);
 }

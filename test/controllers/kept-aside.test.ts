@@ -160,3 +160,8 @@ test('a cluster remembers its last 32 restores, each once', () => {
   expect(past?.map(({ name }) => name)).toEqual(restores.slice(8).map(({ metadata }) => metadata.name));
   expect(next({ lineage: 41, pastRestores: past }, { restores }).past).toEqual(past);
 });
+
+test('a clock that is ahead ends no entry early', () => {
+  const keptAside = [{ lineage: 1, since: earlier, until: earlier }];
+  expect(next({ lineage: 2, keptAside }, { clockAheadMs: 2 * 3_600_000 }).entries).toEqual(keptAside);
+});

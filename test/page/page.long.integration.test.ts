@@ -269,11 +269,6 @@ test('two tabs follow a restore by themselves, and markup in its message stays t
   const source = { moment: { clusterName: 'orders', before: { deletionOf: markup } } };
   await once(kinds.restore, 'rehearsal', ({ status }) => status?.completionTime);
   await create(kinds.restore, 'typo', { source, target: { cluster: { name: 'orders' } } });
-  // The operator's clock is ahead here, so this restore can seem older than the end of the first one. Then the operator asks.
-  const typo = { namespace: 'shop', name: 'typo' };
-  await once(kinds.restore, typo.name, ({ status }) => status?.acknowledge ?? status?.completionTime);
-  const { acknowledge } = (await server.client.get(kinds.restore, typo)).status ?? {};
-  await server.client.patch(kinds.restore, typo, { spec: { acknowledge } });
   await shows('both restores', async () =>
     expect((await list.rows('Restores and recoveries that have ended')).map((row) => row.slice(0, 2)).sort()).toEqual([
       ['rehearsal shop', expect.stringMatching(/^Succeeded /)],

@@ -86,6 +86,8 @@ export interface ClusterObserved {
   /** What the RaftRestore or RaftRecovery that holds it does to the members' data. */
   readonly replacement?: WantedData;
   readonly replacers?: Replacers;
+  /** By how much the operator's clock is ahead of the API server's. */
+  readonly clockAheadMs?: number;
 }
 
 /** After this many refusals in a row the status says that the step waits: most wait only for a moment. */
@@ -158,6 +160,7 @@ export async function observe(
     holderEnded: holderEnded(cluster, views),
     replacement,
     replacers: replacersOf(views, cluster),
+    clockAheadMs: deps.client.aheadMs,
   };
 }
 

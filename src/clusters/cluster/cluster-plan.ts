@@ -169,7 +169,7 @@ function soonest(...waits: readonly (number | undefined)[]): number | undefined 
 
 /** What the status says of replaced data from now on, and which of these the members are told to keep. */
 function remember(
-  { cluster, children, replacers }: ClusterObserved,
+  { cluster, children, replacers, clockAheadMs }: ClusterObserved,
   facts: ClusterFacts,
   { acts }: Decision,
   now: Date,
@@ -177,7 +177,7 @@ function remember(
   // Once the status says so, the restore relies on it that the members get the new data.
   const lineage = acts ? facts.lineage?.number : cluster.status?.lineage;
   const told = profileOf(cluster.spec.engine.type).readConfig(children.config?.data ?? {});
-  const input = { cluster, lineage, told, restores: [], recoveries: [], ...replacers };
+  const input = { cluster, lineage, told, clockAheadMs, restores: [], recoveries: [], ...replacers };
   const remembered = { lineage, keptAside: keptAside(input, now), pastRestores: pastRestores(input) };
   return { remembered, keeping: keepingOrder(input, remembered.keptAside, now) };
 }

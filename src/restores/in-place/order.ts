@@ -45,8 +45,9 @@ export function withoutCluster(restore: Live<RaftRestore>): Obstacle {
 }
 
 /** Why the restore must never begin. */
-export function outdatedOrder({ restore, target, recoveries = [] }: WithCluster, now: Date): Obstacle | undefined {
-  const { creationTimestamp } = restore.metadata;
+export function outdatedOrder(observed: WithCluster, now: Date): Obstacle | undefined {
+  const { restore, target, recoveries = [] } = observed;
+  const creationTimestamp = orderedAt(observed);
   const { time } = restore.spec.source.moment ?? {};
   if (time !== undefined && Date.parse(time) > now.getTime() + AHEAD_MS)
     return {
@@ -80,7 +81,8 @@ export function questionOf(observed: WithCluster): Obstacle | undefined {
   return { reason: 'NeedsAcknowledgement', message, acknowledge };
 }
 
-function doubtOf({ restore, target }: WithCluster): string | undefined {
+function doubtOf(observed: WithCluster): string | undefined {
+  const { restore, target } = observed;
   const { metadata, spec, status } = restore;
   const { pastRestores = [], keptAside = [], lineage = 1 } = target.status ?? {};
   const cluster = `RaftCluster "${target.metadata.name}"`;
@@ -97,8 +99,14 @@ function doubtOf({ restore, target }: WithCluster): string | undefined {
     return `RaftRestore "${last?.name}" has replaced the data of ${cluster} again after "${undoOf}". This one would take the cluster back to before both`;
   const undoesLast = last?.lineage === lineage && last === undone;
   // The operator may have seen this restore only after the other one had begun.
-  const isSame = lineage === status?.orderedFor?.lineage && (last?.time ?? '') <= metadata.creationTimestamp;
+  const isSame = lineage === status?.orderedFor?.lineage && (last?.time ?? '') <= orderedAt(observed);
   if (isSame || undoesLast) return undefined;
   const by = last?.lineage === lineage ? `RaftRestore "${last.name}"` : 'another restore or a recovery';
   return `${by} has replaced the data of ${cluster} while this restore waited. This one would replace them again`;
+}
+
+/** When the restore was created, by the operator's clock. The API server tells its time in whole seconds, so a small difference is none. */
+function orderedAt({ restore, clockAheadMs = 0 }: WithCluster): string {
+  const aheadMs = Math.abs(clockAheadMs) > 1_000 ? clockAheadMs : 0;
+  return timestamp(new Date(Date.parse(restore.metadata.creationTimestamp) + aheadMs));
 }
