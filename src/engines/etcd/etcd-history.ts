@@ -39,8 +39,8 @@ export async function openEtcdHistory(file: FileHandle): Promise<StateHistory> {
     recordsHash: async (revision, live, signal) => {
       let crc = crc32c(0, Buffer.from('key'));
       const onRecord = ({ page, from, length, position }: StoredRecord) => {
-        // Its revision is stored before it.
-        if (live.has(position)) crc = crc32c(crc, page, from - revisionBytes, from + length);
+        // The empty record of a restore is so short that it can share its bit with the next one. A record's revision is stored before it.
+        if (length > 0 && live.has(position)) crc = crc32c(crc, page, from - revisionBytes, from + length);
       };
       await inTurns(readRecords(pages, keys.root, onRecord, revision), signal);
       return crc;
