@@ -39,9 +39,13 @@ const ready = (replicas: number) => (one: Live<RaftCluster> | undefined) =>
   one.status.operation === undefined &&
   findCondition(one.status.conditions, 'Ready')?.status === 'True';
 
-async function scale({ client, namespace, until }: Ground, replicas: number) {
+/** The status has the new size before the StatefulSet has, which shrinks only while the members have a leader. */
+async function scale(ground: Ground, replicas: number) {
+  const { client, namespace } = ground;
   await client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { replicas } });
-  return (await until(kinds.cluster, 'c', ready(replicas)))!;
+  await ground.until(kinds.cluster, 'c', ready(replicas));
+  await until(async () => (await client.get(statefulSets, { namespace, name: 'c' })).spec.replicas === replicas);
+  return (await ground.until(kinds.cluster, 'c', ready(replicas)))!;
 }
 
 async function start(ground: Ground, spec: object = {}) {

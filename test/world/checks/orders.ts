@@ -12,6 +12,7 @@ export interface Order {
   restore: Live<RaftRestore>;
   /** How many events had changed the history when its author created it. */
   readonly eventsBefore: number;
+  readonly createdAt: number;
   /** Clients were kept out for it. */
   hasBegun?: boolean;
   /** What its archive holds. Known once it has begun. */
@@ -24,6 +25,8 @@ export interface Order {
 interface HistoryEvent {
   readonly what: 'a recovery' | 'a new cluster' | 'another restore';
   readonly restore?: string;
+  /** When that restore ended. */
+  readonly endedAt?: number;
 }
 
 /** A restore that has failed may leave its data all the same. It then says until when it can be undone. */
@@ -46,7 +49,8 @@ export class Orders {
       if (object.status?.replacement && !before?.status?.replacement) this.#events.push({ what: 'a recovery' });
     });
     api.on(raftRestore, ({ type, object, before }) => {
-      if (type === 'ADDED') this.all.unshift({ restore: object, eventsBefore: this.#events.length });
+      if (type === 'ADDED')
+        this.all.unshift({ restore: object, eventsBefore: this.#events.length, createdAt: world.time.now() });
       const order = this.all.find(({ restore }) => restore.metadata.uid === object.metadata.uid)!;
       order.restore = object;
       if (object.status?.replacement && !order.hasBegun) this.#begin(order);
@@ -69,7 +73,10 @@ export class Orders {
     if (spec.acknowledge !== undefined) return;
     // The author of an undo expects the restore that it undoes, and wants the data that this one found.
     const undone = undoOf === undefined ? -1 : this.#events.findLastIndex(({ restore }) => restore === undoOf);
-    const [since] = this.#events.slice(Math.max(order.eventsBefore, undone + 1));
+    // Kubernetes records whole seconds. And clients have the data of a restore a moment before its status says so.
+    const isLater = ({ endedAt = Number.POSITIVE_INFINITY }: HistoryEvent) =>
+      Math.floor(endedAt / 1000) > Math.floor(order.createdAt / 1000);
+    const since = this.#events.slice(Math.max(order.eventsBefore, undone + 1)).find(isLater);
     if (since) story.fail('other-history', `after ${since.what}`, metadata.name);
     const repeats = ({ restore, effect }: Order) =>
       effect && restore.metadata.name === metadata.name && isEqual(restore.spec.source, spec.source);
@@ -100,7 +107,7 @@ export class Orders {
   #checkSuccess({ restore, effect }: Order): void {
     const { story, sets } = this.#world;
     const { name } = restore.metadata;
-    this.#events.push({ what: 'another restore', restore: name });
+    this.#events.push({ what: 'another restore', restore: name, endedAt: this.#world.time.now() });
     const said = /(\d+)(?: of (?:the )?\d+)? members\b[^.]* hold\b/.exec(completeOf(restore)?.message ?? '')?.[1];
     const holding = [...sets.machines.values()].filter((machine) =>
       dataOn(machine).some(({ clusterId }) => clusterId === effect?.clusterId),
