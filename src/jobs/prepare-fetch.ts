@@ -6,7 +6,7 @@ import type { Env } from './command-io.ts';
 
 /**
  * Calls `fetch` if the member in `root` needs the archive. If that fails, this resolves to the container's last words: the member's own
- * verdict. So each restart tries again, until the operator adds the member anew. It then joins the others, and needs no archive.
+ * verdict. So each restart tries again, until the operator adds the member again. It then joins the others, and needs no archive.
  */
 export async function fetchIfDue(
   root: string,

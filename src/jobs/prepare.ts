@@ -25,7 +25,7 @@ export interface Preparation extends StartOrder {
   readonly clusterState: 'new' | 'existing';
   /** Makes such a folder from an archive. */
   readonly restore?: (into: string) => Promise<void>;
-  /** The operator has added this member anew: it may start on an empty disk although the cluster has formed. */
+  /** The operator has added this member again: it may start on an empty disk although the cluster has formed. */
   readonly isJoining: boolean;
   /** Makes data of the cluster's lineage. */
   readonly renew: Make;

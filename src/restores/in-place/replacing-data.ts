@@ -45,8 +45,6 @@ const steps: Readonly<Record<RestoreStep, (underway: Underway) => RestorePlan | 
   Opening: letClientsIn,
 };
 
-const exits = { Opening: abandon, Returning: rollBack, Reviving: revive, Failed: endWithoutWrites } as const;
-
 export function planReplacement(observed: WithCluster, now: Date): RestorePlan {
   const { restore, replaced } = observed;
   const { replacement, conditions } = restore.status ?? {};
@@ -85,8 +83,9 @@ function takeExit(underway: Underway, why: string, isUrgent: boolean): RestorePl
       { ...replacement, step: 'Opening' },
       'a client has ended the alarm and written, so the members keep these data',
     );
+  const goBack = isUrgent || exit === 'Reviving' ? revive : rollBack;
   // The first failure is the one that a user has to know of.
-  return exits[isUrgent ? 'Reviving' : exit](underway, replacement.failure ?? why);
+  return goBack(underway, replacement.failure ?? why);
 }
 
 /** The lock keeps the cluster's own controller, and everything else that changes members, from doing anything meanwhile. */
@@ -264,12 +263,14 @@ export function questionsOf(
   const { lineage: present = 1 } = target.status ?? {};
   // Before members make an earlier state out of their present data, all must still have that one.
   const isOfPresent = archive?.storeName === undefined && (moment?.lineage ?? present) === present;
+  const ownRevision = isOfPresent ? archive?.revision : undefined;
+  const revision = lineage ? lineage.revision : ownRevision;
   const moves =
     step === 'Shutting' ||
     (step === 'Opening' && mayOpen(replacement, target.status) && (areUsersReady || replacement.failure !== undefined));
   return {
     step: `${step} ${since}`,
-    revision: step === 'Opening' ? undefined : lineage ? lineage.revision : isOfPresent ? archive?.revision : undefined,
+    revision: step === 'Opening' ? undefined : revision,
     lineage: isGivenUp(replacement) ? undefined : lineage?.number,
     expectedHash,
     move: moves ? step : undefined,

@@ -28,7 +28,7 @@ import { acknowledgementFor, bestOf, type Left, lossOf } from './what-is-left.ts
 
 /** After this time the choice is made without survivors that have not said where their logs end. */
 const SPEAK_MS = 60_000;
-/** A recovery fails once so many chosen members have not started. */
+/** A recovery fails when this number of chosen members have not started. */
 const MOST_ATTEMPTS = 2;
 /** The member that the recovery goes on with. */
 export const chosen = ({ replacement }: RaftRecoveryStatus): string | undefined =>
