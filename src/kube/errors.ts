@@ -87,3 +87,9 @@ export const isAlreadyExists: (error: unknown) => boolean = is(409, 'AlreadyExis
 export const isInvalid: (error: unknown) => boolean = is(422);
 /** The resource version or the continue token is too old: HTTP 410, or the same in an ERROR event. */
 export const isGone: (error: unknown) => boolean = is(410);
+
+/** Whether the namespace is being deleted, and so takes no new objects. */
+export function namespaceEnds(error: unknown): boolean {
+  if (!(error instanceof ApiError) || error.status !== 403) return false;
+  return error.body?.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') ?? false;
+}

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Log } from '../log.ts';
 import { type Clock, pause, systemClock } from './clock.ts';
 import type { EventInput, EventRecorder, KubeClient } from './contract.ts';
-import { ApiError, isAlreadyExists, isNotFound } from './errors.ts';
+import { ApiError, isAlreadyExists, isNotFound, namespaceEnds } from './errors.ts';
 import { type Event, events, type ObjectReference } from './kinds.ts';
 import { microTime } from './micro-time.ts';
 import type { Live } from './objects.ts';
@@ -71,8 +71,7 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
           !(error instanceof ApiError) || error.status === 429 || error.status >= 500 || error.status === 409;
         if (!later || attempt === TRIES) {
           // A namespace that is being deleted takes no events, and no person will look for them there.
-          const gone = error instanceof ApiError && /because it is being terminated/.test(error.message);
-          log[gone ? 'debug' : 'warn']('event was not written', { event: what, error });
+          log[namespaceEnds(error) ? 'debug' : 'warn']('event was not written', { event: what, error });
           return;
         }
         await pause(clock, 500 * 2 ** attempt);

@@ -1,4 +1,4 @@
-import { ApiError, isConflict } from '../kube/errors.ts';
+import { ApiError, isConflict, namespaceEnds } from '../kube/errors.ts';
 import { othersTurn } from '../kube/event-loop.ts';
 import type { Key, KubeObject, Live } from '../kube/objects.ts';
 import { keyOf } from '../kube/objects.ts';
@@ -62,8 +62,10 @@ export function createController(options: ControllerOptions): Controller {
       if (cancel.aborted) return;
       const asked = error instanceof ApiError ? error.retryAfterMs : undefined;
       const failures = queue.failures(key) + 1;
-      // Conflicts are normal with optimistic writes. Any other error may be worth a person's look.
+      // Conflicts are normal with optimistic writes. So are refusals in a namespace that is being deleted. Any other error may be
+      // worth a person's look.
       if (isConflict(error)) lookLog.info('reconcile met a conflict; trying again', { failures });
+      else if (namespaceEnds(error)) lookLog.debug('the namespace is being deleted', { failures });
       else lookLog.error('reconcile failed; trying again', { failures, error, stack: stackOf(error) });
       queue.addRateLimited(key, asked);
     } finally {

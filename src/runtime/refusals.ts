@@ -56,9 +56,3 @@ export class Refusals {
 
 /** A webhook may put the number of each request into its message. */
 const withoutIds = (words: string): string => words.replace(/[0-9a-f-]{8,}|\d+/gi, '');
-
-/** Whether the namespace is being deleted, and so takes no new objects. */
-export function namespaceEnds(error: unknown): boolean {
-  if (!(error instanceof ApiError) || error.status !== 403) return false;
-  return error.body?.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') ?? false;
-}

@@ -8,6 +8,7 @@ import { createController } from '../../src/runtime/controller.ts';
 import { createMetrics } from '../../src/runtime/metrics.ts';
 import type { Cache, ControllerDefinition, Watch } from '../../src/runtime/runtime-types.ts';
 import { manualClock } from '../kube/manual-clock.ts';
+import { namespaceIsTerminating } from '../kube/terminating.ts';
 import { countTurns } from './turns.ts';
 
 /** The pause between two reconciles of one key that changes ask for. */
@@ -231,6 +232,14 @@ describe('controller', () => {
     t.run();
     await t.clock.advance(10_000);
     expect(at).toEqual([0, 4_000]);
+  });
+
+  test('a namespace that is being deleted is no reason for an error in the log', async () => {
+    const t = setUp({ reconcile: () => Promise.reject(namespaceIsTerminating) });
+    t.own.replace([configMap('a')], false);
+    t.run();
+    await t.clock.advance(10_000);
+    expect(t.lines).toEqual([expect.stringContaining('controller started')]);
   });
 
   test('requeueAfterMs reconciles again later, and success resets the waits', async () => {

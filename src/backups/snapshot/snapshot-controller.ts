@@ -18,10 +18,10 @@ import { SNAPSHOT } from '../../controllers/labels.ts';
 import { jobNames } from '../../controllers/names.ts';
 import { writeRecord } from '../../controllers/outcome.ts';
 import { OwnedJobs } from '../../controllers/owned-jobs.ts';
+import { namespaceEnds } from '../../kube/errors.ts';
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
 import { configMaps, jobs, pods } from '../../kube/kinds.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
-import { namespaceEnds } from '../../runtime/refusals.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,

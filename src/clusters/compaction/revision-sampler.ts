@@ -8,6 +8,7 @@ import { allClusters, type Dependencies } from '../../controllers/dependencies.t
 import { isLasting } from '../../controllers/labels.ts';
 import { decodeRecord, encodeRecord, isRecordOf, recordRefOf } from '../../controllers/revision-record.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
+import { namespaceEnds } from '../../kube/errors.ts';
 import { configMaps } from '../../kube/kinds.ts';
 import { type Key, keyOf, type Live } from '../../kube/objects.ts';
 import type { Log } from '../../log.ts';
@@ -145,7 +146,7 @@ export class RevisionSampler {
       views.configMaps.wrote(await writing);
     } catch (error) {
       saving.isChanged = true;
-      if (signal.aborted) return;
+      if (signal.aborted || namespaceEnds(error)) return;
       this.#log.warn('cannot save the times of revisions: they are lost if the operator restarts', {
         configMap: keyOf(ref),
         error,

@@ -11,12 +11,7 @@ import { keyOf, type Live } from '../../../src/kube/objects.ts';
 import { contextOf, fakeDependencies } from '../../controllers/fake-dependencies.ts';
 import { condition, policyOf, snapshotOf } from '../../controllers/objects.ts';
 import { type ManualClock, manualClock } from '../../kube/manual-clock.ts';
-
-const terminating = new ApiError('POST raftsnapshots', 403, {
-  reason: 'Forbidden',
-  message: 'unable to create new content in namespace default because it is being terminated',
-  details: { causes: [{ reason: 'NamespaceTerminating' }] },
-});
+import { namespaceIsTerminating } from '../../kube/terminating.ts';
 
 let policy: Live<RaftSnapshotPolicy>;
 let made: Live<RaftSnapshot>[];
@@ -30,7 +25,7 @@ let reconcile: ReturnType<typeof startOperator>;
 beforeEach(() => {
   policy = policyOf({ schedule: '*/10 * * * *' }, { lastScheduleTime: '2026-11-22T02:00:00Z' });
   made = [];
-  refusal = terminating;
+  refusal = namespaceIsTerminating;
   refusedDeletion = undefined;
   clock = manualClock(at('02:00:00'));
   reconcile = startOperator();

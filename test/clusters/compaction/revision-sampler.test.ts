@@ -8,16 +8,18 @@ import type { Live } from '../../../src/kube/objects.ts';
 import { createLog } from '../../../src/log.ts';
 import { fakeDependencies } from '../../controllers/fake-dependencies.ts';
 import { manualClock } from '../../kube/manual-clock.ts';
+import { namespaceIsTerminating } from '../../kube/terminating.ts';
 
 /** An operator with one cluster, whose member is asked every three seconds. */
 function world(spec: object = {}) {
   const clock = manualClock();
   const metadata = { name: 'c', namespace: 'ns', uid: 'uid' };
   const cluster = { metadata, spec, status: { clusterId: 'id' } } as Live<RaftCluster>;
-  const state = { revision: 2, answer: {} as Partial<MemberStatus>, writes: 0, isRefused: false };
+  const state = { revision: 2, answer: {} as Partial<MemberStatus>, writes: 0, refusal: undefined as unknown };
+  const lines: string[] = [];
   let stored: ConfigMap | undefined;
   const write = async (map: ConfigMap) => {
-    if (state.isRefused) throw new Error('refused');
+    if (state.refusal) throw state.refusal;
     state.writes++;
     stored = map;
     return map;
@@ -39,7 +41,9 @@ function world(spec: object = {}) {
   const start = () => {
     const memory = openRevisionMemory(deps);
     const stop = new AbortController();
-    const done = new RevisionSampler(deps, memory, source, createLog({ write: () => {} })).run(stop.signal);
+    const done = new RevisionSampler(deps, memory, source, createLog({ write: (line) => lines.push(line) })).run(
+      stop.signal,
+    );
     return {
       find: (time: number) =>
         findAtTime(
@@ -52,7 +56,7 @@ function world(spec: object = {}) {
       },
     };
   };
-  return { clock, state, start };
+  return { clock, state, lines, start };
 }
 
 test('a time is resolved within one poll, also after a restart, with one write a minute', async () => {
@@ -96,16 +100,26 @@ test('a quiet cluster costs no write, and its times are known across a restart',
 });
 
 test('a write that is refused is tried again a minute later', async () => {
-  const { clock, state, start } = world();
-  state.isRefused = true;
+  const { clock, state, lines, start } = world();
+  state.refusal = new Error('refused');
   const operator = start();
   await clock.advance(90_000);
-  state.isRefused = false;
+  expect(lines).toEqual([expect.stringContaining('cannot save the times of revisions')]);
+  state.refusal = undefined;
   await clock.advance(20_000);
   expect(state.writes).toBe(0);
   await clock.advance(20_000);
   expect(state.writes).toBe(1);
   await operator.stop();
+});
+
+test('a namespace that is being deleted is no reason for a warning', async () => {
+  const { clock, state, lines, start } = world();
+  state.refusal = namespaceIsTerminating;
+  const operator = start();
+  await clock.advance(90_000);
+  await operator.stop();
+  expect(lines).toEqual([]);
 });
 
 test('nothing is written for a paused cluster', async () => {
