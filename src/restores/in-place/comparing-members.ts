@@ -6,7 +6,7 @@ import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
-import { ABSENT_MS, beginners, namesOf, recordStep } from './replacement-steps.ts';
+import { ABSENT_MS, beginners, hasTakenWrites, namesOf, recordStep } from './replacement-steps.ts';
 export function compareMembers(underway: Underway): RestorePlan | Pending {
   const { replacement, ageMs } = underway;
   const members = beginners(underway);
@@ -69,6 +69,9 @@ function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): 
   // Pods that version 0.3 has made tell nothing.
   if (best.length === members.length || told.length === 0) return undefined;
   const others = members.filter((name) => !best.includes(name)).join(', ');
+  const lacking = `${others} may lack changes of users or roles`;
+  // One more lineage would begin before these writes.
+  if (hasTakenWrites(underway)) return { message: lacking, failure: lacking, isHopeless: true };
   const { failure, before } = replacement;
   const lineage = {
     number: number + 1,
@@ -79,6 +82,6 @@ function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): 
   return recordStep(
     underway,
     { ...(failure === undefined ? { step: 'Replacing' } : { step: 'Returning', failure }), lineage, before },
-    `${others} may lack changes of users or roles: the cluster goes on with ${best.join(', ')}, and the others join`,
+    `${lacking}: the cluster goes on with ${best.join(', ')}, and the others join`,
   );
 }

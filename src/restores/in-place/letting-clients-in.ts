@@ -40,7 +40,7 @@ export function letClientsIn(underway: Underway): RestorePlan | Pending {
       isHopeless: replaced !== undefined && isFull(replaced),
     };
   }
-  if (failure === undefined) return succeed(underway);
+  if (failure === undefined) return replacement.compared === 0 ? endUncompared(underway) : succeed(underway);
   return planEnd(
     underway,
     'Failed',
@@ -71,9 +71,26 @@ export function endWithoutWrites(underway: Underway, why: string): RestorePlan {
       `${replacement.failure}. ${refuses}. ${describeOldData(replacement)}. ${cure}`,
       now,
     );
+  return failWithRestoredData(underway, `${refuses}. ${cure}`);
+}
+
+/** A client has ended the alarm before the members were found equal. */
+function endUncompared(underway: Underway): RestorePlan {
+  const check = 'Compare them with etcdctl endpoint hashkv --cluster, and replace a member that differs';
+  return failWithRestoredData(
+    underway,
+    `they are not known to be equal: a client has ended the alarm too early. ${check}`,
+  );
+}
+
+function failWithRestoredData(underway: Underway, flaw: string): RestorePlan {
+  const { restore, replacement, now } = underway;
   const undoUntil = undoTime(restore, now);
-  const message = `the members hold the restored data, but ${refuses}. ${cure}. ${describeUndo(underway, undoUntil)}`;
-  return planEnd(underway, 'Failed', message, now, { clusterName: name, replacement: { ...replacement, undoUntil } });
+  const message = `the members hold the restored data, but ${flaw}. ${describeUndo(underway, undoUntil)}`;
+  return planEnd(underway, 'Failed', message, now, {
+    clusterName: targetName(restore),
+    replacement: { ...replacement, undoUntil },
+  });
 }
 
 function describeUndo({ restore, replacement }: Underway, undoUntil: string): string {

@@ -86,5 +86,11 @@ export function beginners({ replaced, replacement: { lineage } }: Underway): rea
   return members.filter((one) => one.lineage === lineage?.number && (lineage.members?.includes(one.name) ?? true));
 }
 
+/** After `etcdctl alarm disarm`. To take these data back would lose what clients were told is written. */
+export function hasTakenWrites(underway: Underway): boolean {
+  const { revision = Number.POSITIVE_INFINITY } = underway.replacement.lineage ?? {};
+  return beginners(underway).some(({ status }) => status?.hasLeader && (!status.isShut || status.revision > revision));
+}
+
 /** Sorted: members come in any order, and each other message would be written to the status. */
 export const namesOf = (members: readonly ReplacedMember[]): string[] => members.map(({ name }) => name).sort();

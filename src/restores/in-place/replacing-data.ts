@@ -26,7 +26,17 @@ import { isObstacle } from './in-place-types.ts';
 import { endWithoutWrites, letClientsIn, mayOpen } from './letting-clients-in.ts';
 import { suspensionOf } from './obstacles.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
-import { ABSENT_MS, abandon, beginners, namesOf, recordStep, revive, rollBack, stepOf } from './replacement-steps.ts';
+import {
+  ABSENT_MS,
+  abandon,
+  beginners,
+  hasTakenWrites,
+  namesOf,
+  recordStep,
+  revive,
+  rollBack,
+  stepOf,
+} from './replacement-steps.ts';
 
 /** What the answers of members are waited for. They wake the controller. */
 const LOOK_AGAIN_MS = 1_000;
@@ -80,8 +90,8 @@ function takeExit(underway: Underway, why: string, isUrgent: boolean): RestorePl
   if (hasTakenWrites(underway))
     return recordStep(
       underway,
-      { ...replacement, step: 'Opening' },
-      'a client has ended the alarm and written, so the members keep these data',
+      { ...replacement, step: 'Opening', compared: 0 },
+      `${why}. A client has ended the alarm, and may have written, so the members keep these data`,
     );
   const goBack = isUrgent || exit === 'Reviving' ? revive : rollBack;
   // The first failure is the one that a user has to know of.
@@ -145,12 +155,6 @@ function isRecoveryDue(underway: Underway): boolean {
   return (
     recoveries.some(({ status }) => status?.state === 'Looking') && !members.some(({ status }) => status?.hasLeader)
   );
-}
-
-/** After `etcdctl alarm disarm`. To take these data back would lose what clients were told is written. */
-function hasTakenWrites(underway: Underway): boolean {
-  const { revision = Number.POSITIVE_INFINITY } = underway.replacement.lineage ?? {};
-  return beginners(underway).some(({ status }) => status?.hasLeader && (!status.isShut || status.revision > revision));
 }
 
 /** All that clients were told is written must be in the data that are put aside. So the members first apply it, with nothing after it. */

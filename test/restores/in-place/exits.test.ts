@@ -146,6 +146,18 @@ test('data that a client has written to, after it disarmed the alarm, are not ta
   });
 });
 
+test('data that a client has written to before they were found equal are no success, and can be undone', () => {
+  const opened = { status: { ...answer, isShut: false } };
+  const members = [7, 7, 8].map((hash) => ({ ...opened, data: { hash, content: `content ${hash}` } }));
+  const { next, compared, said } = planAfter('Comparing', { members });
+  expect([next, said.message]).toEqual(['Opening', expect.stringMatching(/^the data of c-2 differ/)]);
+  expect(planAfter('Opening', { takesWrites: true, compared })).toMatchObject({
+    next: 'Failed',
+    undoUntil: '2026-11-23T02:14:00Z',
+    said: { message: expect.stringMatching(/not known to be equal.*etcdctl endpoint hashkv.*undoOf: r/) },
+  });
+});
+
 test('the time of a pause does not count', () => {
   expect(planAfter('Replacing', { seconds: 900, spec: { paused: true } })).toMatchObject({
     next: 'Replacing',
@@ -158,13 +170,13 @@ test('the time of a pause does not count', () => {
 });
 
 describe('members that began with', () => {
-  const comparing = (revisions: readonly number[], seconds = 1) => {
+  const comparing = (revisions: readonly number[], seconds = 1, member = runs) => {
     const reports = revisions.map((authRevision, ordinal) => {
       const begunWith = { lineage: 2, authRevision, usersOn: true };
       return [names[ordinal]!, { freeBytes: 0, presentBytes: 0, aside: [], isOld: true, begunWith }] as const;
     });
     const volumes = { reports: new Map(reports), silent: names.slice(revisions.length), isPending: false };
-    return planAfter('Comparing', { members: revisions.map(() => runs), volumes, seconds });
+    return planAfter('Comparing', { members: revisions.map(() => member), volumes, seconds });
   };
 
   test('the same users let clients in', () =>
@@ -176,6 +188,11 @@ describe('members that began with', () => {
       lineage: { number: 3, members: ['c-0', 'c-2'], origin: { aside: 2, until: restored.revision } },
       before,
     }));
+
+  test('different users keep what a client has written after it disarmed the alarm', () => {
+    const written = { ...runs, status: { ...answer, isShut: false, revision: restored.revision + 1 } };
+    expect(comparing([386, 382, 386], 1, written)).toMatchObject({ next: 'Opening', lineage: restored, compared: 0 });
+  });
 
   test('the same users go on without one that is late, whose users are unknown', () =>
     expect(comparing([5, 5], 20)).toMatchObject({ next: 'Replacing', lineage: { members: ['c-0', 'c-1'] } }));
