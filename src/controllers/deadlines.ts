@@ -3,15 +3,14 @@
  * step without a row does not compile.
  */
 
-import type { Operation } from '../api/cluster.ts';
 import type { RecoveryStep } from '../api/recovery.ts';
 import type { Replacement } from '../api/restore.ts';
 
 const MINUTE_MS = 60_000;
 
-interface Row<Exit extends string> {
+interface Row {
   readonly deadlineMs: number;
-  readonly exit: Exit;
+  readonly exit: RestoreStep | 'Failed';
 }
 
 /**
@@ -28,33 +27,25 @@ export const restoreDeadlines = {
   Rechecking: { deadlineMs: 10 * MINUTE_MS, exit: 'Reviving' },
   Reviving: { deadlineMs: 2 * MINUTE_MS, exit: 'Failed' },
   Opening: { deadlineMs: 2 * MINUTE_MS, exit: 'Failed' },
-} as const satisfies Record<RestoreStep, Row<RestoreStep | 'Failed'>>;
+} as const satisfies Record<RestoreStep, Row>;
 
 /** The steps of a recovery. Reviving: `Renewing`, to the untouched folders. */
 export type RecoveryPhase = RecoveryStep['step'] | 'Reviving';
 
-export const recoveryDeadlines = {
-  Choosing: { deadlineMs: 10 * MINUTE_MS, exit: 'Reviving' },
-  Applying: { deadlineMs: 10 * MINUTE_MS, exit: 'Choosing' },
-  Renewing: { deadlineMs: 10 * MINUTE_MS, exit: 'Choosing' },
-  Reviving: { deadlineMs: MINUTE_MS, exit: 'Failed' },
-  Opening: { deadlineMs: 2 * MINUTE_MS, exit: 'Failed' },
-} as const satisfies Record<RecoveryPhase, Row<RecoveryPhase | 'Failed'>>;
+/** What follows depends on which members are left, so recovering.ts chooses it. */
+export const recoveryDeadlinesMs = {
+  // Then the members start with their untouched folders.
+  Choosing: 10 * MINUTE_MS,
+  // Then another survivor is chosen.
+  Applying: 10 * MINUTE_MS,
+  Renewing: 10 * MINUTE_MS,
+  // Then the recovery fails.
+  Reviving: MINUTE_MS,
+  Opening: 2 * MINUTE_MS,
+} as const satisfies Record<RecoveryPhase, number>;
 
 /**
- * The cluster's own operations follow from its spec, and wait for as long as a node is away. So none of them fails. After its deadline it yields
+ * The cluster's own operations follow from its spec, and wait for as long as a node is away. So none of them fails. After this time it yields
  * the lock to a RaftRestore, and begins again after that.
  */
-const yields = { deadlineMs: 10 * MINUTE_MS, exit: 'Yields' } as const;
-
-export const ownDeadlines = {
-  ScaleUp: yields,
-  ScaleDown: yields,
-  ReplaceMember: yields,
-  Update: yields,
-  GrowDisk: yields,
-  Rotation: yields,
-  Snapshot: yields,
-  Restore: yields,
-  Compaction: yields,
-} as const satisfies Record<Operation['type'], Row<'Yields'>>;
+export const OWN_DEADLINE_MS = 10 * MINUTE_MS;

@@ -5,7 +5,7 @@ import { timestamp } from '../api/conditions.ts';
 import { raftCompaction, raftRecovery, raftRestore } from '../api/kinds.ts';
 import type { Replacement } from '../api/restore.ts';
 import { type KubeObject, keyOf, type Live } from '../kube/objects.ts';
-import { ownDeadlines } from './deadlines.ts';
+import { OWN_DEADLINE_MS } from './deadlines.ts';
 import type { Dependencies, Views } from './dependencies.ts';
 import { writeClusterStatus } from './dependencies.ts';
 
@@ -64,8 +64,7 @@ export function lockedAgainst(cluster: Locked, holder: KubeObject, now?: Date): 
   if (operation === undefined || holdsLock(cluster, holder)) return undefined;
   const isOwn = operation.holder === undefined;
   if (holder.kind === raftRecovery.kind) return isOwn || operation.type !== 'Restore' ? undefined : operation;
-  const isOverdue =
-    now !== undefined && now.getTime() - Date.parse(operation.since) >= ownDeadlines[operation.type].deadlineMs;
+  const isOverdue = now !== undefined && now.getTime() - Date.parse(operation.since) >= OWN_DEADLINE_MS;
   return holder.kind === raftRestore.kind && isOwn && isOverdue ? undefined : operation;
 }
 

@@ -30,12 +30,14 @@ export function clusterNames(cluster: string): ClusterNames {
 /** The volume claim template's name: disks are called `data-<cluster>-<ordinal>`. */
 export const DISK = 'data';
 
+export const diskOf = (member: string): string => `${DISK}-${member}`;
+
 export function memberNames(cluster: string, replicas: number): string[] {
   return Array.from({ length: replicas }, (_, ordinal) => `${cluster}-${ordinal}`);
 }
 
 export function diskNames(cluster: string, replicas: number): string[] {
-  return memberNames(cluster, replicas).map((member) => `${DISK}-${member}`);
+  return memberNames(cluster, replicas).map(diskOf);
 }
 
 /** The ordinal in a member's or disk's name, or undefined when the name is not one of `cluster`'s. */

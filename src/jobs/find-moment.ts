@@ -1,4 +1,5 @@
 /** Finds the revision that a user means by a moment, in a state that has it in its history. */
+import { timestamp } from '../api/conditions.ts';
 import { expectRevision, type History } from '../archive/moment.ts';
 import { firstSeen, type RevisionTimes, resolveTime } from '../archive/revision-times.ts';
 import { ArchiveError } from '../archive/types.ts';
@@ -88,7 +89,7 @@ export function describeSpan({ oldest, newest }: History, times: RevisionTimes):
   return `${oldest === newest ? `only revision ${newest}` : `revisions ${oldest} to ${newest}`}${when}`;
 }
 
-const inUtc = (time: number): string => new Date(time).toISOString().replace(/\.\d+Z$/, 'Z');
+const inUtc = (time: number): string => timestamp(new Date(time));
 
 /** The revision of a time or a number may be outside of the history. Throws `ARCHIVE_MOMENT_MISSING` if it is not known. */
 export async function findRevision(

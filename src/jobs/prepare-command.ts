@@ -75,7 +75,7 @@ export async function runPrepare(
       // The others have removed the ID that new data would have.
       renew: async (into: string, from: string | undefined) =>
         isJoining
-          ? `${name} was added anew`
+          ? `${name} was removed and added again`
           : renew(into, from, { lineage: lineage!, member, folders, machine, env, log }),
       keepAside: keepAsideIn(env[keepAsideListVariable]),
       keepAsideUntil: Date.parse(env[keepAsideVariable] ?? ''),

@@ -3,7 +3,7 @@
 import type { QuorumLoss, RaftCluster } from '../../api/cluster.ts';
 import { LEADER, TEMPLATE } from '../../controllers/labels.ts';
 import { foreignLock } from '../../controllers/lock.ts';
-import { DISK } from '../../controllers/names.ts';
+import { diskOf } from '../../controllers/names.ts';
 import type { UsersReport } from '../../controllers/users-state.ts';
 import { knowsLeader } from '../../engines/engine.ts';
 import { profileOf } from '../../engines/register.ts';
@@ -156,14 +156,14 @@ function planLeader(cluster: ClusterObserved['cluster'], { members, leader, form
 /** Adds no member whose disk exists already and is not this cluster's: the member would start on that disk. */
 export function onOwnDisks(membership: Work, foreignDisks: readonly string[] = []): Work {
   const { step } = membership;
-  const isForeign = (member: string) => foreignDisks.includes(`${DISK}-${member}`);
+  const isForeign = (member: string) => foreignDisks.includes(diskOf(member));
   if (!newcomersOf(step).some(isForeign)) return membership;
   switch (step?.kind) {
     case 'addMember': {
       const { next: _, ...alone } = step;
       if (!isForeign(step.member)) return { ...membership, step: alone };
       const { step: __, operation: ___, ...rest } = membership;
-      return { ...rest, waiting: foreignDisk([`${DISK}-${step.member}`]), recheckMs: RECHECK_MS };
+      return { ...rest, waiting: foreignDisk([diskOf(step.member)]), recheckMs: RECHECK_MS };
     }
     case 'promoteMember': {
       const { next: _, ...alone } = step;

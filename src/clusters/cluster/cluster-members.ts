@@ -1,6 +1,6 @@
 /** What is known of each member: from its pod, and from the member itself. Pure. */
 import type { MemberState, RaftCluster } from '../../api/cluster.ts';
-import { DISK, identityOf, memberNames } from '../../controllers/names.ts';
+import { diskOf, identityOf, memberNames } from '../../controllers/names.ts';
 import { obstacleOf, podReady } from '../../controllers/pods.ts';
 import type { RefusedPods } from '../../controllers/refused-pods.ts';
 import type { Member, MemberStatus, Unavailable } from '../../engines/engine.ts';
@@ -254,7 +254,7 @@ function newestAnswer(views: MemberViews): (MemberView & { readonly status: Memb
 
 /** Why a pod's disk has no volume: the scheduler does not say it. */
 function withoutVolume({ disks, missingClasses, formed }: MembersInput, member: string): string {
-  const disk = disks?.find(({ metadata }) => metadata.name === `${DISK}-${member}`);
+  const disk = disks?.find(({ metadata }) => metadata.name === diskOf(member));
   if (disk?.status?.phase !== 'Pending') return '';
   const { name } = disk.metadata;
   const type = disk.spec.storageClassName;

@@ -4,7 +4,7 @@
  */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { MEMBER } from '../../controllers/labels.ts';
-import { DISK, identityOf, ordinalOf } from '../../controllers/names.ts';
+import { DISK, diskOf, identityOf, ordinalOf } from '../../controllers/names.ts';
 import { type Member, quorumOf } from '../../engines/engine.ts';
 import type { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { Live } from '../../kube/objects.ts';
@@ -208,8 +208,6 @@ export function strangerWords({ id, name, peerUrls, isLearner }: Member): string
     name === '' ? `${where} was added and has never started` : `${where} (${name}) does not belong to this RaftCluster`;
   return `${what}${isLearner ? '' : ', and its vote counts'}: remove it (etcdctl member remove ${id})`;
 }
-
-export const diskOf = (member: string) => `${DISK}-${member}`;
 
 /** Whether its disk is known to hold its data. */
 export function holdsOwn({ holds, clusterId }: MembershipView, { name, id }: ListedMember): boolean {

@@ -2,16 +2,16 @@
  * Plans a cluster's membership: which member is added or removed next. Every step follows from the member list and from spec, so that a
  * change of mind midway needs no undoing. Pure.
  */
+
 import type { RaftCluster } from '../../api/cluster.ts';
 import { TEMPLATE } from '../../controllers/labels.ts';
-import { identityOf } from '../../controllers/names.ts';
+import { diskOf, identityOf } from '../../controllers/names.ts';
 import { podReady } from '../../controllers/pods.ts';
 import { type Member, quorumOf } from '../../engines/engine.ts';
 import type { MemberObserved } from './cluster-members.ts';
 import type { ClusterStep, Waiting, Work } from './cluster-step.ts';
 import {
   type DiskMark,
-  diskOf,
   heldOn,
   holdsOwn,
   isHeldUp,

@@ -8,7 +8,7 @@ import { raftSnapshot } from '../../api/kinds.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { Dependencies } from '../../controllers/dependencies.ts';
 import { LINEAGE, lineageOn, MEMBER } from '../../controllers/labels.ts';
-import { clusterNames, DISK, identityOf } from '../../controllers/names.ts';
+import { clusterNames, diskOf, identityOf } from '../../controllers/names.ts';
 import { endsOf, podReady } from '../../controllers/pods.ts';
 import { type CallOptions, EngineError, NEAR_ENTRIES, quorumOf } from '../../engines/engine.ts';
 import { profileOf } from '../../engines/register.ts';
@@ -275,7 +275,7 @@ async function add(
   // deletes both together.
   const ref = { namespace, name: member };
   const pod = deps.views.pods.get(keyOf(ref));
-  const disk = deps.views.disks.get(keyOf({ namespace, name: `${DISK}-${member}` }));
+  const disk = deps.views.disks.get(keyOf({ namespace, name: diskOf(member) }));
   const isOlder = disk !== undefined && lineageOn(disk.metadata) < (cluster.status?.lineage ?? 1);
   if (pod && (isOlder || disk?.metadata.annotations?.[MEMBER] === undefined))
     await deletePod(deps, ref, pod.metadata.uid, signal);
@@ -291,7 +291,7 @@ async function releaseDisk(
   signal: AbortSignal,
 ): Promise<void> {
   const { namespace = '' } = refOf(keyOf(cluster));
-  const ref = { namespace, name: `${DISK}-${member}` };
+  const ref = { namespace, name: diskOf(member) };
   const disk = deps.views.disks.get(keyOf(ref));
   if (!disk) return;
   const isOlder = lineageOn(disk.metadata) < (cluster.status?.lineage ?? 1);
@@ -321,7 +321,7 @@ async function keepDisk(
   clusterId: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const disk = deps.views.disks.get(keyBeside(cluster, `${DISK}-${member}`));
+  const disk = deps.views.disks.get(keyBeside(cluster, diskOf(member)));
   if (disk && heldOn(disk)?.as === 'left')
     await markDisk(deps, cluster, disk, { clusterId, memberId: id, as: 'in' }, signal);
 }

@@ -3,7 +3,7 @@
 import type { KeptAside } from '../../api/cluster-status.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { CONFIRMED } from '../../controllers/labels.ts';
-import { DISK } from '../../controllers/names.ts';
+import { diskOf } from '../../controllers/names.ts';
 import { notFound } from '../../controllers/not-found.ts';
 import type { Goal, InPlaceObserved, Obstacle, WithCluster } from './in-place-types.ts';
 /** Undefined: the source has to be read first. */
@@ -46,10 +46,9 @@ function goalOfUndo(observed: WithCluster, undoOf: string): Goal | Obstacle {
   if (undone?.metadata.annotations?.[CONFIRMED] !== undefined)
     return refuse(`${name} has the annotation ${CONFIRMED}, so the members do not keep the data of before. ${instead}`);
   if (entry === undefined) {
-    const { undoUntil = 'they were given up' } = undone?.status?.replacement ?? {};
-    return refuse(
-      `the members do not keep the data of before ${name} any more (kept until ${undoUntil} at most). ${instead}`,
-    );
+    const { undoUntil } = undone?.status?.replacement ?? {};
+    const kept = undoUntil === undefined ? '' : ` (kept until ${undoUntil} at most)`;
+    return refuse(`the members do not keep the data of before ${name} any more${kept}. ${instead}`);
   }
   return (
     goalIn(observed, entry, past.from.revision) ??
@@ -66,7 +65,7 @@ function goalIn(observed: WithCluster, entry: KeptAside, until: number): Goal | 
 /** The members that still have these data. A volume that is newer than the entry has none of them. */
 export function keepersOf({ disks, volumes }: InPlaceObserved, { lineage, since, members = [] }: KeptAside): string[] {
   return members.filter((member) => {
-    const disk = disks.find(({ metadata }) => metadata.name === `${DISK}-${member}`);
+    const disk = disks.find(({ metadata }) => metadata.name === diskOf(member));
     const isReported = volumes?.reports.get(member)?.aside.some((one) => one.lineage === lineage) ?? true;
     return disk !== undefined && disk.metadata.creationTimestamp <= since && isReported;
   });

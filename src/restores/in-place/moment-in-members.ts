@@ -5,7 +5,7 @@ import { targetName } from '../../api/restore.ts';
 import type { JobInput } from '../../controllers/job-manifest.ts';
 import { currentJob, expiries } from '../../controllers/job-state.ts';
 import { LINEAGE } from '../../controllers/labels.ts';
-import { DISK, jobNames } from '../../controllers/names.ts';
+import { diskOf, jobNames } from '../../controllers/names.ts';
 import { podReady } from '../../controllers/pods.ts';
 import { counted } from '../../controllers/units.ts';
 import type { MomentResult } from '../../jobs/result.ts';
@@ -88,7 +88,7 @@ function asideToRead(observed: InPlaceObserved): JobInput['aside'] {
   const entries = target?.status?.keptAside?.toReversed() ?? [];
   const volumes = memberPods.filter(podReady).flatMap(({ metadata: { name }, spec: { nodeName } }) => {
     const lineages = entries.filter((entry) => keepersOf(observed, entry).includes(name)).map(({ lineage }) => lineage);
-    return nodeName === undefined || lineages.length === 0 ? [] : [{ lineages, claim: `${DISK}-${name}`, nodeName }];
+    return nodeName === undefined || lineages.length === 0 ? [] : [{ lineages, claim: diskOf(name), nodeName }];
   });
   return volumes.sort((a, b) => b.lineages.length - a.lineages.length || a.claim.localeCompare(b.claim))[0];
 }

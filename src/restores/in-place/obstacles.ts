@@ -7,7 +7,7 @@ import { targetName } from '../../api/restore.ts';
 import { lastLineageOf } from '../../controllers/kept-aside.ts';
 import { CONFIRMED } from '../../controllers/labels.ts';
 import { lockedAgainst } from '../../controllers/lock.ts';
-import { DISK, memberNames } from '../../controllers/names.ts';
+import { diskOf, memberNames } from '../../controllers/names.ts';
 import { storeFor } from '../../controllers/store-readiness.ts';
 import { inUnits } from '../../controllers/units.ts';
 import { profileOf } from '../../engines/register.ts';
@@ -112,7 +112,7 @@ function roomObstacle(observed: WithCluster, { origin, sizeBytes }: Goal): Obsta
   const needed = profileOf(target.spec.engine.type).roomToRenew(sizeBytes, origin.archive !== undefined);
   const [least] = memberNames(name, target.status?.size ?? target.spec.replicas)
     .flatMap((member) => {
-      const disk = disks.find(({ metadata }) => metadata.name === `${DISK}-${member}`);
+      const disk = disks.find(({ metadata }) => metadata.name === diskOf(member));
       const free = freeBytesOf(observed, member, quantity(String(disk?.status?.capacity?.storage ?? '')));
       return free === undefined ? [] : [{ member, free }];
     })

@@ -8,11 +8,11 @@ import type { RaftCluster } from '../../api/cluster.ts';
 import { hibernates } from '../../api/cluster.ts';
 import { findCondition, timestamp, upTo } from '../../api/conditions.ts';
 import type { RaftRecovery, RaftRecoveryStatus, RecoveryStep, Survivor } from '../../api/recovery.ts';
-import { recoveryDeadlines } from '../../controllers/deadlines.ts';
+import { recoveryDeadlinesMs } from '../../controllers/deadlines.ts';
 import { isOfRecovery, lastLineageOf } from '../../controllers/kept-aside.ts';
 import { lineageOn } from '../../controllers/labels.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../controllers/lock.ts';
-import { DISK, memberNames } from '../../controllers/names.ts';
+import { diskOf, memberNames } from '../../controllers/names.ts';
 import { endsOf, obstacleOf } from '../../controllers/pods.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { Pod } from '../../kube/kinds.ts';
@@ -207,7 +207,7 @@ export function planNextStep(observed: RecoveryObserved, cluster: Live<RaftClust
 /** After a time without an operator, members first get the time to answer. */
 function isOverdue({ replaced }: RecoveryObserved, replacement: RecoveryStep, now: Date): boolean {
   const isHeard = replacement.step === 'Choosing' || (replaced?.askedMs ?? 0) >= SPEAK_MS;
-  return isHeard && ageMs(replacement, now) >= recoveryDeadlines[replacement.step].deadlineMs;
+  return isHeard && ageMs(replacement, now) >= recoveryDeadlinesMs[replacement.step];
 }
 
 /** The members start with their folders as they left them. So the cluster serves again by itself if a majority of them comes back. */
@@ -240,7 +240,7 @@ function failAtRest(
 ): RecoveryPlan {
   const { lineage, failure = '', step } = replacement;
   const isTakenUp = cluster.status?.lineage === lineage?.number;
-  if (!isTakenUp || ageMs(replacement, now) < recoveryDeadlines.Reviving.deadlineMs)
+  if (!isTakenUp || ageMs(replacement, now) < recoveryDeadlinesMs.Reviving)
     return { actions: [], requeueAfterMs: LOOK_AGAIN_MS };
   const again =
     step === 'Choosing'
@@ -398,7 +398,7 @@ function awaitInTime(observed: RecoveryObserved, cluster: Live<RaftCluster>, mes
 function troubleOf(pod: Live<Pod>): string | undefined {
   const why = obstacleOf(pod);
   if (why === undefined || !/ENOSPC|no space left/i.test(why)) return why;
-  return `${why}. Its volume has no room for the new data beside the old ones: make it larger (kubectl edit pvc ${DISK}-${pod.metadata.name}), and the recovery goes on`;
+  return `${why}. Its volume has no room for the new data beside the old ones: make it larger (kubectl edit pvc ${diskOf(pod.metadata.name)}), and the recovery goes on`;
 }
 
 /**

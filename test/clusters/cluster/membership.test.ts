@@ -440,6 +440,17 @@ describe('a lost member', () => {
     });
     expect(joining).toEqual(['c-1']);
   });
+  test('keeps an empty disk that was marked as removed once it has started on it, and gets its vote', () => {
+    const list = [...listOf('c', [0, 2]), ...learner(1, { id: 'new' })];
+    const input = learns({ list, disks: [diskOf('c', 0, 't', true), released(1), diskOf('c', 2, 't', true)] }, 1);
+    const members = input.members.map((one) =>
+      one.ordinal === 1 ? { ...one, status: { ...one.status!, memberId: 'new' } } : one,
+    );
+    expect(planMembership({ ...input, members })).toMatchObject({
+      marks: [{ disk: 'data-c-1', member: 'cafe/new' }],
+      step: { kind: 'promoteMember', id: 'new' },
+    });
+  });
   test('that is a learner is removed and added again', () => {
     const list = [...listOf('c'), ...learner(3)];
     const { step } = plan({ wanted: 5, size: 4, list, states: ['Serving', 'Serving', 'Serving', 'Lost'] });
