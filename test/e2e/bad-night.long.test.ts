@@ -1,16 +1,16 @@
 /** What users do to a cluster on a bad night: restore with a change pending, try again, delete records, undo too late, and disarm the alarm. */
 
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { apiVersion } from '../../src/api/meta.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../src/etcd/gen/rpc.ts';
 import { methods } from '../../src/etcd/methods.ts';
 import { shutId } from '../../src/lineage.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../until.ts';
 import { digest, readData, writeData } from './data.ts';
-import { condition, type Kubectl } from './kubectl.ts';
+import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { example, newNamespace, ready, removeNamespace } from './namespace.ts';
+import { keepPods, orderRestore, outcomeOf, runRestore } from './restoring.ts';
 import { onCluster } from './target.ts';
 
 let kubectl: Kubectl;
@@ -18,31 +18,6 @@ beforeAll(async () => {
   kubectl = await newNamespace('e2e-bad-night');
 });
 afterAll(() => removeNamespace(kubectl));
-
-/** Makes the API server refuse to delete the pods of a cluster. Resolves to the function that ends that. */
-async function keepPods(cluster: string): Promise<() => Promise<unknown>> {
-  const type = { apiVersion: 'admissionregistration.k8s.io/v1', metadata: { name: `keep-${cluster}` } };
-  const resourceRules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['DELETE'], resources: ['pods'] }];
-  const validations = [{ expression: `!oldObject.metadata.name.startsWith('${cluster}-')` }];
-  await kubectl.apply(
-    JSON.stringify({
-      ...type,
-      kind: 'ValidatingAdmissionPolicy',
-      spec: { matchConstraints: { resourceRules }, validations },
-    }),
-  );
-  const binding = { policyName: type.metadata.name, validationActions: ['Deny'] };
-  await kubectl.apply(JSON.stringify({ ...type, kind: 'ValidatingAdmissionPolicyBinding', spec: binding }));
-  const tryDeleting = () => kubectl.run(['delete', 'pod', `${cluster}-0`, '--dry-run=server']);
-  await until('the policy to hold', () =>
-    tryDeleting().then(
-      () => false,
-      (error: Error) => /denied request/.test(error.message),
-    ),
-  );
-  return () =>
-    kubectl.run(['delete', 'validatingadmissionpolicybinding,validatingadmissionpolicy', type.metadata.name]);
-}
 
 describe.each(['Embedded', 'Etcd'])('%s', (type) => {
   const name = `night-${type.toLowerCase()}`;
@@ -56,27 +31,7 @@ describe.each(['Embedded', 'Etcd'])('%s', (type) => {
     return { revision, digest: digest(items) };
   };
   const toMoment = (at: number) => ({ moment: { clusterName: name, revision: moments[at]!.revision } });
-  const create = (restore: string, source: object) =>
-    kubectl.apply(
-      JSON.stringify({
-        apiVersion,
-        kind: 'RaftRestore',
-        metadata: { name: restore },
-        spec: { source, target: { cluster: { name } } },
-      }),
-    );
-  /** Waits until the restore has ended or asks. */
-  const outcomeOf = (restore: string) =>
-    kubectl.until(
-      `${restore} to end`,
-      patienceMs,
-      async () => {
-        const complete = condition(await kubectl.get('raftrestore', restore), 'Complete');
-        return /^(Succeeded|Failed|Rejected|NeedsAcknowledgement)$/.test(complete?.reason ?? '') && complete;
-      },
-      () => kubectl.run(['describe', 'raftrestore,raftcluster,pods']),
-    );
-  const run = (restore: string, source: object) => create(restore, source).then(() => outcomeOf(restore));
+  const run = (restore: string, source: object) => runRestore(cluster, restore, source);
   const keptAside = async () => (await cluster.get()).status?.keptAside?.map(({ record }) => record);
 
   beforeAll(async () => {
@@ -135,10 +90,10 @@ describe.each(['Embedded', 'Etcd'])('%s', (type) => {
     const { revision } = await read();
     await onCluster(kubectl, name, (target) => writeData(target, 'd', 10));
     const { lineage = 1 } = (await cluster.get()).status ?? {};
-    const release = await keepPods(name);
+    const release = await keepPods(cluster);
     let written: string;
     try {
-      await create(`disarmed-${name}`, { moment: { clusterName: name, revision } });
+      await orderRestore(cluster, `disarmed-${name}`, { moment: { clusterName: name, revision } });
       await cluster.until('to take up the restored data', patienceMs, ({ status }) => status?.lineage === lineage + 1);
       written = await onCluster(kubectl, name, async (target) => {
         const client = patientClient({ endpoints: [target.url], ...(target.tls && { tls: target.tls }) });
@@ -150,7 +105,7 @@ describe.each(['Embedded', 'Etcd'])('%s', (type) => {
     } finally {
       await release();
     }
-    const { reason, message } = await outcomeOf(`disarmed-${name}`);
+    const { reason, message } = await outcomeOf(cluster, `disarmed-${name}`);
     expect([reason, message]).toEqual([
       'Failed',
       expect.stringMatching(/before the cluster was shut.*takes writes. Its data are as they were/),

@@ -1,0 +1,114 @@
+/** Restores across a change of the operator's version: what the last release began is finished and undone, and it takes the clusters back. */
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { patienceMs } from '../until.ts';
+import { writeData } from './data.ts';
+import { install } from './install.ts';
+import type { Kubectl } from './kubectl.ts';
+import { LiveCluster } from './live-cluster.ts';
+import { example, newNamespace, removeNamespace } from './namespace.ts';
+import { localValues, release, withoutRaftsman } from './operator.ts';
+import { bringReleased, type Released, released } from './released.ts';
+import { digestsOf, keepPods, orderRestore, outcomeOf, runRestore } from './restoring.ts';
+import { image } from './setup.ts';
+
+let kubectl: Kubectl;
+let old: Released;
+const clusters: LiveCluster[] = [];
+
+const installOld = () => install({ ...release(), ...old, values: localValues }, patienceMs);
+
+beforeAll(async () => {
+  [old] = await Promise.all([bringReleased(), withoutRaftsman()]);
+  await installOld();
+  kubectl = await newNamespace('e2e-upgrade-restores');
+});
+
+afterAll(async () => {
+  await Promise.all(clusters.map((cluster) => cluster.close()));
+  if (kubectl) await removeNamespace(kubectl);
+});
+
+/** Writes more keys. Resolves to that moment, and to what each member holds at it. */
+async function write(cluster: LiveCluster, batch: string) {
+  await cluster.calm(3);
+  const [url] = await cluster.urls();
+  const { revision } = await writeData({ url: url!, ...cluster.connection() }, batch, 30);
+  return { source: { moment: { clusterName: cluster.name, revision } }, digests: await digestsOf(cluster) };
+}
+
+async function expectData(cluster: LiveCluster, { digests }: { readonly digests: readonly string[] }): Promise<void> {
+  await cluster.calm(3);
+  expect(await digestsOf(cluster)).toEqual(digests);
+}
+
+/** The steps of one cluster. Between two of them the operator is changed. */
+async function* story(type: string) {
+  const name = type.toLowerCase();
+  await kubectl.apply(
+    example('cluster.yaml', { 'name: demo': `name: ${name}`, 'spec:\n': `spec:\n  engine: {type: ${type}}\n` }),
+  );
+  const cluster = await LiveCluster.of(kubectl, name);
+  clusters.push(cluster);
+  const succeeded = { reason: 'Succeeded' };
+
+  const first = await write(cluster, 'a');
+  const beforeEnded = await write(cluster, 'b');
+  expect(await runRestore(cluster, `${name}-ended`, first.source)).toMatchObject(succeeded);
+  const second = await write(cluster, 'c');
+  const beforeBegun = await write(cluster, 'd');
+  const letPodsGo = await keepPods(cluster);
+  try {
+    await orderRestore(cluster, `${name}-begun`, second.source);
+    await cluster.until('to take up the restored data', patienceMs, ({ status }) => status?.lineage === 3);
+    yield;
+  } finally {
+    await letPodsGo();
+  }
+
+  expect(await outcomeOf(cluster, `${name}-begun`)).toMatchObject(succeeded);
+  await expectData(cluster, second);
+  expect(await runRestore(cluster, `${name}-undo-begun`, { undoOf: `${name}-begun` })).toMatchObject(succeeded);
+  await expectData(cluster, beforeBegun);
+  const undo = `${name}-undo-ended`;
+  expect(await runRestore(cluster, undo, { undoOf: `${name}-ended` })).toMatchObject({
+    reason: 'NeedsAcknowledgement',
+  });
+  const acknowledge = await kubectl.run(['get', 'raftrestore', undo, '--output=jsonpath={.status.acknowledge}']);
+  await kubectl.run([
+    'patch',
+    'raftrestore',
+    undo,
+    '--type=merge',
+    `--patch=${JSON.stringify({ spec: { acknowledge } })}`,
+  ]);
+  await kubectl.untilCondition('raftrestore', undo, { type: 'Complete', status: 'True' }, patienceMs);
+  await expectData(cluster, beforeEnded);
+  const last = await write(cluster, 'e');
+  yield;
+
+  // The operator does not replace members of etcd for the image of their init container.
+  await cluster.until(`to have ${old.image} for new pods`, patienceMs, async () =>
+    (await kubectl.run(['get', 'statefulset', name, '--output=jsonpath={..image}'])).includes(old.image),
+  );
+  if (type === 'Etcd') await kubectl.run(['rollout', 'restart', `statefulset/${name}`]);
+  await cluster.until(`to run ${old.image}`, patienceMs, async () =>
+    (await cluster.pods()).every(({ spec }) => JSON.stringify(spec).includes(old.image)),
+  );
+  await expectData(cluster, last);
+  const { digests } = await write(cluster, 'f');
+  expect(digests).toEqual(Array(3).fill(digests[0]));
+}
+
+test(`a restore that ${released.version} has begun is finished, its restores are undone, and ${released.version} then serves the same data`, async () => {
+  const stories = ['Embedded', 'Etcd'].map(story);
+  const goOn = () => Promise.all(stories.map((one) => one.next()));
+  try {
+    await goOn();
+    await install({ ...release(), image, values: localValues }, patienceMs);
+    await goOn();
+    await installOld();
+    await goOn();
+  } finally {
+    await Promise.allSettled(stories.map((one) => one.return()));
+  }
+}, 1_800_000);
