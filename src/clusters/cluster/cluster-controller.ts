@@ -97,7 +97,8 @@ export function clusterController(deps: Dependencies): ClusterController {
     } catch (error) {
       return refusals.note(key, error);
     }
-    if (actions.some(({ kind }) => kind === 'step')) polls.refresh(key);
+    // The entry that wakes a learner changes the members' answers, and each changed answer would lead to the next entry.
+    if (actions.some((action) => action.kind === 'step' && action.step.kind !== 'wakeLearner')) polls.refresh(key);
     const wait = memory.retryMs(postponed, requeueAfterMs);
     if (observed.refused === undefined) return { requeueAfterMs: wait };
     // The API server has accepted what it refused before. The next reconcile comes at once, and takes the refusal out of the status.

@@ -189,8 +189,9 @@ export function firstWork(
   const underway = all.find(({ operation, step }) => operation ?? step);
   const away = (pod: string) => members.some(({ name, ready }) => name === pod && !ready);
   const mended = others.find(({ step }) => step?.kind === 'replaceMember' && away(step.pod));
+  const onlyWaits = membership.step === undefined || membership.step.kind === 'wakeLearner';
   const first: Work =
-    underway === membership && membership.step === undefined && mended?.step !== undefined
+    underway === membership && onlyWaits && mended?.step !== undefined
       ? { ...membership, step: mended.step }
       : (underway ?? all.find(({ waiting }) => waiting) ?? {});
   const lock = foreignLock(cluster, holderEnded);

@@ -16,6 +16,11 @@ export type ClusterStep =
   | ({ readonly kind: 'addMember'; readonly next?: Newcomer } & Newcomer)
   /** `next`: a learner that is added once this one has caught up, right before its promotion. */
   | { readonly kind: 'promoteMember'; readonly member: string; readonly id: string; readonly next?: Newcomer }
+  /**
+   * Adds an entry to the log that changes nothing. A learner of etcd that has got only a snapshot takes itself for far behind, and does not
+   * serve until it has applied an entry. A cluster without writes has none for it.
+   */
+  | { readonly kind: 'wakeLearner'; readonly member: string }
   | { readonly kind: 'removeMember'; readonly member: string; readonly id: string }
   | { readonly kind: 'moveLeader'; readonly from: string; readonly to: string; readonly toId: string }
   /** Deletes the disk of a removed member, and the pod that uses it, because a new member has that name. */

@@ -307,7 +307,9 @@ function passing(view: MembershipView): Work | undefined {
 /** The member is listed, but has not begun to learn: its pod is starting, or does not exist yet. */
 function starting(view: MembershipView, { name, ordinal, observed }: ListedMember): Work {
   const why = observed?.message ?? 'it has no pod yet';
-  return { operation: arrivalOf(view, ordinal, name, `${name} joins: ${why}`) };
+  const operation = arrivalOf(view, ordinal, name, `${name} joins: ${why}`);
+  if (observed?.state !== 'Hung') return { operation };
+  return { operation, step: { kind: 'wakeLearner', member: name }, recheckMs: STEP_RETRY_MS };
 }
 
 /**

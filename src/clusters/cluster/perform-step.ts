@@ -79,6 +79,7 @@ async function take(
     }
     case 'letClientsIn':
     case 'addMember':
+    case 'wakeLearner':
     case 'promoteMember':
     case 'removeMember':
     case 'moveLeader':
@@ -173,7 +174,17 @@ async function mayServe(
 
 type Change = Extract<
   ClusterStep,
-  { kind: 'letClientsIn' | 'addMember' | 'promoteMember' | 'removeMember' | 'moveLeader' | 'downgrade' | 'renewDisk' }
+  {
+    kind:
+      | 'letClientsIn'
+      | 'addMember'
+      | 'wakeLearner'
+      | 'promoteMember'
+      | 'removeMember'
+      | 'moveLeader'
+      | 'downgrade'
+      | 'renewDisk';
+  }
 >;
 
 async function change(
@@ -193,6 +204,9 @@ async function change(
       if (step.next) await tryAdd(step.next);
       return added;
     }
+    case 'wakeLearner':
+      await engine.proveWrite(endpoints, options);
+      return { waitsFor: `${step.member} does not answer` };
     case 'promoteMember': {
       const learner = list.find(({ id }) => id === step.id);
       if (!learner?.isLearner) return 'already';
@@ -408,6 +422,8 @@ function stepEvent(step: ClusterStep): EventInput | undefined {
       );
     case 'addMember':
       // Each newcomer has an event of its own: it may be added together with the promotion of another member, and be refused by itself.
+      return undefined;
+    case 'wakeLearner':
       return undefined;
     case 'promoteMember':
       return note('PromotingMember', 'PromoteMember', `${step.member} has caught up, and votes`);

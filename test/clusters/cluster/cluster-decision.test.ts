@@ -37,6 +37,12 @@ describe('the first work that has begun goes on', () => {
       [replaces('c-2')],
       { ...joins, step: replaces('c-2').step },
     ],
+    [
+      'also while the operator tries to wake it',
+      { ...joins, step: { kind: 'wakeLearner', member: 'c-2' } },
+      [replaces('c-2')],
+      { ...joins, step: replaces('c-2').step },
+    ],
   ])('%s', (_, membership, others, expected) => {
     expect(firstWork({ cluster }, members, membership, others)).toEqual(expected);
   });

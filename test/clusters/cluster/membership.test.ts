@@ -451,6 +451,13 @@ describe('a lost member', () => {
       step: { kind: 'promoteMember', id: 'new' },
     });
   });
+  test('that hangs as a learner gets an entry of the log, which a cluster without writes would never have', () => {
+    const list = [...listOf('c'), ...learner(3, { name: '' })];
+    const stepWith = (state: MemberState) =>
+      plan({ wanted: 4, size: 4, list, states: ['Serving', 'Serving', 'Serving', state] }).step;
+    expect(stepWith('Hung')).toEqual({ kind: 'wakeLearner', member: 'c-3' });
+    expect(stepWith('Starting')).toBeUndefined();
+  });
   test('that is a learner is removed and added again', () => {
     const list = [...listOf('c'), ...learner(3)];
     const { step } = plan({ wanted: 5, size: 4, list, states: ['Serving', 'Serving', 'Serving', 'Lost'] });

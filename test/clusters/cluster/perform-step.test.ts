@@ -49,6 +49,7 @@ function world(): Dependencies {
     },
     removeMember: (_, id) => act(`remove ${id}`),
     promoteMember: (_, id) => act(`promote ${id}`),
+    proveWrite: () => act('write'),
     moveLeader: ({ url }, id) => act(`move ${url} to ${id}`),
   };
   const pods = [0, 1, 2, 3].map((ordinal) => memberPod('c', ordinal));
@@ -195,6 +196,11 @@ describe('a step, based on the members’ present answers,', () => {
     expect(await perform(move)).toEqual({ waitsFor: 'c-1 does not answer' });
     expect(done).toEqual(['move c-0 to 1a']);
   });
+});
+
+test('a learner is woken by a write that changes nothing', async () => {
+  expect(await perform({ kind: 'wakeLearner', member: 'c-3' })).toEqual({ waitsFor: 'c-3 does not answer' });
+  expect(done).toEqual(['write']);
 });
 
 describe('a disk is deleted only', () => {
