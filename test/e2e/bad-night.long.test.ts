@@ -1,116 +1,146 @@
 /** What users do to a cluster on a bad night: restore with a change pending, try again, delete records, undo too late, and disarm the alarm. */
 
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { timestamp } from '../../src/api/conditions.ts';
+import { diskNames } from '../../src/controllers/names.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../src/etcd/gen/rpc.ts';
 import { methods } from '../../src/etcd/methods.ts';
 import { shutId } from '../../src/lineage.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../until.ts';
-import { digest, readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
-import { LiveCluster } from './live-cluster.ts';
-import { example, newNamespace, ready, removeNamespace } from './namespace.ts';
-import { keepPods, orderRestore, outcomeOf, runRestore } from './restoring.ts';
-import { onCluster } from './target.ts';
+import type { LiveCluster } from './live-cluster.ts';
+import { example, newNamespace, removeNamespace } from './namespace.ts';
+import {
+  digestsOf,
+  expectData,
+  keepPods,
+  newCluster,
+  orderRestore,
+  outcomeOf,
+  runRestore,
+  withBothEngines,
+  writeBatch,
+} from './restoring.ts';
 
 let kubectl: Kubectl;
 beforeAll(async () => {
   kubectl = await newNamespace('e2e-bad-night');
+  await kubectl.apply(example('store-s3.yaml', { 'prefix: demo': `prefix: ${kubectl.namespace}` }));
 });
 afterAll(() => removeNamespace(kubectl));
 
-describe.each(['Embedded', 'Etcd'])('%s', (type) => {
-  const name = `night-${type.toLowerCase()}`;
-  const [first, second] = [`first-${name}`, `second-${name}`];
-  let cluster: LiveCluster;
-  /** The data after each of three batches of writes. */
-  const moments: { readonly revision: number; readonly digest: string }[] = [];
+const succeeded = { reason: 'Succeeded' };
+const keptAside = async (cluster: LiveCluster) => (await cluster.get()).status?.keptAside?.map(({ record }) => record);
 
-  const read = async () => {
-    const { items, revision } = await until('the cluster to be read', () => onCluster(kubectl, name, readData));
-    return { revision, digest: digest(items) };
-  };
-  const toMoment = (at: number) => ({ moment: { clusterName: name, revision: moments[at]!.revision } });
-  const run = (restore: string, source: object) => runRestore(cluster, restore, source);
-  const keptAside = async () => (await cluster.get()).status?.keptAside?.map(({ record }) => record);
+/** Takes a wrong batch of writes back, by a restore with the cluster's name. */
+async function takeBackMistake(cluster: LiveCluster) {
+  const good = await writeBatch(cluster, 'good');
+  const wrong = await writeBatch(cluster, 'wrong');
+  expect(await runRestore(cluster, cluster.name, good.source)).toMatchObject(succeeded);
+  await expectData(cluster, good);
+  return { good, wrong };
+}
 
-  beforeAll(async () => {
-    const spec = `spec:\n  engine: {type: ${type}}\n`;
-    await kubectl.apply(
-      example('cluster.yaml', { 'name: demo': `name: ${name}`, 'spec:\n': spec, 'size: 1Gi': 'size: 512Mi' }),
-    );
-    await ready(kubectl, name);
-    cluster = await LiveCluster.of(kubectl, name);
-    for (const batch of ['a', 'b', 'c']) {
-      await onCluster(kubectl, name, (target) => writeData(target, batch, 30));
-      moments.push(await read());
-    }
-  });
-  afterAll(async () => {
-    await cluster.close();
-    await kubectl.run(['delete', 'raftcluster', name, '--wait=false']);
-  });
+test('a cluster with volumes of 512Mi is restored', () =>
+  withBothEngines(kubectl, 'small', async (cluster) => void (await takeBackMistake(cluster)), '512Mi'));
 
-  test('a small cluster is restored while a change of spec is held back, and the change goes on waiting', async () => {
+test('a cluster is restored while a change of spec is held back, and the change goes on waiting', () =>
+  withBothEngines(kubectl, 'held', async (cluster) => {
+    const good = await writeBatch(cluster, 'good');
+    await writeBatch(cluster, 'wrong');
     await cluster.edit({ engine: { flags: { 'max-txn-opps': '256' } } });
     await cluster.untilCondition('Progressing', { reason: 'EngineInvalid' }, patienceMs);
-    expect(await run(first, toMoment(1))).toMatchObject({ reason: 'Succeeded' });
-    expect((await read()).digest).toBe(moments[1]!.digest);
+    expect(await runRestore(cluster, cluster.name, good.source)).toMatchObject(succeeded);
     await cluster.untilCondition('Progressing', { reason: 'EngineInvalid' }, patienceMs);
     await cluster.edit({ engine: { flags: null } });
     await cluster.untilCondition('Progressing', { reason: 'UpToDate' }, patienceMs);
-    await cluster.calm(3);
-  });
+    await expectData(cluster, good);
+  }));
 
-  test('a second try finds an earlier moment on the volumes', async () => {
-    expect(await run(second, toMoment(0))).toMatchObject({ reason: 'Succeeded' });
-    expect((await read()).digest).toBe(moments[0]!.digest);
-  });
+test('a second try finds an earlier moment on the volumes', () =>
+  withBothEngines(kubectl, 'again', async (cluster) => {
+    const earlier = await writeBatch(cluster, 'earlier');
+    await takeBackMistake(cluster);
+    expect(await runRestore(cluster, `${cluster.name}-second`, earlier.source)).toMatchObject(succeeded);
+    await expectData(cluster, earlier);
+    expect(await keptAside(cluster)).toEqual([`RaftRestore/${cluster.name}`, `RaftRestore/${cluster.name}-second`]);
+  }));
 
-  test('a restore that is deleted and created again asks, and one that is deleted can be undone', async () => {
-    await kubectl.run(['delete', 'raftrestore', first, second]);
-    expect(await keptAside()).toEqual([`RaftRestore/${first}`, `RaftRestore/${second}`]);
-    expect(await run(first, toMoment(1))).toMatchObject({ reason: 'NeedsAcknowledgement' });
-    await kubectl.run(['delete', 'raftrestore', first]);
-    expect(await run(`undo-${name}`, { undoOf: second })).toMatchObject({ reason: 'Succeeded' });
-    expect((await read()).digest).toBe(moments[1]!.digest);
-  });
+test('a restore that is deleted and created again asks, and one that is deleted can be undone', () =>
+  withBothEngines(kubectl, 'deleted', async (cluster) => {
+    const { name } = cluster;
+    const { good, wrong } = await takeBackMistake(cluster);
+    await kubectl.run(['delete', 'raftrestore', name]);
+    expect(await runRestore(cluster, name, good.source)).toMatchObject({ reason: 'NeedsAcknowledgement' });
+    await kubectl.run(['delete', 'raftrestore', name]);
+    expect(await keptAside(cluster)).toEqual([`RaftRestore/${name}`]);
+    expect(await runRestore(cluster, `${name}-undo`, { undoOf: name })).toMatchObject(succeeded);
+    await expectData(cluster, wrong);
+  }));
 
-  test('an undo of data that were given up is rejected, and touches no member', async () => {
-    await cluster.calm(3);
-    await kubectl.run(['annotate', 'raftrestore', `undo-${name}`, 'raftsman.dev/confirmed=yes']);
-    const uids = async () => (await cluster.pods()).map(({ metadata }) => metadata.uid).sort();
+test('an undo of data that were given up is rejected, and touches no member', () =>
+  withBothEngines(kubectl, 'confirmed', async (cluster) => {
+    const { name } = cluster;
+    await takeBackMistake(cluster);
+    await kubectl.run(['annotate', 'raftrestore', name, 'raftsman.dev/confirmed=yes']);
+    const uids = async () => (await cluster.pods()).map(({ metadata }) => metadata.uid);
     const before = await uids();
-    expect(await run(`late-${name}`, { undoOf: `undo-${name}` })).toMatchObject({ reason: 'Rejected' });
+    expect(await runRestore(cluster, `${name}-undo`, { undoOf: name })).toMatchObject({ reason: 'Rejected' });
     expect(await uids()).toEqual(before);
-    await until(async () => (await keptAside())?.length === 2);
-  });
+    await until(async () => !(await keptAside(cluster))?.length);
+  }));
 
-  test('a write after `alarm disarm` in the middle stays: the members start with their untouched folders', async () => {
-    const { revision } = await read();
-    await onCluster(kubectl, name, (target) => writeData(target, 'd', 10));
-    const { lineage = 1 } = (await cluster.get()).status ?? {};
+test('a time in the future is rejected, and one of seconds ago is met', () =>
+  withBothEngines(kubectl, 'time', async (cluster) => {
+    const at = (time: number) => ({ moment: { clusterName: cluster.name, time: timestamp(new Date(time)) } });
+    await writeBatch(cluster, 'earlier');
+    const good = await writeBatch(cluster, 'good');
+    // A time is met within one poll, which a busy machine may delay.
+    const time = Date.now() + 15_000;
+    await until('that time to pass', () => Date.now() > time + 1_000);
+    await writeBatch(cluster, 'wrong');
+    const early = await runRestore(cluster, `${cluster.name}-future`, at(time + 3_600_000));
+    expect(early).toMatchObject({ reason: 'Rejected', message: expect.stringContaining('is in the future') });
+    expect(await runRestore(cluster, cluster.name, at(time))).toMatchObject(succeeded);
+    await expectData(cluster, good);
+  }));
+
+test('a restore that waits leaves a cluster alone that was deleted and created again', () =>
+  withBothEngines(kubectl, 'waiting', async (cluster, type) => {
+    const { name } = cluster;
+    await orderRestore(cluster, name, { snapshotName: name });
+    await kubectl.untilCondition('raftrestore', name, { type: 'Complete', status: 'False' }, patienceMs);
+    await kubectl.run(['delete', 'raftcluster', name, '--cascade=foreground']);
+    await kubectl.run(['delete', 'pvc', '--ignore-not-found', ...diskNames(name, 3)]);
+    await (await newCluster(kubectl, name, type)).close();
+    const written = await writeBatch(cluster, 'new');
+    await kubectl.apply(example('snapshot.yaml', { 'demo-first': name, 'clusterName: demo': `clusterName: ${name}` }));
+    expect(await outcomeOf(cluster, name)).toMatchObject({ reason: 'Rejected' });
+    await expectData(cluster, written);
+  }));
+
+test('a write after `alarm disarm` in the middle stays: the members start with their untouched folders', () =>
+  withBothEngines(kubectl, 'disarmed', async (cluster) => {
+    const { source } = await writeBatch(cluster, 'good');
+    await writeBatch(cluster, 'wrong');
     const release = await keepPods(cluster);
-    let written: string;
+    let digests: string[];
     try {
-      await orderRestore(cluster, `disarmed-${name}`, { moment: { clusterName: name, revision } });
-      await cluster.until('to take up the restored data', patienceMs, ({ status }) => status?.lineage === lineage + 1);
-      written = await onCluster(kubectl, name, async (target) => {
-        const client = patientClient({ endpoints: [target.url], ...(target.tls && { tls: target.tls }) });
-        const alarm = { memberID: BigInt(`0x${shutId}`).toString(), alarm: AlarmType.CORRUPT };
-        await client.call(methods.alarm, { action: AlarmRequest_AlarmAction.DEACTIVATE, ...alarm });
-        await client.put({ key: Buffer.from('after-disarm'), value: Buffer.from('x') }).finally(() => client.close());
-        return digest((await readData(target)).items);
-      });
+      await orderRestore(cluster, cluster.name, source);
+      await cluster.until('to take up the restored data', patienceMs, ({ status }) => status?.lineage === 2);
+      const client = patientClient({ endpoints: await cluster.urls(), ...cluster.connection() });
+      const alarm = { memberID: BigInt(`0x${shutId}`).toString(), alarm: AlarmType.CORRUPT };
+      await client.call(methods.alarm, { action: AlarmRequest_AlarmAction.DEACTIVATE, ...alarm });
+      await client.put({ key: Buffer.from('after-disarm'), value: Buffer.from('x') }).finally(() => client.close());
+      digests = await digestsOf(cluster);
     } finally {
       await release();
     }
-    const { reason, message } = await outcomeOf(cluster, `disarmed-${name}`);
+    const { reason, message } = await outcomeOf(cluster, cluster.name);
     expect([reason, message]).toEqual([
       'Failed',
       expect.stringMatching(/before the cluster was shut.*takes writes. Its data are as they were/),
     ]);
-    await cluster.calm(3);
-    expect((await read()).digest).toBe(written);
-  });
-});
+    await expectData(cluster, { digests });
+  }));

@@ -6,11 +6,9 @@ import { apiVersion } from '../../src/api/meta.ts';
 import { authMethods } from '../../src/etcd/methods.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../until.ts';
-import { writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
-import { LiveCluster } from './live-cluster.ts';
 import { example, newNamespace, removeNamespace } from './namespace.ts';
-import { digestsOf, orderRestore, outcomeOf, runRestore } from './restoring.ts';
+import { expectData, orderRestore, outcomeOf, runRestore, withBothEngines, writeBatch } from './restoring.ts';
 
 let kubectl: Kubectl;
 beforeAll(async () => {
@@ -18,33 +16,6 @@ beforeAll(async () => {
   await kubectl.apply(example('store-s3.yaml', { 'prefix: demo': `prefix: ${kubectl.namespace}` }));
 });
 afterAll(() => removeNamespace(kubectl));
-
-type Story = (cluster: LiveCluster, type: string) => Promise<void>;
-
-/** Runs the story with a new cluster of each engine at once. It is read with the operator's certificate, which is also a user. */
-async function withBothEngines(title: string, story: Story): Promise<void> {
-  const one = async (type: string) => {
-    const name = `${title}-${type.toLowerCase()}`;
-    const spec = `spec:\n  engine: {type: ${type}}\n`;
-    await kubectl.apply(example('cluster.yaml', { 'name: demo': `name: ${name}`, 'spec:\n': spec }));
-    const cluster = await LiveCluster.of(kubectl, name, 'operator');
-    try {
-      await cluster.calm(3);
-      await story(cluster, type);
-    } finally {
-      await cluster.close();
-      await kubectl.run(['delete', 'raftcluster', name, '--wait=false']);
-    }
-  };
-  const failures = (await Promise.allSettled(['Embedded', 'Etcd'].map(one))).filter((end) => end.status === 'rejected');
-  if (failures.length > 0) throw new AggregateError(failures.map(({ reason }) => reason));
-}
-
-async function write(cluster: LiveCluster, batch: string) {
-  const [url] = await cluster.urls();
-  const { revision } = await writeData({ url: url!, ...cluster.connection() }, batch, 30);
-  return { revision, digests: await digestsOf(cluster) };
-}
 
 /** Once these pods are deleted, they stay and do not run, like those of a node that is away. Resolves to the function that ends that. */
 async function awayOnceDeleted(pods: readonly string[]): Promise<() => Promise<unknown>> {
@@ -55,12 +26,12 @@ async function awayOnceDeleted(pods: readonly string[]): Promise<() => Promise<u
 }
 
 test('a client adds roles during a restore: all members have the same roles, and all later writes', () =>
-  withBothEngines('roles', async (cluster, type) => {
+  withBothEngines(kubectl, 'roles', async (cluster, type) => {
     await cluster.edit({ engine: { [type.toLowerCase()]: { users: { enabled: true } } } });
     await cluster.untilCondition('UsersReady', { reason: 'Enabled' }, patienceMs);
     await cluster.calm(3);
-    const { revision, digests } = await write(cluster, 'good');
-    await write(cluster, 'bad');
+    const { source, digests } = await writeBatch(cluster, 'good');
+    await writeBatch(cluster, 'bad');
     const connect = async () =>
       (await cluster.urls()).map((url) => patientClient({ endpoints: [url], ...cluster.connection() }));
 
@@ -77,16 +48,13 @@ test('a client adds roles during a restore: all members have the same roles, and
         { everyMs: 20, withinMs: 2 * patienceMs },
       );
     });
-    const outcome = await runRestore(cluster, cluster.name, {
-      moment: { clusterName: cluster.name, revision },
-    }).finally(() => {
+    const outcome = await runRestore(cluster, cluster.name, source).finally(() => {
       isRestoring = false;
     });
     await Promise.all(adding);
     for (const client of old) client.close();
     expect(outcome).toMatchObject({ reason: 'Succeeded' });
-    await cluster.calm(3);
-    expect(await digestsOf(cluster)).toEqual(digests);
+    await expectData(cluster, { digests });
 
     const clients = await connect();
     try {
@@ -107,29 +75,28 @@ test('a client adds roles during a restore: all members have the same roles, and
   }));
 
 test('a member whose pod is made only after a restore from an archive has ended joins the others', () =>
-  withBothEngines('late', async (cluster) => {
+  withBothEngines(kubectl, 'late', async (cluster) => {
     const { name } = cluster;
-    const { digests } = await write(cluster, 'good');
+    const { digests } = await writeBatch(cluster, 'good');
     await kubectl.apply(example('snapshot.yaml', { 'demo-first': name, 'clusterName: demo': `clusterName: ${name}` }));
     await kubectl.untilCondition('raftsnapshot', name, { type: 'Complete', status: 'True' }, patienceMs);
-    await write(cluster, 'bad');
+    await writeBatch(cluster, 'bad');
     const comeBack = await awayOnceDeleted([`${name}-2`]);
     const outcome = await runRestore(cluster, name, { snapshotName: name }).finally(comeBack);
-    await cluster.calm(3);
-    expect(await digestsOf(cluster)).toEqual(digests);
+    await expectData(cluster, { digests });
     expect(outcome).toMatchObject({ reason: 'Succeeded', message: expect.stringMatching(/^2 of the 3 members/) });
   }));
 
 test('the majority is lost during a restore: it fails, and a recovery brings back all that was there before it', () =>
-  withBothEngines('lost', async (cluster) => {
+  withBothEngines(kubectl, 'lost', async (cluster) => {
     const { name } = cluster;
-    const { revision } = await write(cluster, 'early');
-    const { digests } = await write(cluster, 'late');
+    const { source } = await writeBatch(cluster, 'early');
+    const { digests } = await writeBatch(cluster, 'late');
     const comeBack = await awayOnceDeleted([`${name}-1`, `${name}-2`]);
     const recovery = async () =>
       (await cluster.kube.get(raftRecovery, { namespace: kubectl.namespace, name })).status ?? {};
     try {
-      await orderRestore(cluster, name, { moment: { clusterName: name, revision } });
+      await orderRestore(cluster, name, source);
       await cluster.until('to take up the restored data', patienceMs, ({ status }) => status?.lineage === 2);
       await kubectl.apply(
         JSON.stringify({ apiVersion, kind: 'RaftRecovery', metadata: { name }, spec: { clusterName: name } }),
@@ -145,6 +112,5 @@ test('the majority is lost during a restore: it fails, and a recovery brings bac
       await comeBack();
     }
     await cluster.until('to be recovered', patienceMs, async () => (await recovery()).state === 'Complete');
-    await cluster.calm(3);
-    expect(await digestsOf(cluster)).toEqual(digests);
+    await expectData(cluster, { digests });
   }));

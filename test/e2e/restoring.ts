@@ -1,9 +1,54 @@
 /** Restores into a running cluster, as a user orders them, and ways to hold them up. */
+import { expect } from '@jest/globals';
 import { apiVersion } from '../../src/api/meta.ts';
 import { patienceMs, until } from '../until.ts';
-import { digest, readData } from './data.ts';
-import { condition } from './kubectl.ts';
-import type { LiveCluster } from './live-cluster.ts';
+import { digest, readData, writeData } from './data.ts';
+import { condition, type Kubectl } from './kubectl.ts';
+import { LiveCluster } from './live-cluster.ts';
+import { example } from './namespace.ts';
+
+/** It is read with the operator's certificate, which is a user once users are on. */
+export async function newCluster(kubectl: Kubectl, name: string, type: string, size = '1Gi'): Promise<LiveCluster> {
+  const spec = `spec:\n  engine: {type: ${type}}\n`;
+  await kubectl.apply(
+    example('cluster.yaml', { 'name: demo': `name: ${name}`, 'spec:\n': spec, 'size: 1Gi': `size: ${size}` }),
+  );
+  return LiveCluster.of(kubectl, name, 'operator');
+}
+
+type Story = (cluster: LiveCluster, type: string) => Promise<void>;
+
+/** Runs the story with a new cluster of each engine at once. */
+export async function withBothEngines(kubectl: Kubectl, title: string, story: Story, size?: string): Promise<void> {
+  const one = async (type: string) => {
+    const cluster = await newCluster(kubectl, `${title}-${type.toLowerCase()}`, type, size);
+    try {
+      await cluster.calm(3);
+      await story(cluster, type);
+    } finally {
+      await cluster.close();
+      await kubectl.run(['delete', 'raftcluster', cluster.name, '--wait=false']);
+    }
+  };
+  const ends = await Promise.allSettled(['Embedded', 'Etcd'].map(one));
+  for (const end of ends) if (end.status === 'rejected') throw end.reason;
+}
+
+/** Writes more keys. Resolves to the source for a restore to that moment, and to what each member holds at it. */
+export async function writeBatch(cluster: LiveCluster, batch: string) {
+  await cluster.calm(3);
+  const [url] = await cluster.urls();
+  const { revision } = await writeData({ url: url!, ...cluster.connection() }, batch, 30);
+  return { source: { moment: { clusterName: cluster.name, revision } }, digests: await digestsOf(cluster) };
+}
+
+export async function expectData(
+  cluster: LiveCluster,
+  { digests }: { readonly digests: readonly string[] },
+): Promise<void> {
+  await cluster.calm(3);
+  expect(await digestsOf(cluster)).toEqual(digests);
+}
 
 export function orderRestore({ kubectl, name }: LiveCluster, restore: string, source: object): Promise<unknown> {
   const spec = { source, target: { cluster: { name } } };

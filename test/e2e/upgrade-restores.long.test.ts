@@ -1,14 +1,13 @@
 /** Restores across a change of the operator's version: what the last release began is finished and undone, and it takes the clusters back. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { patienceMs } from '../until.ts';
-import { writeData } from './data.ts';
 import { install } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
-import { LiveCluster } from './live-cluster.ts';
-import { example, newNamespace, removeNamespace } from './namespace.ts';
+import type { LiveCluster } from './live-cluster.ts';
+import { newNamespace, removeNamespace } from './namespace.ts';
 import { localValues, release, withoutRaftsman } from './operator.ts';
 import { bringReleased, type Released, released } from './released.ts';
-import { digestsOf, keepPods, orderRestore, outcomeOf, runRestore } from './restoring.ts';
+import { expectData, keepPods, newCluster, orderRestore, outcomeOf, runRestore, writeBatch } from './restoring.ts';
 import { image } from './setup.ts';
 
 let kubectl: Kubectl;
@@ -28,34 +27,18 @@ afterAll(async () => {
   if (kubectl) await removeNamespace(kubectl);
 });
 
-/** Writes more keys. Resolves to that moment, and to what each member holds at it. */
-async function write(cluster: LiveCluster, batch: string) {
-  await cluster.calm(3);
-  const [url] = await cluster.urls();
-  const { revision } = await writeData({ url: url!, ...cluster.connection() }, batch, 30);
-  return { source: { moment: { clusterName: cluster.name, revision } }, digests: await digestsOf(cluster) };
-}
-
-async function expectData(cluster: LiveCluster, { digests }: { readonly digests: readonly string[] }): Promise<void> {
-  await cluster.calm(3);
-  expect(await digestsOf(cluster)).toEqual(digests);
-}
-
 /** The steps of one cluster. Between two of them the operator is changed. */
 async function* story(type: string) {
   const name = type.toLowerCase();
-  await kubectl.apply(
-    example('cluster.yaml', { 'name: demo': `name: ${name}`, 'spec:\n': `spec:\n  engine: {type: ${type}}\n` }),
-  );
-  const cluster = await LiveCluster.of(kubectl, name);
+  const cluster = await newCluster(kubectl, name, type);
   clusters.push(cluster);
   const succeeded = { reason: 'Succeeded' };
 
-  const first = await write(cluster, 'a');
-  const beforeEnded = await write(cluster, 'b');
+  const first = await writeBatch(cluster, 'a');
+  const beforeEnded = await writeBatch(cluster, 'b');
   expect(await runRestore(cluster, `${name}-ended`, first.source)).toMatchObject(succeeded);
-  const second = await write(cluster, 'c');
-  const beforeBegun = await write(cluster, 'd');
+  const second = await writeBatch(cluster, 'c');
+  const beforeBegun = await writeBatch(cluster, 'd');
   const letPodsGo = await keepPods(cluster);
   try {
     await orderRestore(cluster, `${name}-begun`, second.source);
@@ -83,7 +66,7 @@ async function* story(type: string) {
   ]);
   await kubectl.untilCondition('raftrestore', undo, { type: 'Complete', status: 'True' }, patienceMs);
   await expectData(cluster, beforeEnded);
-  const last = await write(cluster, 'e');
+  const last = await writeBatch(cluster, 'e');
   yield;
 
   // The operator does not replace members of etcd for the image of their init container.
@@ -95,7 +78,7 @@ async function* story(type: string) {
     (await cluster.pods()).every(({ spec }) => JSON.stringify(spec).includes(old.image)),
   );
   await expectData(cluster, last);
-  const { digests } = await write(cluster, 'f');
+  const { digests } = await writeBatch(cluster, 'f');
   expect(digests).toEqual(Array(3).fill(digests[0]));
 }
 
