@@ -17,6 +17,11 @@ describe('the operator in a simulated Kubernetes', () => {
     expect(await runSeeds(36, 5)).toEqual(reports.slice(35));
   });
 
+  test('keeps them with the seeds that have found rare faults', async () => {
+    const seeds = [1375, 2664, 2970, 3503, 4213];
+    for (const seed of seeds) expectNoFailures(await runSeeds(seed, 1));
+  });
+
   test('a deed that does not exist is refused with those that do', async () => {
     const { code, out } = await runMain('--only', 'moments');
     expect([code, out]).toEqual([2, expect.stringMatching(/^world: moments is none of moment, archive, /)]);

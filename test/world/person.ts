@@ -50,7 +50,7 @@ export function answerQuestions(scene: Scene): void {
 export function helpCluster(scene: Scene): void {
   const { api, story } = scene.world;
   const { spec, status } = scene.world.cluster() ?? {};
-  if (status?.alarms?.some(({ type }) => type === 'NoSpace')) {
+  if (!status?.quorumLoss && status?.alarms?.some(({ type }) => type === 'NoSpace')) {
     story.say('> the quota is raised, the volumes grow, and the cluster is compacted');
     const quotaBytes = 2 * (spec?.engine.quotaBytes ?? SMALL_QUOTA_BYTES);
     const flags = Object.fromEntries(Object.keys(spec?.engine.flags ?? {}).map((name) => [name, null]));

@@ -98,7 +98,7 @@ export function factsOf(observed: ClusterObserved): ClusterFacts {
 function isComplete(members: readonly MemberObserved[], replicas: number, leads: boolean): boolean {
   const wanted = members.slice(0, replicas);
   if (wanted.length === 0 || !wanted.every(({ ready }) => ready)) return false;
-  return wanted.length === members.length || (leads && wanted.length >= quorumOf(members.length));
+  return members.every(({ ready }) => ready) || (leads && wanted.length >= quorumOf(members.length));
 }
 
 function startOf({ cluster, children, store, replacement }: ClusterObserved, formed: boolean): Start {

@@ -139,8 +139,10 @@ export async function observe(
   const { namespace = '' } = cluster.metadata;
   const replacement = replacementOf(cluster, views);
   const storeName = (replacement?.lineage?.origin?.archive ?? cluster.spec.bootstrap?.restore)?.storeName;
-  const disks = views.disks.byIndex('cluster', key);
   const children = await childrenOf(deps, cluster, signal);
+  const cached = views.disks.byIndex('cluster', key);
+  const begins = children.statefulSet === undefined && !cluster.status?.formed;
+  const disks = begins ? await readAgain(deps, cached, signal) : cached;
   return {
     cluster,
     children,
@@ -162,6 +164,20 @@ export async function observe(
     replacers: replacersOf(views, cluster),
     clockAheadMs: deps.client.aheadMs,
   };
+}
+
+/** A cluster begins on the disks of an earlier one only if they are still there. Otherwise its empty disks would count as lost members. */
+async function readAgain(
+  { client }: Dependencies,
+  disks: readonly Live<PersistentVolumeClaim>[],
+  signal: AbortSignal,
+): Promise<Live<PersistentVolumeClaim>[]> {
+  const found = await Promise.all(
+    disks.map(({ metadata: { namespace, name } }) =>
+      client.find(persistentVolumeClaims, { namespace, name }, { signal }),
+    ),
+  );
+  return found.filter((disk) => disk !== undefined);
 }
 
 /**

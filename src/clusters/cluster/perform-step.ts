@@ -370,7 +370,10 @@ async function renew(
   if (list.some(({ id }) => id === memberId)) return { waitsFor: `${memberId} is still a member` };
   if (!successor?.isLearner || successor.id === memberId)
     return { waitsFor: `${member} has no new member that is a learner` };
-  if (present.some(({ status }) => status.memberId === successor.id))
+  // A learner may have started on the disk just before its deletion. That cannot be taken back, and ends only with the pod.
+  const { metadata } = deps.views.disks.get(keyBeside(cluster, disk)) ?? {};
+  const isGoing = metadata?.uid === uid && metadata.deletionTimestamp !== undefined;
+  if (!isGoing && present.some(({ status }) => status.memberId === successor.id))
     return { waitsFor: `${member} has started already` };
   try {
     const preconditions = { uid, resourceVersion };

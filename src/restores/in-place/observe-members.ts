@@ -1,6 +1,7 @@
 /** Collects what only a restore into an existing cluster needs to know: from the caches, and by asking the members beside the reconciles. */
 
 import type { RaftCluster } from '../../api/cluster.ts';
+import { findCondition } from '../../api/conditions.ts';
 import type { RaftRestore } from '../../api/restore.ts';
 import { templateAnnotations } from '../../clusters/cluster/template-revision.ts';
 import type { RevisionMemory } from '../../clusters/compaction/revision-history.ts';
@@ -80,7 +81,10 @@ export function inPlaceObserver(
       const holder = views.restores.byIndex('target', keyOf(target)).find((one) => holdsLock(target, one));
       const runs = templateAnnotations(statefulSet)[TEMPLATE];
       const { isSettled, changes } = deps.users.settled(target);
-      const areUsersReady = isSettled || clock.now() - Date.parse(restore.status?.replacement?.since ?? '') >= USERS_MS;
+      const { replacement, conditions } = restore.status ?? {};
+      // The users of a paused cluster are not looked at, and the time of a pause does not count.
+      const isUnderway = !target.spec.paused && findCondition(conditions, 'Complete')?.reason === replacement?.step;
+      const areUsersReady = isUnderway && (isSettled || clock.now() - Date.parse(replacement?.since ?? '') >= USERS_MS);
       return {
         replaced: replaced.said(keyOf(restore), questionsOf(restore, target, areUsersReady), target, pods),
         userChanges: changes,

@@ -89,7 +89,10 @@ export function beginners({ replaced, replacement: { lineage } }: Underway): rea
 /** After `etcdctl alarm disarm`. To take these data back would lose what clients were told is written. */
 export function hasTakenWrites(underway: Underway): boolean {
   const { revision = Number.POSITIVE_INFINITY } = underway.replacement.lineage ?? {};
-  return beginners(underway).some(({ status }) => status?.hasLeader && (!status.isShut || status.revision > revision));
+  // Clients may reach a member that the operator cannot ask.
+  return beginners(underway).some(({ status, isReady }) =>
+    status ? status.hasLeader && (!status.isShut || status.revision > revision) : isReady,
+  );
 }
 
 /** Sorted: members come in any order, and each other message would be written to the status. */

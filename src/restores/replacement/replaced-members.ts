@@ -6,7 +6,7 @@
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { Dependencies } from '../../controllers/dependencies.ts';
 import { lineageOn } from '../../controllers/labels.ts';
-import { obstacleOf } from '../../controllers/pods.ts';
+import { obstacleOf, podReady } from '../../controllers/pods.ts';
 import { type Endpoint, type Engine, knowsLeader, type MemberStatus } from '../../engines/engine.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Key, Live } from '../../kube/objects.ts';
@@ -35,6 +35,8 @@ export interface ReplacedMember {
   readonly obstacle?: string | undefined;
   /** It has failed at its start, and again at the next. */
   readonly hasCrashed?: boolean;
+  /** Kubernetes finds its pod ready, which it does not while clients are kept out. */
+  readonly isReady?: boolean;
   /** Absent while it does not answer. */
   readonly status?: Pick<MemberStatus, 'memberId' | 'revision'> & {
     /** It has applied that clients are kept out, and so all that they wrote before. */
@@ -180,6 +182,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
             lineage: lineageOn(pod.metadata),
             obstacle: obstacleOf(pod),
             hasCrashed: hasCrashed(pod),
+            isReady: podReady(pod),
             ...(answer?.value && answer.failures === 0 ? { status: answer.value } : {}),
             ...(hash || content
               ? {

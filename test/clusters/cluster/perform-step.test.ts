@@ -244,6 +244,12 @@ describe('a disk is deleted only', () => {
     expect(await perform(renew)).toEqual({ waitsFor: why });
     expect(done).toEqual([]);
   });
+  test('with the pod of a new one that has started on it, if its deletion has begun', async () => {
+    answer('c-1', { memberId: 'new', isLearner: true });
+    disks[1] = diskOf('c', 1, 't', true, { uid: 'u', deletionTimestamp: '2030-01-01T00:00:00Z' });
+    expect(await perform(renew)).toBe('done');
+    expect(done).toEqual(['delete data-c-1', 'delete c-1']);
+  });
   test('not on the answer of another cluster', async () => {
     expect(await perform({ ...renew, clusterId: 'beef' })).toEqual({ waitsFor: 'this is cluster cafe now' });
     expect(done).toEqual([]);

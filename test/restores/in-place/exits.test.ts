@@ -158,6 +158,9 @@ test('data that a client has written to before they were found equal are no succ
   });
 });
 
+test('data of a member that does not answer and whose pod is ready are not taken back: clients may write to it', () =>
+  expect(planAfter('Replacing', { seconds: 600, members: [{ isReady: true }] }).next).toBe('Opening'));
+
 test('the time of a pause does not count', () => {
   expect(planAfter('Replacing', { seconds: 900, spec: { paused: true } })).toMatchObject({
     next: 'Replacing',

@@ -124,5 +124,6 @@ function lostBy(has: History, had: History): History[] {
 
 /** The recovery says that all writes before this time stay. */
 function safeUntil({ status }: RaftRecovery): number {
+  if (status?.mayLose === 'unknown') return 0;
   return Math.max(0, ...(status?.survivors ?? []).map(({ hasAllUntil }) => Date.parse(hasAllUntil ?? '') || 0));
 }
