@@ -117,7 +117,8 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
       return { requeueAfterMs: 4 * HURRY_MS };
     }
     const shown = findCondition(cluster.status?.conditions, 'UsersReady');
-    if (state.set(cluster, { report, isSettled: turn !== 'arriving' })) {
+    // In a paused cluster the users are only read.
+    if (state.set(cluster, { report, isSettled: turn !== 'arriving' && !cluster.spec.paused })) {
       const told = before ?? shown;
       if (report?.status === 'False' && report.reason !== told?.reason)
         deps.events.record(cluster, warning(report.reason, 'WatchUsers', report.message));

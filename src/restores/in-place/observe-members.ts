@@ -82,7 +82,7 @@ export function inPlaceObserver(
       const runs = templateAnnotations(statefulSet)[TEMPLATE];
       const { isSettled, changes } = deps.users.settled(target);
       const { replacement, conditions } = restore.status ?? {};
-      // The users of a paused cluster are not looked at, and the time of a pause does not count.
+      // The users of a paused cluster are not changed, and the time of a pause does not count.
       const isUnderway = !target.spec.paused && findCondition(conditions, 'Complete')?.reason === replacement?.step;
       const areUsersReady = isUnderway && (isSettled || clock.now() - Date.parse(replacement?.since ?? '') >= USERS_MS);
       return {
