@@ -82,7 +82,17 @@ test('a member whose pod is made only after a restore from an archive has ended 
     await kubectl.untilCondition('raftsnapshot', name, { type: 'Complete', status: 'True' }, patienceMs);
     await writeBatch(cluster, 'bad');
     const comeBack = await awayOnceDeleted([`${name}-2`]);
-    const outcome = await runRestore(cluster, name, { snapshotName: name }).finally(comeBack);
+    let outcome: unknown;
+    try {
+      outcome = await runRestore(cluster, name, { snapshotName: name });
+      await cluster.until(
+        'to be free of the restore',
+        patienceMs,
+        ({ status }) => status?.operation?.type !== 'Restore',
+      );
+    } finally {
+      await comeBack();
+    }
     await expectData(cluster, { digests });
     expect(outcome).toMatchObject({ reason: 'Succeeded', message: expect.stringMatching(/^2 of the 3 members/) });
   }));

@@ -4,7 +4,7 @@
  */
 
 import type { RaftCluster } from '../../api/cluster.ts';
-import { timestamp } from '../../api/conditions.ts';
+import { findCondition, timestamp } from '../../api/conditions.ts';
 import type { RaftRestore } from '../../api/restore.ts';
 import { targetName } from '../../api/restore.ts';
 import { isOfRecovery } from '../../controllers/kept-aside.ts';
@@ -17,6 +17,8 @@ import type { Obstacle, WithCluster } from './in-place-types.ts';
 
 /** A tool that applies a cluster and its restore together may create them in any order. */
 const TOGETHER_MS = 60_000;
+/** Within this time no user deletes a cluster and creates it again. */
+const AT_ONCE_MS = 2_000;
 /** The clock of the restore's author may be ahead by this much. */
 const AHEAD_MS = 5_000;
 
@@ -90,8 +92,7 @@ function doubtOf(observed: WithCluster): string | undefined {
   const namesake = pastRestores.findLast((past) => past.name === metadata.name && past.source === source);
   if (namesake)
     return `a RaftRestore with this name and source has replaced the data of ${cluster} already, at ${namesake.time}. This one would take the cluster back again, and all writes since then would go`;
-  if (Date.parse(target.metadata.creationTimestamp) > Date.parse(metadata.creationTimestamp) + TOGETHER_MS)
-    return `${cluster} was created after this restore, which would replace all its data`;
+  if (isLaterCluster(observed)) return `${cluster} was created after this restore, which would replace all its data`;
   const last = pastRestores.at(-1);
   const { undoOf } = spec.source;
   const undone = pastRestores.findLast(({ name }) => name === undoOf);
@@ -103,6 +104,15 @@ function doubtOf(observed: WithCluster): string | undefined {
   if (isSame || undoesLast) return undefined;
   const by = last?.lineage === lineage ? `RaftRestore "${last.name}"` : 'another restore or a recovery';
   return `${by} has replaced the data of ${cluster} while this restore waited. This one would replace them again`;
+}
+
+/** Whether the cluster is so much newer than the restore that an earlier one of its name may have been meant. */
+function isLaterCluster({ restore, target, clockAheadMs = 0 }: WithCluster): boolean {
+  const createdAt = Date.parse(target.metadata.creationTimestamp);
+  // This is when an operator first looked at the restore. If that was before this cluster, it has found none.
+  const { lastTransitionTime = '' } = findCondition(restore.status?.conditions, 'Complete') ?? {};
+  const foundNone = Date.parse(lastTransitionTime) - clockAheadMs < createdAt;
+  return createdAt - Date.parse(restore.metadata.creationTimestamp) > (foundNone ? TOGETHER_MS : AT_ONCE_MS);
 }
 
 /** When the restore was created, by the operator's clock. The API server tells its time in whole seconds, so a small difference is none. */
