@@ -10,6 +10,7 @@ import { lockedAgainst } from '../../controllers/lock.ts';
 import { diskOf, memberNames } from '../../controllers/names.ts';
 import { storeFor } from '../../controllers/store-readiness.ts';
 import { inUnits } from '../../controllers/units.ts';
+import { wantsUsers } from '../../controllers/users-state.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { Live } from '../../kube/objects.ts';
 import { quantity } from '../../kube/quantity.ts';
@@ -109,8 +110,11 @@ function quotaObstacle({ target }: WithCluster, { origin, sizeBytes }: Goal): Ob
 function roomObstacle(observed: WithCluster, { origin, sizeBytes }: Goal): Obstacle | undefined {
   const { target, disks } = observed;
   const { name } = target.metadata;
-  const needed = profileOf(target.spec.engine.type).roomToRenew(sizeBytes, origin.archive !== undefined);
-  const [least] = memberNames(name, target.status?.size ?? target.spec.replicas)
+  const size = target.status?.size ?? target.spec.replicas;
+  // Members that have begun with different users make their data once more (comparing-members.ts).
+  const copies = origin.aside !== undefined && size > 1 && wantsUsers(target) ? 2 : 1;
+  const needed = copies * profileOf(target.spec.engine.type).roomToRenew(sizeBytes, origin.archive !== undefined);
+  const [least] = memberNames(name, size)
     .flatMap((member) => {
       const disk = disks.find(({ metadata }) => metadata.name === diskOf(member));
       const free = freeBytesOf(observed, member, quantity(String(disk?.status?.capacity?.storage ?? '')));

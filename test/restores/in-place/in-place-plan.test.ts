@@ -103,6 +103,16 @@ describe('before the data of a cluster are replaced', () => {
       /are free on the volume of c-0: set spec.storage.size/,
     ],
     [
+      'with users, they must have room to make the data twice',
+      {
+        ...target({ engine: { type: 'Etcd', etcd: { users: { enabled: true } } } }, serving),
+        restore: restoreInto(moment, verified),
+        disks: disksOf('200Mi'),
+      },
+      'VolumesTooSmall',
+      /need 278/,
+    ],
+    [
       'a member that says that its volume is full is believed',
       { restore: restoreInto(moment, verified), disks: disksOf('1Ti'), volumes: reporting({ freeBytes: 1_000 }) },
       'VolumesTooSmall',
@@ -304,6 +314,16 @@ describe('a restore that has not begun', () => {
     const answering = (acknowledge?: string) =>
       actionsOf(look({ restore: { ...restore, spec: { ...restore.spec, acknowledge } }, ...more }))[0]?.kind;
     expect([answering('replace-000000'), answering(status.acknowledge)]).toEqual(['status', 'lock']);
+  });
+
+  test.each([
+    ['does not ask if an operator has seen it wait for a cluster that came half a minute later', '00:00:01', 'lock'],
+    ['asks if no operator looked in that time, since an earlier cluster may have been there', '00:05:00', 'status'],
+  ])('%s', (_, time, kind) => {
+    const waited = { ...condition('Complete', 'False', 'Restoring'), lastTransitionTime: `2026-11-22T${time}Z` };
+    const restore = restoreInto(moment, { ...verified, conditions: [condition('Verified', 'True', 'Found'), waited] });
+    const later = clusterOf('c', {}, serving, { creationTimestamp: '2026-11-22T00:00:30Z' });
+    expect(actionsOf(look({ restore, target: later }))[0]).toMatchObject({ kind });
   });
 
   test('does not ask because the clock of the operator is ahead', () => {
