@@ -105,9 +105,11 @@ export const faults = {
     });
   }),
   /** `etcdctl alarm disarm` */
-  disarm({ world: { members } }) {
+  disarm({ world: { members }, acknowledged }) {
+    acknowledged.isDisarming = true;
     for (const leader of members.leaders())
       members.commit(leader, (state) => ({ ...state, isShut: false, withoutSpace: [], withoutRoom: [] }));
+    acknowledged.isDisarming = false;
   },
   limitPods(scene, chance) {
     const { sets } = scene.world;

@@ -1,6 +1,7 @@
 /** What clients were told, and whether the members that let clients in still have it. */
 import { raftRecovery } from '../../../src/api/kinds.ts';
 import type { RaftRecovery } from '../../../src/api/recovery.ts';
+import { wantsUsers } from '../../../src/controllers/users-state.ts';
 import { type History, noWrites, writesAfter } from '../members/history.ts';
 import type { MemberData } from '../members/member-data.ts';
 import { hasEnded } from '../records.ts';
@@ -16,6 +17,8 @@ export class Acknowledged {
   revision = 1;
   /** Of the members that last let clients in. */
   clusterId: string | undefined;
+  /** A user ends the alarm by hand right now. The operator cannot turn users on before that. */
+  isDisarming = false;
   #wereUsersOn = false;
   readonly #atRevision = new Map<number, { readonly history: History; readonly since: number }>();
   /** The last recovery that has begun, until clients find other members. */
@@ -64,7 +67,9 @@ export class Acknowledged {
     if (other || differs) return;
     if (revision < this.revision) story.fail('revision-fell', '', `from ${this.revision} to ${revision}`);
     if (history.hash !== this.history.hash || data.clusterId !== this.clusterId) this.#explain(data);
-    if (this.#wereUsersOn && !users.areOn) story.fail('users-off');
+    const cluster = this.#world.cluster();
+    if (this.#wereUsersOn && !users.areOn && cluster && wantsUsers(cluster) && !this.isDisarming)
+      story.fail('users-off');
     [this.history, this.revision, this.clusterId, this.#wereUsersOn] = [history, revision, data.clusterId, users.areOn];
     if (!this.#atRevision.has(revision)) this.#atRevision.set(revision, { history, since: this.#world.time.now() });
   }
