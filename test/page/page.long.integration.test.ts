@@ -54,7 +54,7 @@ clock.after = (milliseconds, wake) => {
 };
 
 async function startOperator(prometheus?: string, leader?: LeaderOptions): Promise<void> {
-  const client = createClient(server.connection);
+  const client = createClient(server.connection, { clock });
   const stop = new AbortController();
   const operator = await createOperator({
     client,
@@ -267,7 +267,12 @@ test('two tabs follow a restore by themselves, and markup in its message stays t
     await page.getByRole('heading', { name: 'Restore rehearsal of orders' }).waitFor();
   await create(kinds.snapshot, 'later', { clusterName: 'orders', storeName: 'nearby' });
   const source = { moment: { clusterName: 'orders', before: { deletionOf: markup } } };
-  await once(kinds.restore, 'rehearsal', ({ status }) => status?.completionTime);
+  // The operator's clock is ahead, and it knows the API server's only to the second. It asks about a restore that may have waited for another.
+  await once(
+    kinds.restore,
+    'rehearsal',
+    ({ status }) => clock.now() - Date.parse(status?.completionTime ?? '') > 3_000,
+  );
   await create(kinds.restore, 'typo', { source, target: { cluster: { name: 'orders' } } });
   await shows('both restores', async () =>
     expect((await list.rows('Restores and recoveries that have ended')).map((row) => row.slice(0, 2)).sort()).toEqual([
