@@ -89,7 +89,7 @@ export function inPlaceObserver(
         replaced: replaced.said(keyOf(restore), questionsOf(restore, target, areUsersReady), target, pods),
         userChanges: changes,
         // Only the search for a moment reads them, and there can be thousands.
-        revisions: restore.status?.replacement ? [] : revisions.ofAllLineages(target),
+        revisions: replacement ? [] : revisions.ofAllLineages(target),
         undone: undoOf === undefined ? undefined : views.restores.get(keyBeside(restore, undoOf)),
         replacedLineage: holder?.status?.completionTime ? undefined : holder?.status?.replacement?.before?.lineage,
         clockAheadMs: deps.client.aheadMs,
