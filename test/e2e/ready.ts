@@ -5,7 +5,12 @@ import { nothingWasRefused, withOperator } from './operator.ts';
 import { findNode } from './setup.ts';
 
 /** They begin with a Kubernetes without Raftsman. */
-const installByThemselves = ['readme.test.ts', 'upgrade.test.ts', 'company.long.test.ts'];
+const installByThemselves = [
+  'readme.test.ts',
+  'upgrade.test.ts',
+  'upgrade-restores.long.test.ts',
+  'company.long.test.ts',
+];
 
 await findNode();
 if (!installByThemselves.includes(basename(expect.getState().testPath!))) beforeAll(withOperator);
