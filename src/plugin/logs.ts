@@ -3,9 +3,10 @@ import { pause, systemClock } from '../kube/clock.ts';
 import { TransportError } from '../kube/errors.ts';
 import { byTime, type ContainerLog, concerned, type LogLine, lastLines, linesOf } from './log-sources.ts';
 import { durationIn } from './moment-words.ts';
-import { type PluginCommand, UsageError, wholeNumber } from './plugin-flags.ts';
+import { type PluginCommand, wholeNumber } from './plugin-flags.ts';
 import { plain } from './screen.ts';
 import type { Session } from './session.ts';
+import { UsageError } from './usage.ts';
 
 const LOOK_MS = 2_000;
 

@@ -2,7 +2,15 @@
  * Reads a moment as people say it. It takes few forms and never guesses: a wrong guess would drop writes. Times without a zone are those of
  * this machine. Pure.
  */
-import { MOMENTS, UsageError } from './plugin-flags.ts';
+import { UsageError } from './usage.ts';
+
+export const MOMENTS = `  10 minutes ago, 1h30m ago
+  14:03, yesterday 18:00, 2026-12-22 14:03 UTC
+  before deletion of /some/key
+  revision 812344, before revision 812345
+  snapshot NAME
+  newest backup, newest backup before 14:00
+  undo`;
 
 export type Moment =
   | { readonly revision: number }

@@ -2,13 +2,9 @@
 import { parseArgs } from 'node:util';
 import { flagFault } from '../flag-fault.ts';
 import { nearest } from '../nearest.ts';
-
-interface Flag {
-  readonly short?: string;
-  /** What its value is called. Absent: it takes none. */
-  readonly value?: string;
-  readonly help: string;
-}
+import { connectionFlags } from './connection-flags.ts';
+import { MOMENTS } from './moment-words.ts';
+import { type Flag, UsageError } from './usage.ts';
 
 export const flags = {
   'all-namespaces': { short: 'A', help: 'list the clusters of all namespaces' },
@@ -35,9 +31,7 @@ export const flags = {
   operator: { value: 'NAMESPACE/NAME', help: 'the operator (default: the one that manages the clusters here)' },
   'no-browser': { help: 'only print the address' },
   file: { value: 'FILE', help: "the file to write (default: the cluster's name and the time)" },
-  namespace: { short: 'n', value: 'NAME', help: 'the namespace (default: that of the context)' },
-  context: { value: 'NAME', help: 'the context of the kubeconfig' },
-  kubeconfig: { value: 'FILE', help: 'the kubeconfig' },
+  ...connectionFlags,
   output: { short: 'o', value: 'json', help: 'print JSON' },
   help: { short: 'h', help: 'print this help' },
 } as const satisfies Record<string, Flag>;
@@ -56,15 +50,7 @@ interface Verb {
 }
 
 const ofRuns = ['name', 'no-wait', 'dry-run'] as const;
-const ofAll = ['namespace', 'context', 'kubeconfig', 'output', 'help'] as const;
-
-export const MOMENTS = `  10 minutes ago, 1h30m ago
-  14:03, yesterday 18:00, 2026-12-22 14:03 UTC
-  before deletion of /some/key
-  revision 812344, before revision 812345
-  snapshot NAME
-  newest backup, newest backup before 14:00
-  undo`;
+const ofAll = [...(Object.keys(connectionFlags) as (keyof typeof connectionFlags)[]), 'output', 'help'] as const;
 
 export const verbs = {
   status: {
@@ -122,9 +108,6 @@ export interface PluginCommand {
   readonly rest: readonly string[];
   readonly flags: Flags;
 }
-
-/** The message is all that the user sees. Exit status 2. */
-export class UsageError extends Error {}
 
 const options = Object.fromEntries(
   Object.entries<Flag>(flags).map(([name, { short, value }]) => [

@@ -2,9 +2,10 @@
 import { endWithReader } from '../cli/terminal.ts';
 import { ApiError, ConfigurationError, TransportError } from '../kube/errors.ts';
 import { version } from '../version.ts';
-import { helpOf, type PluginCommand, parsePluginCommand, UsageError, type VerbName } from './plugin-flags.ts';
+import { helpOf, type PluginCommand, parsePluginCommand, type VerbName } from './plugin-flags.ts';
 import { explained, Screen } from './screen.ts';
 import { Failure, Session } from './session.ts';
+import { UsageError } from './usage.ts';
 
 /** Resolves to the exit status, or to nothing for 0. */
 type Running = (session: Session, command: PluginCommand) => Promise<number | undefined> | Promise<void>;

@@ -14,9 +14,10 @@ import { outcomeOf, runRow } from '../overview/rows.ts';
 import type { RunRow } from '../overview/shown.ts';
 import { fromNow } from '../overview/time-words.ts';
 import { type Moment, momentIn } from './moment-words.ts';
-import { type PluginCommand, UsageError } from './plugin-flags.ts';
+import type { PluginCommand } from './plugin-flags.ts';
 import { follow, manifestOf, printManifest, questionOf, report, storeFor } from './runs.ts';
 import { Failure, type Session } from './session.ts';
+import { UsageError } from './usage.ts';
 
 /** Where the data come from. */
 interface Source {

@@ -9,9 +9,10 @@ import type { KubeObject, Live, ResourceType } from '../kube/objects.ts';
 import { kubectlCommand, namedAs } from '../overview/cluster-state.ts';
 import { outcomeOf, type Run, runRow } from '../overview/rows.ts';
 import { durationIn } from './moment-words.ts';
-import { type PluginCommand, UsageError } from './plugin-flags.ts';
+import type { PluginCommand } from './plugin-flags.ts';
 import { wrapped } from './screen.ts';
 import { Failure, type Session } from './session.ts';
+import { UsageError } from './usage.ts';
 
 const LOOK_MS = 250;
 /** An operator writes a first status within seconds. */

@@ -13,8 +13,9 @@ import { isNotFound } from '../kube/errors.ts';
 import { pods, services } from '../kube/kinds.ts';
 import type { Named } from '../overview/shown.ts';
 import { type Refusal, TOKEN_HEADER } from '../page/answers.ts';
-import { type PluginCommand, UsageError, wholeNumber } from './plugin-flags.ts';
+import { type PluginCommand, wholeNumber } from './plugin-flags.ts';
 import { Failure, isForbidden, operatorOf, patiently, type Session } from './session.ts';
+import { UsageError } from './usage.ts';
 
 /** The shortest time that Kubernetes gives a token. It is renewed after half of that. */
 const TOKEN_SECONDS = 600;

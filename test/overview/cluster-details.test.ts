@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../src/api/cluster.ts';
 import { clusterDetails, clusterLine } from '../../src/overview/cluster-details.ts';
 import { fromNow } from '../../src/overview/time-words.ts';
-import { clusterLines } from '../../src/plugin/status.ts';
+import { clusterLines } from '../../src/plugin/cluster-lines.ts';
 import { clusterOf, condition, formedStatus, now, snapshotOf } from '../controllers/objects.ts';
 
 const ready = condition('Ready', 'True', 'MembersReady');

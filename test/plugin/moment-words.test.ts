@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { durationIn, type Moment, momentIn } from '../../src/plugin/moment-words.ts';
-import { MOMENTS, UsageError } from '../../src/plugin/plugin-flags.ts';
+import { durationIn, MOMENTS, type Moment, momentIn } from '../../src/plugin/moment-words.ts';
+import { UsageError } from '../../src/plugin/usage.ts';
 
 const now = Date.parse('2026-12-22T15:00:00Z');
 const read = (text: string) => momentIn(text.split(' '), now);

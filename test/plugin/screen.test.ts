@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { clusterDetails } from '../../src/overview/cluster-details.ts';
+import { clusterLines } from '../../src/plugin/cluster-lines.ts';
 import { tabled, wrapped } from '../../src/plugin/screen.ts';
-import { clusterLines } from '../../src/plugin/status.ts';
 import { withoutPasswords } from '../../src/plugin/support-bundle.ts';
 import { clusterOf, condition, formedStatus, now, snapshotOf } from '../controllers/objects.ts';
 

@@ -1,0 +1,11 @@
+/** What a flag is, and the error for a command line that cannot be read. */
+
+export interface Flag {
+  readonly short?: string;
+  /** What its value is called. Absent: it takes none. */
+  readonly value?: string;
+  readonly help: string;
+}
+
+/** The message is all that the user sees. Exit status 2. */
+export class UsageError extends Error {}
