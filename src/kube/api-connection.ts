@@ -12,7 +12,7 @@ const REREAD_MS = 60_000;
  * else (contexts, exec plugins, OIDC, client certificates, proxies). It is imported only for that: it costs 30 to 80 MB of resident memory,
  * which an operator in a pod would hold for nothing.
  */
-export async function connect(options: ConnectOptions = {}): Promise<Connection> {
+export async function connect(options: ConnectOptions = {}): Promise<Connection & { readonly context?: string }> {
   const env = options.env ?? process.env;
   const inPod = env['KUBERNETES_SERVICE_HOST'] !== undefined && env['KUBECONFIG'] === undefined;
   if (inPod && options.kubeconfig === undefined && options.context === undefined) return inCluster(options);

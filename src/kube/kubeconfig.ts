@@ -11,7 +11,7 @@ import { ConfigurationError } from './errors.ts';
 const REREAD_MS = 10_000;
 
 /** A connection like that of kubectl. client-node does configuration, exec plugins, OIDC, token files and TLS. */
-export function fromKubeconfig(options: ConnectOptions = {}): Connection {
+export function fromKubeconfig(options: ConnectOptions = {}): Connection & { readonly context: string } {
   let config = load(options);
   const cluster = config.getCurrentCluster();
   if (cluster === null) {
@@ -31,6 +31,7 @@ export function fromKubeconfig(options: ConnectOptions = {}): Connection {
   let cached: { readonly until: number; readonly credentials: Credentials } | undefined;
   return {
     server,
+    context: config.getCurrentContext(),
     namespace: config.getContextObject(config.getCurrentContext())?.namespace ?? 'default',
     async credentials() {
       if (cached !== undefined && performance.now() < cached.until) return cached.credentials;

@@ -36,6 +36,8 @@ export class Session {
   /** For what is no object: logs, and the proxy to a Service. */
   readonly transport: Transport;
   readonly server: URL;
+  /** The name of the kubeconfig's context, or words for the pod's own account where there is none. */
+  readonly context: string;
   readonly namespace: string;
   readonly flags: Flags;
   readonly screen: Screen;
@@ -56,6 +58,7 @@ export class Session {
     this.client = createClient(connection);
     this.transport = createTransport(connection, systemClock);
     this.server = connection.server;
+    this.context = connection.context ?? "this pod's service account";
     this.namespace = flags.namespace || connection.namespace;
     this.flags = flags;
     this.screen = screen;
