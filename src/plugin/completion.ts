@@ -3,6 +3,7 @@ import { engineTypes } from '../api/engine.ts';
 import { raftSnapshot, raftSnapshotStore } from '../api/kinds.ts';
 import { namespaces } from '../kube/kinds.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import { dataFormats } from './data-formats.ts';
 import { type FlagName, flags, flagsOf, isVerb, parseLoosely, verbs } from './plugin-flags.ts';
 import type { Screen } from './screen.ts';
 import { Session } from './session.ts';
@@ -50,7 +51,7 @@ async function offersAfter(
     case 'engine':
       return engineTypes;
     case 'output':
-      return ['json'];
+      return dataFormats;
     case 'file':
     case 'kubeconfig':
       return undefined;

@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { flagFault } from '../flag-fault.ts';
 import { nearest } from '../nearest.ts';
 import { connectionFlags } from './connection-flags.ts';
+import { type DataFormat, dataFormats } from './data-formats.ts';
 import { MOMENTS } from './moment-words.ts';
 import { type Flag, UsageError } from './usage.ts';
 
@@ -32,12 +33,17 @@ export const flags = {
   'no-browser': { help: 'only print the address' },
   file: { value: 'FILE', help: "the file to write (default: the cluster's name and the time)" },
   ...connectionFlags,
-  output: { short: 'o', value: 'json', help: 'print JSON' },
+  output: { short: 'o', value: 'FORMAT', help: 'print json or yaml' },
   help: { short: 'h', help: 'print this help' },
 } as const satisfies Record<string, Flag>;
 
 export type FlagName = keyof typeof flags;
-export type Flags = { readonly [Name in FlagName]?: (typeof flags)[Name] extends { value: string } ? string : boolean };
+export type Flags = {
+  readonly [Name in Exclude<FlagName, 'output'>]?: (typeof flags)[Name] extends { value: string } ? string : boolean;
+} & {
+  /** Absent: text for people. */
+  readonly output?: DataFormat;
+};
 
 interface Verb {
   /** What follows the verb. */
@@ -79,7 +85,12 @@ export const verbs = {
     help: 'go on after most members are lost',
     flags: ['acknowledge', ...ofRuns],
   },
-  compact: { takes: 'CLUSTER', words: [1, 1], help: 'delete old history, and free space', flags: ['keep', ...ofRuns] },
+  compact: {
+    takes: 'CLUSTER',
+    words: [1, 1],
+    help: 'delete old history, and free space',
+    flags: ['keep', 'yes', ...ofRuns],
+  },
   'move-leader': { takes: 'CLUSTER [MEMBER]', words: [1, 2], help: 'let another member lead', flags: ['dry-run'] },
   logs: {
     takes: 'CLUSTER',
@@ -142,8 +153,7 @@ export function parsePluginCommand(argv: readonly string[], others: readonly str
   if (!command.flags.help && (!isWhole || (command.rest.length > 0 && verb !== 'connect')))
     throw new UsageError(`${verb} takes ${takes || 'only flags'}`);
   const { output = 'json' } = command.flags;
-  if (output !== 'json' && !(output === 'yaml' && command.flags['dry-run']))
-    throw new UsageError(`--output is "${output}": only json is known`);
+  if (!dataFormats.includes(output)) throw new UsageError(`--output is "${output}": use json or yaml`);
   return command;
 }
 

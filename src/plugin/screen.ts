@@ -1,6 +1,7 @@
 /** What the plugin prints and asks. Results go to standard output. Progress and questions go to standard error, so that a pipe has only results. */
 import { createInterface } from 'node:readline/promises';
 import { styleText } from 'node:util';
+import { type DataFormat, formatData, formatItem } from './data-formats.ts';
 
 export type Tone = 'red' | 'yellow' | 'green' | 'cyan' | 'bold' | 'dim';
 
@@ -63,10 +64,19 @@ export class Screen {
     process.stdout.write(lines.map((line) => `${line}\n`).join(''));
   }
 
+  /** The result of a command, for a program. */
+  data(value: unknown, format: DataFormat): void {
+    this.print([formatData(value, format)]);
+  }
+
+  /** One of several results that follow each other. */
+  item(value: unknown, format: DataFormat): void {
+    this.print([formatItem(value, format)]);
+  }
+
   json(value: unknown, indent = 2): void {
-    // JSON escapes only the first 32 control characters.
-    const escaped = (one: string) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`;
-    this.print([JSON.stringify(value, null, indent).replace(/[\u007f-\u009f]/g, escaped)]);
+    if (indent === 0) this.item(value, 'json');
+    else this.data(value, 'json');
   }
 
   /** In place of all that a terminal shows. */

@@ -23,7 +23,7 @@ test.each([
   ['restore demo', 'restore takes CLUSTER MOMENT'],
   ['snapshot demo --stor s', 'unknown flag --stor: did you mean --store?'],
   ['recover demo --yes', 'unknown flag --yes'],
-  ['status -o wide', 'only json is known'],
+  ['status -o xml', 'use json or yaml'],
 ])('%s is refused', (line, words) => {
   expect(() => parse(line)).toThrow(words);
 });
