@@ -1,5 +1,6 @@
 /** What the answers of the servers of Vault, Nomad or Consul say about their cluster. Pure. */
 import { isIP } from 'node:net';
+import { markOpenBao } from '../../api/external.ts';
 import type { EngineError } from '../../engines/engine.ts';
 import type { Autopilot, PilotedServer, ServerState } from '../../engines/products/product.ts';
 import { type Answered, oneOf, serves } from '../../engines/products/servers.ts';
@@ -53,9 +54,14 @@ export function seenOfServers({ answers, autopilot, refusal, lack }: ServersSaid
       leader: members.find(({ role }) => role === 'Leader')?.name,
       term: piloted?.term,
       index: first.index ?? piloted?.index,
-      version: [...new Set(versions.filter((one) => one !== undefined))].sort().join(', ').slice(0, 64),
+      version: formatVersions(versions, first),
     },
   };
+}
+
+function formatVersions(versions: readonly (string | undefined)[], { isOpenBao }: ServerState): string {
+  const all = [...new Set(versions.filter((one) => one !== undefined))].sort();
+  return (isOpenBao ? all.map(markOpenBao) : all).join(', ').slice(0, 64);
 }
 
 const healthOf = ({ isHealthy, tolerance }: Autopilot) =>

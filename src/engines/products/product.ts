@@ -45,6 +45,7 @@ export interface ServerState {
   /** The same of all servers with a vote. */
   readonly peers?: readonly string[];
   readonly version?: string | undefined;
+  readonly isOpenBao?: boolean;
   readonly clusterId?: string | undefined;
   /** The last entry that it has applied. */
   readonly index?: number | undefined;

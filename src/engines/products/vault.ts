@@ -39,7 +39,9 @@ export const vault: Dialect = {
     if (health['replication_dr_mode'] === 'secondary') return { role: 'NoLeader', unfit: secondary };
     const reply = await call('GET', 'sys/leader');
     if (reply.status !== 200) throw unexpected(reply);
-    const known = { version, clusterId: textIn(seal['cluster_id']) };
+    // Vault says since 1.16 whether it is Enterprise. OpenBao began with 2.0, and never says so.
+    const isOpenBao = Number.parseInt(version ?? '', 10) >= 2 && 'sealed' in health && !('enterprise' in health);
+    const known = { version, isOpenBao, clusterId: textIn(seal['cluster_id']) };
     return { ...known, ...leaderIn(objectIn(reply.json)) };
   },
 
