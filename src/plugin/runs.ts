@@ -1,14 +1,17 @@
 /** Creates objects that run once, and waits for their end: all that `snapshot` and `compact` do, and what `restore` and `recover` build on. */
-import { stringify } from 'yaml';
+import { findCondition } from '../api/conditions.ts';
 import { raftCompaction, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../api/kinds.ts';
 import { apiVersion } from '../api/meta.ts';
+import type { RaftRecovery } from '../api/recovery.ts';
+import type { RaftRestore } from '../api/restore.ts';
 import { notFound } from '../controllers/not-found.ts';
 import { pause, systemClock } from '../kube/clock.ts';
 import { ApiError, TransportError } from '../kube/errors.ts';
 import type { KubeObject, Live, ResourceType } from '../kube/objects.ts';
 import { kubectlCommand, namedAs } from '../overview/cluster-state.ts';
 import { outcomeOf, type Run, runRow } from '../overview/rows.ts';
-import { durationIn } from './moment-words.ts';
+import { askToGoOn, tellFacts } from './consent.ts';
+import { describeKept, parseKeep } from './kept-history.ts';
 import type { PluginCommand } from './plugin-flags.ts';
 import { wrapped } from './screen.ts';
 import { Failure, type Session } from './session.ts';
@@ -28,10 +31,27 @@ export function manifestOf<T extends Run>(session: Session, type: ResourceType<T
   return { apiVersion, kind: type.kind, metadata: { name, namespace: session.namespace }, spec } as T;
 }
 
-export function printManifest({ screen, wantsJson }: Session, manifest: KubeObject): void {
-  if (wantsJson) screen.json(manifest);
-  // kubectl reads YAML 1.1, in which a name such as `no` is no text unless it is quoted.
-  else screen.print([stringify(manifest, { version: '1.1', lineWidth: 0 }).trimEnd()]);
+export function printManifest({ screen, flags }: Session, manifest: KubeObject): void {
+  screen.data(manifest, flags.output ?? 'yaml');
+}
+
+/** The API server gives a new object a status by itself, but no condition. */
+const isSeen = ({ status }: Run): boolean => findCondition(status?.conditions, 'Complete') !== undefined;
+
+/** The value for `spec.acknowledge` that the status asks for. It still does for a moment after the user has answered. */
+function askedValue(run: Run): string | undefined {
+  if (run.kind === 'RaftRecovery')
+    return run.status?.state === 'NeedsAcknowledgement' ? run.status.acknowledge : undefined;
+  if (run.kind !== 'RaftRestore') return undefined;
+  const { sending, conditions, acknowledge } = run.status ?? {};
+  if (sending?.step === 'Asking') return sending.acknowledge;
+  return findCondition(conditions, 'Complete')?.reason === 'NeedsAcknowledgement' ? acknowledge : undefined;
+}
+
+/** The value for `spec.acknowledge`, while the run waits for it. */
+export function awaitedValue(run: RaftRestore | RaftRecovery): string | undefined {
+  const value = outcomeOf(run) === 'Running' ? askedValue(run) : undefined;
+  return value === run.spec.acknowledge ? undefined : value;
 }
 
 /** Looks at an object again and again, until `isDone`. The object goes on if the user stops waiting. */
@@ -46,7 +66,9 @@ export async function follow<T extends Run>(
   for (let run = created; ; ) {
     if (outcomeOf(run) !== 'Running' || isDone(run)) return run;
     const { step, message, percent } = runRow(run);
-    if (run.status !== undefined) screen.progress(step, message, percent);
+    // The message would put the question again that the user has just answered.
+    if (askedValue(run) !== undefined) screen.progress('Accepted', '');
+    else if (isSeen(run)) screen.progress(step, message, percent);
     else if (performance.now() - began < UNSEEN_MS) screen.progress('Created', '', 0);
     else
       screen.progress('Waiting', `${message}: check that one runs, and that it watches namespace ${named.namespace}`);
@@ -64,15 +86,19 @@ export async function follow<T extends Run>(
   }
 }
 
-/** What a run asks a user, without the command for those who have only kubectl. */
-export const questionOf = (run: Run): string => runRow(run).message.replace(/ To go on: .*$/s, '');
+/** What a run asks a user. Sentences that quote a value for `spec.acknowledge` are for those who answer with kubectl, and are left out. */
+export function describeQuestion(run: RaftRestore | RaftRecovery): string {
+  const quoted = [askedValue(run), run.spec.acknowledge].flatMap((value) => (value === undefined ? [] : `"${value}"`));
+  const sentences = runRow(run).message.split(/(?<=\.) /);
+  return sentences.filter((sentence) => !quoted.some((value) => sentence.includes(value))).join(' ');
+}
 
 /** Says how a run has ended, or how far it is. Throws if it has failed. */
-export function report({ screen, wantsJson }: Session, run: Run): void {
+export function report({ screen, flags: { output } }: Session, run: Run): void {
   const { kind, name, outcome, message } = runRow(run);
-  if (wantsJson) screen.json(run);
+  if (output) screen.data(run, output);
   if (outcome === 'Failed') throw new Failure(`${kind} ${name} has failed: ${message}`);
-  if (!wantsJson) screen.print(wrapped(`${kind} ${name}: ${run.status ? message : 'created'}`, screen.columns));
+  if (!output) screen.print(wrapped(`${kind} ${name}: ${isSeen(run) ? message : 'created'}`, screen.columns));
 }
 
 async function carryOut<T extends Run>(session: Session, type: ResourceType<T>, manifest: T): Promise<void> {
@@ -109,15 +135,15 @@ export async function snapshot(session: Session, { words: [clusterName = ''] }: 
 }
 
 export async function compact(session: Session, { words: [clusterName = ''], flags }: PluginCommand): Promise<void> {
-  const spec = { clusterName, ...historyIn(flags.keep), defragment: { freeRatioPercent: 1, minReclaimBytes: 0 } };
-  await session.cluster(clusterName);
+  const kept = flags.keep === undefined ? undefined : parseKeep(flags.keep);
+  const cluster = await session.cluster(clusterName);
+  if (kept && !flags['dry-run']) {
+    const facts = await describeKept(session, cluster, kept);
+    tellFacts(session, 'This deletes history. It cannot be undone.', clusterName, facts);
+    // A script needs no --yes. If it was started in a terminal, it is known by its taking the output.
+    const isWatched = session.screen.canAsk && session.screen.isTerminal && process.stderr.isTTY;
+    if (isWatched && !flags.yes) await askToGoOn(session);
+  }
+  const spec = { clusterName, ...kept, defragment: { freeRatioPercent: 1, minReclaimBytes: 0 } };
   await carryOut(session, raftCompaction, manifestOf(session, raftCompaction, clusterName, spec));
-}
-
-function historyIn(keep: string | undefined): object {
-  if (keep === undefined) return {};
-  if (/^\d{1,15}$/.test(keep)) return { keepRevisions: Number(keep) };
-  const milliseconds = durationIn(keep);
-  if (milliseconds) return { keepSeconds: milliseconds / 1000 };
-  throw new UsageError(`--keep is "${keep}": use a number of revisions such as 1000, or a time such as 2h`);
 }

@@ -28,7 +28,12 @@ const specOf = async (line: string, typing?: Typing) => parse((await typed(`${li
 
 const done = { completionTime: LONG_AGO, conditions: [condition('Complete', 'True', 'Done', 'all is well')] };
 const failed = { completionTime: LONG_AGO, conditions: [condition('Complete', 'False', 'Failed', 'the disk is full')] };
-const asking = (question: string) => [condition('Complete', 'False', 'Asking', `${question} To go on: kubectl patch`)];
+/** In other words than the operator's, since the plugin must not depend on those. */
+const asking = (question: string, value: string, reason = 'NeedsAcknowledgement') => [
+  condition('Complete', 'False', reason, `${question} Answer with kubectl patch -p '{"acknowledge":"${value}"}'`),
+];
+const whereIs = (cluster: string) =>
+  new RegExp(`\\nContext +\\S+ \\(\\S+:\\d+\\)\\nCluster +${here.namespace}/${cluster}\\n`);
 const replaced = (number: number) => ({
   ...done,
   replacement: { step: 'Opening', since: LONG_AGO, lineage: { number }, undoUntil: '2020-01-02T00:00:00Z' },
@@ -73,7 +78,20 @@ beforeAll(async () => {
     here.put(kinds.restore, 'b-third', into('orders'), replaced(4)),
     here.put(kinds.restore, 'c-second', into('orders'), replaced(3)),
     here.put(kinds.restore, 'd-other', into('limping'), replaced(9)),
+    here.put(kinds.cluster, 'timed', small, serving('timed')),
+    here.put(kinds.cluster, 'busy', small, { revision: 2000 }),
+    here.put(kinds.cluster, 'exposed', {
+      storage: small.storage,
+      tls: { extraNames: ['db.example.com'] },
+      podTemplate: { metadata: { labels: { app: 'db' } }, nodeSelector: { disk: 'fast' } },
+    }),
   ]);
+  const at = (time: string, revision: number) => ({ time: Date.parse(`2020-01-01T${time}Z`), revision });
+  const times = [at('10:00:00', 700), at('11:59:59', 700), at('12:00:00', 990), at('14:00:00', 1000)];
+  for (const name of ['timed', 'busy']) {
+    const cluster = await server.client.get(kinds.cluster, here.ref(name));
+    await server.client.create(configMaps, encodeRecord(cluster, { times, clusterId: 'id', since: 0 }));
+  }
 });
 afterAll(() => server?.stop());
 
@@ -83,6 +101,14 @@ test.each<[string, string, (typeof Failure | typeof UsageError)?]>([
   ['snapshot orders --store neat', '(did you mean "near"?)'],
   ['compact absent', 'RaftCluster "absent" does not exist'],
   ['compact orders --keep much', '--keep is "much"', UsageError],
+  ['compact orders --keep 1M', 'M may mean minutes, months or millions', UsageError],
+  ['compact orders --keep 400d', 'use at most 365d', UsageError],
+  ['restore orders good --into copy --engine raft', '--engine is "raft": use Embedded or Etcd', UsageError],
+  ['restore orders good --into copy --size 10GB', '--size is "10GB": use a size such as 10Gi', UsageError],
+  ['restore orders good --into copy --size 10', 'at least 16Mi', UsageError],
+  ['restore orders good --into Copy', '--into is "Copy"', UsageError],
+  ['restore orders goof', 'Did you mean the RaftSnapshot "good"?', UsageError],
+  ['restore vault newest backup --into copy --size 1Gi', 'cannot create a cluster of Vault'],
   ['restore orders revision 5 --size 1Gi', 'add --into', UsageError],
   ['restore orders undo --into copy', 'undo is for the existing cluster', UsageError],
   ['restore carts undo', 'there is nothing to undo'],
@@ -114,6 +140,7 @@ describe('snapshot and compact', () => {
     ['snapshot orders --store far', { clusterName: 'orders', storeName: 'far' }],
     ['compact orders --keep 1000', { clusterName: 'orders', keepRevisions: 1000, defragment: expect.anything() }],
     ['compact orders --keep 2h', { clusterName: 'orders', keepSeconds: 7200, defragment: expect.anything() }],
+    ['compact orders --keep 1.5h', { clusterName: 'orders', keepSeconds: 5400, defragment: expect.anything() }],
     ['compact orders', { clusterName: 'orders', defragment: { freeRatioPercent: 1, minReclaimBytes: 0 } }],
   ])('%s prints an object that the API server takes', async (line, spec) => {
     const manifest = parse((await typed(`${line} --dry-run`)).printed);
@@ -142,8 +169,34 @@ describe('snapshot and compact', () => {
   });
 
   test('--no-wait ends as soon as the object exists', async () => {
-    expect((await typed('compact carts --keep 5 --name soon --no-wait')).printed).toMatch(/^RaftCompaction soon: /);
+    expect((await typed('compact carts --keep 5 --name soon --no-wait')).printed).toBe('RaftCompaction soon: created');
     expect(await find(kinds.compaction, 'soon')).toMatchObject({ spec: { clusterName: 'carts', keepRevisions: 5 } });
+  });
+
+  test.each(['--dry-run', '--no-wait'])('with %s, -o yaml prints what -o json prints', async (flag) => {
+    const printed = async (format: string) =>
+      (await typed(`compact carts --name as-${format} ${flag} -o ${format}`)).printed;
+    const [json, yaml] = [JSON.parse(await printed('json')), await printed('yaml')];
+    expect(yaml).toMatch(/^kind: RaftCompaction$/m);
+    expect(parse(yaml).spec).toEqual(json.spec);
+  });
+
+  test.each([
+    [
+      'timed --keep 100',
+      /last 100 revisions\nDeletes +all history before revision 900,.*\nTime .*12:00:00 UTC .*or earlier/,
+    ],
+    [
+      'timed --keep 150m',
+      /last 2 hours 30 minutes\nDeletes +all history before revision 1000,.*\nTime .* UTC \(2 hours ago\)/,
+    ],
+    ['timed --keep 1000', /Deletes +nothing, unless .* at revision 1000$/],
+    ['carts --keep 1m', /last 1 minute\nDeletes +all history before this time, if the operator knows its revision/],
+  ])('compact %s says what it deletes, and needs no --yes in a script', async (words, said) => {
+    const { told, printed } = await typed(`compact ${words} --no-wait --name ${words.replace(' --keep ', '-')}`);
+    expect(told).toMatch(whereIs(words.split(' ')[0]!));
+    expect(told).toMatch(said);
+    expect(printed).toMatch(/: created$/);
   });
 
   const waiting = async (name: string, flags = '') => {
@@ -165,6 +218,13 @@ describe('snapshot and compact', () => {
     expect(JSON.parse(screen.printed.join('')).status).toMatchObject(failed);
   });
 
+  test.concurrent('a run that no operator has seen is not shown as one that runs', async () => {
+    const { screen, interrupt } = await waiting('unseen');
+    await until('the command to wait', () => screen.steps.length > 0);
+    interrupt();
+    expect(screen.steps[0]).toBe('Created');
+  });
+
   test.concurrent('it fails if the run is deleted', async () => {
     const { ended } = await waiting('deleted');
     await server.client.delete(kinds.snapshot, here.ref('deleted'));
@@ -183,6 +243,11 @@ describe('snapshot and compact', () => {
 
 describe('restore', () => {
   const clusterName = 'orders';
+  const questionFor = async (words: string) => {
+    const { ended, screen } = begin(`restore ${words} --no-wait`, { answer: 'n' });
+    await expect(ended).rejects.toThrow('nothing was changed');
+    return screen.told.join('\n');
+  };
 
   test.each([
     ['revision 5', { moment: { clusterName, revision: 5 } }],
@@ -191,6 +256,7 @@ describe('restore', () => {
     ['2020-03-04 05:06 UTC', { moment: { clusterName, time: '2020-03-04T05:06:00Z' } }],
     ['before deletion of /Key', { moment: { clusterName, before: { deletionOf: '/Key' } } }],
     ['snapshot good', { snapshotName: 'good' }],
+    ['good', { snapshotName: 'good' }],
     ['newest backup', { newest: { clusterName, storeName: 'near', verified: false } }],
     [
       'newest backup before 2020-03-04 05:06 UTC',
@@ -211,6 +277,7 @@ describe('restore', () => {
       'copy',
       { engine: { type: 'Embedded' }, storage: { size: '2Gi' } },
     ],
+    ['carts snapshot good --into copy --engine etcd', 'copy', { engine: { type: 'Etcd' } }],
     ['gone snapshot left --size 1Gi', 'gone', { engine: { type: 'Etcd' }, storage: { size: '1Gi' } }],
   ])('%s makes a cluster like the old one, as far as nothing else is said', async (words, name, spec) => {
     expect((await specOf(`restore ${words}`)).target.newCluster).toMatchObject({ name, spec });
@@ -219,6 +286,15 @@ describe('restore', () => {
   test("a copy neither sleeps nor is paused, and does not get the old cluster's own certificates", async () => {
     const { spec } = (await specOf('restore asleep snapshot good --into copy')).target.newCluster;
     expect([spec.replicas, spec.paused, spec.tls]).toEqual([3, undefined, undefined]);
+  });
+
+  test('a copy gets nothing by which clients of the old cluster could reach it, and the user is told', async () => {
+    const { told } = await typed('restore exposed snapshot good --into second --name second --no-wait');
+    const { spec } = (await server.client.get(kinds.restore, here.ref('second'))).spec.target.newCluster!;
+    expect(JSON.stringify(spec)).not.toContain('db');
+    expect(spec.podTemplate?.nodeSelector).toEqual({ disk: 'fast' });
+    expect(told).toMatch(whereIs('second'));
+    expect(told).toMatch(/Left out +tls.extraNames, podTemplate.metadata.labels.app$/);
   });
 
   test.each([
@@ -234,7 +310,7 @@ describe('restore', () => {
       ({ printed }) => printed,
       ({ message }) => message,
     );
-    expect(outcome).toMatch(isCreated ? `RaftRestore ${name}: ` : 'nothing was changed');
+    expect(outcome).toMatch(isCreated ? `RaftRestore ${name}: created` : 'nothing was changed');
     expect((await find(kinds.restore, name)) !== undefined).toBe(isCreated);
   });
 
@@ -242,38 +318,44 @@ describe('restore', () => {
     ['orders snapshot good', /at least 100 revisions/],
     ['orders revision 999', /at least 1 revision\b/],
     // The revisions of two clusters cannot be compared.
-    ['carts snapshot good', /of ANOTHER cluster, orders(?!.*at least)/],
+    ['carts snapshot good', /of ANOTHER cluster, orders(?!.*at least)/s],
   ])('before it asks about %s, it says what is lost', async (words, said) => {
-    const { ended, screen } = begin(`restore ${words} --no-wait`, { answer: 'n' });
-    await expect(ended).rejects.toThrow('nothing was changed');
-    expect(screen.told.join(' ')).toMatch(said);
+    expect(await questionFor(words)).toMatch(said);
   });
 
   test('before it asks about a time, it names the revision, when that was reached, and how many go', async () => {
-    await here.put(kinds.cluster, 'timed', small, serving('timed'));
-    const cluster = await server.client.get(kinds.cluster, here.ref('timed'));
-    const at = (time: string, revision: number) => ({ time: Date.parse(`2020-01-01T${time}Z`), revision });
-    const times = [at('10:00:00', 700), at('11:59:59', 700), at('12:00:00', 990), at('14:00:00', 1000)];
-    await server.client.create(configMaps, encodeRecord(cluster, { times, clusterId: 'id', since: 0 }));
-    const question = async (words: string) => {
-      const { ended, screen } = begin(`restore timed ${words} --no-wait`, { answer: 'n' });
-      await expect(ended).rejects.toThrow('nothing was changed');
-      return screen.told.join(' ');
-    };
-    const known = /revision 700, which was reached by 2020-01-01T10:00:00Z\..* at least 300 revisions/;
-    expect(await question('2020-01-01 11:30 UTC')).toMatch(known);
-    expect(await question('revision 700')).toMatch(known);
-    expect(await question('2020-01-01 13:00 UTC')).not.toContain('revision');
-    expect(await question('2020-01-02 13:00 UTC')).toContain(': revision 1000, which');
+    expect(await questionFor('timed 2020-01-01 17:00 Asia/Kolkata')).toMatch(
+      /Time +2020-01-01 17:00:00 Asia.Kolkata = 11:30:00 UTC .*\nRevision +700, reached by .* = 10:00:00 UTC\nLoses .*at least 300 revisions/,
+    );
+  });
+
+  test.each([
+    ['timed revision 700', /Time .*10:00:00 UTC .*or earlier\nRevision +700\nLoses .*at least 300 revisions/],
+    ['timed 2020-01-01 13:00 UTC', /Revision +not known yet.*\nLoses +all that was written later\n/],
+    ['timed 2020-01-02 13:00 UTC', /Revision +1000, reached by/],
+    ['busy 2020-01-02 13:00 UTC', /Revision +1000 or later.*\nLoses +all that was written later\n/],
+    [
+      'timed before deletion of /a',
+      /right before "\/a" was last deleted, from the members' history\nRevision +not known/,
+    ],
+    ['timed before deletion of /a  b', /right before "\/a \\u0020b"/],
+    ['orders good', /snapshot good\nTime .*00:00:00 UTC .*\nRevision +900\n/],
+    [
+      'orders newest backup before 2020-01-01 2pm UTC+1',
+      /store near\nTime +2020-01-01 14:00:00 UTC\+01:00 = 13:00:00 UTC/,
+    ],
+    ['mended undo', /before RaftRestore deleted\nTime .*00:00:00 UTC .*\nRevision +9\n/],
+  ])('the question for %s names context, cluster, time and revision, as far as they are known', async (words, said) => {
+    const question = await questionFor(words);
+    expect(question).toMatch(whereIs(words.split(' ')[0]!));
+    expect(question).toMatch(said);
   });
 
   test.concurrent('at the end, it says how to undo it', async () => {
     const { ended } = begin('restore alone revision 5 --yes --name undoable');
     await created(kinds.restore, 'undoable');
     await here.setStatus(kinds.restore, 'undoable', replaced(2));
-    expect((await ended).told).toMatch(
-      `until 2020-01-02T00:00:00Z:\nkubectl raftsman restore alone -n ${here.namespace} undo`,
-    );
+    expect((await ended).told).toMatch(`00:00:00 UTC:\nkubectl raftsman restore alone -n ${here.namespace} undo`);
   });
 
   test('undo goes by what the cluster remembers, also if the RaftRestore is deleted', async () => {
@@ -281,8 +363,7 @@ describe('restore', () => {
   });
 
   const doubt = (name: string, acknowledge: string) => {
-    const message = `Another restore came first (${acknowledge}). To go on: kubectl patch`;
-    const conditions = [condition('Complete', 'False', 'NeedsAcknowledgement', message)];
+    const conditions = asking(`Another restore came first (${acknowledge}).`, acknowledge);
     return here.setStatus(kinds.restore, name, { acknowledge, conditions });
   };
   const doubted = async (name: string, answer?: string) => {
@@ -300,13 +381,15 @@ describe('restore', () => {
     await doubt('doubt-yes', 'two');
     await until(async () => (await acknowledgementOf('doubt-yes')) === 'two');
     await here.setStatus(kinds.restore, 'doubt-yes', done);
-    expect((await ended).told).toMatch(/\nAnother restore came first \(one\)\.\nAnother restore came first \(two\)\.$/);
+    expect((await ended).told).toMatch(
+      /\nAnother restore came first \(one\)\.\n.*\nAnother restore came first \(two\)\.$/s,
+    );
   });
 
   test.concurrent('--yes does not answer a doubt: a refusal removes the restore, and without a terminal it waits', async () => {
     await expect((await doubted('doubt-no', 'n')).ended).rejects.toThrow('nothing was changed');
     expect(await find(kinds.restore, 'doubt-no')).toBeUndefined();
-    await expect((await doubted('doubt-script')).ended).rejects.toThrow('To go on: kubectl patch');
+    await expect((await doubted('doubt-script')).ended).rejects.toThrow('kubectl patch');
     expect(await acknowledgementOf('doubt-script')).toBeUndefined();
   });
 
@@ -314,7 +397,7 @@ describe('restore', () => {
     const command = begin(`restore vault snapshot good --name ${name}`, { answer });
     await created(kinds.restore, name);
     const sending = { step: 'Asking', since: LONG_AGO, acknowledge: 'abc123', force: false };
-    await here.setStatus(kinds.restore, name, { sending, conditions: asking('All secrets are replaced.') });
+    await here.setStatus(kinds.restore, name, { sending, conditions: asking('All secrets are replaced.', 'abc123') });
     return command;
   };
 
@@ -325,7 +408,7 @@ describe('restore', () => {
     );
     await here.setStatus(kinds.restore, 'vault-yes', done);
     expect(await ended).toEqual({
-      told: expect.stringMatching(/All secrets are replaced\.$/),
+      told: expect.stringMatching(new RegExp(`${whereIs('vault').source}.*All secrets are replaced\\.$`, 's')),
       printed: 'RaftRestore vault-yes: all is well',
     });
   });
@@ -340,7 +423,11 @@ describe('recover', () => {
   const question = (acknowledge: string) => ({
     state: 'NeedsAcknowledgement',
     acknowledge,
-    conditions: asking('Ten writes may be lost.'),
+    conditions: asking('Ten writes may be lost.', acknowledge),
+    best: 'one',
+    mayLose: 'writes of 4 s',
+    survivors: [{ member: 'one', index: 80, revision: 70, hasAllUntil: LONG_AGO }],
+    others: [{ member: 'two', stopped: 'Unproven' }],
   });
   /** A cluster with a recovery of the same name, which waits for the user's word. */
   const lost = async (name: string) => {
@@ -361,6 +448,10 @@ describe('recover', () => {
       commands: [`kubectl raftsman recover ${name} -n ${here.namespace} --acknowledge abc123`],
     });
     expect(screen.told).toContain('Ten writes may be lost.');
+    expect(screen.told.join('\n')).toMatch(whereIs(name));
+    expect(screen.told.join('\n')).toMatch(
+      /those of one\nTime .*00:00:00 UTC .*\nRevision +70 or later\nMay lose +writes of 4 s/,
+    );
     expect(await accepted(name)).toBeUndefined();
   });
 
@@ -388,9 +479,28 @@ describe('recover', () => {
     expect(await accepted('worse')).toBe('abc123');
   });
 
+  test.concurrent('it says why it asks again, and does not repeat a question that is answered', async () => {
+    await lost('again');
+    const { ended, screen } = begin('recover again', { answer: 'abc123' });
+    await until('the command to wait', () => screen.steps.length > 0);
+    expect(screen.steps[0]).toBe('Accepted');
+    const others = [{ member: 'two', stopped: 'Proven' }];
+    await here.setStatus(kinds.recovery, 'again', { ...question('def456'), others, mayLose: 'writes of 9 s' });
+    await expect(ended).rejects.toThrow('you typed "abc123", not def456');
+    expect(screen.told).toContain(
+      'The facts have changed since abc123 was accepted, so the recovery asks again: two is now known to have ended; the possible loss is writes of 9 s, not writes of 4 s.',
+    );
+  });
+
+  test('--no-wait passes on --acknowledge', async () => {
+    await lost('hasty');
+    expect((await typed('recover hasty --acknowledge abc123 --no-wait')).printed).toBe('RaftRecovery hasty: accepted');
+    expect(await accepted('hasty')).toBe('abc123');
+  });
+
   test('a recovery that has ended is not taken up again', async () => {
     await here.put(kinds.recovery, 'ended', { clusterName: 'limping' }, failed);
-    expect((await typed('recover limping --name anew --no-wait')).printed).toMatch(/^RaftRecovery anew: /);
+    expect((await typed('recover limping --name anew --no-wait')).printed).toBe('RaftRecovery anew: created');
   });
 });
 
