@@ -10,18 +10,21 @@ const usage = `raftsman ${version}: runs Raft clusters on Kubernetes, with backu
 usage: raftsman COMMAND [flags]
        raftsman COMMAND --help    list the flags of a command
 
-  status, connect, snapshot, restore, recover, compact, move-leader, logs, ui, support-bundle
+  status, connect, snapshot, snapshots, changes, restore, recover, compact, move-leader, logs, ui, support-bundle
              look at clusters in Kubernetes, and work with them. These are also the commands of kubectl raftsman
   operator   run the Kubernetes operator
   node       run a member of Raftsman's own engine, which speaks etcd's v3 protocol and accepts etcd's flags
   archive    save, inspect, verify, list and convert archives of snapshots, in files or in a store, and list their changes
-  version    print the version
+  version    print the version. kubectl raftsman version also tells the operator's
 
 Used by the operator and its chart:
 
   job        save, copy, verify, fetch or delete an archive, in the pod of a Job
   uninstall  release what an operator holds, before it is removed
 `;
+
+const runPlugin = async (argv: readonly string[]): Promise<number> =>
+  (await import('./plugin/plugin.ts')).runPlugin(argv, ['operator', 'node', 'archive']);
 
 async function main(command: string | undefined, argv: string[]): Promise<number> {
   switch (command) {
@@ -41,16 +44,21 @@ async function main(command: string | undefined, argv: string[]): Promise<number
     case '--version':
       process.stdout.write(`${version}\n`);
       return 0;
+    // The script in bin says so if it was called as kubectl-raftsman.
+    case 'plugin':
+    case 'plugin-help':
+      return runPlugin(argv);
     case 'help':
     case '--help':
     case '-h':
+      if (/^(?!version$)[a-z]/.test(argv[0] ?? '')) return main(argv[0], ['--help']);
       process.stdout.write(usage);
       return 0;
     case undefined:
       process.stderr.write(usage);
       return 2;
     default:
-      return (await import('./plugin/plugin.ts')).runPlugin([command, ...argv], ['operator', 'node', 'archive']);
+      return runPlugin([command, ...argv]);
   }
 }
 

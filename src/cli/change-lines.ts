@@ -1,4 +1,4 @@
-/** The lines of `raftsman archive log`, for people and for programs. Pure. */
+/** The lines of `raftsman archive log` and of the plugin's `changes`, for people and for programs. Pure. */
 
 /** One change, as it is listed. */
 export interface ListedChange {
@@ -21,17 +21,31 @@ export interface ChangeTime {
   readonly after: number | undefined;
 }
 
+/** The texts that a list is made of. */
+export interface ChangeLayout {
+  /** Before the first change. */
+  readonly head: string;
+  line(change: ListedChange): string;
+  readonly between?: string;
+  /** After the last change. */
+  readonly end?: string;
+  /** In place of all this, if there is no change. */
+  readonly empty?: string;
+}
+
 /** Up to this uncertainty, a time is shown as it is. */
 const NEAR_MS = 60_000;
 /** Longer keys shift what follows them. */
 const widestKey = 60;
 
-export class ChangeTable {
+export class ChangeTable implements ChangeLayout {
   readonly #key: number;
   readonly #revision: number;
+  readonly #hasDetails: boolean;
 
-  /** The longest key in bytes, and the highest revision. */
-  constructor(longestKey: number, newest: number) {
+  /** The longest key in bytes, the highest revision, and whether version, size and lease follow the key. */
+  constructor(longestKey: number, newest: number, hasDetails: boolean) {
+    this.#hasDetails = hasDetails;
     this.#key = Math.min(widestKey, Math.max(3, longestKey));
     this.#revision = Math.max(8, String(newest).length);
   }
@@ -40,19 +54,25 @@ export class ChangeTable {
     return this.#row('TIME', 'REVISION', 'WHAT', 'KEY', 'VERSION', 'BYTES', 'LEASE');
   }
 
+  /** Of a line with the longest key and a lease. */
+  get width(): number {
+    return this.#row('', '', '', 'k'.repeat(this.#key), '', '', 'f'.repeat(16)).length - 1;
+  }
+
   line({ time, revision, what, key, version, bytes, lease = '-' }: ListedChange): string {
     const size = what === 'put' ? String(bytes) : '-';
     return this.#row(timeText(time), String(revision), what, keyText(key), String(version ?? '-'), size, lease);
   }
 
   #row(time: string, revision: string, what: string, key: string, version: string, bytes: string, lease: string) {
-    const first = `${time.padEnd(21)}  ${revision.padEnd(this.#revision)}  ${what.padEnd(6)}  ${key.padEnd(this.#key)}`;
-    return `${first}  ${version.padEnd(7)}  ${bytes.padEnd(8)}  ${lease}\n`;
+    const first = `${time.padEnd(21)}  ${revision.padEnd(this.#revision)}  ${what.padEnd(6)}`;
+    if (!this.#hasDetails) return `${first}  ${key}\n`;
+    return `${first}  ${key.padEnd(this.#key)}  ${version.padEnd(7)}  ${bytes.padEnd(8)}  ${lease}\n`;
   }
 }
 
 /** `<` stands before a time that is not near: the change was made some time before. */
-function timeText(time: ChangeTime | undefined): string {
+export function timeText(time: ChangeTime | undefined): string {
   if (time === undefined) return '-';
   const { after = 0, by } = time;
   return `${by - after > NEAR_MS ? '<' : ''}${toSeconds(by)}`;
@@ -80,14 +100,24 @@ const hexEscape = (byte: number): string => `\\x${byte.toString(16).padStart(2, 
 
 const isText = (key: Buffer, text: string): boolean => Buffer.from(text).equals(key);
 
-export function changeJson({ time, key, bytes, what, ...change }: ListedChange): string {
+export function jsonLayout({ oldest, newest }: { readonly oldest: number; readonly newest: number }): ChangeLayout {
+  const head = `{"oldestRevision":${oldest},"newestRevision":${newest},"changes":[`;
+  const end = '\n]}\n';
+  // JSON escapes only the first 32 control characters, and a key may have any.
+  const escapeControl = (one: string) => `\\u00${one.charCodeAt(0).toString(16)}`;
+  const line = (change: ListedChange) =>
+    `\n${JSON.stringify(changeData(change)).replace(/[\u007f-\u009f]/g, escapeControl)}`;
+  return { head, line, between: ',', end, empty: head + end };
+}
+
+export function changeData({ time, key, bytes, what, ...change }: ListedChange): object {
   const text = key.toString();
-  return JSON.stringify({
+  return {
     ...(time === undefined ? {} : { madeBy: toSeconds(time.by) }),
     what,
     // Bytes that are no text, in Base64.
     ...(isText(key, text) ? { key: text } : { keyBytes: key.toString('base64') }),
     ...change,
     ...(what === 'put' ? { bytes } : {}),
-  });
+  };
 }

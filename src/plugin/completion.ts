@@ -1,10 +1,20 @@
 /** What a shell offers at the Tab key. kubectl's own completion asks for it, with the words so far and the one that is being typed. */
 import { engineTypes } from '../api/engine.ts';
-import { raftSnapshot, raftSnapshotStore } from '../api/kinds.ts';
+import { raftCluster, raftSnapshot, raftSnapshotStore } from '../api/kinds.ts';
 import { namespaces } from '../kube/kinds.ts';
 import type { KubeObject } from '../kube/objects.ts';
-import { dataFormats } from './data-formats.ts';
-import { type FlagName, flags, flagsOf, isVerb, parseLoosely, verbs } from './plugin-flags.ts';
+import { spellsKind } from './object-names.ts';
+import {
+  describeFlag,
+  type FlagName,
+  flags,
+  flagsOf,
+  formatsOf,
+  isVerb,
+  parseLoosely,
+  parseWords,
+  verbs,
+} from './plugin-flags.ts';
 import type { Screen } from './screen.ts';
 import { Session } from './session.ts';
 
@@ -31,7 +41,8 @@ async function offersAfter(
       'value' in flag && [`--${name}`, `-${'short' in flag && flag.short}`].includes(before.at(-1) ?? ''),
   );
   const given = parseLoosely(awaited ? before.slice(0, -1) : before);
-  const [verb, cluster, ...words] = given.words;
+  const [verb, ...after] = given.words;
+  const [cluster, ...words] = isVerb(verb) ? parseWords(verb, after) : [];
   const looking = async (look: (session: Session) => Promise<readonly string[]>) => {
     const session = await Session.open(given, screen, AbortSignal.timeout(TIMEOUT_MS));
     return look(session).finally(() => session.close());
@@ -51,7 +62,9 @@ async function offersAfter(
     case 'engine':
       return engineTypes;
     case 'output':
-      return dataFormats;
+      return isVerb(verb) ? formatsOf(verb) : [];
+    case 'what':
+      return ['put', 'delete'];
     case 'file':
     case 'kubeconfig':
       return undefined;
@@ -60,8 +73,13 @@ async function offersAfter(
   }
   if (before.includes('--')) return undefined;
   if (!isVerb(verb)) return Object.entries(verbs).map(([name, { help }]) => `${name}\t${help}`);
-  if (typed.startsWith('-')) return flagsOf(verb).map((name) => `--${name}\t${flags[name].help}`);
-  if (cluster === undefined) return verb === 'ui' ? [] : looking(async (session) => named(await session.clusters()));
+  if (typed.startsWith('-')) return flagsOf(verb).map((name) => `--${name}\t${describeFlag(verb, name).help}`);
+  if (verbs[verb].words[1] === 0) return [];
+  if (cluster === undefined) {
+    const [kind = '', name] = typed.split('/');
+    const start = name !== undefined && spellsKind(kind, raftCluster) ? `${kind}/` : '';
+    return looking(async (session) => named(await session.clusters()).map((one) => start + one));
+  }
   if (verb === 'move-leader' && words.length === 0) return members();
   if (verb !== 'restore') return [];
   if (words.join(' ') === 'snapshot')

@@ -1,10 +1,18 @@
 /** `logs`: the lines of members, Jobs, events and the operator about one cluster, in the order of time. */
 import { pause, systemClock } from '../kube/clock.ts';
 import { TransportError } from '../kube/errors.ts';
-import { byTime, type ContainerLog, concerned, type LogLine, lastLines, linesOf } from './log-sources.ts';
+import {
+  byTime,
+  type Concerned,
+  type ContainerLog,
+  concerned,
+  type LogLine,
+  lastLines,
+  linesOf,
+} from './log-sources.ts';
+import { formatLogLine, formatLogText } from './log-text.ts';
 import { durationIn } from './moment-words.ts';
 import { type PluginCommand, wholeNumber } from './plugin-flags.ts';
-import { plain } from './screen.ts';
 import type { Session } from './session.ts';
 import { UsageError } from './usage.ts';
 
@@ -18,13 +26,11 @@ export async function logs(session: Session, { words: [name = ''], flags }: Plug
   const cluster = await session.cluster(name);
   let found = await concerned(session, cluster);
   const begin = session.now - sinceMs;
-  const width = Math.max(5, ...found.logs.map(({ source }) => source.length));
-  const print = ({ time, source, text }: LogLine) =>
-    session.wantsJson
-      ? screen.json({ time, source, text }, 0)
-      : screen.print([
-          `${screen.toned('dim', new Date(time).toISOString().slice(0, 19))} ${screen.toned('cyan', source.padEnd(width))} ${plain(text)}`,
-        ]);
+  const print = (line: LogLine) => {
+    if (flags.output) return screen.item(line, flags.output);
+    const readable = { ...line, source: shortenSource(line.source, found), text: formatLogText(line.text) };
+    screen.print(formatLogLine(flags.wide ? line : readable, screen));
+  };
 
   /** By log: when its last line was written. A stream that begins again goes on from there. */
   const last = new Map<string, number>();
@@ -73,6 +79,12 @@ export async function logs(session: Session, { words: [name = ''], flags }: Plug
     );
     for (const line of news().sort(byTime)) print(line);
   }
+}
+
+/** The random name of the operator's pod tells a reader nothing. */
+function shortenSource(source: string, { operators }: Concerned): string {
+  const [pod, ...container] = source.split('/');
+  return operators.some(({ metadata }) => metadata.name === pod) ? ['operator', ...container].join('/') : source;
 }
 
 function hasEnded({ pod: { status }, container }: ContainerLog): boolean {

@@ -1,16 +1,15 @@
 /** `move-leader`: names a member in the cluster's annotation until that member leads. */
 import { isExternal } from '../api/cluster.ts';
-import { apiVersion } from '../api/meta.ts';
 import { LEADER } from '../controllers/labels.ts';
 import { pause, systemClock } from '../kube/clock.ts';
+import { toAppliedManifest } from './applied-manifest.ts';
 import type { PluginCommand } from './plugin-flags.ts';
-import { printManifest } from './runs.ts';
 import { anyCluster, Failure, type Session } from './session.ts';
 
 const LOOK_MS = 250;
 const PATIENCE_MS = 60_000;
 
-export async function moveLeader(session: Session, { words: [name = '', given] }: PluginCommand): Promise<void> {
+export async function moveLeader(session: Session, { words: [name = '', given], flags }: PluginCommand): Promise<void> {
   const { client, screen, signal } = session;
   let cluster = await session.cluster(name);
   if (isExternal(cluster))
@@ -26,12 +25,10 @@ export async function moveLeader(session: Session, { words: [name = '', given] }
   if (away)
     throw new Failure(`the leader is moved only while all members serve, and ${away.name} does not: ${away.message}`);
   const annotated = (value: string | null) => ({ annotations: { [LEADER]: value as string } });
-  if (session.flags['dry-run'])
-    return printManifest(session, {
-      apiVersion,
-      kind: cluster.kind,
-      metadata: { ...session.ref(name), ...annotated(to) },
-    });
+  if (flags['dry-run']) {
+    screen.data(toAppliedManifest(cluster, { [LEADER]: to }), flags.output ?? 'yaml');
+    return screen.tell(`If you apply this, the operator hands the lead to ${to} for as long as the annotation stays.`);
+  }
   const before = cluster.metadata.annotations?.[LEADER];
   await client.patch(anyCluster, session.ref(name), { metadata: annotated(to) });
   try {
@@ -50,6 +47,6 @@ export async function moveLeader(session: Session, { words: [name = '', given] }
     // If the user keeps such an annotation, it names the new leader from now on. The old value would take the lead back.
     if (before === undefined) await client.patch(anyCluster, session.ref(name), { metadata: annotated(null) });
   }
-  if (session.wantsJson) screen.json({ ...session.ref(name), leader: to, previousLeader: from });
+  if (flags.output) screen.data({ ...session.ref(name), leader: to, previousLeader: from }, flags.output);
   else screen.print([`${to} leads`]);
 }

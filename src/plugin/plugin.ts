@@ -1,9 +1,10 @@
 /** `kubectl raftsman`: reads the command, runs it, and says in one sentence what went wrong. Exit status: 0 done, 1 failed, 2 wrong usage. */
+import { setMaxListeners } from 'node:events';
 import { endWithReader } from '../cli/terminal.ts';
-import { ApiError, ConfigurationError, TransportError } from '../kube/errors.ts';
 import { version } from '../version.ts';
+import { describeFailure } from './failure-words.ts';
 import { helpOf, type PluginCommand, parsePluginCommand, type VerbName } from './plugin-flags.ts';
-import { explained, Screen } from './screen.ts';
+import { explained, Screen, wrapped } from './screen.ts';
 import { Failure, Session } from './session.ts';
 import { UsageError } from './usage.ts';
 
@@ -11,10 +12,12 @@ import { UsageError } from './usage.ts';
 type Running = (session: Session, command: PluginCommand) => Promise<number | undefined> | Promise<void>;
 
 /** Each loads only its own code. */
-const commands: Readonly<Record<VerbName, () => Promise<Running>>> = {
+const commands: Readonly<Record<Exclude<VerbName, 'version'>, () => Promise<Running>>> = {
   status: async () => (await import('./status.ts')).status,
   connect: async () => (await import('./connect.ts')).connect,
   snapshot: async () => (await import('./runs.ts')).snapshot,
+  snapshots: async () => (await import('./snapshots.ts')).snapshots,
+  changes: async () => (await import('./changes.ts')).changes,
   compact: async () => (await import('./runs.ts')).compact,
   restore: async () => (await import('./restore.ts')).restore,
   recover: async () => (await import('./recover.ts')).recover,
@@ -31,6 +34,8 @@ export async function runPlugin(argv: readonly string[], others: readonly string
   endWithReader();
   const screen = new Screen();
   const stop = new AbortController();
+  // `logs` has a request open for each container, and each listens to this.
+  setMaxListeners(0, stop.signal);
   // The timers of the Kubernetes client do not keep a process alive.
   const alive = setInterval(() => {}, 2 ** 30);
   let session: Session | undefined;
@@ -38,11 +43,19 @@ export async function runPlugin(argv: readonly string[], others: readonly string
     // These are not typed by people: kubectl, `connect` and the script in bin call them.
     if (argv[0] === 'complete') return await (await import('./completion.ts')).complete(argv.slice(1), screen);
     if (argv[0] === 'small-etcdctl') return await (await import('./small-client.ts')).smallClient(argv.slice(1));
-    if (argv[0] === 'version' || argv[0] === '--version') return printed(screen, [version]);
-    const command = parsePluginCommand(argv[0] === 'plugin-help' ? [] : argv, others);
+    if (argv[0] === '--version') return printed(screen, [version]);
+    const command = parsePluginCommand(argv, others);
     if (command.verb === undefined || command.flags.help) {
       const { head, rows } = helpOf(command.verb);
-      return printed(screen, [head, '', ...explained(rows, screen.columns, '  ')]);
+      const fitted = head
+        .split('\n')
+        .flatMap((line) => (line.length > screen.columns ? wrapped(line, screen.columns) : line));
+      return printed(screen, [...fitted, '', ...explained(rows, screen.columns, '  ')]);
+    }
+    // It opens its own session, since it also works without Kubernetes.
+    if (command.verb === 'version') {
+      await (await import('./version.ts')).printVersions(command, screen);
+      return 0;
     }
     for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(name, () => stop.abort(name));
     const [run, opened] = await Promise.all([commands[command.verb](), Session.open(command, screen, stop.signal)]);
@@ -51,7 +64,7 @@ export async function runPlugin(argv: readonly string[], others: readonly string
   } catch (error) {
     screen.endProgress();
     if (stop.signal.aborted && !(error instanceof Failure)) return INTERRUPTED;
-    screen.tell(`raftsman: ${wordsFor(error, session)}`, ...(error instanceof Failure ? error.commands : []));
+    screen.tell(`raftsman: ${describeFailure(error, session)}`, ...(error instanceof Failure ? error.commands : []));
     return error instanceof UsageError ? 2 : stop.signal.aborted ? INTERRUPTED : 1;
   } finally {
     clearInterval(alive);
@@ -62,17 +75,4 @@ export async function runPlugin(argv: readonly string[], others: readonly string
 function printed(screen: Screen, lines: readonly string[]): number {
   screen.print(lines);
   return 0;
-}
-
-/** Throws what is a fault of the program, so that its stack is seen. */
-function wordsFor(error: unknown, session: Session | undefined): string {
-  if (error instanceof UsageError) return `${error.message} (--help says more)`;
-  if (error instanceof Failure || error instanceof ConfigurationError) return error.message;
-  if (error instanceof ApiError && error.status === 401)
-    return 'Kubernetes does not accept your credentials: log in again';
-  if (error instanceof ApiError) return `Kubernetes refuses: ${error.body?.message || error.message}`;
-  if (error instanceof TransportError)
-    return `Kubernetes at ${session?.server.origin} does not answer (${error.message}). Check the context: kubectl config get-contexts`;
-  if ((error as NodeJS.ErrnoException).syscall !== undefined) return (error as Error).message;
-  throw error;
 }

@@ -51,7 +51,7 @@ export class Screen {
     return process.stdout.columns || process.stderr.columns || Number(process.env['COLUMNS']) || USUAL_COLUMNS;
   }
 
-  readonly isTerminal = process.stdout.isTTY === true;
+  readonly isTerminal: boolean = process.stdout.isTTY === true;
   readonly canAsk = process.stdin.isTTY === true;
 
   toned(tone: Tone, text: string): string {
@@ -60,8 +60,13 @@ export class Screen {
 
   /** Lines that are laid out already. */
   print(lines: readonly string[]): void {
+    this.write(lines.map((line) => `${line}\n`).join(''));
+  }
+
+  /** A part of a result that is too long to be kept whole. */
+  write(text: string): void {
     this.endProgress();
-    process.stdout.write(lines.map((line) => `${line}\n`).join(''));
+    process.stdout.write(text);
   }
 
   /** The result of a command, for a program. */

@@ -9,36 +9,42 @@ import {
   raftSnapshotStore,
 } from '../api/kinds.ts';
 import { isLasting } from '../controllers/labels.ts';
+import { inUnits } from '../controllers/units.ts';
 import { pause, systemClock } from '../kube/clock.ts';
 import { TransportError } from '../kube/errors.ts';
 import { keyBeside, keyOf } from '../kube/objects.ts';
 import { clusterDetails, clusterLine, type Surroundings } from '../overview/cluster-details.ts';
 import { byUrgency } from '../overview/cluster-state.ts';
-import type { ClusterRow } from '../overview/shown.ts';
+import type { ClusterDetails, ClusterRow } from '../overview/shown.ts';
+import { fromNow } from '../overview/time-words.ts';
 import { clusterLines, lastSnapshotWords } from './cluster-lines.ts';
+import { describeEmptyList, formatList, listSelected } from './lists.ts';
 import type { PluginCommand } from './plugin-flags.ts';
-import { tabled, wrapped } from './screen.ts';
+import { wrapped } from './screen.ts';
 import type { Session } from './session.ts';
 
 const AGAIN_MS = 1_000;
 
 export async function status(session: Session, { words: [name] }: PluginCommand): Promise<void> {
-  const { screen, flags, signal, wantsJson } = session;
+  const { screen, flags, signal } = session;
+  const { output } = flags;
   const look = async () => {
     if (name === undefined) {
       const rows = await listed(session);
-      return { data: rows, lines: listLines(rows, session) };
+      const lines = rows.length === 0 ? describeEmptyList(session, 'RaftCluster') : formatRows(session, rows);
+      return { data: rows, lines };
     }
     const [cluster, around] = await Promise.all([session.cluster(name), surroundings(session)]);
     const details = clusterDetails(cluster, around, session.now);
-    return { data: details, lines: clusterLines(details, session.now, screen, [...session.hidden]) };
+    const lines = clusterLines(details, session.now, screen, [...session.hidden]);
+    return { data: details, lines: flags.wide ? [...lines, '', ...formatRows(session, [details])] : lines };
   };
   let seen = await look();
-  if (!flags.watch) return wantsJson ? screen.json(seen.data) : screen.print(seen.lines);
+  if (!flags.watch) return output ? screen.data(seen.data, output) : screen.print(seen.lines);
   for (let before = '', silence: string[] = []; !signal.aborted; ) {
     const said = JSON.stringify(seen.data);
-    if (screen.isTerminal && !wantsJson) screen.redraw([...silence, ...seen.lines]);
-    else if (said !== before) wantsJson ? screen.json(seen.data, 0) : screen.print([...seen.lines, '']);
+    if (screen.isTerminal && !output) screen.redraw([...silence, ...seen.lines]);
+    else if (said !== before) output ? screen.item(seen.data, output) : screen.print([...seen.lines, '']);
     before = said;
     await pause(systemClock, AGAIN_MS, signal);
     try {
@@ -66,30 +72,37 @@ export async function surroundings(session: Session): Promise<Surroundings> {
   return { runs, policies: [...policies, ...compactionPolicies], stores };
 }
 
-async function listed(session: Session): Promise<ClusterRow[]> {
-  const where = { namespace: session.flags['all-namespaces'] ? undefined : session.namespace };
-  const [clusters, snapshots] = await Promise.all([session.clusters(where), session.visible(raftSnapshot, where)]);
+type Row = ClusterRow & Pick<ClusterDetails, 'version' | 'revision'>;
+
+async function listed(session: Session): Promise<Row[]> {
+  const [clusters, snapshots] = await listSelected(session, (where) =>
+    // The labels are those of clusters.
+    Promise.all([session.clusters(where), session.visible(raftSnapshot, { namespace: where.namespace })]),
+  );
   const taken = new Map(clusters.map((cluster) => [keyOf(cluster), [] as (typeof snapshots)[number][]]));
   for (const one of snapshots) taken.get(keyBeside(one, one.spec.clusterName))?.push(one);
   return clusters
     .filter(isLasting)
-    .map((cluster) => clusterLine(cluster, taken.get(keyOf(cluster))!, session.now))
+    .map((cluster) => ({
+      ...clusterLine(cluster, taken.get(keyOf(cluster))!, session.now),
+      version: cluster.status?.version,
+      revision: cluster.status?.revision,
+    }))
     .sort(byUrgency);
 }
 
-function listLines(rows: readonly ClusterRow[], { screen, flags, namespace, now }: Session): string[] {
-  const isAll = flags['all-namespaces'];
-  if (rows.length === 0)
-    return wrapped(
-      `There is no RaftCluster${isAll ? '' : ` in namespace ${namespace}. -A lists all namespaces`}.`,
-      screen.columns,
-    );
-  const lines = rows.map((row) => [
-    isAll ? keyOf(row) : row.name,
-    row.state,
-    row.members ?? '',
-    lastSnapshotWords(row, now),
-    row.summary ?? '',
+function formatRows(session: Session, rows: readonly Row[]): string[] {
+  const { now } = session;
+  return formatList(session, rows, [
+    { head: 'STATE', cell: ({ state }) => state },
+    { head: 'MEMBERS', cell: ({ members }) => members },
+    { head: 'LAST SNAPSHOT', cell: (row) => lastSnapshotWords(row, now) },
+    { head: 'NEXT SNAPSHOT', cell: ({ nextSnapshot }) => nextSnapshot && fromNow(nextSnapshot, now), isWide: true },
+    { head: 'ENGINE', cell: ({ engine }) => engine, isWide: true },
+    { head: 'VERSION', cell: ({ version }) => version, isWide: true },
+    { head: 'LEADER', cell: ({ leader }) => leader, isWide: true },
+    { head: 'SIZE', cell: ({ sizeBytes }) => (sizeBytes === undefined ? undefined : inUnits(sizeBytes)), isWide: true },
+    { head: 'REVISION', cell: ({ revision }) => revision, isWide: true },
+    { head: 'WHY', cell: ({ summary }) => summary },
   ]);
-  return tabled([['NAME', 'STATE', 'MEMBERS', 'LAST SNAPSHOT', 'WHY'], ...lines], screen.columns);
 }

@@ -77,6 +77,8 @@ test('status shows a cluster in 60 columns, lists all, and names what does not e
     'does not exist in namespace "e2e-plugin" (did you mean "demo"?)\n1',
   );
   expect(await tried('kubectl raftsman status --context elsewhere')).toMatch(/has no context elsewhere.*\n1/);
+  const { plugin, operator } = await json('kubectl raftsman version');
+  expect(operator).toEqual({ name: 'raftsman-system/raftsman', version: plugin.version });
   expect(await type("kubectl __complete raftsman restore ''")).toBe('demo\n:4\n');
 });
 
@@ -160,6 +162,12 @@ test('move-leader lets another member lead, which status --watch follows', async
 test('restore says what it will do, asks, takes the cluster back, and undoes that', async () => {
   await etcdctl('del /shop/a');
   await etcdctl('put /later 1');
+  const listed = await until('the changes', async () => {
+    const lines = await inTerminal('kubectl raftsman changes raftcluster/demo --prefix /shop/a');
+    return lines.some((one) => / delete +\/shop\/a$/.test(one)) && lines;
+  });
+  expect(listed.filter((one) => one.length > 60 && !one.includes('kubectl'))).toEqual([]);
+  expect(await type('kubectl raftsman snapshots demo')).toMatch(/^first +(complete|verified) /m);
   const line = 'kubectl raftsman restore demo before deletion of /shop/a';
   expect(await tried(line)).toMatch(/right before "\/shop\/a" was last deleted.*Add --yes to go on\n1\n$/s);
   expect((await inTerminal(line, 'n\\n')).join(' ')).toContain('nothing was changed');
@@ -212,6 +220,9 @@ test('logs and support-bundle have members, Jobs, events and the operator, and n
   );
   const times = lines.map(({ time }) => Date.parse(time));
   expect(times).toEqual(times.toSorted((a, b) => a - b));
+  const readable = await type('kubectl raftsman logs demo');
+  for (const source of ['demo-0', 'operator']) expect(readable).toMatch(new RegExp(`^\\S+Z ${source} INFO \\w`, 'm'));
+  expect((await inTerminal('kubectl raftsman logs demo --tail 5')).filter((line) => line.length > 60)).toEqual([]);
   expect(
     await type(
       'kubectl raftsman support-bundle demo --file b.tar.gz; mkdir b; tar xzf b.tar.gz -C b --strip-components 1',

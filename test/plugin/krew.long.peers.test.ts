@@ -24,5 +24,5 @@ test('the real Krew installs the plugin from its manifest and archive', async ()
   await run(process.execPath, resolve(import.meta.dirname, '../../src/plugin/krew.ts'), folder, 'https://example.com/');
   const [{ uri }] = parse(readFileSync(join(folder, 'krew/raftsman.yaml'), 'utf8')).spec.platforms;
   await run(krew, 'install', '--manifest=krew/raftsman.yaml', `--archive=krew${new URL(uri).pathname}`);
-  expect((await run(join(folder, 'bin/kubectl-raftsman'), 'version')).stdout).toBe(`${version}\n`);
+  expect((await run(join(folder, 'bin/kubectl-raftsman'), 'version', '--client')).stdout).toBe(`${version}\n`);
 });

@@ -5,18 +5,21 @@ import { type AddressInfo, connect } from 'node:net';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { parse, parseAllDocuments } from 'yaml';
 import { CLUSTER, PROOF } from '../../src/controllers/labels.ts';
 import { configMaps, events, pods, secrets, services } from '../../src/kube/kinds.ts';
 import { complete } from '../../src/plugin/completion.ts';
 import { type Concerned, concerned } from '../../src/plugin/log-sources.ts';
 import { logs } from '../../src/plugin/logs.ts';
+import { momentIn } from '../../src/plugin/moment-words.ts';
+import { snapshots } from '../../src/plugin/snapshots.ts';
 import { status } from '../../src/plugin/status.ts';
 import { supportBundle } from '../../src/plugin/support-bundle.ts';
 import { tokensOf, ui } from '../../src/plugin/ui.ts';
 import { kinds, type Plane, plane } from '../controllers/plane.ts';
 import { newFolder } from '../folder.ts';
 import { type Served, servePage } from '../page/served.ts';
-import { type Account, Place, small } from '../page/world.ts';
+import { type Account, condition, LONG_AGO, Place, small } from '../page/world.ts';
 import { until } from '../until.ts';
 import { type Command, KeptScreen, kubeconfigWith, serving, start, type Typing } from './typing.ts';
 
@@ -26,7 +29,7 @@ let here: Place;
 let narrow: Account;
 let asNarrow: Typing;
 
-const commands: Record<string, Command> = { status, logs, ui, 'support-bundle': supportBundle };
+const commands: Record<string, Command> = { status, snapshots, logs, ui, 'support-bundle': supportBundle };
 const begin = (line: string, typing?: Typing) => start(here, commands[line.split(' ')[0]!]!, line, typing);
 const typed = (line: string, typing?: Typing) => begin(line, typing).ended;
 
@@ -62,7 +65,7 @@ beforeAll(async () => {
   const operator = `${here.namespace}/boss`;
   await Promise.all([
     here.allow(narrow, { resources: ['raftclusters'], verbs: ['list', 'get'] }),
-    here.put(kinds.cluster, 'orders', small, { ...serving('orders'), operator }),
+    here.put(kinds.cluster, 'orders', small, { ...serving('orders'), operator }, { labels: { team: 'shop' } }),
     here.put(kinds.cluster, 'orders-b', small, { quorumLoss: { message: 'two are gone', members: [] } }),
     here.put(kinds.cluster, 'throw-away', small, undefined, { labels: { [PROOF]: 'one' } }),
     ...['near', 'unused'].map((name) => here.put(kinds.store, name, { volume: { claimName: name } })),
@@ -105,7 +108,85 @@ describe('status', () => {
   });
 });
 
+describe('lists', () => {
+  const cells = (text: string) => text.split('\n').map((line) => line.split(/ {2,}/));
+  const names = async (line: string) =>
+    cells((await typed(line)).printed)
+      .slice(1)
+      .map(([name]) => name);
+  const nightly = Array.from({ length: 5 }, (_, at) => `gone-nightly-20261222-${at}`);
+
+  beforeAll(async () => {
+    const taken = (name: string, at: number) => {
+      const conditions = [
+        condition('Complete', 'True', 'Done'),
+        ...(at === 3 ? [condition('Verified', 'False', 'Damaged', 'a block is damaged')] : []),
+      ];
+      const state = {
+        completionTime: LONG_AGO.replace('01T', `0${at + 1}T`),
+        conditions,
+        revision: 100 + at,
+        sizeBytes: 2048,
+      };
+      return here.put(kinds.snapshot, name, { clusterName: 'gone', storeName: 'far' }, state, {
+        labels: { night: `${at}` },
+      });
+    };
+    await Promise.all(nightly.map(taken));
+  });
+
+  test.each(['status', 'status orders', 'snapshots'])('%s -o yaml has what -o json has', async (line) => {
+    const [yaml, json] = await Promise.all([typed(`${line} -o yaml`), typed(`${line} -o json`)]);
+    expect(yaml.printed).toMatch(/^[- ]*name: /m);
+    expect(parse(yaml.printed, { version: '1.1' })).toEqual(JSON.parse(json.printed));
+  });
+
+  test('-l selects by labels, and says so if none has them, or if they cannot be read', async () => {
+    expect(await names('status -l team=shop')).toEqual(['orders']);
+    expect(await names('status -l team!=shop')).toEqual(['orders-b']);
+    expect(await names('snapshots -l night=2')).toEqual([nightly[2]]);
+    expect((await typed('status -l team=bank')).printed).toContain('no RaftCluster with the labels team=bank');
+    for (const verb of ['status', 'snapshots'])
+      await expect(typed(`${verb} -l a=b=c`)).rejects.toThrow('--selector is "a=b=c"');
+  });
+
+  test('snapshots lists all of a cluster, also of one that is gone, the newest first', async () => {
+    const [head, ...rows] = cells((await typed('snapshots raft/gone')).printed);
+    expect(head).toEqual(['NAME', 'STATE', 'WHEN', 'REVISION', 'SIZE', 'STORE']);
+    expect(rows.map(([name]) => name)).toEqual(nightly.toReversed());
+    expect(rows[1]).toEqual([nightly[3], 'bad', expect.stringMatching(/ ago$/), '103', '2.0 KiB', 'far']);
+    expect((await names('snapshots')).sort()).toEqual(['foreign', ...nightly, 'mine']);
+    expect(await names('snapshots gone -A')).toContain(`${here.namespace}/${nightly[0]}`);
+  });
+
+  test('snapshots never takes a wrong name or a missing right for an empty list', async () => {
+    await expect(typed('snapshots ordres')).rejects.toThrow('did you mean "orders"?');
+    await expect(typed('snapshots orders', asNarrow)).rejects.toThrow('cannot list resource "raftsnapshots"');
+  });
+
+  test('-o wide has more columns, and a narrow terminal loses none of them', async () => {
+    expect((await typed('status -o wide')).printed).toMatch(
+      /ENGINE +VERSION +LEADER .*^orders .*Embedded +orders-1 +1000/ms,
+    );
+    expect((await typed('status -o wide', { columns: 60 })).printed).toMatch(/^orders\n.*^ {2}LEADER +orders-1$/ms);
+    expect((await typed('snapshots gone -o wide', { columns: 60 })).printed).toMatch(
+      /^ {2}MESSAGE +a block is damaged$/m,
+    );
+  });
+
+  test.each(['status', 'status -A -o wide', 'snapshots', 'snapshots gone -A', 'snapshots -o wide', 'logs orders'])(
+    '%s fits 60 columns',
+    async (line) => {
+      const lines = (await typed(line, { columns: 60 })).printed.split('\n');
+      expect(lines.length).toBeGreaterThan(2);
+      expect(lines.filter(({ length }) => length > 60)).toEqual([]);
+    },
+  );
+});
+
 test.each([
+  ['status raftcluster/or', ['raftcluster/orders', 'raftcluster/orders-b']],
+  ['restore raft/orders snapshot ', ['mine']],
   ['status ', ['orders', 'orders-b', 'throw-away']],
   ['snapshot orders --store n', ['near']],
   ['move-leader orders ', ['orders-0', 'orders-1', 'orders-2']],
@@ -164,6 +245,14 @@ describe('logs', () => {
     [' --since 25m', ['Anew']],
   ])('has the events of the cluster, its runs, pods and disks in the order of time%s', async (flags, reasons) => {
     expect(reasonsIn((await typed(`logs orders -o json${flags}`)).printed.split('\n'))).toEqual(reasons);
+  });
+
+  test('prints times that restore takes for the same moment, in any zone', async () => {
+    const [first] = parseAllDocuments((await typed('logs orders -o yaml')).printed).map((one) => one.toJS());
+    const [time = '', ...words] = (await typed('logs orders')).printed.split('\n')[0]!.split(' ');
+    expect(time).toMatch(/^[\d-]{10}T[\d:]{8}Z$/);
+    expect(words.join(' ')).toBe('event Normal Earlier Thing/mine: it happened');
+    expect(momentIn([time], Date.now())).toMatchObject({ time: Math.floor(Date.parse(first.time) / 1000) * 1000 });
   });
 
   test('passes no control character on to the terminal', async () => {

@@ -1,22 +1,23 @@
 /** The plugin as the one file that people install: exit statuses, messages, and `connect`, which runs other programs. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { secrets } from '../../src/kube/kinds.ts';
+import { CLUSTER } from '../../src/controllers/labels.ts';
+import { clusterNames } from '../../src/controllers/names.ts';
+import { encodeRecord } from '../../src/controllers/revision-record.ts';
+import { configMaps, leases, pods, secrets, services } from '../../src/kube/kinds.ts';
+import { changes } from '../../src/plugin/changes.ts';
 import { connect } from '../../src/plugin/connect.ts';
+import { NAMESPACE_LEASE } from '../../src/runtime/responsibility.ts';
 import { version } from '../../src/version.ts';
 import { kinds, type Plane, plane } from '../controllers/plane.ts';
 import { newFolder } from '../folder.ts';
 import { TestCluster } from '../node/members.ts';
 import { Place, small } from '../page/world.ts';
-import { compiled } from '../program.ts';
+import { mainFile } from '../program.ts';
 import { until } from '../until.ts';
+import { asNode20, forwardingTo, launchWith, oneFile } from './launch.ts';
 import { external, kubeconfigWith, serving, start } from './typing.ts';
-
-const oneFile = join(process.env['RAFTSMAN_TEST_BUNDLE']!, 'kubectl-raftsman');
 
 let server: Plane;
 let here: Place;
@@ -47,19 +48,15 @@ afterAll(async () => {
   await server?.stop();
 });
 
-/** Its variables are only those that are given here, so it finds no kubeconfig and no program of this machine. */
-function launch(args: readonly string[], more: NodeJS.ProcessEnv = {}, file = oneFile) {
-  const env = { ...compiled, KUBECONFIG: server.kubeconfig, PATH: newFolder(), ...more };
-  const child = spawn(process.execPath, [file, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
-  const ended = Promise.all([once(child, 'close'), text(child.stdout), text(child.stderr)]);
-  return { child, ended: ended.then(([[code], stdout, stderr]) => ({ code, stdout, stderr })) };
-}
+const launch = (args: readonly string[], more?: NodeJS.ProcessEnv, file?: string) =>
+  launchWith(server.kubeconfig, args, more, file);
 const plugin = (line: string, env?: NodeJS.ProcessEnv) =>
   launch(line.replace('HERE', here.namespace).split(' '), env).ended;
 
 describe('the program', () => {
   test.each([
     ['version', `${version}\n`],
+    ['help restore', expect.stringMatching(/^usage: kubectl raftsman restore .*--into NAME/s)],
     ['restore --help', expect.stringMatching(/^usage: kubectl raftsman restore .*--into NAME/s)],
   ])('%s needs no Kubernetes', async (line, stdout) => {
     expect(await plugin(line, { KUBECONFIG: join(newFolder(), 'absent') })).toEqual({ code: 0, stdout, stderr: '' });
@@ -93,25 +90,66 @@ describe('the program', () => {
     expect(await server.client.find(kinds.recovery, here.ref('begun'))).toBeDefined();
   });
 
+  test.each([
+    ['help restore', /^usage: kubectl raftsman restore /],
+    ['help archive', /^usage: raftsman archive /],
+    ['help --help', /^raftsman \S+: runs Raft clusters/],
+    ['version', new RegExp(`^${version}\n$`)],
+  ])('raftsman %s, of the whole program, prints %s', async (line, stdout) => {
+    const said = await launch(line.split(' '), {}, mainFile).ended;
+    expect(said).toEqual({ code: 0, stdout: expect.stringMatching(stdout), stderr: '' });
+  });
+
+  test.each(['help', 'help changes', 'help restore'])('%s fits 60 columns', async (line) => {
+    expect((await plugin(line, { COLUMNS: '60' })).stdout.split('\n').filter(({ length }) => length > 60)).toEqual([]);
+  });
+
+  test("version tells the operator's beside its own, which is all that a script reads", async () => {
+    const own = await Place.in(server, 'plugin-version');
+    const asked = (flags = '') => plugin(`version -n ${own.namespace}${flags}`);
+    const told = (words: string) => ({ code: 0, stdout: `${version}\n`, stderr: expect.stringContaining(words) });
+    const labelled = (label: string) => ({ labels: { 'app.kubernetes.io/version': label } });
+    expect(await asked()).toEqual(told("The operator's version is not known: no operator is found"));
+    await own.put(kinds.cluster, 'demo', small, { operator: 'system/boss' });
+    await own.put(services, clusterNames('demo').client, { clusterIP: 'None' }, undefined, labelled('0.2.0'));
+    expect(await asked()).toEqual(told(`The operator system/boss has version 0.2.0, and this plugin has ${version}.`));
+    const renewTime = new Date().toISOString().replace('Z', '000Z');
+    const held = { holderIdentity: 'system/next', renewTime, leaseDurationSeconds: 3600 };
+    await own.put(leases, NAMESPACE_LEASE, held, undefined, labelled('9.0.0'));
+    expect(JSON.parse((await asked(' -o json')).stdout)).toEqual({
+      plugin: { version },
+      operator: { name: 'system/next', version: '9.0.0' },
+    });
+    expect(await asked(' --context absent')).toEqual(told('has no context absent'));
+    expect(await asked(' --client')).toEqual({ code: 0, stdout: `${version}\n`, stderr: '' });
+  });
+
+  test('logs of many containers prints no warning, also with the limit on listeners of Node.js 20', async () => {
+    const containers = Array.from({ length: 12 }, (_, at) => ({ name: `c${at}`, image: 'raftsman:test' }));
+    const containerStatuses = containers.map((one) => ({
+      ...one,
+      imageID: '',
+      ready: true,
+      restartCount: 0,
+      state: { running: {} },
+    }));
+    const spec = { serviceAccountName: (await here.account('runner')).name, containers };
+    await here.put(pods, 'orders-0', spec, { containerStatuses }, { labels: { [CLUSTER]: 'orders' } });
+    expect(await plugin('logs orders -n HERE', asNode20())).toMatchObject({ code: 0, stderr: '' });
+  });
+
   test('completes words if it is called by the name that kubectl uses for that', async () => {
     const link = join(newFolder(), 'kubectl_complete-raftsman');
     symlinkSync(oneFile, link);
-    expect((await launch(['sna'], {}, link).ended).stdout).toMatch(/^snapshot\t.*\n:4\n$/);
+    expect((await launch(['sna'], {}, link).ended).stdout).toMatch(/^snapshot\t.*\nsnapshots\t.*\n:4\n$/);
   });
 });
 
 describe('connect', () => {
-  /** Without a kubelet, kubectl cannot forward a port. This one notes its arguments, and names the port of a real member. */
-  async function connected(words: string, script: string, env: NodeJS.ProcessEnv = {}) {
-    const folder = newFolder();
-    const { port } = new URL(members.members[0]!.clientUrl);
-    const kubectl = [
-      '#!/bin/sh',
-      `echo "$@" > '${folder}/asked'`,
-      `echo 'Forwarding from 127.0.0.1:${port} -> 2379'`,
-      'exec /bin/sleep 600',
-    ];
-    writeFileSync(join(folder, 'kubectl'), kubectl.join('\n'), { mode: 0o700 });
+  async function connected(words: string, script: string, env: NodeJS.ProcessEnv = {}, etcdctl?: string) {
+    const { clientUrl } = members.members[0]!;
+    const [folder, { port }] = [forwardingTo(clientUrl), new URL(clientUrl)];
+    if (etcdctl) writeFileSync(join(folder, 'etcdctl'), `#!/bin/sh\n${etcdctl}\n`, { mode: 0o700 });
     const args = ['connect', ...words.split(' '), '-n', here.namespace, '--', '/bin/sh', '-c', script];
     const result = await launch(args, { PATH: folder, ...env }).ended;
     expect(result.stderr).toBe('');
@@ -130,6 +168,11 @@ describe('connect', () => {
     const { code, stdout, asked } = await connected('orders', script, { ETCDCTL_CERT: 'other.crt' });
     expect([code, stdout]).toEqual([7, 'OK\n|\n']);
     expect(asked).toBe(`--namespace=${here.namespace} port-forward --address=127.0.0.1 pod/orders-1 :client\n`);
+  });
+
+  test('sets ETCDCTL_API only for an etcdctl until 3.3, which lacks the command version without it', async () => {
+    const old = '[ "$ETCDCTL_API" = 3 ] || exit 3';
+    expect((await connected('orders', 'echo "$ETCDCTL_API"', { ETCDCTL_API: '2' }, old)).stdout).toBe('3\n');
   });
 
   test('gives the command the certificates in files that only the user can read, and removes them afterwards', async () => {
@@ -155,5 +198,65 @@ describe('connect', () => {
     expect(stdout).toMatch(new RegExp(`^true own-0\\.[\\w-]+\\.${here.namespace}\\.svc\n$`));
     // As a shell reports the end by that signal.
     expect(code).toBe(143);
+  });
+});
+
+describe('changes', () => {
+  const listed = (flags = '') =>
+    plugin(`changes raft/orders -n HERE${flags}`, { PATH: forwardingTo(members.members[0]!.clientUrl), ...asNode20() });
+  const rows = (stdout: string) =>
+    stdout
+      .trimEnd()
+      .split('\n')
+      .map((line) => line.split(/ {2,}/));
+  let first: number;
+
+  beforeAll(async () => {
+    const client = members.members[0]!.client;
+    const put = (key: string) => client.put({ key: Buffer.from(key), value: Buffer.from('a-secret-value') });
+    await put('/shop/old');
+    first = (await put('/shop/a')).header!.revision;
+    await client.compact(first - 1);
+    await client.deleteRange({ key: Buffer.from('/shop/a') });
+    await put('/other/\u001b[2J');
+    const cluster = await server.client.get(kinds.cluster, here.ref('orders'));
+    const times = [0, 1, 2].map((at) => ({ time: Date.parse(`2020-01-01T10:00:0${at}Z`), revision: first - 1 + at }));
+    await server.client.create(configMaps, encodeRecord(cluster, { times, clusterId: 'a', since: times[0]!.time }));
+  });
+
+  test("lists keys with their revisions and the operator's times, and no value", async () => {
+    const { code, stdout, stderr } = await listed();
+    expect([code, ...rows(stdout)]).toEqual([
+      0,
+      ['TIME', 'REVISION', 'WHAT', 'KEY'],
+      ['2020-01-01T10:00:01Z', `${first}`, 'put', '/shop/a'],
+      ['2020-01-01T10:00:02Z', `${first + 1}`, 'delete', '/shop/a'],
+      [expect.stringMatching(/^<2\S+Z$/), `${first + 2}`, 'put', '"/other/\\x1b[2J"'],
+    ]);
+    expect(stderr).toContain(`\n  kubectl raftsman restore orders -n ${here.namespace} revision ${first + 1}\n`);
+  });
+
+  test('takes a prefix, a kind of change and times, and says what is compacted', async () => {
+    const { stdout, stderr } = await listed(
+      ' --prefix /shop/ --what delete --since 1 --until 2020-01-01T10:00:02Z -o json',
+    );
+    expect(JSON.parse(stdout).changes).toEqual([
+      { madeBy: '2020-01-01T10:00:02Z', what: 'delete', key: '/shop/a', revision: first + 1, version: 1 },
+    ]);
+    expect(stderr).toContain(`Changes until revision ${first - 1} are compacted`);
+    expect(await listed(' --prefix /none')).toMatchObject({
+      code: 0,
+      stdout: '',
+      stderr: expect.stringContaining('no such change'),
+    });
+  });
+
+  test.each([
+    ['changes theirs', 'it has no pod to connect to'],
+    ['changes orders --what get', 'use put, delete or put,delete'],
+    ['changes orders --since undo', '--since is "undo": use a revision'],
+    ['changes orders --until soon', '--until: "soon"'],
+  ])('%s is refused', async (line, words) => {
+    await expect(start(here, changes, line).ended).rejects.toThrow(words);
   });
 });

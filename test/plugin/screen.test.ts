@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { clusterDetails } from '../../src/overview/cluster-details.ts';
+import { chooseLayout } from '../../src/plugin/change-layouts.ts';
 import { clusterLines } from '../../src/plugin/cluster-lines.ts';
 import { tabled, wrapped } from '../../src/plugin/screen.ts';
 import { withoutPasswords } from '../../src/plugin/support-bundle.ts';
@@ -19,6 +20,25 @@ test('a text is wrapped without losing a character', () => {
 
 test('a narrow table loses its last columns', () => {
   expect(tabled([['name', 'state', 'a long reason']], 15)).toEqual(['name  state']);
+});
+
+test('a narrow terminal gets each time once, above its changes, and whole keys', () => {
+  const key = Buffer.from('/registry/configmaps/shop/settings');
+  const layout = chooseLayout({ wide: true }, { oldest: 1, newest: 812345 }, key.length, 60);
+  const change = { key, version: 2, bytes: 5, lease: undefined, time: { by: 61_000, after: 59_000 } };
+  expect(
+    layout.line({ ...change, revision: 812344, what: 'put', lease: 'ab' }) +
+      layout.line({ ...change, revision: 812345, what: 'delete' }),
+  ).toBe(
+    [
+      '1970-01-01T00:01:01Z',
+      `  812344  put     ${key}`,
+      '    version 2, 5 B, lease ab',
+      `  812345  delete  ${key}`,
+      '    version 2',
+      '',
+    ].join('\n'),
+  );
 });
 
 test('the status fits 60 columns, and no message can steer the terminal', () => {

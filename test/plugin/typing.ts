@@ -13,19 +13,26 @@ export class KeptScreen extends Screen {
   readonly printed: string[] = [];
   readonly told: string[] = [];
   readonly steps: string[] = [];
-  override readonly isTerminal = false;
+  override readonly isTerminal: boolean;
   override readonly canAsk: boolean;
   readonly #answer: string | undefined;
+  readonly #columns: number;
 
-  /** Without an answer, there is no terminal. */
-  constructor(answer?: string) {
+  /** Without an answer, there is no terminal to ask in. Without columns, there is none to print on. */
+  constructor(answer?: string, columns?: number) {
     super();
+    this.isTerminal = columns !== undefined;
+    this.#columns = columns ?? 500;
     this.canAsk = answer !== undefined;
     this.#answer = answer;
   }
 
   override get columns(): number {
-    return 500;
+    return this.#columns;
+  }
+
+  override toned(_: unknown, text: string): string {
+    return text;
   }
 
   override print(lines: readonly string[]): void {
@@ -49,13 +56,15 @@ export type Command = (session: Session, command: PluginCommand) => Promise<unkn
 
 export interface Typing {
   readonly answer?: string | undefined;
+  /** Of the terminal. Default: the output is a pipe. */
+  readonly columns?: number;
   /** Default: an administrator's. */
   readonly kubeconfig?: string;
 }
 
 export function start(place: Place, run: Command, line: string, typing: Typing = {}) {
   const { answer, kubeconfig = place.server.kubeconfig } = typing;
-  const screen = new KeptScreen(answer);
+  const screen = new KeptScreen(answer, typing.columns);
   const stop = new AbortController();
   const command = parsePluginCommand([...line.split(' '), `--kubeconfig=${kubeconfig}`, '-n', place.namespace]);
   const ended = Session.open(command, screen, stop.signal).then(async (session) => {
