@@ -58,7 +58,9 @@ export async function changes(session: Session, { words: [name = ''], flags }: P
     if (flags.output) return;
     if (way === undefined)
       return screen.tell(
-        `There is no such change ${from <= to ? `from revision ${from} to ${to}` : `until revision ${to}`}.`,
+        from <= to
+          ? `There is no such change from revision ${from} to ${to}.`
+          : `There is no such change. The newest revision is ${history.newest}.`,
       );
     if (way.doubt) screen.tell(way.doubt);
     const { revision } = way;
