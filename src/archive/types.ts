@@ -91,6 +91,7 @@ export interface Contents {
   /** The newest version that has run with these data. Only Vault records it. */
   readonly version?: string;
   readonly seal?: Seal;
+  readonly keyring?: Keyring;
 }
 
 /** An entry in the state of a product. It is valid only until the next one is read. */
@@ -103,12 +104,18 @@ export interface Entry {
    * What users have stored in it: equal before a snapshot and after its restore. Undefined for entries that servers change or delete by
    * themselves, such as leases and the states of nodes.
    */
-  lasting(): readonly Uint8Array[] | undefined;
+  lasting(): Stored | undefined;
   /** What it says about the whole state. `known`: what the entries before it have said. */
   facts?(known: StateFacts): StateFacts;
 }
 
-export type StateFacts = Pick<Contents, 'clusterId' | 'version' | 'seal'>;
+export interface Stored {
+  readonly parts: readonly Uint8Array[];
+  /** Only users write it, and each write gives it another index or ciphertext. So only a restore brings it back as it was. */
+  readonly isStamped: boolean;
+}
+
+export type StateFacts = Pick<Contents, 'clusterId' | 'version' | 'seal' | 'keyring'>;
 
 /** How one product writes its state. */
 export interface EntryForm {
@@ -133,6 +140,16 @@ export interface Seal {
   readonly threshold?: number;
   /** A hash of the encrypted root key. If two states have the same, the same keys unseal both. */
   readonly rootKey?: string;
+}
+
+/** The root keys with which Nomad encrypts variables and signs the identities of workloads. */
+export interface Keyring {
+  /** The IDs of those that servers need. */
+  readonly keyIds: readonly string[];
+  /** The `keyring` blocks that servers need to unwrap them, such as `awskms` or `transit.NAME`. */
+  readonly kms: readonly string[];
+  /** The state lacks the active key: Nomad before 1.9 keeps keys in the folder `keystore` of each server. */
+  readonly isInKeystore: boolean;
 }
 
 export interface FoundForm {

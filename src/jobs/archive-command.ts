@@ -224,6 +224,7 @@ async function withProduct(verb: 'compare' | 'send' | 'try', given: Flags, place
 
 const pointless = new Set([
   'VAULT_STAYS_SEALED',
+  'SERVER_CANNOT_DECRYPT',
   'STORE_KEY_INVALID',
   'STORE_SPEC_INVALID',
   'STORE_NOT_LOCKABLE',

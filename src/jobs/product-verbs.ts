@@ -9,23 +9,34 @@ import { type Expectation, expectArchive } from '../archive/check.ts';
 import { gzip } from '../archive/compress.ts';
 import { openNameless, piecesOf, readAt, readBytes, withPlace } from '../archive/file.ts';
 import { EntrySet } from '../archive/products/entry-set.ts';
-import { ArchiveError, type ArchiveSummary, type Entry, type Packing, type VerifyOptions } from '../archive/types.ts';
+import { weighEvidence } from '../archive/products/restore-evidence.ts';
+import {
+  ArchiveError,
+  type ArchiveSummary,
+  type Contents,
+  type Entry,
+  type Keyring,
+  type Packing,
+  type VerifyOptions,
+} from '../archive/types.ts';
 import { isGzip, unpacked } from '../archive/unpack.ts';
 import { verifyArchive } from '../archive/verify.ts';
 import { writeAll } from '../durable-files.ts';
 import { accessIn, identitiesIn } from '../engines/connection-credentials.ts';
 import { givenIn, parseEndpoints } from '../engines/endpoints.ts';
 import { EngineError } from '../engines/engine.ts';
+import { Connections } from '../engines/products/connections.ts';
+import { askAboutKeyring, describeKms } from '../engines/products/nomad-keyring.ts';
 import { inSpec } from '../engines/products/product.ts';
 import { archiveOfServers } from '../engines/products/sent-archive.ts';
 import { Servers, serves } from '../engines/products/servers.ts';
-import { type Trial, tryArchive } from '../engines/products/throw-away.ts';
+import { NotDecryptedError, type Trial, tryArchive } from '../engines/products/throw-away.ts';
 import type { Log } from '../log.ts';
 import type { Store } from '../stores/store.ts';
 import type { Env } from './command-io.ts';
 import type { Flags } from './job-flags.ts';
 import { expectStored, resultOf, type Work } from './job-verbs.ts';
-import { type ArchiveResult, type Comparison, NOT_SENT } from './result.ts';
+import { type ArchiveResult, type Comparison, type KeyringComparison, NOT_SENT } from './result.ts';
 
 export type ProductWork = Work & { readonly expected: Expectation & { readonly engine: Product }; readonly log: Log };
 
@@ -98,8 +109,8 @@ export function compare(work: ProductWork, given: Flags, before?: Pick<Work, 'st
   return withServers(engine, given, async (servers): Promise<ArchiveResult> => {
     const [wanted, old] = [new EntrySet(), new EntrySet()];
     const archive = await read(work, { onEntry: wanted.add });
-    if (before) await read({ ...work, ...before, expected: { engine } }, { onEntry: old.add });
-    const [toGo, toCome] = [old.without(wanted), wanted.without(old)];
+    const earlier = before && (await read({ ...work, ...before, expected: { engine } }, { onEntry: old.add }));
+    const keyring = archive.contents?.keyring;
     for (const end = performance.now() + APPLY_MS; ; await sleep(LOOK_MS, undefined, { signal })) {
       let held = new EntrySet();
       const reading = () => {
@@ -111,31 +122,58 @@ export function compare(work: ProductWork, given: Flags, before?: Pick<Work, 'st
         return { ...sent.summary(), version: sent.version };
       });
       const comparison: Comparison = {
-        entries: wanted.size,
-        missing: wanted.without(held).size,
-        newer: held.without(wanted).size,
+        ...compareEntries(wanted, held, [archive, now, earlier ?? now]),
         version: now.version,
         ...differences(archive, now),
+        ...(keyring && { keyring: compareKeyrings(keyring, now.contents?.keyring) }),
       };
       const url = (await servers.states(signal)).find(({ state }) => serves(state))?.url;
       if (!before) {
         const lack = url && (await servers.lack(url, comparison.needsForce ? 'force' : 'restore', signal));
         return { ...resultOf(key, archive), comparison: { ...comparison, ...(lack && { lack }) } };
       }
-      // Clients go on writing, so some entries differ. But no client writes an entry exactly as it was, with its index or its ciphertext.
-      const isApplied =
-        toGo.without(held).size === toGo.size && (toCome.size === 0 || toCome.without(held).size < toCome.size);
-      if (!isApplied && performance.now() < end) continue;
+      const { isApplied, isProven } = weighEvidence(wanted, old, held);
+      const answer = isApplied && keyring ? await askServers(given, url, keyring, signal) : undefined;
+      // Nomad unwraps its keys after it has answered.
+      if ((!isApplied || answer === 'Unusable') && performance.now() < end) continue;
       const behind = isApplied && url ? await stillBehind(servers, url, Number(now.meta.index), end, signal) : [];
-      return { ...resultOf(key, archive), comparison: { ...comparison, isApplied, behind } };
+      const found = { isApplied, isProven, behind, ...(answer && { keyring: { ...comparison.keyring, answer } }) };
+      return { ...resultOf(key, archive), comparison: { ...comparison, ...found } };
     }
   });
+}
+
+/** `states`: those that the entries were read from. */
+function compareEntries(wanted: EntrySet, held: EntrySet, states: readonly ArchiveSummary[]): Comparison {
+  const missing = wanted.without(held);
+  return {
+    entries: wanted.size,
+    missing: missing.size,
+    newer: held.without(wanted).size,
+    ...(missing.size > 0 && { missingKinds: missing.kinds.slice(0, 8) }),
+    ...(states.some(({ contents }) => contents?.kinds === undefined) && { isPartial: true }),
+  };
+}
+
+function compareKeyrings({ kms, keyIds, isInKeystore }: Keyring, present: Keyring | undefined): KeyringComparison {
+  const lacked = kms.filter((one) => !present?.kms.includes(one));
+  return {
+    ...(kms.length > 0 && { kms: describeKms(kms) }),
+    ...(lacked.length > 0 && { lackedKms: describeKms(lacked) }),
+    ...(isInKeystore && { isInKeystore, lacksKeystore: !keyIds.some((id) => present?.keyIds.includes(id)) }),
+  };
+}
+
+async function askServers(given: Flags, url: string | undefined, keyring: Keyring, signal: AbortSignal) {
+  if (url === undefined) throw new EngineError('ENGINE_UNAVAILABLE', 'Nomad has lost its leader meanwhile');
+  const connections = new Connections(accessIn(await givenIn(given['credentials-dir']), given['server-name']).tls);
+  return askAboutKeyring(connections, url, keyring, signal).finally(() => connections.close());
 }
 
 function differences(
   archive: ArchiveSummary,
   now: ArchiveSummary,
-): Pick<Comparison, 'isOfAnother' | 'hasOtherKeys' | 'needsForce'> {
+): Pick<Comparison, 'isOfAnother' | 'hasOtherKeys' | 'needsForce' | 'presentSeal'> {
   const [then, today] = [archive.contents, now.contents];
   const idsOf = ({ meta }: ArchiveSummary) => meta.configuration.servers.map(({ id }) => id);
   const hasOtherKeys = then?.product === 'Vault' && then.seal?.rootKey !== today?.seal?.rootKey;
@@ -143,7 +181,7 @@ function differences(
     then?.clusterId && today?.clusterId
       ? then.clusterId !== today.clusterId
       : !idsOf(archive).some((id) => idsOf(now).includes(id));
-  return { isOfAnother, hasOtherKeys, needsForce: hasOtherKeys || lacksSeal(archive) };
+  return { isOfAnother, hasOtherKeys, needsForce: hasOtherKeys || lacksSeal(archive), presentSeal: today?.seal };
 }
 
 /** Vault ends with a panic if it is asked to check the sealed checksums of an archive that has none. */
@@ -212,7 +250,6 @@ export async function tryOut(work: ProductWork, given: Flags, env: Env): Promise
   const { key, tracker, signal, expected } = work;
   const wanted = new EntrySet();
   const names = JSON.parse(given.count ?? '[]') as readonly Wanted[];
-  const unseal = expected.engine === 'Vault' ? await unsealIn(given['unseal-dir']) : undefined;
   const folder = await mkdtemp(join(tmpdir(), 'raftsman-server-'));
   let [held, counts] = [new EntrySet(), [] as number[]];
   const reading = () => {
@@ -225,30 +262,47 @@ export async function tryOut(work: ProductWork, given: Flags, env: Env): Promise
     };
   };
   return withPlain(work, wanted.add, async (archive, summary) => {
-    await tryArchive({
-      ...{ product: expected.engine, program: given.program ?? '', folder, archive, unseal, reading, signal },
+    const keyring = summary.contents?.keyring;
+    const unseal = await findKeys(expected.engine, summary.contents, given['unseal-dir']);
+    const { answer, state = summary } = await tryArchive({
+      ...{ product: expected.engine, program: given.program ?? '', folder, archive, unseal, keyring, reading, signal },
       env: Object.fromEntries(Object.entries(env).filter(([name]) => !ofStore.test(name))),
       serverId: summary.meta.configuration.servers.find(({ suffrage }) => suffrage === 'voter')?.id ?? 'raftsman',
     });
     tracker.at('Checking', archive.sizeBytes, archive.sizeBytes);
-    const missing = wanted.without(held).size;
-    if (missing > 0 && missing === wanted.size)
+    const comparison = compareEntries(wanted, held, [summary, state]);
+    if (comparison.missing > 0 && comparison.missing === wanted.size)
       throw new EngineError('ENGINE_REFUSED', `the ${expected.engine} that was started has not taken the archive`);
-    const comparison = { entries: wanted.size, missing, newer: held.without(wanted).size };
-    return { ...resultOf(key, summary), comparison: { ...comparison, counts, isUnsealed: unseal !== undefined } };
+    const keys = keyring && { keyring: { isInKeystore: keyring.isInKeystore, ...(answer && { answer }) } };
+    const isUnsealed = expected.engine === 'Vault' && unseal !== undefined;
+    return { ...resultOf(key, summary), comparison: { ...comparison, ...keys, counts, isUnsealed } };
   }).finally(() => rm(folder, { recursive: true, force: true }));
 }
 
-async function unsealIn(folder: string | undefined): Promise<Trial['unseal']> {
-  if (folder === undefined) return undefined;
-  const sealFile = join(folder, 'seal.hcl');
-  if (existsSync(sealFile)) return { sealFile };
-  const text = await readFile(join(folder, 'unseal-keys'), 'utf8').catch(() => '');
-  const keys = unsealKeysIn(text);
-  if (keys.length > 0) return { keys };
-  throw new ArchiveError(
-    'ARCHIVE_KEY_MISSING',
-    'spec.external.verification.unsealSecretName: the Secret must exist, with one unseal key a line in unseal-keys, or with the seal block of an auto-unseal in seal.hcl',
+const SECRET = 'the Secret of spec.external.verification.unsealSecretName';
+
+/** What decrypts this archive. The Secret may have unseal keys and a seal block, for the archives before and after a migration. */
+async function findKeys(product: Product, contents: Contents | undefined, folder?: string): Promise<Trial['unseal']> {
+  const sealFile = folder === undefined ? undefined : join(folder, 'seal.hcl');
+  const block = sealFile !== undefined && existsSync(sealFile) ? { sealFile } : undefined;
+  const kms = contents?.keyring?.kms ?? [];
+  if (kms.length > 0 && !block)
+    throw new NotDecryptedError(
+      `a KMS wraps the keys of the archive, and Nomad can read no variable without it. Put your servers' block ${describeKms(kms)} into the key seal.hcl of ${SECRET}`,
+    );
+  if (product !== 'Vault' || folder === undefined) return kms.length > 0 ? block : undefined;
+  const keys = unsealKeysIn(await readFile(join(folder, 'unseal-keys'), 'utf8').catch(() => ''));
+  if (!block && keys.length === 0)
+    throw new ArchiveError(
+      'ARCHIVE_KEY_MISSING',
+      'spec.external.verification.unsealSecretName: the Secret must exist, with one unseal key a line in unseal-keys, or with the seal block of an auto-unseal in seal.hcl',
+    );
+  const type = contents?.seal?.type ?? (block ? undefined : 'shamir');
+  if (type === 'shamir' ? keys.length > 0 : block) return type === 'shamir' ? { keys } : block;
+  throw new NotDecryptedError(
+    type === 'shamir'
+      ? `unseal keys have sealed the archive, and no auto-unseal opens it. Put those keys into the key unseal-keys of ${SECRET}`
+      : `the auto-unseal ${type} has sealed the archive, and no unseal key or recovery key opens it. Put your servers' block seal "${type}" into the key seal.hcl of ${SECRET}`,
   );
 }
 

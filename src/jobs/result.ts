@@ -87,6 +87,10 @@ export interface Comparison {
   readonly missing: number;
   /** Those of the servers that the archive lacks or has with another value. */
   readonly newer: number;
+  /** The kinds of the missing ones. */
+  readonly missingKinds?: readonly string[];
+  /** Raftsman could read only the first part of the entries. */
+  readonly isPartial?: boolean;
   /** Of the servers. */
   readonly version?: string | undefined;
   /** The archive has another cluster ID or, without one, none of these servers. */
@@ -94,14 +98,31 @@ export interface Comparison {
   /** Other keys may have sealed the archive than those of this Vault. */
   readonly hasOtherKeys?: boolean;
   readonly needsForce?: boolean;
+  /** What unseals this Vault now. */
+  readonly presentSeal?: Seal | undefined;
+  readonly keyring?: KeyringComparison;
   /** Before a restore: what the token lacks for it. */
   readonly lack?: string;
   /** After a restore: whether the data of before are gone, and which servers have not caught up. */
   readonly isApplied?: boolean;
   readonly behind?: readonly string[];
+  /** After a restore: false if the entries could be as they are without it. */
+  readonly isProven?: boolean;
   /** For `try`: how many entries have each of the names that were asked for, and whether Vault was unsealed. */
   readonly counts?: readonly number[];
   readonly isUnsealed?: boolean;
+}
+
+/** The root keys in an archive of Nomad. */
+export interface KeyringComparison {
+  /** The `keyring` blocks that unwrap them, in words, and those with which the servers have wrapped no key. */
+  readonly kms?: string;
+  readonly lackedKms?: string;
+  /** The archive has only their IDs, and whether the servers know none of these. */
+  readonly isInKeystore?: boolean;
+  readonly lacksKeystore?: boolean;
+  /** After a restore: what the servers say about them. */
+  readonly answer?: 'Usable' | 'Unusable' | 'Unknown';
 }
 
 /** The code of a `send` that failed before any server had a byte of the archive. */

@@ -18,10 +18,10 @@ import { ProductPod } from './theirs/products.ts';
 const restoring = 'docs/external/product-restore.md';
 const patienceMs = 600_000;
 
-const chapters: Readonly<Record<Product, { readonly access: string; readonly lost: string }>> = {
-  Vault: { access: 'Let Jobs log in', lost: 'Vault is gone' },
-  Nomad: { access: 'Create a token', lost: 'A token for a restore' },
-  Consul: { access: 'Create a token', lost: 'Consul is gone' },
+const chapters: Readonly<Record<Product, { readonly access: string; readonly lost: string; readonly keys: string }>> = {
+  Vault: { access: 'Let Jobs log in', lost: 'Vault is gone', keys: ', and was unsealed with it' },
+  Nomad: { access: 'Create a token', lost: 'A token for a restore', keys: ', and unwrapped the keys of its variables' },
+  Consul: { access: 'Create a token', lost: 'Consul is gone', keys: '' },
 };
 
 /** What the reader has done before: logged in to Vault, or set the variables of the other two. */
@@ -71,7 +71,7 @@ test.concurrent.each([...products])(
       }
       const proof = await reader.follow(restoring, 'A restore test');
       expect(proof).toContain(`${product} ${productVersions[product]} has taken archive`);
-      expect(proof).toContain(product === 'Vault' ? 'and was unsealed with it' : 'that users have stored\n');
+      expect(proof).toContain(`that users have stored${chapters[product].keys}\n`);
 
       const snapshot = await kubectl.run([
         'get',

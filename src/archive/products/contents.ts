@@ -1,7 +1,8 @@
 /** Finds out what a state of Vault, Nomad or Consul holds while it passes by. It keeps one entry at a time. */
 import type { Contents, Entry, EntryForm, KindCount, Product, StateFacts } from '../types.ts';
 import { applicationBytes, applicationOf } from './application.ts';
-import { consulForm, nomadForm } from './typed-records.ts';
+import { consulForm } from './consul-state.ts';
+import { nomadForm } from './nomad-state.ts';
 import { vaultForm } from './vault-state.ts';
 
 const forms: Readonly<Record<Product, EntryForm>> = { Vault: vaultForm, Nomad: nomadForm, Consul: consulForm };

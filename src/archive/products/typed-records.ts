@@ -1,77 +1,81 @@
 /** The states of Nomad and Consul: a header, and then records of a byte for the type and a value in MessagePack. */
-import type { Entry, EntryForm } from '../types.ts';
-import { endOfValue, type Field, fieldsOf } from './message-pack.ts';
+import { BinaryReader } from '@bufbuild/protobuf/wire';
+import type { Entry, EntryForm, StateFacts, Stored } from '../types.ts';
+import { endOfValue, PackedValue } from './message-pack.ts';
 
-interface Types {
-  /** By their numbers, which never change. Types of newer versions are shown by number. */
-  readonly names: Readonly<Record<number, string>>;
-  /** Those that only users change. */
-  readonly lasting: readonly string[];
+export interface RecordType {
+  /** As the product's own command to inspect a snapshot names it. */
+  readonly kind: string;
+  /** What users have stored in a record. Undefined if servers change or delete it by themselves. */
+  stored(record: PackedValue): Stored | undefined;
   /** For the types that users know by a name, the field with it. */
-  readonly named: Readonly<Record<string, string>>;
-  /** The type with the ID of the cluster. */
-  readonly cluster: string;
+  readonly nameField?: string;
+  facts?(record: PackedValue, known: StateFacts): StateFacts;
 }
 
-const numbered = (names: string): Record<number, string> => ({ ...names.split(' ') });
-
-export const nomadForm = formOf({
-  names: {
-    ...numbered(
-      'Node Job Index Eval Alloc TimeTable PeriodicLaunch JobSummary VaultAccessor JobVersion Deployment ACLPolicy ACLToken SchedulerConfig ClusterMetadata ServiceIdentityTokenAccessor ScalingPolicy CSIPlugin CSIVolume ScalingEvents EventSink ServiceRegistration Variables VariablesQuota RootKeyMeta ACLRole ACLAuthMethod ACLBindingRule NodePool JobSubmission WrappedRootKeys HostVolume',
-    ),
-    64: 'Namespace',
-  },
-  lasting: 'Job Variables Namespace NodePool ACLPolicy ACLToken ACLRole ACLAuthMethod ACLBindingRule'.split(' '),
-  named: { Job: 'ID', Variables: 'Path' },
-  cluster: 'ClusterMetadata',
-});
-
-export const consulForm = formOf({
-  names: numbered(
-    'Register Deregister KVS Session ACL Tombstone CoordinateBatchUpdate PreparedQuery Txn Autopilot Area ACLBootstrap Intention ConnectCA ConnectCAProviderState ConnectCAConfig Index ACLToken ACLTokenDelete ACLPolicy ACLPolicyDelete ConnectCALeaf ConfigEntry ACLRole ACLRoleDelete ACLBindingRule ACLBindingRuleDelete ACLAuthMethod ACLAuthMethodDelete ChunkingState FederationState SystemMetadata',
-  ),
-  lasting: 'KVS PreparedQuery ACLPolicy ACLToken ACLRole ACLAuthMethod ACLBindingRule'.split(' '),
-  named: { KVS: 'Key' },
-  cluster: 'ConnectCAConfig',
-});
-
-function formOf(types: Types): EntryForm {
+/** `types`: by their numbers, which never change. A type of a newer version or of Enterprise is shown by number, and compared whole. */
+export function formOf(types: Readonly<Record<number, RecordType>>): EntryForm {
   return {
     firstEntry: (bytes) => endOfValue(bytes, 0),
     entryAt(bytes, at) {
       const end = endOfValue(bytes, at + 1);
-      return end === undefined ? undefined : { entry: entryOf(types, bytes[at]!, bytes.subarray(at + 1, end)), end };
+      if (end === undefined) return undefined;
+      const type = types[bytes[at]!] ?? { kind: `Type${bytes[at]}`, stored: takeWhole };
+      return { entry: entryOf(type, new PackedValue(bytes.subarray(at + 1, end))), end };
     },
   };
 }
 
-function entryOf({ names, lasting, named, cluster }: Types, type: number, value: Buffer): Entry {
-  const kind = names[type] ?? `Type${type}`;
-  const text = (field: string | undefined) => (field === undefined ? undefined : textOf(fieldsOf(value).get(field)));
+function entryOf({ kind, stored, nameField, facts }: RecordType, record: PackedValue): Entry {
   return {
     kind,
-    name: () => text(named[kind]),
-    lasting: () => (lasting.includes(kind) ? storedIn(kind, fieldsOf(value)) : undefined),
-    facts:
-      kind === cluster
-        ? (known) => ({ ...known, clusterId: /^[\w-]{1,64}$/.exec(text('ClusterID') ?? '')?.[0] })
-        : undefined,
+    name: () => (nameField === undefined ? undefined : record.field(nameField).text),
+    lasting: () => stored(record),
+    facts: facts && ((known) => facts(record, known)),
   };
 }
 
-const textOf = (field: Field | undefined) => (typeof field === 'object' ? field.toString() : undefined);
+/** A type that servers or agents write by themselves, or that only follows records of another type. */
+export const ofServers = (kind: string): RecordType => ({ kind, stored: () => undefined });
 
-/** Not the bytes of the record: Go writes maps in any order, and each version has other fields. An index stands for all the rest. */
-const stored = ['Namespace', 'ID', 'AccessorID', 'Name', 'Key', 'Path', 'Value', 'Data', 'Rules', 'CreateIndex'];
+const identifying = ['Namespace', 'ID', 'AccessorID', 'Kind', 'Name', 'Key', 'Path', 'Value', 'Data', 'Rules'];
 
-function storedIn(kind: string, fields: ReadonlyMap<string, Field>): readonly Uint8Array[] | undefined {
-  // A job's ModifyIndex also follows its allocations.
-  const index = fields.get('JobModifyIndex') ?? fields.get('ModifyIndex');
-  const isBuiltIn = typeof index !== 'number' || index <= 1;
-  const ends = textOf(fields.get('Session')) || fields.has('ExpirationTime') || textOf(fields.get('Status')) === 'dead';
+/** For a record whose index changes only when users change it. The index stands for the fields that each version has in another form. */
+export function takeStamped(record: PackedValue, indexField = 'ModifyIndex'): Stored | undefined {
+  const isBuiltIn = record.field(indexField).count <= 1;
+  const ends = ['Session', 'Lock', 'ExpirationTime'].some((name) => !record.field(name).isEmpty);
   if (isBuiltIn || ends) return undefined;
-  return [kind, index, ...stored.map((name) => fields.get(name) ?? '')].map((part) =>
-    typeof part === 'object' ? part : Buffer.from(String(part)),
-  );
+  return { ...takeFields(record, [indexField, 'CreateIndex', ...identifying]), isStamped: true };
 }
+
+/** For a record that servers change too: the fields that only users set. */
+export const takeFields = (record: PackedValue, names: readonly string[]): Stored => ({
+  parts: names.map((name) => record.field(name).normalize()),
+  isStamped: false,
+});
+
+export function takeWhole(record: PackedValue): Stored {
+  const message = splitMessage(record.data).map(({ bytes }) => bytes);
+  return { parts: message.length > 0 ? message.sort(Buffer.compare) : [record.normalize()], isStamped: false };
+}
+
+/** Consul's newer types are messages of protobuf in a string, with the entries of maps in any order. Empty for other bytes. */
+export function splitMessage(message: Buffer): { readonly number: number; readonly bytes: Buffer }[] {
+  const reader = new BinaryReader(message);
+  const fields = [];
+  try {
+    for (let from = 0; from < message.length; from = reader.pos) {
+      const [number, wireType] = reader.tag();
+      reader.skip(wireType, number);
+      fields.push({ number, bytes: message.subarray(from, reader.pos) });
+    }
+  } catch {
+    return [];
+  }
+  return fields;
+}
+
+export const noteClusterId = (record: PackedValue, known: StateFacts): StateFacts => ({
+  ...known,
+  clusterId: /^[\w-]{1,64}$/.exec(record.field('ClusterID').text)?.[0],
+});

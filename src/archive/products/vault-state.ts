@@ -35,7 +35,12 @@ function partAt(bytes: Buffer, at: number): { readonly from: number; readonly to
 /** OpenBao keeps each namespace in a folder of its own, with the same folders inside. */
 const kindIn = /^(?:namespaces\/[^/]+\/)?(sys\/[a-z-]{1,32}(?=\/)|[a-z-]{1,32}(?=\/))/;
 /** Secrets, the settings of auth methods, and policies. */
-const lasting = ['logical', 'auth', 'sys/policy'];
+const stamped = ['logical', 'auth', 'sys/policy'];
+/** Tokens, leases, counters, logs of replication, and what servers note about themselves. */
+const ofServers = /^(sys\/(token|expire|counters|billing)|core|autopilot|wal|index(-\w+)?)\//;
+/** Users' settings in those folders. Servers also write some of them again when they start. */
+const settings =
+  /^(sys\/token\/roles|core\/((local-)?(mounts|auth|audit)|plugin-catalog|namespaces|raft\/autopilot\/configuration))(\/|$)/;
 
 export function vaultEntry(key: Buffer, value: Uint8Array): Entry {
   const path = key.toString();
@@ -43,9 +48,14 @@ export function vaultEntry(key: Buffer, value: Uint8Array): Entry {
   return {
     kind,
     name: () => path,
-    lasting: () => (lasting.includes(kind) ? [key, value] : undefined),
+    lasting: () => (isLasting(path) ? { parts: [key, value], isStamped: stamped.includes(kind) } : undefined),
     facts: kind === 'core' ? (known) => factsIn(path, value, known) : undefined,
   };
+}
+
+function isLasting(path: string): boolean {
+  const inNamespace = path.replace(/^namespaces\/[^/]+\//, '');
+  return !ofServers.test(inNamespace) || settings.test(inNamespace);
 }
 
 function factsIn(path: string, value: Uint8Array, known: StateFacts): StateFacts {

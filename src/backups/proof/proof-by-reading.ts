@@ -3,6 +3,7 @@
  * Consul, the same Job can have a server restore it. Pure.
  */
 import { timestamp } from '../../api/conditions.ts';
+import { isOpenBao } from '../../api/external.ts';
 import type { RaftSnapshotStatus } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { PROVING } from '../../controllers/dependencies.ts';
@@ -83,35 +84,46 @@ export function reading(
       const next = nextTry(running.since, job, readySince(store), now);
       const waitMs = next.getTime() - now.getTime();
       if (waitMs <= 0) return again;
-      const message = `${where} could not be read, and the operator tries again at ${timestamp(next)}: ${why}`;
-      return { actions: says(observed, running, 'NotLookedAt', message, now), requeueAfterMs: waitMs };
+      const [reason, what] =
+        state.code === 'SERVER_CANNOT_DECRYPT'
+          ? ['NotRestored', 'is whole, but was not decrypted']
+          : ['NotLookedAt', 'could not be read'];
+      const message = `${where} ${what}, and the operator tries again at ${timestamp(next)}: ${why}`;
+      return { actions: says(observed, running, reason, message, now), requeueAfterMs: waitMs };
     }
   }
 }
 
 /** A server of Vault, Nomad or Consul has taken the archive. */
 function tried(observed: ProofObserved, where: string, comparison: Comparison, now: Date): ProofPlan {
-  const { entries: all, missing, counts = [], isUnsealed } = comparison;
+  const { entries: all, missing, missingKinds, counts = [], isPartial } = comparison;
   const { engine, engineVersion } = observed.snapshot.status ?? {};
-  const took = `${[engine, engineVersion].join(' ').trim()} has taken ${where}`;
-  if (missing > 0)
-    return isBad(
-      observed,
-      'DataDiffer',
-      `${took}, but lacks ${missing} of its ${entries(all)} that users have stored`,
-      now,
-    );
+  const name = isOpenBao(observed.cluster?.status, observed.snapshot.status) ? 'OpenBao' : engine;
+  const took = `${[name, engineVersion].join(' ').trim()} has taken ${where}`;
+  if (missing > 0) {
+    const kinds = missingKinds ? ` (${missingKinds.join(', ')})` : '';
+    const message = `${took}, but lacks ${missing} of its ${entries(all)} that users have stored${kinds}`;
+    return isBad(observed, 'DataDiffer', message, now);
+  }
   const lacking = lacksKeys(observed, where, counts, now);
   if (lacking) return lacking;
-  const seal = isUnsealed
-    ? ', and was unsealed with it'
-    : '. It stayed sealed: to try its keys too, set spec.external.verification.unsealSecretName';
-  return isGood(
-    observed,
-    'Restored',
-    `${took}, and held its ${entries(all)} that users have stored${engine === 'Vault' ? seal : ''}`,
-    now,
-  );
+  const held = isPartial
+    ? `the first ${entries(all)} that users have stored (the rest is in a form that Raftsman cannot compare)`
+    : `its ${entries(all)} that users have stored`;
+  return isGood(observed, 'Restored', `${took}, and held ${held}${describeKeys(engine, comparison)}`, now);
+}
+
+function describeKeys(engine: string | undefined, { isUnsealed, keyring }: Comparison): string {
+  if (engine === 'Vault')
+    return isUnsealed
+      ? ', and was unsealed with it'
+      : '. It stayed sealed: to try its keys too, set spec.external.verification.unsealSecretName';
+  if (keyring === undefined) return '';
+  if (keyring.isInKeystore)
+    return '. It could read no variable, since their keys are not in the archive: also back up the folder keystore of a server';
+  return keyring.answer === 'Usable'
+    ? ', and unwrapped the keys of its variables'
+    : '. It does not tell whether it can read its variables';
 }
 
 function recorded({ revision, keys = 0, hash, sizeBytes = 0 }: RaftSnapshotStatus = {}): string {

@@ -3,7 +3,7 @@
  * all its data. Pure.
  */
 import { type AnyCluster, isExternal, type NewClusterSpec } from '../../api/cluster.ts';
-import type { Product } from '../../api/external.ts';
+import { isOpenBao, type Product, unmarkVersion } from '../../api/external.ts';
 import type { PodTemplate } from '../../api/pod.ts';
 import type { AsWritten } from '../../api/schema.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
@@ -101,14 +101,16 @@ export function throwAwayServer({ cluster, policy, snapshot }: Seen, product: Pr
   const { image: given, unsealSecretName } =
     (cluster && isExternal(cluster) && cluster.spec.external.verification) || {};
   const { engineVersion = cluster?.status?.version?.split(', ').at(-1), kinds = [] } = snapshot.status ?? {};
-  const image = given ?? `hashicorp/${product.toLowerCase()}`;
+  const isBao = product === 'Vault' && isOpenBao(cluster?.status, snapshot.status);
+  const image = given ?? (isBao ? 'openbao/openbao' : `hashicorp/${product.toLowerCase()}`);
+  const tag = unmarkVersion(engineVersion ?? 'latest').replace('+', '-');
   const hasTag = /[:@][^/]*$/.test(image);
   const bytes = product === 'Vault' ? 0 : MEMORY_FACTOR * kinds.reduce((sum, one) => sum + one.bytes, 0);
   const { requests, limits } = policy?.spec.verification?.resources ?? {};
   return {
-    image: hasTag ? image : `${image}:${engineVersion?.replace('+', '-') ?? 'latest'}`,
+    image: hasTag ? image : `${image}:${tag}`,
     programs: product === 'Vault' ? ['bao', 'vault'] : [product.toLowerCase()],
-    unsealSecretName: product === 'Vault' ? unsealSecretName : undefined,
+    unsealSecretName: product === 'Consul' ? undefined : unsealSecretName,
     resources: {
       requests: { ...requests },
       limits: { memory: requests?.['memory'] ?? `${1 + Math.floor(bytes / GIBIBYTE + 0.5)}Gi`, ...limits },

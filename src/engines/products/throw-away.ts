@@ -16,9 +16,11 @@ import type { Product } from '../../api/external.ts';
 import { Bolt } from '../../archive/etcd/bolt.ts';
 import { readAt } from '../../archive/file.ts';
 import { vaultEntry } from '../../archive/products/vault-state.ts';
-import type { Entry } from '../../archive/types.ts';
+import type { ArchiveSummary, Entry, Keyring } from '../../archive/types.ts';
 import { EngineError } from '../engine.ts';
 import { Connections, type Json, type Outgoing, objectIn, textIn } from './connections.ts';
+import { acceptsSettings, newerSettings } from './consul-settings.ts';
+import { askAboutKeyring, type KeyringAnswer } from './nomad-keyring.ts';
 import { type Identity, inSpec } from './product.ts';
 import { archiveOfServers } from './sent-archive.ts';
 import { Servers, serves } from './servers.ts';
@@ -32,8 +34,10 @@ export interface Trial {
   readonly archive: NonNullable<Outgoing['archive']>;
   /** A server that the archive names. Vault seals itself if its data do not know it. */
   readonly serverId: string;
-  /** For Vault: its unseal keys, or the file with the `seal` block of its auto-unseal. */
+  /** For Vault: its unseal keys, or the file with the `seal` block of its auto-unseal. For Nomad: the file with its `keyring` blocks. */
   readonly unseal?: { readonly keys: readonly string[] } | { readonly sealFile: string } | undefined;
+  /** For Nomad: the root keys in the archive. */
+  readonly keyring?: Keyring | undefined;
   /** Returns the function that gets each entry that the server has afterwards. It is called again if they are read again. */
   reading(): (entry: Entry) => void;
   readonly signal: AbortSignal;
@@ -45,22 +49,41 @@ export class StillSealedError extends Error {
   readonly code = 'VAULT_STAYS_SEALED';
 }
 
+/** The server lacks a setting, or its KMS. That says nothing about the archive. */
+export class NotDecryptedError extends Error {
+  override readonly name = 'NotDecryptedError';
+  readonly code = 'SERVER_CANNOT_DECRYPT';
+}
+
+/** Of Nomad and Consul. */
+export interface Tried {
+  /** What the server has sent afterwards. */
+  readonly state?: ArchiveSummary;
+  readonly answer?: KeyringAnswer | undefined;
+}
+
 const HERE = '127.0.0.1';
 const START_MS = 120_000;
 const APPLY_MS = 1_800_000;
+const UNWRAP_MS = 30_000;
+/** For each time limit of a listener. The Job has its own. */
+const NO_LIMIT = '24h';
 const LOOK_MS = 100;
 
-export async function tryArchive(trial: Trial): Promise<void> {
+export async function tryArchive(trial: Trial): Promise<Tried> {
   const server = new ThrowAway(trial, await freePorts(3));
   try {
-    await (trial.product === 'Vault' ? tryVault(trial, server) : tryPlain(trial, server));
+    if (trial.product !== 'Vault') return await tryPlain(trial, server);
+    await tryVault(trial, server);
+    return {};
   } finally {
     await server.stop();
   }
 }
 
 /** Nomad and Consul answer once they have applied the archive. Without ACLs, they then show all that they have. */
-async function tryPlain({ product, folder, archive, reading, signal }: Trial, server: ThrowAway): Promise<void> {
+async function tryPlain(trial: Trial, server: ThrowAway): Promise<Tried> {
+  const { product, folder, archive, unseal, keyring, reading, signal } = trial;
   const [http, rpc, serf] = server.ports;
   const common = { data_dir: join(folder, 'data'), bind_addr: HERE, disable_update_check: true };
   const config =
@@ -86,18 +109,42 @@ async function tryPlain({ product, folder, archive, reading, signal }: Trial, se
           connect: { enabled: false },
           performance: { raft_multiplier: 1 },
         };
-  await server.start([
-    'agent',
-    product === 'Nomad' ? '-config' : '-config-file',
-    await server.file('server.json', config),
-  ]);
-  await server.as([], async (servers) => {
+  const file = await server.file('server.json', config);
+  const kms = unseal && 'sealFile' in unseal ? [unseal.sealFile] : [];
+  const further = product === 'Nomad' ? kms : await writeNewerSettings(trial, server, file);
+  const flag = product === 'Nomad' ? '-config' : '-config-file';
+  await server.start(['agent', ...[file, ...further].flatMap((one) => [flag, one])]);
+  const state = await server.as([], async (servers) => {
     await server.until('to lead', START_MS, async () => serves((await servers.states(signal))[0]?.state));
     await servers.restore(archive, false, signal);
-    await archiveOfServers(servers, { signal, reading: () => ({ onEntry: reading() }) }, async ({ chunks }) => {
-      for await (const _ of chunks);
+    return archiveOfServers(servers, { signal, reading: () => ({ onEntry: reading() }) }, async (sent) => {
+      for await (const _ of sent.chunks);
+      return sent.summary();
     });
   });
+  return { state, answer: keyring && !keyring.isInKeystore ? await awaitKeyring(server, keyring, signal) : undefined };
+}
+
+/** Returns the files of those that this Consul knows. */
+async function writeNewerSettings({ program, signal }: Trial, server: ThrowAway, base: string): Promise<string[]> {
+  const files: string[] = [];
+  for (const [name, settings] of Object.entries(newerSettings)) {
+    const file = await server.file(`${name}.json`, settings);
+    if (await acceptsSettings(program, [base, ...files, file], signal)) files.push(file);
+  }
+  return files;
+}
+
+/** Nomad unwraps its keys after it has answered. */
+async function awaitKeyring(server: ThrowAway, keyring: Keyring, signal: AbortSignal): Promise<KeyringAnswer> {
+  for (const end = performance.now() + UNWRAP_MS; ; await sleep(LOOK_MS, undefined, { signal })) {
+    const answer = await askAboutKeyring(new Connections(), server.url, keyring, signal);
+    if (answer !== 'Unusable') return answer;
+    if (performance.now() > end)
+      throw new NotDecryptedError(
+        `Nomad cannot unwrap the keys of the archive, so it can read no variable. Check the keyring block in the key seal.hcl of the Secret of spec.external.verification.unsealSecretName, and that the Job may use that KMS. Its log says: ${server.keyringError ?? server.lastLines}`,
+      );
+  }
 }
 
 async function tryVault(trial: Trial, server: ThrowAway): Promise<void> {
@@ -113,12 +160,17 @@ async function tryVault(trial: Trial, server: ThrowAway): Promise<void> {
         cluster_address: cluster,
         tls_disable: true,
         max_request_size: -1,
-        max_request_duration: '1h',
+        max_request_duration: NO_LIMIT,
+        http_read_timeout: NO_LIMIT,
+        http_read_header_timeout: NO_LIMIT,
+        http_write_timeout: NO_LIMIT,
       },
     },
     api_addr: `http://${api}`,
     cluster_addr: `https://${cluster}`,
     disable_mlock: true,
+    // Otherwise a standby of OpenBao starts its secrets engines, to serve reads. Vault ignores this.
+    disable_standby_reads: true,
   });
   const isSealed = async () => (await server.ask('GET', 'sys/seal-status'))['sealed'];
   const start = async (...more: string[]) => {
@@ -168,15 +220,21 @@ async function readStorage(path: string, onEntry: (entry: Entry) => void): Promi
 class ThrowAway {
   readonly ports: readonly number[];
   readonly #trial: Trial;
-  readonly #url: string;
+  readonly url: string;
   #child: ChildProcess | undefined;
   #ended: Promise<unknown> = Promise.resolve();
   #lastWords = '';
+  /** Of Nomad. Other errors follow it many times a second. */
+  keyringError: string | undefined;
 
   constructor(trial: Trial, ports: readonly number[]) {
     this.ports = ports;
     this.#trial = trial;
-    this.#url = `http://${HERE}:${ports[0]}`;
+    this.url = `http://${HERE}:${ports[0]}`;
+  }
+
+  get lastLines(): string {
+    return this.#lastWords.trim().split('\n').slice(-3).join(' ').slice(-600);
   }
 
   async file(name: string, content: object | string): Promise<string> {
@@ -193,10 +251,12 @@ class ThrowAway {
       SSL_CERT_FILE: await this.file('ca.pem', rootCertificates.join('\n')),
       // Vault 2.0.1 hangs for good if it begins a restore just when its autopilot looks at the servers.
       VAULT_RAFT_AUTOPILOT_DISABLE: 'true',
+      BAO_RAFT_AUTOPILOT_DISABLE: 'true',
     };
     const child = spawn(program, args, { env: { ...own, ...env, HOME: folder }, stdio: ['ignore', 'pipe', 'pipe'] });
     const hear = (said: unknown) => {
       this.#lastWords = `${this.#lastWords}${said}`.slice(-2000);
+      this.keyringError ??= /\[ERROR\] nomad\.keyring: (.{1,500})/s.exec(`${said}`)?.[1]?.replace(/\s+/g, ' ').trim();
     };
     for (const stream of [child.stdout, child.stderr]) stream.on('data', hear);
     this.#child = child;
@@ -213,15 +273,15 @@ class ThrowAway {
     await this.#ended;
   }
 
-  async as(identities: readonly Identity[], use: (servers: Servers) => Promise<void>): Promise<void> {
-    const servers = new Servers({ product: this.#trial.product, urls: [this.#url], identities, places: inSpec });
-    await use(servers).finally(() => servers.close());
+  async as<T>(identities: readonly Identity[], use: (servers: Servers) => Promise<T>): Promise<T> {
+    const servers = new Servers({ product: this.#trial.product, urls: [this.url], identities, places: inSpec });
+    return use(servers).finally(() => servers.close());
   }
 
   /** The answer as JSON. `refusal`: the server's message instead of one. */
   async ask(method: 'GET' | 'PUT', path: string, json?: object): Promise<Json> {
     const outgoing = { method, json, silentMs: APPLY_MS, signal: this.#trial.signal };
-    const reply = await new Connections().ask(new URL(`/v1/${path}`, this.#url), outgoing);
+    const reply = await new Connections().ask(new URL(`/v1/${path}`, this.url), outgoing);
     return reply.status === 200 ? objectIn(reply.json) : { refusal: reply.words };
   }
 
@@ -229,11 +289,10 @@ class ThrowAway {
     const { product, signal } = this.#trial;
     for (const end = performance.now() + withinMs; !(await holds().catch(() => false)); ) {
       if (this.#child === undefined || performance.now() > end) {
-        const last = this.#lastWords.trim().split('\n').slice(-3).join(' ').slice(-600);
         const how = this.#child === undefined ? 'has ended' : `takes over ${withinMs / 1000} s`;
         throw new EngineError(
           'ENGINE_UNAVAILABLE',
-          `the ${product} that was started ${how} while it is ${what}: ${last}`,
+          `the ${product} that was started ${how} while it is ${what}: ${this.lastLines}`,
         );
       }
       await sleep(LOOK_MS, undefined, { signal });

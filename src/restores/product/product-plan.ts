@@ -6,7 +6,7 @@
 
 import type { ExternalCluster } from '../../api/cluster.ts';
 import { findCondition, isTrue, timestamp } from '../../api/conditions.ts';
-import type { Product } from '../../api/external.ts';
+import { isOpenBao, type Product } from '../../api/external.ts';
 import { type Sending, targetName } from '../../api/restore.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../controllers/job-state.ts';
 import { TEMPLATE } from '../../controllers/labels.ts';
@@ -25,6 +25,7 @@ import { phrasesOfExisting } from '../restore-types.ts';
 import type { SafetyFacts } from '../source/safety-snapshot.ts';
 import { planSafetySnapshot, safetyName, safetyNameOf } from '../source/safety-snapshot.ts';
 import { planSource } from '../source/verifying-archive.ts';
+import { describeKeyringNeeds, describeUnsealing, describeUnusableKeyring } from './keys-advice.ts';
 import { serversJob } from './servers-job.ts';
 
 const RECHECK_MS = 1_000;
@@ -33,9 +34,12 @@ const MOST_WAIT_MS = 60_000;
 /** Until it has a leader of its own, a restored Vault turns to the leader that the archive names, and believes that one's list of members. */
 const KEEP_APART =
   'If the servers that wrote it still run, first block the way from these servers to their cluster port (8201). Otherwise Vault can mark these servers as removed, and then no key unseals them';
+const PARTIAL = 'These numbers are for the first entries only, since Raftsman cannot read the form of the rest';
 
 interface Into extends RestoreObserved, SafetyFacts {
   readonly product: Product;
+  /** For messages: OpenBao has the engine Vault. */
+  readonly productName: string;
   readonly cluster: Live<ExternalCluster>;
 }
 
@@ -46,9 +50,10 @@ export function planIntoProduct(
   now: Date,
 ): RestorePlan {
   const { restore, target } = observed;
+  const productName = isOpenBao(target?.status) ? 'OpenBao' : `${product}`;
   const plan =
     product && target && target.metadata.deletionTimestamp === undefined
-      ? planNextStep({ ...observed, product, cluster: target as unknown as Live<ExternalCluster> }, now)
+      ? planNextStep({ ...observed, product, productName, cluster: target as unknown as Live<ExternalCluster> }, now)
       : planEnd(
           observed,
           'Failed',
@@ -74,12 +79,12 @@ function describeState(observed: RestoreObserved & SafetyFacts): string {
 }
 
 function planNextStep(into: Into, now: Date): RestorePlan {
-  const { restore, product, cluster } = into;
+  const { restore, productName, cluster } = into;
   const { source, acknowledge } = restore.spec;
   const { sending, conditions } = restore.status ?? {};
   if (source.moment || source.undoOf !== undefined) {
     const instead = source.undoOf === undefined ? 'a RaftSnapshot' : `RaftSnapshot "${safetyName(source.undoOf)}"`;
-    const message = `${product} keeps no history, so spec.source.${source.moment ? 'moment' : 'undoOf'} does not work for it. Name ${instead} in spec.source.snapshotName of another RaftRestore. Nothing was changed`;
+    const message = `${productName} keeps no history, so spec.source.${source.moment ? 'moment' : 'undoOf'} does not work for it. Name ${instead} in spec.source.snapshotName of another RaftRestore. Nothing was changed`;
     return planEnd(into, 'Rejected', message, now);
   }
   if (!isTrue(conditions, 'Verified')) return planSource(into, receiverOf(into), now);
@@ -98,7 +103,7 @@ function planNextStep(into: Into, now: Date): RestorePlan {
   const storeName = restore.spec.target.cluster?.safetyStoreName ?? restore.status?.archive?.storeName;
   return (
     planSafetySnapshot(into, storeName, now) ??
-    recordStep(into, { ...sending, step: 'Sending' }, `the archive is sent to ${product}`, now)
+    recordStep(into, { ...sending, step: 'Sending' }, `the archive is sent to ${productName}`, now)
   );
 }
 
@@ -138,14 +143,14 @@ function runComparison(
   now: Date,
   then: (result: ArchiveResult & { readonly comparison: Comparison }) => RestorePlan | string,
 ): RestorePlan {
-  const { restore, cluster, product } = into;
+  const { restore, cluster, productName } = into;
   const { sending, startTime } = restore.status ?? {};
   const name = nameOf(restore.metadata.name);
   const [job, state] = currentJob(into, [name], now);
   const wanted = jobOf(into, name, 'compare', args);
-  const after = sending === undefined ? '' : `${product} has got the archive, and its data are not compared yet: `;
-  const stops = (reason: string, why: string) =>
-    planWait(into, reason, `${after}${why}${sending?.keys ? `. ${sending.keys}` : ''}`, now);
+  const after = sending === undefined ? '' : `${productName} has got the archive, and its data are not compared yet: `;
+  const stops = (reason: string, why: string, lead = after) =>
+    planWait(into, reason, `${lead}${why}${sending?.keys ? `. ${sending.keys}` : ''}`, now);
   const says = (message: string) => planProgress(into, 'Comparing', message, now, {});
   if (typeof wanted === 'string') return stops('StoreNotReady', wanted);
   if (!job || !state) {
@@ -154,7 +159,7 @@ function runComparison(
         'ClusterNotReady',
         findCondition(cluster.status?.conditions, 'Ready')?.message ?? 'the servers are being asked',
       );
-    return startJob(into, wanted, says(`the archive is compared with the data of ${product}`), now);
+    return startJob(into, wanted, says(`the archive is compared with the data of ${productName}`), now);
   }
   if (job.metadata.deletionTimestamp !== undefined || state.kind === 'running') return { actions: [] };
   if (state.kind === 'ending') return { actions: [], requeueAfterMs: RECHECK_MS };
@@ -170,7 +175,7 @@ function runComparison(
   const isOutdated = wanted.metadata.annotations?.[TEMPLATE] !== job.metadata.annotations?.[TEMPLATE];
   if (isOutdated || !(waitMs > 0 && waitMs <= MOST_WAIT_MS))
     return { actions: [{ kind: 'deleteJob', name, uid: job.metadata.uid }], requeueAfterMs: RECHECK_MS };
-  return { ...stops('NeedsYou', `${outcome}. The operator tries again`), requeueAfterMs: waitMs };
+  return { ...stops('NeedsYou', `${outcome}. The operator tries again`, result ? '' : after), requeueAfterMs: waitMs };
 }
 
 /** Or why a store keeps it from being made. */
@@ -197,25 +202,28 @@ function startJob(into: Into, job: Manifest, plan: RestorePlan, now: Date): Rest
 }
 
 function ask(into: Into, result: ArchiveResult & { readonly comparison: Comparison }, now: Date): RestorePlan | string {
-  const { restore, product, cluster } = into;
+  const { restore, productName, cluster } = into;
   const { comparison, seal } = result;
   const { missing, newer, version, isOfAnother, hasOtherKeys, needsForce = false, lack } = comparison;
   const { engineVersion: archived, clusterId } = restore.status!.archive!;
   if (archived !== undefined && version !== undefined && isNewer(archived, version)) {
-    const message = `${product} ${archived} wrote the archive, and the servers run ${version}, which may not be able to read it. Upgrade them, and create another RaftRestore. Nothing was changed`;
+    const message = `${productName} ${archived} wrote the archive, and the servers run ${version}, which may not be able to read it. Upgrade them, and create another RaftRestore. Nothing was changed`;
     return planEnd(into, 'Rejected', message, now);
   }
   if (lack !== undefined)
     return `${lack}. For this restore, you can put another token into a Secret, and name that first in spec.external.secretNames of the RaftCluster`;
   const ids = [clusterId, cluster.status?.clusterId];
   const isStranger = ids.includes(undefined) ? isOfAnother : ids[0] !== ids[1];
-  const keys = hasOtherKeys ? keysWords(seal) : undefined;
+  const keys = hasOtherKeys ? describeUnsealing(isOpenBao(cluster.status), seal, comparison.presentSeal) : undefined;
+  const keyring = describeKeyringNeeds(comparison);
   const words = [
-    `this replaces all data of ${product} "${cluster.metadata.name}": it loses ${entries(newer)} that the archive does not have as they are, and gets ${entries(missing)} back`,
+    `this replaces all data of ${productName} "${cluster.metadata.name}": it loses ${entries(newer)} that the archive does not have as they are, and gets ${entries(missing)} back`,
+    ...(comparison.isPartial ? [PARTIAL] : []),
     ...(isStranger ? ['The archive is of ANOTHER cluster'] : []),
-    ...(product === 'Vault' && (isStranger || isOfAnother) ? [KEEP_APART] : []),
+    ...(into.product === 'Vault' && (isStranger || isOfAnother) ? [KEEP_APART] : []),
     'Tokens that were issued after the snapshot stop working',
     ...(keys ? [keys] : []),
+    ...(keyring ? [keyring] : []),
   ];
   const sending = {
     step: 'Asking',
@@ -242,14 +250,6 @@ function isNewer(one: string, other: string): boolean {
   return minor(other) !== '' && minor(one).localeCompare(minor(other), 'en', { numeric: true }) > 0;
 }
 
-function keysWords({ type = 'shamir', shares, threshold }: NonNullable<ArchiveResult['seal']> = {}): string {
-  const needed =
-    type === 'shamir'
-      ? `${threshold === undefined ? 'the' : `${threshold} of the ${shares}`} unseal keys of the day of the snapshot`
-      : `the auto-unseal (${type}) with the key of the day of the snapshot`;
-  return `Other keys have sealed the archive than this Vault has. So Vault seals itself with it, and only ${needed} open it`;
-}
-
 function askAgain(into: Into, sending: Sending, now: Date): RestorePlan {
   const [facts] = findCondition(into.restore.status?.conditions, 'Complete')?.message.split('To go on: ') ?? [];
   return planWait(into, 'NeedsAcknowledgement', `${facts}${howToAcknowledge(into.restore, sending.acknowledge)}`, now);
@@ -257,14 +257,14 @@ function askAgain(into: Into, sending: Sending, now: Date): RestorePlan {
 
 /** The Job runs once at most. Whatever else becomes of it, the servers' data tell what has happened. */
 function sendArchive(into: Into, sending: Sending, now: Date): RestorePlan {
-  const { restore, product } = into;
+  const { restore, productName } = into;
   const name = jobNames.send(restore.metadata.name);
   const [job, state] = currentJob(into, [name], now);
   const compares = (failure?: string) =>
     recordStep(
       into,
       { ...sending, step: 'Comparing', ...(failure && { failure }) },
-      `the data of ${product} are compared with the archive`,
+      `the data of ${productName} are compared with the archive`,
       now,
     );
   const says = (message: string) =>
@@ -278,10 +278,12 @@ function sendArchive(into: Into, sending: Sending, now: Date): RestorePlan {
   }
   switch (state.kind) {
     case 'starting':
-      return state.isCutOff ? compares(state.obstacle) : says(state.obstacle ?? `the archive is sent to ${product}`);
+      return state.isCutOff
+        ? compares(state.obstacle)
+        : says(state.obstacle ?? `the archive is sent to ${productName}`);
     case 'running':
     case 'ending':
-      return { ...says(`the archive is sent to ${product}`), requeueAfterMs: RECHECK_MS };
+      return { ...says(`the archive is sent to ${productName}`), requeueAfterMs: RECHECK_MS };
     case 'failed':
       return state.code === NOT_SENT
         ? planEnd(
@@ -294,28 +296,42 @@ function sendArchive(into: Into, sending: Sending, now: Date): RestorePlan {
             },
           )
         : compares(inShort(state.message));
+    case 'lost':
+      return compares('the result of the Job that sent the archive was lost');
     default:
       return compares();
   }
 }
 
 function compareAfterSending(into: Into, { failure }: Sending, now: Date): RestorePlan {
-  const { restore, product, safety, cluster, jobs } = into;
+  const { restore, productName, safety, cluster, jobs } = into;
   const before = `RaftSnapshot "${safetyNameOf(into)}"`;
   const key = safety?.status?.key;
   if (key === undefined)
     return planEnd(
       into,
       'Failed',
-      `${product} may have the archive, but its data cannot be compared: ${before} was deleted`,
+      `${productName} may have the archive, but its data cannot be compared: ${before} was deleted`,
       now,
     );
   return runComparison(into, jobNames.compare, [`--before=${key}`], now, ({ comparison }) => {
-    const { entries: all, missing, newer, isApplied, behind = [] } = comparison;
+    const { entries: all, missing, newer, isApplied, isProven = true, isPartial, keyring, behind = [] } = comparison;
     if (!isApplied) {
-      const message = `${product} still has data of before the restore: ${failure ?? 'the log of its leader says why'}. ${before} has these data`;
+      const message = `${productName} still has data of before the restore: ${failure ?? 'the log of its leader says why'}. ${before} has these data`;
       return planEnd(into, 'Failed', message, now, { failureCode: 'DATA_DIFFER' });
     }
+    if (!isProven && failure !== undefined) {
+      const message = `${productName} has not confirmed the restore: ${failure}. Its data do not show whether it has taken the archive. To send it again, create another RaftRestore. ${before} has the data of before`;
+      return planEnd(into, 'Failed', message, now);
+    }
+    if (keyring?.answer === 'Unusable') return describeUnusableKeyring(comparison);
+    const doubts = [
+      ...(isProven
+        ? []
+        : [`${productName} has accepted the archive, but these entries could be the same without a restore`]),
+      ...(isPartial ? [PARTIAL] : []),
+      ...(keyring?.answer === 'Unknown' ? ['Nomad does not tell whether it can decrypt its variables: read one'] : []),
+    ];
     const since =
       missing + newer === 0
         ? ''
@@ -324,7 +340,7 @@ function compareAfterSending(into: Into, { failure }: Sending, now: Date): Resto
       behind.length === 0
         ? ''
         : `. ${behind.join(', ')} ${behind.length === 1 ? 'has' : 'have'} not caught up yet: see whether ${behind.length === 1 ? 'it is' : 'they are'} sealed or down`;
-    const message = `${product} "${cluster.metadata.name}" has the data of the archive: ${all - missing} of its ${entries(all)} that users have stored are equal${since}${late}. To undo this, restore ${before}`;
+    const message = `${productName} "${cluster.metadata.name}" has the data of the archive: ${all - missing} of its ${entries(all)} that users have stored are equal${since}${late}${doubts.map((one) => `. ${one}`).join('')}. To undo this, restore ${before}`;
     const done = { type: 'Complete', status: 'True', reason: 'Succeeded', message } as const;
     const actions: RestoreAction[] = [
       { kind: 'status', status: restoreStatus(restore, [done], now, { completed: true, percent: 100 }) },

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { ContentsReader, entriesIn, mostKinds } from '../../../src/archive/products/contents.ts';
 import { EntrySet } from '../../../src/archive/products/entry-set.ts';
 import { endOfValue } from '../../../src/archive/products/message-pack.ts';
+import { weighEvidence } from '../../../src/archive/products/restore-evidence.ts';
 import { consulState, nomadState, type Packed, packed, type Typed, vaultState } from './states.ts';
 
 const seeded = { seed: 20261225, numRuns: 200 };
@@ -138,11 +139,180 @@ describe('what users have stored', () => {
     expect([job(6).size, job(6).without(job(9)).size]).toEqual([1, 0]);
   });
 
+  const setOf = (product: 'Consul' | 'Nomad', record: Typed) =>
+    read((product === 'Consul' ? consulState : nomadState)([record])).set;
+  const configEntry = (Kind: string, more: object, wrap = (entry: Packed) => entry): Typed => [
+    22,
+    Buffer.concat([packed(Kind), packed({ Op: '', Entry: wrap({ Kind, Name: 'web', ModifyIndex: 7, ...more }) })]),
+  ];
+  /** A message of protobuf with these fields of bytes. */
+  const message = (...fields: (readonly [number, string])[]) =>
+    Buffer.concat(fields.map(([number, text]) => Buffer.from([8 * number + 2, text.length, ...Buffer.from(text)])));
+  const external = (more: object, node: object = {}): Typed => [
+    0,
+    { Node: 'db', ID: '', Service: { ID: 'db', Port: 5432, ...more }, ...node },
+  ];
+  const volume = (type: number, more: object): Typed => [type, { ID: 'a', CreateIndex: 5, ModifyIndex: 5, ...more }];
+
+  // Each row: a record, the same after servers have written it again, and after a user has changed it.
+  test.each<[string, 'Consul' | 'Nomad', Typed, Typed, Typed]>([
+    [
+      'an intention',
+      'Consul',
+      [12, { ID: 'a', ModifyIndex: 7 }],
+      [12, { ID: 'a', ModifyIndex: 7, Precedence: 9 }],
+      [12, { ID: 'a', ModifyIndex: 8 }],
+    ],
+    [
+      'a config entry',
+      'Consul',
+      configEntry('service-intentions', {}),
+      configEntry('service-intentions', { Hash: 5 }),
+      configEntry('service-intentions', { ModifyIndex: 8 }),
+    ],
+    [
+      'proxy-defaults',
+      'Consul',
+      configEntry('proxy-defaults', { Config: { a: 1, b: 2 } }, packed),
+      configEntry('proxy-defaults', { Config: { b: 2, a: 1 } }, packed),
+      configEntry('proxy-defaults', { ModifyIndex: 8 }, packed),
+    ],
+    [
+      'a route',
+      'Consul',
+      configEntry('http-route', { Hostnames: ['a'], Status: {} }),
+      configEntry('http-route', { Hostnames: ['a'], Status: { Conditions: ['Bound'] }, ModifyIndex: 9, Meta: {} }),
+      configEntry('http-route', { Hostnames: ['b'], Status: {} }),
+    ],
+    ['an external service', 'Consul', external({}), external({ ModifyIndex: 9 }), external({ Port: 5433 })],
+    [
+      'a peering',
+      'Consul',
+      [35, message([1, 'id'], [2, 'eu'], [10, 'old'])],
+      [35, message([1, 'id'], [2, 'eu'], [10, 'new'])],
+      [35, message([1, 'other'], [2, 'eu'], [10, 'old'])],
+    ],
+    [
+      'a resource',
+      'Consul',
+      [42, message([1, 'id'], [5, 'a'], [5, 'b'])],
+      [42, message([1, 'id'], [5, 'b'], [5, 'a'])],
+      [42, message([1, 'id'], [5, 'a'])],
+    ],
+    [
+      'a CSI volume',
+      'Nomad',
+      volume(18, { Secrets: { a: '1', b: '2' } }),
+      volume(18, { Secrets: { b: '2', a: '1' }, ModifyIndex: 9, WriteClaims: { a: true } }),
+      volume(18, { Secrets: { a: '2', b: '1' } }),
+    ],
+    [
+      'a host volume',
+      'Nomad',
+      volume(31, { State: 'pending' }),
+      volume(31, { State: 'ready', ModifyIndex: 9 }),
+      volume(31, { RequestedCapacityMinBytes: 9 }),
+    ],
+    ...(['Consul', 'Nomad'] as const).map((product): [string, typeof product, Typed, Typed, Typed] => [
+      'an unknown type',
+      product,
+      [99, { a: [1, { b: 2, c: 3 }], d: true }],
+      [99, { d: true, a: [1, { c: 3, b: 2 }], new: '' }],
+      [99, { a: [{ b: 2, c: 3 }, 1], d: true }],
+    ]),
+  ])('includes %s of %s', (_, product, record, rewritten, changed) => {
+    const set = setOf(product, record);
+    expect([rewritten, changed].map((other) => set.without(setOf(product, other)).size)).toEqual([0, 1]);
+  });
+
+  test.each<[string, 'Consul' | 'Nomad', Typed]>([
+    ['the service of an agent', 'Consul', external({}, { ID: 'uuid' })],
+    ['the service of a peer', 'Consul', external({}, { PeerName: 'eu' })],
+    ['a peering that is being deleted', 'Consul', [35, message([1, 'id'], [4, 'now'])]],
+    ['a binding of a gateway', 'Consul', configEntry('bound-api-gateway', {})],
+    ['a variable with a lock', 'Nomad', [22, { Path: 'a', ModifyIndex: 7, Lock: { ID: 'a' } }]],
+    ['a version of a job without a tag', 'Nomad', [9, { ID: 'a', VersionTag: null }]],
+  ])('leaves out %s', (_, product, record) => {
+    expect(setOf(product, record).size).toBe(0);
+  });
+
+  test.each([
+    ['core/mounts', 1],
+    ['namespaces/7f/core/auth/0a', 1],
+    ['sys/token/roles/ci', 1],
+    ['sys/of-a-newer-version/a', 1],
+    ['sys/token/id/h0a', 0],
+    ['namespaces/7f/sys/expire/id/a', 0],
+    ['core/leader/0a', 0],
+  ])('in Vault, %s counts %i times', (path, count) => {
+    expect(read(vaultState([[path, 'x']])).set.without(read(vaultState([])).set).size).toBe(count);
+  });
+
+  test('is read from any record without an error, and is equal in any order of its fields', () => {
+    const reverse = (one: Packed): Packed => {
+      if (one === null || typeof one !== 'object' || Buffer.isBuffer(one)) return one;
+      if (Array.isArray(one)) return one.map(reverse);
+      return Object.fromEntries(
+        Object.entries(one)
+          .reverse()
+          .map(([name, part]) => [name, reverse(part)]),
+      );
+    };
+    fc.assert(
+      fc.property(fc.constantFrom('Consul', 'Nomad'), fc.nat(70), value, (product, type, record) => {
+        const { contents, set } = read((product === 'Consul' ? consulState : nomadState)([[type, record]]));
+        expect(contents?.kinds).toBeDefined();
+        expect(set.without(setOf(product, [type, reverse(record)])).size).toBe(0);
+      }),
+      seeded,
+    );
+  });
+
   test('is compared entry by entry, also by the thousand', () => {
-    const setOf = (from: number, to: number) =>
+    const range = (from: number, to: number) =>
       read(vaultState(Array.from({ length: to - from }, (_, n) => [`logical/m/${from + n}`, 'x'] as const))).set;
-    expect([setOf(0, 3000).without(setOf(1000, 5000)).size, setOf(1000, 5000).without(setOf(0, 3000)).size]).toEqual([
+    expect([range(0, 3000).without(range(1000, 5000)).size, range(1000, 5000).without(range(0, 3000)).size]).toEqual([
       1000, 2000,
     ]);
   });
+});
+
+test.each<[string, readonly Typed[], object]>([
+  [
+    'wraps them itself',
+    [[30, { KeyID: 'a', State: 'active', WrappedKeys: [{ ProviderID: 'aead' }] }]],
+    { keyIds: ['a'], kms: [], isInKeystore: false },
+  ],
+  [
+    'has a KMS, and the ID of a lost key',
+    [
+      [30, { KeyID: 'a', State: 'inactive', WrappedKeys: [{ ProviderID: 'awskms.eu' }] }],
+      [30, { KeyID: 'b', State: 'active', WrappedKeys: [{ ProviderID: 'awskms.eu' }] }],
+      [30, { KeyID: 'lost', State: 'inactive', WrappedKeys: null }],
+    ],
+    { keyIds: ['a', 'b'], kms: ['awskms.eu'], isInKeystore: false },
+  ],
+  ['is older than 1.9', [[24, { KeyID: 'a', State: 'active' }]], { keyIds: ['a'], kms: [], isInKeystore: true }],
+])('the state says which root keys a Nomad needs that %s', (_, records, keyring) => {
+  expect(read(nomadState(records)).contents?.keyring).toEqual(keyring);
+});
+
+// A capital letter is a key of Consul, which has an index. A small one is an entry without.
+test.each([
+  // the archive, the data of before, the data now
+  ['A', 'B', 'A', true, true],
+  ['A', 'B', 'B', false, true],
+  ['AB', 'C', 'AD', true, true],
+  ['A', '', '', false, true],
+  ['A', 'Bx', 'Ax', true, true],
+  ['Aa', 'Ab', 'Ab', false, false],
+  ['Aa', 'Ab', 'Aa', true, false],
+  ['Aa', 'A', 'A', false, false],
+  ['A', 'Ab', 'Ab', false, false],
+  ['A', 'Ab', 'A', true, false],
+  ['A', 'A', 'A', true, false],
+])('the archive %j over %j, and now %j: applied is %s, proven is %s', (archive, before, now, isApplied, isProven) => {
+  const setOf = (names: string) =>
+    read(consulState([...names].map((Key): Typed => [Key < 'a' ? 2 : 99, { Key, ModifyIndex: 7 }]))).set;
+  expect(weighEvidence(setOf(archive), setOf(before), setOf(now))).toEqual({ isApplied, isProven });
 });

@@ -13,6 +13,7 @@ import {
   endedPod,
   failedJob,
   jobOf,
+  now,
   ownerOf,
   storeOf,
 } from '../../controllers/objects.ts';
@@ -44,10 +45,11 @@ describe('mode Restore for Vault, Nomad and Consul', () => {
     verification: { running: restoring },
     ...more,
   });
-  const podOf = (status: RaftSnapshotStatus, verification?: object) => {
+  const podOf = (status: RaftSnapshotStatus, verification?: object, version?: string) => {
     const cluster = {
       metadata: {},
       spec: { external: { engine: status.engine, verification } },
+      status: { version },
     } as ProofObserved['cluster'];
     const made = plan(status, { cluster }).actions.find((action) => action.kind === 'createJob')!.job;
     return (made['spec'] as { template: { spec: Record<string, Record<string, unknown>[]> } }).template.spec;
@@ -63,6 +65,42 @@ describe('mode Restore for Vault, Nomad and Consul', () => {
     const { initContainers, containers } = podOf(of('Vault'), { image });
     expect(initContainers).toMatchObject([{ image: expected, volumeMounts: [{ mountPath: '/tmp' }] }]);
     expect(containers![0]!['args']).toEqual(expect.arrayContaining(['try', '--engine=Vault', '--program=/tmp/server']));
+  });
+
+  test.each([
+    ['2.6.2', '2.6.2+openbao', 'openbao/openbao:2.6.2'],
+    [undefined, '2.6.1+openbao, 2.6.2+openbao', 'openbao/openbao:2.6.2'],
+    ['1.14.1', '2.6.2+openbao', 'hashicorp/vault:1.14.1'],
+    ['2.0.1', '2.0.1', 'hashicorp/vault:2.0.1'],
+  ])('an archive of %s from servers with %s gets the image %s', (engineVersion, version, image) => {
+    expect(podOf(of('Vault', { engineVersion }), undefined, version)['initContainers']).toMatchObject([
+      { image, command: expect.arrayContaining([expect.stringContaining('command -v bao')]) },
+    ]);
+  });
+
+  test('Nomad gets the Secret with its keyring block', () => {
+    expect(JSON.stringify(podOf(of('Nomad'), { unsealSecretName: 'kms' }))).toMatch(
+      /--unseal-dir=.*"secretName":"kms"/,
+    );
+  });
+
+  test.each([
+    [{ keyring: { answer: 'Usable' } }, 'and unwrapped the keys of its variables'],
+    [{ keyring: { isInKeystore: true } }, 'It could read no variable'],
+    [{ isPartial: true }, 'held the first 9 entries'],
+    [{ missing: 1, missingKinds: ['Type99'] }, 'lacks 1 of its 9 entries that users have stored (Type99)'],
+  ])('the verdict about Nomad says what was tried: %j', (comparison, words) => {
+    expect(plan(of('Nomad'), took(comparison)).verified?.message).toContain(words);
+  });
+
+  test('a Nomad without its KMS gives no verdict, and the message says what is missing', () => {
+    const { jobs, pods } = failure('SERVER_CANNOT_DECRYPT', 'put the block there');
+    const recent = jobs.map((one) => ({ ...one, metadata: { ...one.metadata, creationTimestamp: now.toISOString() } }));
+    expect(plan(of('Nomad'), { jobs: recent, pods }).verified).toMatchObject({
+      status: 'Unknown',
+      reason: 'NotRestored',
+      message: expect.stringMatching(/is whole, but was not decrypted, .* put the block there/),
+    });
   });
 
   test('Nomad and Consul get memory for their data', () => {

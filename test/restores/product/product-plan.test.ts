@@ -150,6 +150,41 @@ describe('before a user has agreed', () => {
     expect(status?.sending?.force).toBe(true);
   });
 
+  const fiveKeys = { type: 'shamir', shares: 5, threshold: 3 };
+
+  test.each([
+    [{ ...fiveKeys, shares: 1, threshold: 1 }, '2.0.1', 'restart each server first, and then unseal it'],
+    [{ type: 'transit' }, '2.0.1', 'restart each server first, and then run vault operator unseal -migrate'],
+    [
+      { type: 'transit' },
+      '2.6.2+openbao',
+      'This OpenBao has the auto-unseal transit: once it is sealed, restart each server first, and then run bao operator',
+    ],
+  ])('servers with the seal %j and the version %s are told to restart', (presentSeal, version, words) => {
+    const { message, status } = plan({
+      target: vault({ version }),
+      ...ended('r-look', compared({ hasOtherKeys: true, presentSeal }, { seal: fiveKeys })),
+    });
+    expect([message, status?.sending?.keys]).toEqual([expect.stringContaining(words), expect.stringContaining(words)]);
+    expect(message?.includes('all data of OpenBao')).toBe(version.includes('openbao'));
+  });
+
+  test('the longest advice about seals fits into the status', () => {
+    const seals = compared(
+      { hasOtherKeys: true, presentSeal: { type: 'a'.repeat(32) } },
+      { seal: { type: 'b'.repeat(32) } },
+    );
+    expect(plan(ended('r-look', seals)).status?.sending?.keys?.length).toBeLessThan(1024);
+  });
+
+  test.each([
+    [{ keyring: { lackedKms: 'keyring "awskms"' } }, 'Before you agree, give each server keyring "awskms"'],
+    [{ keyring: { lacksKeystore: true } }, 'Before you agree, copy the files in the folder keystore'],
+    [{ isPartial: true }, 'These numbers are for the first entries only'],
+  ])('the question warns of %j', (comparison, words) => {
+    expect(plan(ended('r-look', compared(comparison))).message).toContain(words);
+  });
+
   test.each([
     ['another cluster', { archive: { clusterId: 'theirs' } }, {}],
     ['other servers with the same cluster ID, as after an earlier copy', {}, { isOfAnother: true }],
@@ -289,6 +324,8 @@ describe('once a user has agreed', () => {
       'Succeeded',
       'clients have changed or deleted 3 and written 1. vault-2 has not caught up',
     ],
+    [{ isApplied: true, isProven: false }, 'Failed', 'Vault has not confirmed the restore: it answered 400'],
+    [{ isApplied: true, keyring: { answer: 'Unknown' as const } }, 'Succeeded', 'does not tell whether it can decrypt'],
     [{ isApplied: false }, 'Failed', 'Vault still has data of before the restore: it answered 400'],
   ])('the comparison %j ends it, and releases the lock', (comparison, reason, words) => {
     const found = plan({
@@ -296,6 +333,26 @@ describe('once a user has agreed', () => {
       ...ended('r-compare', compared(comparison)),
     });
     expect([found.reason, found.message, found.kinds.at(-1)]).toEqual([reason, expect.stringContaining(words), 'lock']);
+  });
+
+  test('data that were equal before succeed by the answer of the leader, and the message says so', () => {
+    const comparison = compared({ isApplied: true, isProven: false, missing: 0, newer: 0 });
+    expect(plan({ ...held({ step: 'Comparing' }), ...ended('r-compare', comparison) })).toMatchObject({
+      reason: 'Succeeded',
+      message: expect.stringContaining(
+        'has accepted the archive, but these entries could be the same without a restore',
+      ),
+    });
+  });
+
+  test('a Nomad that cannot use the keys of the archive is waited for, with the block that it needs', () => {
+    const comparing = held({ step: 'Comparing' });
+    const comparison = compared({ isApplied: true, keyring: { answer: 'Unusable', kms: 'keyring "awskms"' } });
+    expect(plan({ ...comparing, ...ended('r-compare', comparison, plan(comparing).job) })).toMatchObject({
+      reason: 'NeedsYou',
+      message: expect.stringMatching(/^Nomad has the data .* can read no variable. Give each server keyring "awskms"/),
+      kinds: ['status'],
+    });
   });
 
   test('a RaftCluster that is deleted ends it, with what its servers may have', () => {
