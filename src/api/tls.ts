@@ -1,6 +1,6 @@
 /** `spec.tls`: how members, clients and the operator authenticate each other. */
 import * as Type from 'typebox';
-import { choice, immutable, integer, listOf, nameOf, rules } from './schema.ts';
+import { choice, flag, immutable, integer, listOf, nameOf, rules } from './schema.ts';
 
 const days = (description: string, options: { minimum: number; maximum: number; default: number }) =>
   integer(`${description}, in days.`, options);
@@ -144,6 +144,11 @@ export const tlsSpec = Type.Object(
       },
     ),
     extraNames: Type.Optional(extraNames),
+    clientWithoutName: Type.Optional(
+      flag(
+        "Whether the clients' certificate is issued without a common name, so that it names no user and every client signs in with a password. With users on, etcd refuses JSON requests, such as Patroni's, from a certificate that has one. For the modes Managed and CertManager. Default: false.",
+      ),
+    ),
     managed,
     certManager: Type.Optional(certManager),
     secrets: Type.Optional(secrets),
@@ -166,6 +171,12 @@ export const tlsSpec = Type.Object(
         rule: "!has(self.extraNames) || self.mode != 'Disabled'",
         message: 'spec.tls.extraNames is not allowed with spec.tls.mode Disabled, which has no certificates',
         fieldPath: '.extraNames',
+      },
+      {
+        rule: "!has(self.clientWithoutName) || self.mode in ['Managed', 'CertManager']",
+        message:
+          'spec.tls.clientWithoutName is allowed only with spec.tls.mode Managed or CertManager, in which the operator orders the certificates',
+        fieldPath: '.clientWithoutName',
       },
     ),
   },

@@ -268,6 +268,7 @@ export const examples: readonly Example[] = [
       },
     }),
   },
+  { title: 'clients that sign in with passwords alone', manifest: cluster({ tls: { clientWithoutName: true } }) },
   {
     title: 'names for clients outside of Kubernetes, as people write them',
     manifest: cluster({
@@ -606,6 +607,10 @@ export const refused: readonly Refused[] = [
   refuse(
     cluster({ tls: { mode: 'Disabled', extraNames: ['db.example.com'] } }),
     'spec.tls.extraNames is not allowed with spec.tls.mode Disabled',
+  ),
+  refuse(
+    cluster({ tls: { mode: 'Disabled', clientWithoutName: true } }),
+    'spec.tls.clientWithoutName is allowed only with spec.tls.mode Managed or CertManager',
   ),
   refuse(cluster({ tls: { mode: 'Secrets' } }), 'spec.tls.secrets is required with spec.tls.mode Secrets'),
   refuse(cluster({ tls: { mode: 'Secrets', secrets: { server: 'a', peer: 'b' } } }), 'spec.tls.secrets.client'),

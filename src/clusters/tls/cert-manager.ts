@@ -27,8 +27,8 @@ const usageNames = { server: 'server auth', client: 'client auth' } as const;
 export function certificateOf(role: Role, cluster: Live<RaftCluster>, clusterDomain?: string): Manifest {
   const { name, namespace = 'default' } = cluster.metadata;
   const { issuerRef, certificateDays, renewBeforeDays } = cluster.spec.tls.certManager!;
-  const { extraNames } = cluster.spec.tls;
-  const { commonName, hosts, usages } = leafOf(role, name, namespace, { extraNames, clusterDomain });
+  const { extraNames, clientWithoutName } = cluster.spec.tls;
+  const { commonName, hosts, usages } = leafOf(role, name, namespace, { extraNames, clientWithoutName, clusterDomain });
   const dnsNames = hosts.filter((host) => !isIP(host));
   const ipAddresses = hosts.filter((host) => isIP(host));
   const secretName = secretNames[role](name);
@@ -45,7 +45,8 @@ export function certificateOf(role: Role, cluster: Live<RaftCluster>, clusterDom
       secretName,
       // The operator finds the Secret by these labels. It has no owner, unless cert-manager is configured to set one.
       secretTemplate: { labels: ownerlessLabels(name), annotations: KEPT },
-      commonName,
+      // cert-manager issues no certificate without any name. etcd reads no URI.
+      ...(commonName === undefined ? { uris: [`urn:raftsman:${namespace}:${secretName}`] } : { commonName }),
       ...(dnsNames.length === 0 ? {} : { dnsNames }),
       ...(ipAddresses.length === 0 ? {} : { ipAddresses }),
       usages: ['digital signature', ...usages.map((usage) => usageNames[usage])],

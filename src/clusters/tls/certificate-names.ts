@@ -13,10 +13,12 @@ export function memberHosts(cluster: string, namespace: string): string {
 /** The domain of most Kubernetes clusters. Certificates have names in it even if the cluster has another domain. */
 const DOMAIN = 'cluster.local';
 
-/** Further names by which clients may reach members. */
+/** What spec and the operator's settings say about names. */
 export interface MoreNames {
   /** `spec.tls.extraNames`. */
   readonly extraNames?: readonly string[] | undefined;
+  /** `spec.tls.clientWithoutName`. */
+  readonly clientWithoutName?: boolean | undefined;
   /** The domain of Kubernetes' DNS. */
   readonly clusterDomain?: string | undefined;
 }
@@ -54,7 +56,7 @@ export function leafOf(role: Role, cluster: string, namespace: string, more: Mor
       return { commonName: `${cluster}-peer`, hosts: [members], usages: ['server', 'client'] };
     case 'client':
       // Without a host name: etcd would look its address up.
-      return { commonName: `${cluster}-client`, hosts: [], usages: ['client'] };
+      return { commonName: more.clientWithoutName ? undefined : `${cluster}-client`, hosts: [], usages: ['client'] };
     case 'operator':
       return { commonName: OPERATOR_USER, hosts: [], usages: ['client'] };
   }

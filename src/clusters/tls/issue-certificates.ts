@@ -71,11 +71,11 @@ export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
 
   async function issue(cluster: Live<RaftCluster>, now: Date, signal: AbortSignal): Promise<Issued> {
     const { name, namespace = 'default' } = cluster.metadata;
-    const { extraNames } = cluster.spec.tls;
+    const { extraNames, clientWithoutName } = cluster.spec.tls;
     for (let round = 0; ; round++) {
       const own = await ownSecrets(cluster, signal);
       const plan = planManaged({
-        cluster: { name, namespace, extraNames, clusterDomain: deps.settings.clusterDomain },
+        cluster: { name, namespace, extraNames, clientWithoutName, clusterDomain: deps.settings.clusterDomain },
         spec: cluster.spec.tls.managed,
         secrets: own,
         unproven: proofs.unproven(keyOf(cluster), cluster, await toProve(cluster, own, now)),

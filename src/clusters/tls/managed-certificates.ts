@@ -2,6 +2,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { TlsSpec } from '../../api/tls.ts';
 import { type Role, secretNames } from '../../controllers/certificates.ts';
+import { commonNameOf } from '../../engines/missing-rights.ts';
 import type { Secret } from '../../kube/kinds.ts';
 import {
   type Authorities,
@@ -128,7 +129,8 @@ function lookAt(role: Role, { cluster, spec, secrets, now }: ManagedInput, state
   if (
     found.kind === 'sound' &&
     signers.some((signer) => signedBy(signer.certificate, found.leaf)) &&
-    sameHosts(found.leaf.subjectAltName, leaf.hosts)
+    sameHosts(found.leaf.subjectAltName, leaf.hosts) &&
+    (commonNameOf(found.leaf.raw) === undefined) === (leaf.commonName === undefined)
   ) {
     const expiresAt = found.leaf.validToDate.getTime();
     const renewAt = expiresAt - renewMs;

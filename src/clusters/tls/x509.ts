@@ -46,8 +46,8 @@ export interface Pair {
 export type Usage = 'server' | 'client';
 
 export interface Leaf {
-  /** At most 64 characters. */
-  readonly commonName: string;
+  /** At most 64 characters. Undefined: the certificate names no user. */
+  readonly commonName: string | undefined;
   /** DNS names, wildcards among them, and IP addresses. */
   readonly hosts: readonly string[];
   readonly usages: readonly Usage[];
@@ -59,7 +59,7 @@ export interface Lifetime {
   readonly notAfter: number;
 }
 
-const commonNameId = '2.5.4.3';
+const [commonNameId, organizationId] = ['2.5.4.3', '2.5.4.10'];
 const ecdsaWithSha256 = '1.2.840.10045.4.3.2';
 const usageIds = { server: id_kp_serverAuth, client: id_kp_clientAuth } as const;
 
@@ -102,7 +102,7 @@ interface Issuer {
 }
 
 interface Subject {
-  readonly commonName: string;
+  readonly commonName: string | undefined;
   readonly publicKey: KeyObject;
   readonly lifetime: Lifetime;
 }
@@ -154,9 +154,11 @@ function spki(key: KeyObject): Uint8Array {
   return key.export({ type: 'spki', format: 'der' });
 }
 
-function nameOf(commonName: string): Name {
-  const value = new AttributeValue({ utf8String: commonName });
-  return new Name([new RelativeDistinguishedName([new AttributeTypeAndValue({ type: commonNameId, value })])]);
+/** A certificate without alternative names must not have an empty subject (RFC 5280, 4.1.2.6). */
+function nameOf(commonName: string | undefined): Name {
+  const type = commonName === undefined ? organizationId : commonNameId;
+  const value = new AttributeValue({ utf8String: commonName ?? 'raftsman' });
+  return new Name([new RelativeDistinguishedName([new AttributeTypeAndValue({ type, value })])]);
 }
 
 function extension(extnID: string, value: unknown, critical = false): Extension {

@@ -84,6 +84,19 @@ describe('further names', () => {
     expect(leafOf(one.secrets, 'server').checkHost('db.example.com')).toBeUndefined();
   });
 
+  test('the common name of the clients’ certificate goes and comes back as spec says, and only that one is issued again', () => {
+    const one = life();
+    one.live(at(0));
+    one.done.length = 0;
+    one.more = { clientWithoutName: true };
+    for (const day of [1, 2]) one.live(at(day));
+    expect(leafOf(one.secrets, 'client').subject).toBe('O=raftsman');
+    one.more = {};
+    for (const day of [3, 4]) one.live(at(day));
+    expect(leafOf(one.secrets, 'client').subject).toBe('CN=c-client');
+    expect(one.done).toEqual(['issue client', 'issue client']);
+  });
+
   test('of another domain than cluster.local are added to the usual ones', () => {
     const one = life();
     one.more = { clusterDomain: 'k8s.example' };

@@ -172,6 +172,13 @@ describe('the requests to cert-manager', () => {
     expect(certificateOf('peer', cluster)['spec']).toMatchObject({ dnsNames: ['*.demo-peers.default.svc'] });
   });
 
+  test('name clients by a URI where spec wants no common name', () => {
+    const tls = { mode: 'CertManager', certManager: { issuerRef: { name: 'ours' } }, clientWithoutName: true };
+    const { spec } = certificateOf('client', clusterOf('demo', { tls }));
+    expect(spec).not.toHaveProperty('commonName');
+    expect(spec).toMatchObject({ uris: ['urn:raftsman:default:demo-client-tls'] });
+  });
+
   test('keep Argo CD from deleting the Secret, which gets neither an application’s label nor an owner', () => {
     const certManager = { issuerRef: { name: 'ours' } };
     const { spec } = certificateOf('peer', clusterOf('demo', { tls: { mode: 'CertManager', certManager } }));

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "632"
+    raftsman.dev/extent: "633"
 spec:
   group: raftsman.dev
   names:
@@ -409,6 +409,10 @@ spec:
                     - rule: "!has(self.extraNames) || self.mode != 'Disabled'"
                       message: spec.tls.extraNames is not allowed with spec.tls.mode Disabled, which has no certificates
                       fieldPath: .extraNames
+                    - rule: "!has(self.clientWithoutName) || self.mode in ['Managed', 'CertManager']"
+                      message: spec.tls.clientWithoutName is allowed only with spec.tls.mode Managed or CertManager, in which the operator
+                        orders the certificates
+                      fieldPath: .clientWithoutName
                   properties:
                     mode:
                       description: "Who issues the certificates. Managed: the operator, with CAs for this cluster only. CertManager:
@@ -445,6 +449,11 @@ spec:
                               && self.matches('(^|[.])[0-9-]*[A-Za-z_][A-Za-z0-9_-]*[.]?$'))
                             message: 'spec.tls.extraNames must be DNS names, such as db.example.com or "*.db.example.com", or IP addresses: without
                               https://, port or path'
+                    clientWithoutName:
+                      description: "Whether the clients' certificate is issued without a common name, so that it names no user and every
+                        client signs in with a password. With users on, etcd refuses JSON requests, such as Patroni's,
+                        from a certificate that has one. For the modes Managed and CertManager. Default: false."
+                      type: boolean
                     managed:
                       description: Settings for mode Managed, in which the operator runs the CAs.
                       type: object
