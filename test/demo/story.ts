@@ -60,6 +60,18 @@ async function scheduledSnapshot(kubectl: Kubectl, policy: string, timeoutMs: nu
   );
 }
 
+/** Deletes a cluster with its pods and disks. */
+export async function destroy(kubectl: Kubectl, cluster: string): Promise<void> {
+  await kubectl.run(['delete', 'raftcluster', cluster, '--wait=true']);
+  // Kubernetes' garbage collector would do this, but it learns of new CRDs only every 30 s.
+  await kubectl.run(['delete', 'statefulset', cluster, '--ignore-not-found']);
+  const members = `raftsman.dev/cluster=${cluster},app.kubernetes.io/component=member`;
+  await kubectl.run(['wait', '--for=delete', 'pod', '-l', members, '--timeout=60s']);
+  await kubectl.run(['delete', 'persistentvolumeclaim', '-l', `raftsman.dev/cluster=${cluster}`, '--wait=true']);
+  const left = await kubectl.list('pods,persistentvolumeclaims', '-l', members);
+  if (left.length > 0) throw new Error(`${left.map((one) => one.metadata.name).join(', ')} should be gone`);
+}
+
 /** Resolves to the number of restored keys. */
 export async function tell({ kubectl, steps, store, storeName }: Story): Promise<number> {
   await steps.run('three members start: examples/cluster.yaml', async (note) => {
@@ -99,12 +111,7 @@ export async function tell({ kubectl, steps, store, storeName }: Story): Promise
 
   await steps.run('the disaster: the cluster and its disks are deleted', async (note) => {
     await kubectl.run(['delete', 'raftsnapshotpolicy', 'demo-minutely']);
-    await kubectl.run(['delete', 'raftcluster', 'demo', '--wait=true']);
-    const members = 'raftsman.dev/cluster=demo,app.kubernetes.io/component=member';
-    await kubectl.run(['wait', '--for=delete', 'pod', '-l', members, '--timeout=60s']);
-    await kubectl.run(['delete', 'persistentvolumeclaim', '-l', 'raftsman.dev/cluster=demo', '--wait=true']);
-    const left = await kubectl.list('pods,persistentvolumeclaims', '-l', members);
-    if (left.length > 0) throw new Error(`${left.map((one) => one.metadata.name).join(', ')} should be gone`);
+    await destroy(kubectl, 'demo');
     note('the disaster: the cluster and all its disks are deleted');
   });
 
