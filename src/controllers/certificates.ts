@@ -21,6 +21,9 @@ export const secretNames = {
   operator: (cluster: string) => `${cluster}-operator-tls`,
 } as const;
 
+/** The Secret with the password of etcd's user root. */
+export const rootSecretName = (cluster: string): string => `${cluster}-root`;
+
 /** The Secret of each role, whether Raftsman, cert-manager or a user writes it. */
 export function secretsOf({ metadata, spec }: RaftCluster): Readonly<Record<Role, string>> {
   const { name } = metadata;

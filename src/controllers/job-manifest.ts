@@ -21,6 +21,7 @@ import {
   givenAt,
   givenVolume,
   jobRoles,
+  rootSecretName,
 } from './certificates.ts';
 import { JOB_CONTAINER, POINTLESS } from './job-state.ts';
 import { type Component, type Labels, objectLabels, podLabels, STORE, TEMPLATE } from './labels.ts';
@@ -265,7 +266,11 @@ export function memberCredentials(cluster: AnyCluster): MemberCredentials {
       volume: secretNames.length + token.length === 0 ? undefined : givenVolume(secretNames, keys, token),
     };
   }
-  if (cluster.spec.tls.mode === 'Disabled') return { args: [] };
+  if (cluster.spec.tls.mode === 'Disabled') {
+    // Also while users are off, since a person may turn them on at any time. The Secret need not exist.
+    const names = [rootSecretName(cluster.metadata.name)];
+    return { args: [`--root-password-file=${givenAt(names)[0]}/password`], volume: givenVolume(names, ['password']) };
+  }
   return {
     args: [`--tls-dir=${jobRoles.map(certificatesAt).join()}`],
     volume: certificatesVolume(cluster, jobRoles),

@@ -1,6 +1,6 @@
-/** What is known of the certificates of every cluster, for all code that connects to members. */
+/** What is known of the certificates of every cluster, or of root's password where there are none, for all code that connects to members. */
 import type { RaftCluster, RaftClusterStatus } from '../api/cluster.ts';
-import type { Observation } from '../api/conditions.ts';
+import { findCondition, type Observation } from '../api/conditions.ts';
 import type { Endpoint } from '../engines/engine.ts';
 import type { Pod } from '../kube/kinds.ts';
 import { type Key, keyOf, type Live } from '../kube/objects.ts';
@@ -37,10 +37,11 @@ export type TlsState =
 
 export class Certificates {
   readonly #states = new Map<Key, { readonly uid: string; readonly state: TlsState }>();
+  readonly #roots = new Map<Key, { readonly uid: string; readonly user: Endpoint['user'] }>();
 
   /** Undefined until it is known. */
   of(cluster: Live<RaftCluster>): TlsState | undefined {
-    if (cluster.spec.tls.mode === 'Disabled') return { kind: 'off' };
+    if (cluster.spec.tls.mode === 'Disabled') return this.awaitsRoot(cluster) ? undefined : { kind: 'off' };
     const known = this.#states.get(keyOf(cluster));
     return known?.uid === cluster.metadata.uid ? known.state : undefined;
   }
@@ -56,13 +57,35 @@ export class Certificates {
     this.#states.delete(key);
   }
 
+  /** Whether members without TLS may ask for a password, and the operator has not looked for it since it started. */
+  awaitsRoot(cluster: Live<RaftCluster>): boolean {
+    const { metadata, spec, status } = cluster;
+    const mayHaveUsers = spec.tls.mode === 'Disabled' && findCondition(status?.conditions, 'UsersReady') !== undefined;
+    return mayHaveUsers && this.#roots.get(keyOf(cluster))?.uid !== metadata.uid;
+  }
+
+  /** The user that signs in to members without TLS. Undefined: the operator has no password that works. */
+  rootOf(cluster: Live<RaftCluster>): Endpoint['user'] {
+    const known = this.#roots.get(keyOf(cluster));
+    return known?.uid === cluster.metadata.uid ? known.user : undefined;
+  }
+
+  setRoot(cluster: Live<RaftCluster>, user: Endpoint['user']): void {
+    this.#roots.set(keyOf(cluster), { uid: cluster.metadata.uid, user });
+  }
+
+  forgetRoot(key: Key): void {
+    this.#roots.delete(key);
+  }
+
   /** Where the operator reaches a member, which has to prove its name. Undefined while the member has no address, or is being deleted. */
   endpoint(cluster: Live<RaftCluster>, pod: Live<Pod>): Endpoint | undefined {
     // A member serves before the kubelet has reported that its container runs.
     if (podEnded(pod) || pod.metadata.deletionTimestamp !== undefined) return undefined;
     const state = this.of(cluster);
-    if (state?.kind === 'off') return endpointOf(cluster, pod);
-    return state?.credentials && endpointOf(cluster, pod, state.credentials);
+    if (state?.kind !== 'off') return state?.credentials && endpointOf(cluster, pod, state.credentials);
+    const [endpoint, user] = [endpointOf(cluster, pod), this.rootOf(cluster)];
+    return endpoint && user ? { ...endpoint, user } : endpoint;
   }
 }
 

@@ -14,7 +14,7 @@ export type Given = Readonly<Partial<Record<CredentialKey, Uint8Array>>>;
 export type Access = Pick<Endpoint, 'tls' | 'user'>;
 
 /** The text without the line ending or byte order mark that editors and shells add. */
-const textOf = (bytes: Uint8Array | undefined) =>
+export const textOf = (bytes: Uint8Array | undefined) =>
   Buffer.from(bytes ?? [])
     .toString('utf8')
     .replace(/^\ufeff|[\r\n]+$/g, '');

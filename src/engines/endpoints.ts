@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { socketFileIn } from '../etcd/endpoint.ts';
-import { accessIn, credentialKeys, type Given, productKeys } from './connection-credentials.ts';
+import { accessIn, credentialKeys, type Given, productKeys, textOf } from './connection-credentials.ts';
 import { type Endpoint, EngineError } from './engine.ts';
 
 /** `URL[,URL…]` as in etcdctl's `--endpoints`; a bare `host:port` means http, and `unix:///path` is a socket of this machine. */
@@ -54,6 +54,20 @@ export async function withCredentials(
     tls: tls ? { ...endpoint.tls, ...tls } : endpoint.tls,
     user: user ?? endpoint.user,
   }));
+}
+
+/** The flags by which a Job is told how to reach members. */
+export type AccessFlags = Readonly<
+  Partial<Record<'endpoints' | 'tls-dir' | 'credentials-dir' | 'root-password-file' | 'server-name', string>>
+>;
+
+export async function readEndpoints(given: AccessFlags): Promise<Endpoint[]> {
+  const secured = await withCertificates(parseEndpoints(given.endpoints ?? ''), given['tls-dir']);
+  const endpoints = await withCredentials(secured, given['credentials-dir'], given['server-name']);
+  const file = given['root-password-file'];
+  if (file === undefined || !existsSync(file)) return endpoints;
+  const user = { name: 'root', password: textOf(await readFile(file)) };
+  return endpoints.map((endpoint) => ({ ...endpoint, user }));
 }
 
 /** The files of each of `folders`, separated by commas. */

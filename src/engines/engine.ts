@@ -2,9 +2,11 @@
  * What one can ask the members of one kind of Raft system. Operator, Jobs and command line know members only through this and
  * through `profile.ts`, which says what members run. `register.ts` knows all engines.
  */
+
 import type { FileHandle } from 'node:fs/promises';
 import type { EngineType } from '../api/engine.ts';
 import type { HeldFacts } from '../archive/held.ts';
+import type { PasswordUser } from '../etcd/client.ts';
 import type { VolumeReport } from '../lineage.ts';
 
 /**
@@ -20,7 +22,7 @@ export interface Endpoint {
   /** PEM, for `https` endpoints. */
   readonly tls?: EndpointTls;
   /** The user to sign in as, where members have users and the certificate names none. */
-  readonly user?: { readonly name: string; readonly password: string };
+  readonly user?: PasswordUser;
 }
 
 export interface EndpointTls {
@@ -253,7 +255,8 @@ export interface Engine {
   shut(endpoints: readonly Endpoint[], options?: CallOptions): Promise<void>;
   /**
    * Ends that, and revokes the leases that a restore has changed (archive/changed-leases.ts). All others have their whole time again, except
-   * those of an etcd with a single member. After an interruption, call it again to finish.
+   * those of an etcd with a single member. After an interruption, call it again to finish. Without a name, the caller
+   * will sign in as root, so a root that exists is replaced.
    */
   open(endpoints: readonly Endpoint[], options?: CallOptions): Promise<void>;
   /**
@@ -322,7 +325,10 @@ export interface NewUser {
   readonly rootPassword?: string;
 }
 
-export type FirstUsers = Required<NewUser>;
+export interface FirstUsers {
+  readonly name?: string | undefined;
+  readonly rootPassword: string;
+}
 
 export type DowngradeAction = 'validate' | 'enable' | 'cancel';
 

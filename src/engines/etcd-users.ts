@@ -56,7 +56,7 @@ export class EtcdUsers implements EngineUsers {
       if (await isNode(client, limits)) throw mistaken(endpoint);
       try {
         // etcd says whether users are on before it looks at a password.
-        const { token } = await client.call(authMethods.authenticate, user ?? { name, password: '' }, limits);
+        const { token } = await client.call(authMethods.authenticate, { name, password: user?.password ?? '' }, limits);
         const { roles } = await client.call(authMethods.userGet, { name }, { ...limits, token });
         return { name, roles };
       } catch (error) {
@@ -110,11 +110,13 @@ export class EtcdUsers implements EngineUsers {
   turnOn(endpoints: readonly Endpoint[], { name, rootPassword }: FirstUsers, options: CallOptions = {}): Promise<void> {
     return this.#call(endpoints, options, async (client, limits) => {
       await once(client, authMethods.roleAdd, { name: root }, 'ETCD_ROLE_EXISTS', limits);
+      // To change its password would not be enough: that has no effect on a user that was created without one.
+      if (name === undefined) await once(client, authMethods.userDelete, { name: root }, 'ETCD_USER_NOT_FOUND', limits);
       const first = { name: root, password: rootPassword, options: { noPassword: false }, hashedPassword: '' };
       await once(client, authMethods.userAdd, first, 'ETCD_USER_EXISTS', limits);
       await client.call(authMethods.userGrantRole, { user: root, role: root }, limits);
       // Before users are turned on: afterwards only root could add our user.
-      await addCertified(client, name, limits);
+      if (name !== undefined) await addCertified(client, name, limits);
       await client.call(authMethods.authEnable, {}, limits);
     });
   }
@@ -155,7 +157,7 @@ async function addCertified(client: EtcdClient, name: string, limits: Limits): P
   await client.call(authMethods.userGrantRole, { user: name, role: root }, limits);
 }
 
-/** Creates what may exist already. */
+/** Makes a change that may have been made already. `there`: how members say so. */
 async function once<Q, R>(
   client: EtcdClient,
   method: MethodDefinition<Q, R>,

@@ -54,6 +54,8 @@ export interface EtcdClientOptions {
 export interface PasswordUser {
   readonly name: string;
   readonly password: string;
+  /** The cluster's other members. A learner signs no user in, but accepts the tokens of the others. */
+  readonly otherUrls?: () => readonly string[];
 }
 
 export interface CallOptions {
@@ -84,6 +86,12 @@ const cancelled = (why: string): EtcdError => new EtcdError('ETCD_CANCELLED', st
 /** The longest time to connect to an endpoint while others are left to try, in milliseconds. */
 const connectMs = 2_000;
 
+/**
+ * A sign-in goes on for this long, even if the call that began it has given up. On a busy member it takes longer than a poll may, and every
+ * new try would make the member busier.
+ */
+const signInMs = 10_000;
+
 /** Every method rejects with an `EtcdError` (errors.ts) that holds the server's message and gRPC status. */
 export class EtcdClient {
   /** For each endpoint. */
@@ -92,6 +100,7 @@ export class EtcdClient {
   readonly #statusClient: StatusClient | undefined;
   readonly #deadlineMs: number;
   readonly #user: PasswordUser | undefined;
+  readonly #tls: ClientTls | undefined;
   #token: string | undefined;
   #signingIn: Promise<string> | undefined;
   /** The endpoint that answered last. */
@@ -105,6 +114,7 @@ export class EtcdClient {
     }
     this.#deadlineMs = options.deadlineMs ?? 5_000;
     this.#user = options.user;
+    this.#tls = options.tls;
     const { endpoints, tls = {} } = options;
     const { serverName } = tls;
     const addresses = endpoints.map(parseEndpoint);
@@ -294,7 +304,10 @@ export class EtcdClient {
       const mayPass = token === undefined ? [...ended, ...unsigned] : ended;
       if (!(error instanceof EtcdError) || !mayPass.includes(error.code)) throw error;
       const deadlineMs = () => Math.max(1, (options.deadlineMs ?? this.#deadlineMs) - (performance.now() - began));
-      const fresh = await this.#signIn(this.#user, token, deadlineMs());
+      const fresh = await this.#signIn(this.#user, token, deadlineMs()).catch((failure: unknown) => {
+        // Users are off, so the refusal was about something else: a call that names a user who does not exist.
+        throw failure instanceof EtcdError && failure.code === 'ETCD_AUTH_NOT_ENABLED' ? error : failure;
+      });
       return attempt({ ...options, token: fresh, deadlineMs: deadlineMs() });
     }
   }
@@ -302,15 +315,47 @@ export class EtcdClient {
   /** `refused`: the token that was refused, if any. Calls that are refused at the same time share one sign-in. */
   async #signIn(user: PasswordUser, refused: string | undefined, deadlineMs: number): Promise<string> {
     if (this.#token !== undefined && this.#token !== refused) return this.#token;
-    this.#signingIn ??= this.#ask(authMethods.authenticate, { ...user }, true, { deadlineMs }, 'words')
-      .then(({ token }) => {
+    this.#signingIn ??= this.#fetchToken(user, Math.max(deadlineMs, signInMs))
+      .then((token) => {
         this.#token = token;
         return token;
       })
       .finally(() => {
         this.#signingIn = undefined;
       });
-    return this.#signingIn;
+    const signingIn = this.#signingIn;
+    return new Promise((resolve, reject) => {
+      const late = `${this.#channels[this.#preferred]!.endpoint}: no answer to the sign-in within the deadline`;
+      const timer = setTimeout(
+        () => reject(new EtcdError('ETCD_DEADLINE_EXCEEDED', status.DEADLINE_EXCEEDED, late)),
+        deadlineMs,
+      );
+      signingIn.then(resolve, reject).finally(() => clearTimeout(timer));
+    });
+  }
+
+  async #fetchToken({ name, password, otherUrls }: PasswordUser, deadlineMs: number): Promise<string> {
+    const askFor = async (client: EtcdClient, limitMs: number) =>
+      (await client.#ask(authMethods.authenticate, { name, password }, true, { deadlineMs: limitMs }, 'words')).token;
+    const end = performance.now() + deadlineMs;
+    try {
+      return await askFor(this, deadlineMs);
+    } catch (refusal) {
+      if (!(refusal instanceof EtcdError) || refusal.code !== 'ETCD_NOT_SUPPORTED_FOR_LEARNER') throw refusal;
+      const others = (otherUrls?.() ?? []).filter((url) => !this.#channels.some(({ endpoint }) => endpoint === url));
+      for (const [at, url] of others.entries()) {
+        const other = new EtcdClient({ endpoints: [url], tls: this.#tls });
+        try {
+          return await askFor(other, Math.max(1, (end - performance.now()) / (others.length - at)));
+        } catch (error) {
+          // Any other failure is that member's own: it is away, or a learner too.
+          if (!(error instanceof EtcdError) || error.code === 'ETCD_AUTH_FAILED') throw error;
+        } finally {
+          other.close();
+        }
+      }
+      throw refusal;
+    }
   }
 
   #ask<Q, R>(

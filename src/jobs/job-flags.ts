@@ -18,6 +18,7 @@ export const usage = `usage: raftsman job VERB [flags]        what the operator 
              --tls-dir DIR              the folder with tls.crt, tls.key and ca.crt, for https URLs
              --credentials-dir DIR[,DIR...]   instead of --tls-dir: folders with any of ca.crt, tls.crt, tls.key, username and
                                         password, or token, role_id and secret_id. If several have the same file, the first one wins
+             --root-password-file FILE  if FILE exists, sign in as root with its password when members ask for a user
              --login-role ROLE          log in to Vault with this role of its Kubernetes auth method
              --login-token FILE         the token of the ServiceAccount for that
              --login-path PATH          the path of that auth method, or of AppRoles (default kubernetes, approle)
@@ -131,6 +132,7 @@ const flags = {
   endpoints: { type: 'string' },
   'tls-dir': { type: 'string' },
   'credentials-dir': { type: 'string' },
+  'root-password-file': { type: 'string' },
   'server-name': { type: 'string' },
   cluster: { type: 'string' },
   engine: { type: 'string' },
@@ -174,7 +176,7 @@ type Switch = 'extract' | 'once' | 'newest' | 'proven' | 'last' | 'force';
 export type Flags = { readonly [F in Exclude<Flag, Switch>]?: string } & { readonly [F in Switch]?: boolean };
 
 /** How members are reached. */
-const access = ['tls-dir', 'credentials-dir', 'server-name'] as const;
+const access = ['tls-dir', 'credentials-dir', 'root-password-file', 'server-name'] as const;
 const login = ['login-role', 'login-token', 'login-path'] as const;
 const moments = ['revision', 'time', 'before-deletion-of', 'last'] as const;
 

@@ -2,7 +2,7 @@
 import { tmpdir } from 'node:os';
 import { joinTimes, type RevisionTimes } from '../archive/revision-times.ts';
 import { ArchiveError } from '../archive/types.ts';
-import { parseEndpoints, withCertificates, withCredentials } from '../engines/endpoints.ts';
+import { readEndpoints } from '../engines/endpoints.ts';
 import type { Engine } from '../engines/engine.ts';
 import { type MemberState, openMemberState } from '../engines/member-state.ts';
 import { openEngine } from '../engines/register.ts';
@@ -65,8 +65,7 @@ export async function momentOfMembers(given: Flags, place: Place): Promise<Momen
 }
 
 async function askMembers(engine: Engine, given: Flags, { signal, log }: Place): Promise<MemberState> {
-  const secured = await withCertificates(parseEndpoints(given.endpoints ?? ''), given['tls-dir']);
-  const endpoints = await withCredentials(secured, given['credentials-dir'], given['server-name']);
+  const endpoints = await readEndpoints(given);
   const onNext = (error: Error) => log.warn('a member gave no snapshot: the next one is asked', { error });
   return openMemberState(engine, endpoints, { signal, onNext });
 }

@@ -1,7 +1,7 @@
 /** `raftsman job save`: the only verb that connects to members, so that the others do not load the code for that. */
 import { isProduct } from '../api/external.ts';
 import type { Expectation } from '../archive/check.ts';
-import { parseEndpoints, withCertificates, withCredentials } from '../engines/endpoints.ts';
+import { readEndpoints } from '../engines/endpoints.ts';
 import { whoIsRefused } from '../engines/missing-rights.ts';
 import { openEngine } from '../engines/register.ts';
 import type { Log } from '../log.ts';
@@ -31,14 +31,14 @@ export async function saveFrom(
       const { saveOfServers } = await import('./product-verbs.ts');
       return saveOfServers({ ...work, expected: { engine: type } }, given, packing, put);
     }
-    const secured = await withCertificates(parseEndpoints(given.endpoints ?? ''), given['tls-dir']);
-    const endpoints = await withCredentials(secured, given['credentials-dir'], given['server-name']);
+    const endpoints = await readEndpoints(given);
     const engine = openEngine(type);
     const taking = { engine, endpoints, cluster: given.cluster ?? '', now: new Date(), times: timesFrom(given) };
     return save({ ...work, ...taking, packing, put })
       .catch((error: unknown) => {
         // In Raftsman's own clusters, the operator takes care of the rights.
-        throw given['tls-dir'] === undefined ? whoIsRefused(error, 'take snapshots', endpoints[0]) : error;
+        const isOurs = (given['tls-dir'] ?? given['root-password-file']) !== undefined;
+        throw isOurs ? error : whoIsRefused(error, 'take snapshots', endpoints[0]);
       })
       .finally(() => engine.close());
   };

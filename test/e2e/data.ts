@@ -76,10 +76,10 @@ export async function writeData({ url, tls }: Target, seed: string, count: numbe
 
 /** All keys of the cluster or of a range, from linearizable reads in pages. */
 export async function readData(
-  { url, tls }: Target,
+  { url, tls, user }: Target,
   [first, to] = ['\0', '\0'],
 ): Promise<{ items: KeyValue[]; revision: number }> {
-  const client = patientClient({ endpoints: [url], ...(tls ? { tls } : {}) });
+  const client = patientClient({ endpoints: [url], tls, user });
   try {
     const items: KeyValue[] = [];
     let from = Buffer.from(first!);

@@ -2,7 +2,7 @@
  * Follows the pages about an existing etcd, up to a look at the restored data. The commands come unchanged from the pages, and the etcds
  * run as described there.
  */
-import { copyFileSync, readdirSync } from 'node:fs';
+import { copyFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { patientClient } from '../etcd/client.ts';
@@ -12,8 +12,8 @@ import { bringEtcd } from './etcd-images.ts';
 import { operatorMetrics } from './install.ts';
 import { condition, type Kubectl } from './kubectl.ts';
 import { anywhere, kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
-import { Reader } from './pages.ts';
-import { onCluster } from './target.ts';
+import { commandsOf, pageOf, Reader } from './pages.ts';
+import { onCluster, type Target } from './target.ts';
 import { installBitnami, installKamaji } from './theirs/charts.ts';
 import { DATA, onData, startKubeadmEtcd } from './theirs/kubeadm.ts';
 import { localNode, type Theirs } from './theirs/local.ts';
@@ -92,8 +92,66 @@ async function chart(): Promise<void> {
   await withReader(theirs, page, async (reader) => {
     await restore(reader, kubectl, page, written);
     await prove(kubectl, written);
+    await reader.follow(common, 'Remove the copy');
+    await move(reader, kubectl, { ...theirs.target, user: { name: 'root', password: theirs.password } }, written);
   });
   await removeNamespace(kubectl);
+}
+
+/** The clients of an etcd with users and without TLS keep their address. Then that cluster grows, and loses its majority. */
+async function move(reader: Reader, kubectl: Kubectl, old: Target, { expected }: Written): Promise<void> {
+  const page = 'docs/external/moving.md';
+  const [manifests] = /(?<=^```yaml\n).*?(?=^```)/ms.exec(pageOf(page))!;
+  writeFileSync(join(reader.folder, 'move.yaml'), `${manifests}        tls: {mode: Disabled}\n`);
+  const [givePassword, moveService] = commandsOf(pageOf(page), 'Keeping the address');
+  const staying = patientClient({ endpoints: [old.url], user: old.user });
+  const key = Buffer.from('lock');
+  try {
+    await staying.range({ key });
+    await reader.type(givePassword!);
+    await reader.follow(page, 'The pause', 'Stop the old etcd');
+    await reader.type(moveService!);
+    await expect(staying.put({ key }, { deadlineMs: 5_000 })).rejects.toThrow();
+  } finally {
+    staying.close();
+  }
+  expect(condition(await kubectl.get('raftrestore', 'moved'), 'Complete')?.status).toBe('True');
+  const expectAllData = async () => {
+    const { url, close } = await kubectl.forward('service/my-etcd', 2379);
+    const { items } = await readData({ url, user: old.user }).finally(close);
+    expect(differences(expected, items)).toEqual([]);
+  };
+  const untilServing = (members: string) =>
+    kubectl.run(['wait', 'raftcluster/moved', `--for=jsonpath={.status.membersReady}=${members}`, '--timeout=5m']);
+  await expectAllData();
+
+  // A learner of etcd signs no user in.
+  await kubectl.run(['scale', 'raftcluster', 'moved', '--replicas=5']);
+  await untilServing('5/5');
+  for (const member of ['moved-0', 'moved-1', 'moved-2']) {
+    await kubectl.run(['delete', 'persistentvolumeclaim', `data-${member}`, '--wait=false']);
+  }
+  await kubectl.run(['delete', 'pod', 'moved-0', 'moved-1', 'moved-2']);
+  await recoverAsAsked(kubectl, 'moved');
+  await untilServing('5/5');
+  await expectAllData();
+}
+
+async function recoverAsAsked(kubectl: Kubectl, clusterName: string): Promise<void> {
+  const recovery = { apiVersion: 'raftsman.dev/v1alpha1', kind: 'RaftRecovery', metadata: { name: 'tonight' } };
+  await kubectl.apply(JSON.stringify({ ...recovery, spec: { clusterName } }));
+  await kubectl.until(
+    'the recovery',
+    300_000,
+    async () => {
+      const found = await kubectl.get('raftrecovery', 'tonight');
+      const { acknowledge, startTime } = found?.status ?? {};
+      if (acknowledge && !startTime)
+        await kubectl.apply(JSON.stringify({ ...recovery, spec: { clusterName, acknowledge } }));
+      return condition(found, 'Complete')?.status === 'True';
+    },
+    () => kubectl.run(['describe', 'raftrecovery,raftcluster']),
+  );
 }
 
 async function kamaji(): Promise<void> {
@@ -168,7 +226,11 @@ test.concurrent(
   kubeadm,
   patienceMs,
 );
-test.concurrent('a chart’s StatefulSet, with root’s password under the chart’s own key', chart, patienceMs);
+test.concurrent(
+  'a chart’s StatefulSet, with root’s password under the chart’s own key, and its clients move',
+  chart,
+  900_000,
+);
 test.concurrent('Kamaji: two Secrets, and users without passwords', kamaji, patienceMs);
 test.concurrent(
   'three machines: also their metrics, and a defragmentation of one after the other',

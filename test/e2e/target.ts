@@ -1,11 +1,13 @@
 /** The address of a cluster and its certificates for clients, from the Secret. */
 import { secretNames } from '../../src/controllers/certificates.ts';
+import type { PasswordUser } from '../../src/etcd/client.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
 import type { Kubectl } from './kubectl.ts';
 
 export interface Target {
   readonly url: string;
   readonly tls?: ClientTls;
+  readonly user?: PasswordUser;
 }
 
 /** The members' certificates all have this name, so it is valid at every address of the cluster. */

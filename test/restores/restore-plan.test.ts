@@ -137,9 +137,10 @@ test('a moment of a running cluster is looked for by a Job that connects to its 
   expect(containers![0]!['args']).toEqual([
     ...['job', 'moment', `--endpoints=${urls}`, '--engine=Embedded', '--revision=41'],
     `--times=${Date.parse(revisions[0]!.time) / 1000},40`,
+    '--root-password-file=/etc/raftsman/tls/0/password',
   ]);
   expect(containers![0]!['env']).toEqual([]);
-  expect(volumes!.map(({ name }) => name)).toEqual(['job-tmp']);
+  expect(volumes!.map(({ name }) => name)).toEqual(['job-tmp', 'certificates']);
 });
 
 describe('the newest archive of a cluster', () => {

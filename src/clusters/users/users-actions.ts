@@ -1,19 +1,21 @@
 /** Turns the users of a cluster of etcd on and off, and makes the operator one of them. */
 import { randomBytes } from 'node:crypto';
 import type { RaftCluster } from '../../api/cluster.ts';
-import { secretNames, secretsOf } from '../../controllers/certificates.ts';
+import { rootSecretName, secretNames, secretsOf } from '../../controllers/certificates.ts';
 import type { Dependencies } from '../../controllers/dependencies.ts';
-import { KEPT, ownerlessLabels } from '../../controllers/labels.ts';
+import { isMember, KEPT, ownerlessLabels } from '../../controllers/labels.ts';
+import { endpointOf } from '../../controllers/tls-state.ts';
 import type { UsersReport } from '../../controllers/users-state.ts';
+import { textOf } from '../../engines/connection-credentials.ts';
 import { type CallOptions, type Endpoint, EngineError, type EngineUsers, type NewUser } from '../../engines/engine.ts';
 import { isAlreadyExists } from '../../kube/errors.ts';
 import { type Secret, secrets } from '../../kube/kinds.ts';
-import type { Live } from '../../kube/objects.ts';
+import { keyOf, type Live } from '../../kube/objects.ts';
 import { note } from '../../runtime/event-words.ts';
 import { encode, lifetimeOf, readAuthority } from '../tls/authority.ts';
 import { textAt } from '../tls/inspect-secret.ts';
 import type { Pair } from '../tls/x509.ts';
-import { asTheyAre, rootSecretName, shutOut, turnedOff } from './users-messages.ts';
+import { asTheyAre, OLD_PASSWORD, shutOut, turnedOff } from './users-messages.ts';
 
 type Options = Required<CallOptions>;
 
@@ -64,31 +66,35 @@ export async function askRoot(
       return asTheyAre;
   }
   const isRestored = isRenewed || (cluster.spec.bootstrap?.restore ?? cluster.status?.restoredFrom) !== undefined;
-  const asRoot = isRestored && endpointsBy(await rootOfArchive(deps, cluster, options.signal), endpoints);
-  if (asRoot && (await letIn('a certificate for root, a user from the archive', asRoot, { name }))) return asTheyAre;
+  const byRoot = isRestored && endpointsBy(await rootOfArchive(deps, cluster, options.signal), endpoints);
+  if (byRoot && (await letIn('a certificate for root, a user from the archive', byRoot, { name }))) return asTheyAre;
   return shutOut(name, words, secretName, rootPassword !== undefined);
 }
 
-/** `name`: the operator's user, which gets its rights first. `before`: the result of the last look. */
+/**
+ * The password for root when users are turned on. It is stored before it is used: an operator that starts after an interruption finds it.
+ * Undefined: root exists, as after a restore, and the operator does not know its password.
+ */
+export async function chooseRootPassword(deps: Dependencies, asked: Asked): Promise<string | undefined> {
+  const { cluster, users, endpoints, options } = asked;
+  const given = await readRootSecret(deps, asked);
+  if (given !== undefined || (await users.has(endpoints, 'root', options))) return given;
+  return passwordIn(await keepPassword(deps, cluster, rootSecretName(cluster.metadata.name), options.signal));
+}
+
+/** `name`: the operator's user, which gets its rights first. Without one, the operator signs in as root. */
 export async function turnOn(
   deps: Dependencies,
   asked: Asked,
-  name: string,
-  before: RootSecret | undefined,
-): Promise<RootSecret> {
+  name: string | undefined,
+  rootPassword = newPassword(),
+): Promise<void> {
   const { cluster, users, endpoints, options } = asked;
-  if (await users.areOn(endpoints, options)) return before ?? checkRootSecret(deps, asked);
-  let rootPassword = await readRootSecret(deps, asked);
-  // Stored before it is used: an operator that starts after an interruption finds it. If root came with an archive, the operator does not
-  // know its password.
-  if (rootPassword === undefined && !(await users.has(endpoints, 'root', options)))
-    rootPassword = passwordIn(await keepPassword(deps, cluster, rootSecretName(cluster.metadata.name), options.signal));
-  await users.turnOn(endpoints, { name, rootPassword: rootPassword ?? newPassword() }, options);
+  await users.turnOn(endpoints, { name, rootPassword }, options);
   deps.events.record(
     cluster,
     note('UsersEnabled', 'TurnUsersOn', 'users are enabled: clients must be etcd users from now on'),
   );
-  return checkRootSecret(deps, asked);
 }
 
 /** Users must be on. Changes nothing. */
@@ -111,7 +117,59 @@ export async function fitRootToSecret(deps: Dependencies, asked: Asked): Promise
 }
 
 async function readRootSecret(deps: Dependencies, { cluster, options }: Asked): Promise<string | undefined> {
-  return passwordIn(await findSecret(deps, cluster, rootSecretName(cluster.metadata.name), options.signal));
+  return (await readRootPasswords(deps, cluster, options.signal)).present;
+}
+
+export async function readRootPasswords(deps: Dependencies, cluster: Live<RaftCluster>, signal: AbortSignal) {
+  const secret = await findSecret(deps, cluster, rootSecretName(cluster.metadata.name), signal);
+  return { present: passwordIn(secret), old: passwordIn(secret, OLD_PASSWORD) };
+}
+
+/** Without TLS, members know users only by passwords. From now on, every call to the cluster's members signs in with this one, or with none. */
+export function useRootPassword(deps: Dependencies, cluster: Live<RaftCluster>, password: string | undefined): void {
+  const otherUrls = () =>
+    deps.views.pods
+      .byIndex('cluster', keyOf(cluster))
+      .filter(isMember)
+      .flatMap((pod) => endpointOf(cluster, pod)?.url ?? []);
+  deps.certificates.setRoot(cluster, password === undefined ? undefined : { name: 'root', password, otherUrls });
+}
+
+/** The same members, to be asked as the operator signs in now. */
+export function asRoot(deps: Dependencies, asked: Asked): Asked {
+  const user = deps.certificates.rootOf(asked.cluster);
+  return { ...asked, endpoints: asked.endpoints.map(({ url }): Endpoint => ({ url, user })) };
+}
+
+/** `missing`: the Secret has no password. */
+export type SignIn = 'accepted' | 'missing' | 'refused';
+
+/**
+ * Finds the password that the members accept, and uses it. Restored data may have an earlier password: `known` are those that the members
+ * have accepted before.
+ */
+export async function findRootPassword(deps: Dependencies, asked: Asked, known: readonly string[]): Promise<SignIn> {
+  const { cluster, users, endpoints, options } = asked;
+  const { present, old } = await readRootPasswords(deps, cluster, options.signal);
+  const nameless = endpoints.map(({ url }) => ({ url }));
+  for (const password of new Set([present, ...(asked.isRenewed ? [old, ...known] : [])])) {
+    if (password === undefined || !(await users.isRootPassword(nameless, password, options))) continue;
+    useRootPassword(deps, cluster, password);
+    return 'accepted';
+  }
+  // Each try of a wrong password costs a member some 100 ms of processor time, and polls are frequent.
+  useRootPassword(deps, cluster, undefined);
+  return present === undefined ? 'missing' : 'refused';
+}
+
+/** After a restore: gives root the password in the Secret, if the operator has signed in with an earlier one. Jobs know only that. */
+export async function renewRootPassword(deps: Dependencies, asked: Asked): Promise<void> {
+  const { cluster, users, endpoints, options } = asked;
+  const used = deps.certificates.rootOf(cluster)?.password;
+  const present = used && (await readRootPasswords(deps, cluster, options.signal)).present;
+  if (!present || present === used) return;
+  if (await users.areOn(endpoints, options)) await fitRootToSecret(deps, asked);
+  useRootPassword(deps, cluster, present);
 }
 
 export async function turnOff(deps: Dependencies, { cluster, users, endpoints, options }: Asked): Promise<UsersReport> {
@@ -207,5 +265,6 @@ async function keepPassword(
   }
 }
 
-const passwordIn = (secret: Secret | undefined): string | undefined => secret && textAt(secret, 'password');
+const passwordIn = (secret: Secret | undefined, key = 'password'): string | undefined =>
+  textOf(Buffer.from(secret?.data?.[key] ?? '', 'base64')) || undefined;
 const newPassword = (): string => randomBytes(24).toString('base64url');

@@ -4,7 +4,7 @@ import { findCondition } from '../../api/conditions.ts';
 import { raftCluster, raftRecovery, raftRestore } from '../../api/kinds.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
 import type { RaftRestore } from '../../api/restore.ts';
-import { secretsOf } from '../../controllers/certificates.ts';
+import { rootSecretName, secretsOf } from '../../controllers/certificates.ts';
 import { type Dependencies, selections } from '../../controllers/dependencies.ts';
 import { isMember, lineageOn } from '../../controllers/labels.ts';
 import { replacementOf } from '../../controllers/lock.ts';
@@ -24,19 +24,25 @@ import {
 import {
   type Asked,
   askRoot,
+  asRoot,
   checkRootSecret,
+  chooseRootPassword,
+  findRootPassword,
   fitRootToSecret,
   type RootSecret,
+  readRootPasswords,
+  renewRootPassword,
   turnOff,
   turnOn,
+  useRootPassword,
 } from './users-actions.ts';
 import {
+  AWAITING_SECRET,
   asTheyAre,
-  certificatesRequired,
   describeChanges,
   nameless,
   type Roster,
-  rootSecretName,
+  rootSecretRequired,
   shutOutInPlainText,
   turnedOn,
 } from './users-messages.ts';
@@ -52,6 +58,7 @@ const SURE_MS = 300_000;
 const TIMEOUT_MS = 5_000;
 /** Clients wait, or are about to. */
 const HURRY_MS = 250;
+const MOST_PASSWORDS = 3;
 
 /** What the controller remembers of one lineage of one cluster. */
 interface Memory {
@@ -62,6 +69,8 @@ interface Memory {
   rootSecret?: RootSecret | undefined;
   /** The users that the members had when a restore began. */
   roster?: Roster | undefined;
+  /** Without TLS: the last passwords with which the operator has signed in, in any lineage. An undo brings one of them back. */
+  passwords: readonly string[];
   /** What the lineage before has left. Present until the users of this one are as spec says. */
   inherited?: Pick<Memory, 'rootSecret' | 'roster'> | undefined;
 }
@@ -77,7 +86,13 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
     if (!cluster || !users || cluster.metadata.deletionTimestamp !== undefined) {
       state.forget(key);
       memories.delete(key);
+      deps.certificates.forgetRoot(key);
       return {};
+    }
+    // The password is not tried first: that needs a majority, and other controllers have work to do also without one.
+    if (deps.certificates.awaitsRoot(cluster)) {
+      useRootPassword(deps, cluster, (await readRootPasswords(deps, cluster, signal)).present);
+      wake(key);
     }
     const turn = turnOf(cluster, views);
     const memory = recall(key, cluster, turn);
@@ -141,7 +156,7 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
     // Clients have never seen a lineage that a restore gave up before it opened.
     const inherited =
       old?.uid === uid ? (old.inherited ?? { rootSecret: old.rootSecret, roster: old.roster }) : isNew ? {} : undefined;
-    const memory = { uid, lineage, inherited };
+    const memory = { uid, lineage, inherited, passwords: old?.uid === uid ? old.passwords : [] };
     memories.set(key, memory);
     return memory;
   }
@@ -155,19 +170,29 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
 
   async function look(given: Asked, memory: Memory, turn: Turn): Promise<UsersReport | undefined> {
     const { cluster } = given;
-    const isPlain = cluster.spec.tls.mode === 'Disabled';
-    const name = isPlain ? undefined : userOf(cluster);
+    const name = isPlain(cluster) ? undefined : userOf(cluster);
     let asked = given;
-    try {
-      asked = { ...given, endpoints: await greet(given) };
-      if (turn !== 'arriving') return await followSpec(asked, memory, name);
+    const lookAsUser = async (as: Asked) => {
+      asked = { ...as, endpoints: await greet(as) };
+      if (turn !== 'arriving') return followSpec(asked, memory, name);
       // Members let every user read who has a right to the key of the greeting. Only root may compare their data.
       await asked.users.areOn(asked.endpoints, asked.options);
       return saidBefore(cluster) ? notSeenYet : undefined;
+    };
+    const used = deps.certificates.rootOf(cluster)?.password;
+    if (used !== undefined) memory.passwords = [...new Set([used, ...memory.passwords])].slice(0, MOST_PASSWORDS);
+    try {
+      return await lookAsUser(given);
     } catch (error) {
       if (!(error instanceof EngineError) || error.code !== 'ENGINE_FORBIDDEN' || error.reason === 'tls') throw error;
       memory.sure = undefined;
-      if (isPlain) return shutOutInPlainText(error.message);
+      if (isPlain(cluster)) {
+        const signIn = await findRootPassword(deps, asked, memory.passwords);
+        if (signIn !== 'accepted') return shutOutInPlainText(cluster, signIn === 'refused', asked.isRenewed);
+        const report = await lookAsUser(asRoot(deps, asked));
+        // The condition tells the next operator to read the Secret before it asks members.
+        return report ?? (turn === 'arriving' ? notSeenYet : asTheyAre);
+      }
       if (name === undefined) return nameless(secretsOf(cluster).operator);
       // Also before the new data are compared, since the operator cannot compare them otherwise. No member makes other data out of them.
       expectTurn(cluster, turn);
@@ -178,48 +203,69 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
     }
   }
 
+  /** `name`: the operator's user, where members know it by a certificate. */
   async function followSpec(asked: Asked, memory: Memory, name: string | undefined): Promise<UsersReport | undefined> {
     const { cluster } = asked;
     const wanted = wantsUsers(cluster);
-    if (wanted && cluster.spec.tls.mode === 'Disabled') return certificatesRequired(cluster.spec.engine.type);
-    if (wanted && name === undefined) return nameless(secretsOf(cluster).operator);
+    if (wanted && name === undefined && !isPlain(cluster)) return nameless(secretsOf(cluster).operator);
     if (wanted !== undefined) {
       // Nothing changes until the cluster has formed, or while it is paused.
       if (!cluster.status?.formed || cluster.spec.paused) return state.of(cluster);
       // The operator must not turn users on if that would shut it out: its own certificate may not have come yet.
       if (wanted && name !== certifiedAs(cluster)) return state.of(cluster);
     }
+    if (isPlain(cluster) && asked.isRenewed && !cluster.spec.paused) {
+      expectTurn(cluster, 'free', 'opening');
+      await renewRootPassword(deps, asked);
+    }
     const untouched = saidBefore(cluster) ? asTheyAre : undefined;
-    const report = wanted === undefined ? untouched : await turnAsWanted(asked, memory, wanted ? name : undefined);
+    const report = wanted === undefined ? untouched : await turnAsWanted(signedIn(asked), memory, name);
     const before = memory.inherited?.roster;
-    if (before) state.set(cluster, { changes: describeChanges(before, await readRoster(asked)) });
+    if (before) state.set(cluster, { changes: describeChanges(before, await readRoster(signedIn(asked))) });
     memory.inherited = memory.roster = undefined;
     return report;
   }
 
-  /** `name`: the operator's user, if users are to be on. */
   async function turnAsWanted(asked: Asked, memory: Memory, name: string | undefined): Promise<UsersReport> {
     const { cluster } = asked;
     const { generation } = cluster.metadata;
-    const { sure, inherited } = memory;
+    const { sure } = memory;
     const isSame = sure !== undefined && sure.generation === generation;
     if (isSame && clock.monotonic() - sure.at < SURE_MS) return sure.report;
     expectTurn(cluster, 'free', 'opening');
-    let report: UsersReport;
-    if (name === undefined) {
-      report = await turnOff(deps, asked);
-      memory.rootSecret = undefined;
-    } else {
-      let rootSecret = await turnOn(deps, asked, name, isSame ? memory.rootSecret : undefined);
-      // If the Secret was out of date before the restore, root's clients do not use its password.
-      if (rootSecret === 'wrong' && inherited && inherited.rootSecret !== 'wrong')
-        rootSecret = await fitRootToSecret(deps, asked);
-      memory.rootSecret = rootSecret;
-      report = turnedOn(rootSecretName(cluster.metadata.name), rootSecret);
-    }
-    memory.sure = { generation, at: clock.monotonic(), report };
+    if (!isSame) memory.rootSecret = undefined;
+    const report = wantsUsers(cluster) ? await keepOn(asked, memory, name) : await turnOff(deps, asked);
+    if (report.status === 'True') memory.sure = { generation, at: clock.monotonic(), report };
     return report;
   }
+
+  async function keepOn(asked: Asked, memory: Memory, name: string | undefined): Promise<UsersReport> {
+    const { cluster, users, endpoints, options } = asked;
+    const { inherited } = memory;
+    if (!(await users.areOn(endpoints, options))) {
+      // Clients of a cluster that has served without users in spite of its spec may have no passwords. A person has to agree.
+      const isAwaited = AWAITING_SECRET.includes(findCondition(cluster.status?.conditions, 'UsersReady')?.reason ?? '');
+      const password =
+        isPlain(cluster) && isAwaited
+          ? (await readRootPasswords(deps, cluster, options.signal)).present
+          : await chooseRootPassword(deps, asked);
+      if (isPlain(cluster)) {
+        if (password === undefined) return rootSecretRequired(cluster);
+        useRootPassword(deps, cluster, password);
+      }
+      await turnOn(deps, signedIn(asked), name, password);
+      memory.rootSecret = undefined;
+    }
+    let rootSecret = memory.rootSecret ?? (await checkRootSecret(deps, signedIn(asked)));
+    // If the Secret was out of date before the restore, root's clients do not use its password.
+    if (rootSecret === 'wrong' && inherited && inherited.rootSecret !== 'wrong')
+      rootSecret = await fitRootToSecret(deps, asked);
+    memory.rootSecret = rootSecret;
+    return turnedOn(rootSecretName(cluster.metadata.name), rootSecret);
+  }
+
+  /** The password may have changed since the members were first asked. */
+  const signedIn = (asked: Asked): Asked => (isPlain(asked.cluster) ? asRoot(deps, asked) : asked);
 
   /** A restore may have taken the lock while the operator waited for the members. */
   function expectTurn(cluster: Live<RaftCluster>, ...allowed: readonly Turn[]): void {
@@ -263,6 +309,8 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
     reconcile,
   };
 }
+
+const isPlain = ({ spec }: RaftCluster): boolean => spec.tls.mode === 'Disabled';
 
 type Holder = Live<RaftRestore> | Live<RaftRecovery>;
 

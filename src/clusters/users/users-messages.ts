@@ -1,10 +1,12 @@
 /** Messages about users: how things are, and the command that corrects what is wrong. Pure. */
+import type { RaftCluster } from '../../api/cluster.ts';
 import { upTo } from '../../api/conditions.ts';
-import type { EngineType } from '../../api/engine.ts';
+import { rootSecretName } from '../../controllers/certificates.ts';
 import type { UsersReport } from '../../controllers/users-state.ts';
 import { lettingIn } from '../../engines/missing-rights.ts';
 
-export const rootSecretName = (cluster: string): string => `${cluster}-root`;
+/** The key of root's Secret for the password that root has in an older archive. */
+export const OLD_PASSWORD = 'old-password';
 
 const no = (reason: string, message: string): UsersReport => ({ status: 'False', reason, message });
 const yes = (reason: string, message: string): UsersReport => ({ status: 'True', reason, message });
@@ -20,18 +22,31 @@ export function shutOut(user: string, words: string, secret: string, isWrong: bo
   );
 }
 
-/** Without certificates, members know a user only by a password. */
-export function shutOutInPlainText(words: string): UsersReport {
+function formatCreateSecret({ metadata: { name, namespace = 'default' } }: RaftCluster): string {
+  return `kubectl create secret generic ${rootSecretName(name)} --namespace ${namespace} --from-literal=password=PASSWORD`;
+}
+
+/** Without TLS, members know a user only by a password. `isRenewed`: other data have replaced the cluster's. */
+export function shutOutInPlainText(cluster: RaftCluster, hasPassword: boolean, isRenewed: boolean): UsersReport {
+  const secret = `Secret "${rootSecretName(cluster.metadata.name)}"`;
+  const cure = !hasPassword
+    ? `Give it root's password: ${formatCreateSecret(cluster)}`
+    : isRenewed
+      ? `Root has another password in the restored data than in ${secret}: add that password to the Secret under the key ${OLD_PASSWORD}`
+      : `The password in ${secret} is not root's: correct it`;
   return no(
     'AuthenticationRequired',
-    `clients must be etcd users, but with spec.tls.mode Disabled members cannot recognize the operator (${words}): no snapshot is taken and no member is changed. As root run: etcdctl auth disable`,
+    `clients must be etcd users, and with spec.tls.mode Disabled the operator signs in as root. Until it can, it takes no snapshot and changes no member. ${cure}`,
   );
 }
 
-export const certificatesRequired = (engine: EngineType): UsersReport =>
+/** Operators up to 0.3 refused `users.enabled` without TLS, by the second reason. */
+export const AWAITING_SECRET: readonly string[] = ['RootSecretRequired', 'CertificatesRequired'];
+
+export const rootSecretRequired = (cluster: RaftCluster): UsersReport =>
   no(
-    'CertificatesRequired',
-    `spec.engine.${engine.toLowerCase()}.users.enabled is true, but with spec.tls.mode Disabled members cannot recognize the operator: leave it out, or restore a snapshot into a new cluster with certificates`,
+    'RootSecretRequired',
+    `users.enabled is true, and users are still off. Give your clients users and passwords, and then choose root's password: ${formatCreateSecret(cluster)}`,
   );
 
 export const nameless = (secret: string): UsersReport =>
@@ -49,7 +64,7 @@ export function turnedOn(secret: string, holds: 'holds' | 'missing' | 'wrong'): 
   return yes('Enabled', `clients must be etcd users; ${where}`);
 }
 
-export const turnedOff = yes('Disabled', 'every client with a certificate may read and write everything');
+export const turnedOff = yes('Disabled', 'every client that can connect may read and write everything');
 export const asTheyAre = yes('LeftAsTheyAre', 'the operator has the rights that it needs');
 
 /** Whether users are on, and their names. */

@@ -148,10 +148,11 @@ export class ExternalPolls {
   #ask(cluster: Live<ExternalCluster>, engine: EngineType, access: Access, by: string): Answers {
     const key = keyOf(cluster);
     const { endpoints } = cluster.spec.external;
+    const otherUrls = () => addressesOf(endpoints, this.#members.answers(key));
     this.#members.ask(
       key,
-      addressesOf(endpoints, this.#members.answers(key)).map((url) => {
-        const endpoint = { url, ...access };
+      otherUrls().map((url) => {
+        const endpoint = { url, ...access, ...(access.user && { user: { ...access.user, otherUrls } }) };
         return {
           id: url,
           of: by,

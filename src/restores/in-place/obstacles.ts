@@ -21,7 +21,6 @@ const CANNOT_ACT: ReadonlySet<string> = new Set([
   'AuthenticationRequired',
   'AuthorityInvalid',
   'CertificateRefused',
-  'CertificatesRequired',
   'DisksInUse',
   'MembersUnseen',
   'NameTaken',

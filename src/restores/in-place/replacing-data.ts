@@ -210,6 +210,14 @@ function checkHistory(shut: readonly ReplacedMember[], until: number): Pending |
   return fail(`the members hold different data at revision ${until}: restore an archive instead`);
 }
 
+/** Without TLS the operator needs root's password in the restored data. Clients must not wait while a person looks for it. */
+function findMissingPassword({ target: { spec, status }, replacement }: Underway): string | undefined {
+  const users = findCondition(status?.conditions, 'UsersReady');
+  const isRestored = replacement.failure === undefined && status?.lineage === replacement.lineage?.number;
+  const isRefused = spec.tls.mode === 'Disabled' && users?.reason === 'AuthenticationRequired';
+  return isRestored && isRefused ? users.message : undefined;
+}
+
 /** Waits until the members have started with their new data. */
 function awaitNewData(underway: Underway): RestorePlan | Pending {
   const { target, replacement, ageMs } = underway;
@@ -227,6 +235,8 @@ function awaitNewData(underway: Underway): RestorePlan | Pending {
     const progress = findCondition(target.status?.conditions, 'Progressing')?.message ?? 'nothing is known of it';
     return { message, failure: `the cluster did not take up its new data: ${progress}`, isHopeless: ageMs >= START_MS };
   }
+  const refusal = findMissingPassword(underway);
+  if (refusal) return { message, failure: `the operator could not compare the data: ${refusal}`, isHopeless: true };
   return {
     message,
     failure: `${missing} did not start${why}`,

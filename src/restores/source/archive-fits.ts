@@ -5,7 +5,7 @@
 
 import type { NewClusterSpec } from '../../api/cluster.ts';
 import { quotaOf } from '../../api/cluster.ts';
-import { rootSecretName } from '../../clusters/users/users-messages.ts';
+import { rootSecretName } from '../../controllers/certificates.ts';
 import { inUnits } from '../../controllers/units.ts';
 import { OPERATOR_USER } from '../../engines/engine.ts';
 import { lettingIn } from '../../engines/missing-rights.ts';
@@ -110,7 +110,7 @@ function usersDoubt({ name: cluster, spec: { tls }, phrases }: RestoreTarget, { 
   // With certificates that users provide, the operator has the name in its certificate, which may well be a user of the cluster.
   if (!users?.enabled || tls.mode === 'Secrets') return undefined;
   if (tls.mode === 'Disabled')
-    return `users are enabled in the archive, and with ${phrases.specField}.tls.mode Disabled members cannot recognize the operator. To let it compare the data, run as root, once members serve: etcdctl auth disable`;
+    return `users are enabled in the archive, and with ${phrases.specField}.tls.mode Disabled the operator signs in as root to compare the data: Secret "${rootSecretName(cluster)}" must have root's password of that time (key password)`;
   // With a CA of its own, the operator can act as root, and gives itself access (`clusters/users/users-actions.ts`).
   const knows = tls.mode === 'Managed' ? [OPERATOR_USER, 'root'] : [OPERATOR_USER];
   if (users.root.some((name) => knows.includes(name))) return undefined;

@@ -154,8 +154,6 @@ describe('users of a cluster of etcd', () => {
     world.cluster = { ...world.cluster, status: { ...formedStatus, formed: false } };
     expect(await world.look()).toBeUndefined();
     expect(await etcd.engine.users.areOn(etcd.as('anybody'))).toBe(false);
-    world.order(secured(true, { tls: { mode: 'Disabled' } }));
-    expect(await world.look()).toBe('CertificatesRequired');
   });
 
   test('with certificates of others the operator is the user that its certificate names', async () => {
@@ -165,5 +163,59 @@ describe('users of a cluster of etcd', () => {
     expect(await world.look()).toBe('Enabled');
     const password = textAt(world.secrets.get('c-root')!, 'password');
     expect(await etcd.ctl('anybody', `--user=root:${password}`, 'user', 'list')).toBe('ours\nroot\n');
+  });
+});
+
+describe('users of a cluster of etcd without TLS', () => {
+  let etcd: SecuredEtcd;
+  beforeEach(async () => {
+    etcd = await SecuredEtcd.start({ isSecure: false });
+  });
+  afterEach(() => etcd.close());
+  const plain = (users?: boolean) => secured(users, { tls: { mode: 'Disabled' } });
+
+  test('that a person turned on need root’s password in the Secret, and again after it was changed', async () => {
+    const world = new UsersWorld(etcd, plain());
+    await etcd.enableByHand();
+    expect(await world.look()).toBe('AuthenticationRequired');
+    expect(world.message).toContain(`kubectl create secret generic c-root --namespace ${namespace} --from-literal=`);
+    world.put('c-root', 'secret');
+    expect(await world.look()).toBe('LeftAsTheyAre');
+    const root = { name: 'root', password: 'secret' };
+    await etcd.engine.users.setRootPassword([{ url: etcd.urls[0]!, user: root }], 'another');
+    expect(await world.look()).toBe('AuthenticationRequired');
+    expect(world.message).toContain(`The password in Secret "c-root" is not root's`);
+    // Polls of members must not try the wrong one again and again.
+    expect(world.certificates.rootOf(world.cluster)).toBeUndefined();
+    world.put('c-root', 'another');
+    expect(await world.look()).toBe('LeftAsTheyAre');
+  });
+
+  test.each([
+    ['root exists, and has no password', (_: UsersWorld) => etcd.ctl('', 'user', 'add', 'root', '--no-password')],
+    ['version 0.3 has left them off', async (world: UsersWorld) => world.show({ UsersReady: 'CertificatesRequired' })],
+  ])('stay off until a person chooses root’s password if %s', async (_, arrange) => {
+    const world = new UsersWorld(etcd, plain(true));
+    await arrange(world);
+    expect(await world.look()).toBe('RootSecretRequired');
+    world.show({ UsersReady: 'RootSecretRequired' });
+    expect(await world.look()).toBe('RootSecretRequired');
+    await etcd.ctl('', 'put', 'k', 'v');
+    world.put('c-root', 'chosen');
+    expect(await world.look()).toBe('Enabled');
+    await expect(etcd.ctl('', 'get', 'k')).rejects.toThrow(/user name is empty/);
+    expect(await etcd.ctl('', '--user=root:chosen', 'user', 'list')).toBe('root\n');
+  });
+
+  test('an operator that starts lets no member be asked before it has read the password, and can turn users off', async () => {
+    const world = new UsersWorld(etcd, plain(true));
+    expect(await world.look()).toBe('Enabled');
+    world.order(plain(false));
+    world.show({ UsersReady: 'Enabled' });
+    world.restart();
+    expect(world.certificates.of(world.cluster)).toBeUndefined();
+    expect(await world.look()).toBe('Disabled');
+    expect(world.certificates.of(world.cluster)).toEqual({ kind: 'off' });
+    await etcd.ctl('', 'get', 'k');
   });
 });

@@ -4,6 +4,7 @@ import { encode } from '../../../src/clusters/tls/authority.ts';
 import { usersController } from '../../../src/clusters/users/users-controller.ts';
 import type { Dependencies } from '../../../src/controllers/dependencies.ts';
 import { LINEAGE } from '../../../src/controllers/labels.ts';
+import { Certificates } from '../../../src/controllers/tls-state.ts';
 import { UsersState } from '../../../src/controllers/users-state.ts';
 import { type Endpoint, type Engine, OPERATOR_USER } from '../../../src/engines/engine.ts';
 import type { Pod, Secret } from '../../../src/kube/kinds.ts';
@@ -23,6 +24,7 @@ export interface Secured {
 export class UsersWorld {
   readonly clock: ManualClock = manualClock();
   users = new UsersState();
+  certificates = new Certificates();
   readonly secrets = new Map<string, Live<Secret>>();
   readonly events: string[] = [];
   /** The user in the operator's certificate. */
@@ -51,6 +53,7 @@ export class UsersWorld {
   /** Another operator takes over, which knows only what Kubernetes has. */
   restart(): void {
     this.users = new UsersState();
+    this.certificates = new Certificates();
     this.controller = usersController(this.#dependencies(), () => {});
   }
 
@@ -104,6 +107,15 @@ export class UsersWorld {
     return { ...pod, metadata: { ...pod.metadata, annotations } };
   }
 
+  /** The pod has no address of its own, and the operator's certificate changes with `name`. */
+  #reachingMembers(): Certificates {
+    const { certificates } = this;
+    const endpoint = () => ({ ...this.members.as(this.name)[0]!, user: certificates.rootOf(this.cluster) });
+    if (this.cluster.spec.tls.mode === 'Disabled') return Object.assign(certificates, { endpoint });
+    const of = () => ({ kind: 'on', credentials: { cert: Buffer.from(endpoint().tls!.cert!).toString() } });
+    return Object.assign(certificates, { endpoint, of });
+  }
+
   #dependencies(): Dependencies {
     const { secrets, events, clock, users } = this;
     return fakeDependencies({
@@ -118,13 +130,7 @@ export class UsersWorld {
       clock,
       users,
       engine: this.members.engine,
-      certificates: {
-        of: () => ({
-          kind: 'on',
-          credentials: { cert: Buffer.from(this.members.as(this.name)[0]!.tls!.cert!).toString() },
-        }),
-        endpoint: () => this.members.as(this.name)[0],
-      },
+      certificates: this.#reachingMembers(),
       views: {
         clusters: { get: () => this.cluster },
         pods: { byIndex: () => [this.#pod()] },

@@ -14,7 +14,7 @@ metadata:
     raftsman.dev/snapshot: "n"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 6ebc7e7309abb5b6
+    raftsman.dev/runs: 8166f463ef4ca576
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -73,6 +73,7 @@ spec:
             - --key=default/c/n-uid-of-n.snap
             - --once
             - --refuse-others=default/c/n-
+            - --root-password-file=/etc/raftsman/tls/0/password
           env:
             - name: RAFTSMAN_STORE
               value: '{"s3":{"bucket":"snaps","region":"us-east-1","forcePathStyle":false}}'
@@ -95,6 +96,19 @@ spec:
           volumeMounts:
             - name: job-tmp
               mountPath: /tmp
+            - name: certificates
+              mountPath: /etc/raftsman/tls
+              readOnly: true
       volumes:
         - name: job-tmp
           emptyDir: {}
+        - name: certificates
+          projected:
+            defaultMode: 288
+            sources:
+              - secret:
+                  name: c-root
+                  optional: true
+                  items:
+                    - key: password
+                      path: 0/password

@@ -83,7 +83,9 @@ async function install(kubectl: Kubectl, chart: Chart): Promise<string> {
 }
 
 /** Installs Bitnami's chart, with root's password in a Secret. `turnUsersOn` turns users on, as its image does when it starts. */
-export async function installBitnami(kubectl: Kubectl): Promise<Theirs & { turnUsersOn(): Promise<void> }> {
+export async function installBitnami(
+  kubectl: Kubectl,
+): Promise<Theirs & { password: string; turnUsersOn(): Promise<void> }> {
   const name = 'my-etcd';
   const password = 'a word of Bitnami’s';
   const member = `$(MY_POD_NAME).${name}-headless.${kubectl.namespace}.svc.cluster.local`;
@@ -116,7 +118,7 @@ export async function installBitnami(kubectl: Kubectl): Promise<Theirs & { turnU
     ])
       await kubectl.run(['exec', `${name}-0`, '--', 'etcdctl', ...words]);
   };
-  return { target: { url: `http://${address}:2379` }, turnUsersOn };
+  return { target: { url: `http://${address}:2379` }, password, turnUsersOn };
 }
 
 /** Installs Kamaji's chart. Clients are users by the names in their certificates, and one of them is root. */

@@ -86,7 +86,9 @@ describe('a spec that may work is accepted', () => {
     const [line] = said(etcd({}, { tls: { ...managed, mode: 'CertManager' } }), { users: unknown });
     expect(line).toContain('etcdctl user add raftsman-operator --no-password');
     expect(line).toContain('Secret "c2-root"');
-    expect(said(etcd(), { users: unknown })).toEqual([expect.stringContaining('etcdctl auth disable')]);
+    expect(said(etcd(), { users: unknown })).toEqual([
+      expect.stringContaining('Secret "c2-root" must have root\'s password'),
+    ]);
     const known = { enabled: true, root: ['raftsman-operator', 'root'] };
     expect(said(etcd({}, { tls: managed }), { stateBytes: 40 * MiB, users: known })).toEqual([]);
   });

@@ -150,7 +150,7 @@ export function openModelEngine(
     turnOn: (endpoints, { name, rootPassword }, options) =>
       askAll(endpoints, options, (agreed) => {
         const { users: had } = agreed.state;
-        const names = [...new Set([...had.names, 'root', name])];
+        const names = [...new Set([...had.names, 'root', name ?? 'root'])];
         changeUsers(agreed, { areOn: true, names, rootPassword: had.rootPassword ?? rootPassword });
       }),
     turnOff: (endpoints, options) => askAll(endpoints, options, (agreed) => changeUsers(agreed, { areOn: false })),
