@@ -16,6 +16,7 @@ import {
 } from '../kube/kinds.ts';
 import type { KubeObject, ResourceType } from '../kube/objects.ts';
 import { version } from '../version.ts';
+import { withoutPasswords, withoutSecrets } from './bundle-secrets.ts';
 import { byTime, concerned, type LogLine, lastLines } from './log-sources.ts';
 import type { PluginCommand } from './plugin-flags.ts';
 import { stamp } from './runs.ts';
@@ -23,10 +24,9 @@ import { explained, wrapped } from './screen.ts';
 import { Failure, patiently, type Session } from './session.ts';
 
 const MOST_LINES = 10_000;
-const REMOVED = '(removed)';
 
 const LEFT_OUT =
-  'It has no Secret, no value of a key, no value of an environment variable, and no password in an address. It does have names, addresses, labels, annotations and flags, and logs may name keys. Read it before you send it.';
+  'It has no Secret, no value of a key, no value of an environment variable, and no password or token in an address or a flag. It does have names, addresses, labels, annotations and flags, and logs may name keys. Read it before you send it.';
 
 interface Part {
   readonly file: string;
@@ -34,24 +34,12 @@ interface Part {
   readonly text: string;
 }
 
-/** Without what may be secret in an object, and without what only takes room. */
-export function withoutSecrets(objects: readonly KubeObject[]): unknown[] {
-  const text = JSON.stringify(objects, (field, value) => {
-    // The second one repeats the whole manifest.
-    if (field === 'managedFields' || field === 'kubectl.kubernetes.io/last-applied-configuration') return undefined;
-    if (field !== 'env' || !Array.isArray(value)) return value;
-    return value.map((variable) => (variable.value === undefined ? variable : { ...variable, value: REMOVED }));
-  });
-  return JSON.parse(text);
-}
-
-export const withoutPasswords = (text: string): string => text.replace(/(?<=:\/\/)[^\s/@"']{1,512}@/g, `${REMOVED}@`);
-
 const yamlOf = (objects: readonly KubeObject[]) =>
   withoutSecrets(objects)
     .map((one) => stringify(one, { lineWidth: 0 }))
     .join('---\n');
-const textOf = (lines: readonly LogLine[]) => lines.map(({ time, text }) => `${time} ${text}\n`).join('');
+const textOf = (lines: readonly LogLine[]) =>
+  withoutPasswords(lines.map(({ time, text }) => `${time} ${text}\n`).join(''));
 
 export async function supportBundle(session: Session, { words: [name = ''], flags }: PluginCommand): Promise<void> {
   const { screen } = session;
@@ -90,7 +78,7 @@ export async function supportBundle(session: Session, { words: [name = ''], flag
     screen.progress('Reading logs', '', Math.floor((100 * at) / found.logs.length));
     const { lines, error } = await lastLines(session, log, MOST_LINES);
     session.signal.throwIfAborted();
-    if (error) missing.push(`the log of ${log.source} (${error.message})`);
+    if (error) missing.push(`the log of ${log.source} (${withoutPasswords(error.message)})`);
     const file = `logs/${log.source.replace('/', '.')}${log.isPrevious ? '.previous' : ''}.txt`;
     if (lines.length > 0)
       parts.push({
@@ -113,7 +101,7 @@ export async function supportBundle(session: Session, { words: [name = ''], flag
   const head = `RaftCluster ${session.namespace}/${name} at ${new Date(session.now).toISOString()}\nKubernetes ${gitVersion}, plugin ${version}\n`;
   const tar = pack();
   for (const { file, text } of [{ file: 'README.txt', text: [head, ...about(100), ''].join('\n') }, ...parts])
-    tar.entry({ name: `${folder}/${file}` }, withoutPasswords(text));
+    tar.entry({ name: `${folder}/${file}` }, text);
   tar.finalize();
   const { file = `raftsman-${folder}.tar.gz` } = flags;
   await writeFile(file, gzipSync(await buffer(tar)), { flag: 'wx', mode: 0o600 }).catch(

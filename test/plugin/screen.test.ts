@@ -4,7 +4,6 @@ import { clusterDetails } from '../../src/overview/cluster-details.ts';
 import { chooseLayout } from '../../src/plugin/change-layouts.ts';
 import { clusterLines } from '../../src/plugin/cluster-lines.ts';
 import { tabled, wrapped } from '../../src/plugin/screen.ts';
-import { withoutPasswords } from '../../src/plugin/support-bundle.ts';
 import { clusterOf, condition, formedStatus, now, snapshotOf } from '../controllers/objects.ts';
 
 test('a text is wrapped without losing a character', () => {
@@ -57,8 +56,4 @@ test('the status fits 60 columns, and no message can steer the terminal', () => 
   expect(lines.filter((line) => line.length > 60)).toEqual([`  kubectl raftsman logs ${name} -n default`]);
   expect(lines.join('')).not.toMatch(/\p{Cc}/u);
   expect(lines.join(' ')).toContain('Not shown, since you may not list them: raftrestores');
-});
-
-test('a support bundle has no password in an address', () => {
-  expect(withoutPasswords('--prometheus=https://me:secret@host/a@b')).toBe('--prometheus=https://(removed)@host/a@b');
 });
