@@ -21,6 +21,14 @@ export interface Call {
   readonly repeatable: boolean;
 }
 
+/** What a kubeconfig or kubectl's flags add to a connection. */
+export interface RequestSettings {
+  /** The headers with which every request acts as another user. */
+  readonly impersonation?: Readonly<Record<string, string[]>>;
+  /** Takes the place of each call's own limit. */
+  readonly timeoutMs?: number;
+}
+
 /** HTTP to the API server: connection pool, credentials, limits, and errors as ApiError or TransportError. */
 export interface Transport {
   json(call: Call): Promise<unknown>;
@@ -39,12 +47,15 @@ const MAX_BODY_BYTES = 256 * 1024 * 1024;
 /** A text of this length takes milliseconds to parse. */
 const LONG_CHARACTERS = 100_000;
 
-export function createTransport(connection: Connection, clock: Clock): Transport {
+export function createTransport(connection: Connection & RequestSettings, clock: Clock): Transport {
   const secure = connection.server.protocol === 'https:';
   let pool: { readonly digest: string; readonly agent: http.Agent } | undefined;
   let requests = 0;
   let aheadMs = 0;
   let closed = false;
+  /** How often the connection was told to forget its credentials. */
+  let renewals = 0;
+  const limit = (call: Call): Call => ({ ...call, timeoutMs: connection.timeoutMs ?? call.timeoutMs });
 
   const agentFor = (credentials: Credentials): http.Agent => {
     if (credentials.agent !== undefined) return credentials.agent;
@@ -55,13 +66,18 @@ export function createTransport(connection: Connection, clock: Clock): Transport
     if (pool?.digest === digest) return pool.agent;
     if (pool !== undefined) retire(pool.agent);
     const options = { keepAlive: true, keepAliveMsecs: 30_000, maxFreeSockets: 16, scheduling: 'lifo' as const };
-    const agent = secure ? new https.Agent({ ...options, ...credentials.tls }) : new http.Agent(options);
+    // Like kubectl, it trusts an intermediate CA without its root.
+    const agent = secure
+      ? new https.Agent({ ...options, ...credentials.tls, allowPartialTrustChain: true })
+      : new http.Agent(options);
     pool = { digest, agent };
     return agent;
   };
 
   const once = async (call: Call): Promise<IncomingMessage> => {
     if (closed) throw new TransportError(`${describe(call)}: the client is closed`);
+    // Asking for credentials may start a login program.
+    if (call.signal?.aborted) throw new TransportError(`${describe(call)}: aborted`, call.signal.reason);
     const credentials = await connection.credentials();
     // Checked after the last wait: an abort that came before the listener below is added would go unnoticed.
     if (call.signal?.aborted) throw new TransportError(`${describe(call)}: aborted`, call.signal.reason);
@@ -75,18 +91,22 @@ export function createTransport(connection: Connection, clock: Clock): Transport
           accept: 'application/json',
           'user-agent': `raftsman/${version}`,
           ...call.headers,
+          ...connection.impersonation,
           ...credentials.headers,
           ...(payload === undefined
             ? {}
             : { 'content-type': call.contentType ?? 'application/json', 'content-length': payload.length }),
         },
       });
-      const late = clock.after(call.timeoutMs, () =>
-        request.destroy(new TransportError(`${describe(call)}: no answer within ${call.timeoutMs} ms`)),
-      );
-      const abort = (): void => {
-        request.destroy(new TransportError(`${describe(call)}: aborted`, call.signal?.reason));
+      const giveUp = (error: TransportError): void => {
+        request.destroy(error);
+        // A request that still waits for its proxy reports nothing.
+        reject(error);
       };
+      const late = clock.after(call.timeoutMs, () =>
+        giveUp(new TransportError(`${describe(call)}: no answer within ${call.timeoutMs} ms`)),
+      );
+      const abort = () => giveUp(new TransportError(`${describe(call)}: aborted`, call.signal?.reason));
       call.signal?.addEventListener('abort', abort, { once: true });
       const settled = (): void => {
         late();
@@ -114,6 +134,11 @@ export function createTransport(connection: Connection, clock: Clock): Transport
     });
   };
 
+  const renew = (): void => {
+    renewals++;
+    connection.forget();
+  };
+
   /** A response with status 2xx. Failures that every caller would try again are tried again here. */
   const successful = async (call: Call): Promise<IncomingMessage> => {
     let refused = false;
@@ -121,6 +146,7 @@ export function createTransport(connection: Connection, clock: Clock): Transport
     const deadline = clock.monotonic() + call.timeoutMs;
     for (let attempt = 1; ; attempt++) {
       let response: IncomingMessage;
+      const renewalsBefore = renewals;
       try {
         response = await once(call);
       } catch (error) {
@@ -136,7 +162,8 @@ export function createTransport(connection: Connection, clock: Clock): Transport
       const error = await failure(call, response, clock);
       if (status === 401 && !refused) {
         refused = true;
-        connection.forget();
+        // Requests that were refused together share one new login.
+        if (renewals === renewalsBefore) renew();
         continue;
       }
       const wait = status === 429 ? error.retryAfterMs : undefined;
@@ -146,7 +173,8 @@ export function createTransport(connection: Connection, clock: Clock): Transport
   };
 
   return {
-    async json(call) {
+    async json(given) {
+      const call = limit(given);
       const text = await readAll(call, await successful(call), clock);
       // The first lists of all kinds arrive together, so other work needs a turn in between.
       if (text.length > LONG_CHARACTERS) await othersTurn();
@@ -156,8 +184,8 @@ export function createTransport(connection: Connection, clock: Clock): Transport
         throw new TransportError(`${describe(call)}: the answer is not JSON: ${text.slice(0, 80)}`, error);
       }
     },
-    stream: successful,
-    relay: once,
+    stream: (call) => successful(limit(call)),
+    relay: (call) => once(limit(call)),
     get requests() {
       return requests;
     },

@@ -4,15 +4,16 @@ import { raftCluster } from '../api/kinds.ts';
 import { apiVersion } from '../api/meta.ts';
 import { clusterNames } from '../controllers/names.ts';
 import { notFound } from '../controllers/not-found.ts';
-import { connect } from '../kube/api-connection.ts';
 import { createTransport, type Transport } from '../kube/api-transport.ts';
 import { createClient } from '../kube/client.ts';
 import { systemClock } from '../kube/clock.ts';
 import type { KubeClient, Selection } from '../kube/contract.ts';
 import { ApiError, isNotFound } from '../kube/errors.ts';
 import { services } from '../kube/kinds.ts';
+import { fromKubeconfig, type KubeconfigConnection } from '../kube/kubeconfig.ts';
 import type { KubeObject, Live, ResourceType } from '../kube/objects.ts';
 import type { Named } from '../overview/shown.ts';
+import { parseRequestTimeout, pickOverrides } from './connection-flags.ts';
 import type { Flags, PluginCommand } from './plugin-flags.ts';
 import type { Screen } from './screen.ts';
 
@@ -43,26 +44,36 @@ export class Session {
   readonly screen: Screen;
   /** Aborts when the user ends the command. */
   readonly signal: AbortSignal;
+  /** With these flags, kubectl reaches the same server as the same user. */
+  readonly kubectlFlags: readonly string[];
+  readonly #interruptLogin: () => void;
 
-  static async open({ flags }: Pick<PluginCommand, 'flags'>, screen: Screen, signal: AbortSignal): Promise<Session> {
-    const { kubeconfig, context } = flags;
-    return new Session(await connect({ kubeconfig, context, env: process.env }), flags, screen, signal);
-  }
-
-  private constructor(
-    connection: Awaited<ReturnType<typeof connect>>,
-    flags: Flags,
+  static async open(
+    { flags, verb }: Pick<PluginCommand, 'flags'> & Partial<PluginCommand>,
     screen: Screen,
     signal: AbortSignal,
-  ) {
+  ): Promise<Session> {
+    // Its port-forward gets only --context and --kubeconfig, and would reach another Kubernetes, or as another user.
+    const [override] = verb === 'connect' ? Object.keys(pickOverrides(flags)) : [];
+    if (override) throw new Failure(`connect does not take --${override}: put it into a context of the kubeconfig`);
+    const { kubeconfig, context, 'request-timeout': timeout } = flags;
+    const timeoutMs = timeout === undefined ? undefined : parseRequestTimeout(timeout);
+    const connection = fromKubeconfig({ kubeconfig, context, overrides: pickOverrides(flags), orPod: true, timeoutMs });
+    return new Session(connection, flags, screen, signal);
+  }
+
+  private constructor(connection: KubeconfigConnection, flags: Flags, screen: Screen, signal: AbortSignal) {
     this.client = createClient(connection);
     this.transport = createTransport(connection, systemClock);
     this.server = connection.server;
-    this.context = connection.context ?? "this pod's service account";
+    this.context = describeContext(connection, flags);
     this.namespace = flags.namespace || connection.namespace;
     this.flags = flags;
     this.screen = screen;
     this.signal = signal;
+    this.kubectlFlags = connection.kubectlFlags;
+    this.#interruptLogin = connection.interruptLogin;
+    signal.addEventListener('abort', this.#interruptLogin, { once: true });
   }
 
   get wantsJson(): boolean {
@@ -123,9 +134,16 @@ export class Session {
   }
 
   close(): void {
+    this.#interruptLogin();
     this.client.close();
     this.transport.close();
   }
+}
+
+/** With --server or --cluster, the context's name alone would name the wrong Kubernetes. */
+function describeContext({ context, server }: KubeconfigConnection, flags: Flags): string {
+  if (flags.server || flags.cluster) return context ? `${context} at ${server.origin}` : server.origin;
+  return context ?? "this pod's service account";
 }
 
 function explainAbsence(error: unknown): never {

@@ -101,8 +101,8 @@ describe('with a kubeconfig', () => {
   const typed = () => readFileSync(kubeconfig('{token: abc}'), 'utf8');
   test.each<[string, (text: string) => string | Buffer, string | undefined]>([
     ['from Windows', (text) => `\ufeff${text.replaceAll('\n', '\r\n')}`, undefined],
-    ['in UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le'), 'it is in UTF-16: save it as UTF-8'],
-    ['that is empty', () => '', 'the input is empty'],
+    ['in UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le'), undefined],
+    ['that is empty', () => '', 'has no current-context'],
     ['without a current context', (text) => text.replace(/current-context.*/, ''), 'has no current-context'],
     ['with an unknown one', (text) => text.replace(/current-context.*/, 'current-context: x'), 'has no context x'],
     ['whose server is no URL', (text) => text.replace('https://', ''), 'is no URL such as https://10.0.0.1:6443'],

@@ -1,0 +1,36 @@
+import { expect, test } from '@jest/globals';
+import fc from 'fast-check';
+import { findProxy } from '../../src/kube/api-proxy.ts';
+
+const isDirect = (server: string, NO_PROXY: string) =>
+  findProxy(new URL(`https://${server}`), undefined, { HTTPS_PROXY: 'proxy.test:3128', NO_PROXY }) === undefined;
+
+test.each([
+  ['api.corp.test', '', false],
+  ['localhost:6443', '', true],
+  ['[::1]', '', true],
+  ['api.corp.test', '*', true],
+  ['api.corp.test', 'other, CORP.test', true],
+  ['corp.test', 'corp.test', true],
+  ['corp.test', '.corp.test', false],
+  ['api.corp.test', '*.corp.test', true],
+  ['mycorp.test', 'corp.test', false],
+  ['corp.test', 'corp.test:443', true],
+  ['corp.test:6443', 'corp.test:443', false],
+  ['10.1.2.3', '10.0.0.0/8', true],
+  ['11.1.2.3', '10.0.0.0/8', false],
+  ['10.1.2.3', '2.3,10.1.2.3/,10.0.0.0/33', false],
+  ['10.1.2.3:6443', '10.1.2.3:6443', true],
+  ['[fd00::1]', 'fd00::/8', true],
+  ['[fd00::1]:6443', '[fd00:0::1]:6443', true],
+])('%s with NO_PROXY=%s is reached directly: %s', (server, exceptions, is) => {
+  expect(isDirect(server, exceptions)).toBe(is);
+});
+
+test('an entry of NO_PROXY that makes no sense does not disturb the next one', () => {
+  const unit = fc.constantFrom('10.0.0.0', 'fd00::', '/', ':', '[', ']', '99', '.', '*', '%', 'a', ' ');
+  const property = fc.property(fc.string({ unit }), fc.constantFrom('10.1.2.3', '[fd00::1]'), (entry, server) =>
+    isDirect(server, `${entry},10.0.0.0/8,fd00::/8`),
+  );
+  fc.assert(property, { seed: 1, numRuns: 500 });
+});
