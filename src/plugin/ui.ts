@@ -1,24 +1,30 @@
 /**
  * `ui`: serves the operator's page on this machine, through the API server's proxy to its Service. That proxy does not tell the operator
  * who the user is. So each request gets a short-lived token of a ServiceAccount, and the user's own credentials never reach the operator.
+ * Where the API server cannot reach pods, a port-forward takes the proxy's place.
  */
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream/promises';
+import { type Call, createTransport } from '../kube/api-transport.ts';
 import { pathOf } from '../kube/client.ts';
-import { isNotFound } from '../kube/errors.ts';
+import { systemClock } from '../kube/clock.ts';
+import { ApiError, isNotFound, TransportError } from '../kube/errors.ts';
 import { pods, services } from '../kube/kinds.ts';
 import type { Named } from '../overview/shown.ts';
 import { type Refusal, TOKEN_HEADER } from '../page/answers.ts';
 import { type PluginCommand, wholeNumber } from './plugin-flags.ts';
+import { forwardPort } from './port-forward.ts';
 import { Failure, isForbidden, operatorOf, patiently, type Session } from './session.ts';
 import { UsageError } from './usage.ts';
 
 /** The shortest time that Kubernetes gives a token. It is renewed after half of that. */
 const TOKEN_SECONDS = 600;
+/** A firewall between the API server and pods drops packets, so the proxy would wait for half a minute. */
+const PROXY_TIMEOUT_MS = 5_000;
 const PASSED_ON = [
   'content-type',
   'content-security-policy',
@@ -28,32 +34,110 @@ const PASSED_ON = [
 ];
 
 export async function ui(session: Session, { flags }: PluginCommand): Promise<void> {
-  const { screen, transport, signal } = session;
+  const { signal } = session;
   const port = wholeNumber('port', flags.port ?? '0', 65_535);
   const operator = await operatorFor(session);
-  const proxy = pathOf(services, { ...operator, name: `${operator.name}-page:http` }, 'proxy');
-  const call = { method: 'GET', ...patiently, signal } as const;
-  const advice = `The Role ${operator.name}-page in namespace ${operator.namespace} has the rights for the page`;
-  try {
-    (await transport.stream({ ...call, path: `${proxy}/` })).resume();
-  } catch (error) {
-    if (isForbidden(error))
-      throw new Failure(`you may not use the proxy to the page's Service. ${advice}: ask for a RoleBinding to it`);
-    if (!isNotFound(error)) throw error;
-    throw new Failure(
-      `operator ${operator.namespace}/${operator.name} serves no page: it is older than 0.3.0, or its chart has page.enabled=false`,
-    );
-  }
+  const proxy = await tryProxy(session, operator);
   const token = tokensOf(
     session,
     flags.account === undefined ? { ...operator, name: `${operator.name}-reader` } : session.ref(flags.account),
   );
   await token().catch((error) => {
-    if (!isForbidden(error) || flags.account !== undefined) throw error;
+    throw isForbidden(error) ? explainForbiddenToken(session, operator) : error;
+  });
+  const done = new AbortController();
+  try {
+    const relay = proxy ?? (await openForward(session, operator, AbortSignal.any([signal, done.signal])));
+    await serve(session, port, async (path) =>
+      relay({ method: 'GET', ...patiently, signal, path, headers: { [TOKEN_HEADER]: await token() } }),
+    );
+  } finally {
+    done.abort();
+  }
+}
+
+/** Sends a request to the operator's page. */
+type Relay = (call: Call) => Promise<IncomingMessage>;
+
+/** Undefined if the API server cannot reach the operator. */
+async function tryProxy({ transport, signal }: Session, operator: Named): Promise<Relay | undefined> {
+  const { namespace, name } = operator;
+  const proxy = pathOf(services, { namespace, name: `${name}-page:http` }, 'proxy');
+  try {
+    const call = { method: 'GET', path: `${proxy}/`, timeoutMs: PROXY_TIMEOUT_MS, repeatable: true, signal } as const;
+    (await transport.stream(call)).resume();
+    return (call) => transport.relay({ ...call, path: `${proxy}${call.path}` });
+  } catch (error) {
+    signal.throwIfAborted();
+    if (isForbidden(error))
+      throw new Failure(
+        `you may not use the proxy to the page's Service. To see your own namespace, ask for the RoleBinding below, and name a ServiceAccount of that namespace in --account. ${describeWideRole(operator)}`,
+        formatBinding(namespace, `${name}-page-narrow`),
+      );
+    if (isNotFound(error))
+      throw new Failure(
+        `operator ${namespace}/${name} serves no page: it is older than 0.3.0, or its chart has page.enabled=false`,
+      );
+    if (error instanceof TransportError || (error instanceof ApiError && error.status >= 500)) return undefined;
+    throw error;
+  }
+}
+
+const describeWideRole = ({ namespace, name }: Named) =>
+  `The Role ${name}-page in namespace ${namespace} shows all namespaces.`;
+
+const formatBinding = (namespace: string, role: string) =>
+  `kubectl create rolebinding ${role}-USER -n ${namespace} --role=${role} --user=USER`;
+
+function explainForbiddenToken({ flags: { account }, namespace }: Session, operator: Named): Failure {
+  if (account === undefined)
+    return new Failure(
+      `you may not see all namespaces. To see your own, name a ServiceAccount of it in --account. ${describeWideRole(operator)}`,
+    );
+  return new Failure(
+    `you may not get a token of ServiceAccount ${account}. An administrator of namespace ${namespace} can allow that:`,
+    `kubectl create role ${account}-token -n ${namespace} --verb=create --resource=serviceaccounts/token --resource-name=${account}`,
+    formatBinding(namespace, `${account}-token`),
+  );
+}
+
+/** If the operator's pod goes, the next request forwards a port to another one. */
+async function openForward(session: Session, { namespace, name }: Named, signal: AbortSignal): Promise<Relay> {
+  let current: Promise<Relay> | undefined;
+  const open = async (): Promise<Relay> => {
+    const target = { namespace, kind: 'service', name: `${name}-page`, ports: ':http' } as const;
+    const { port, ended } = await forwardPort(session, { verb: 'ui', ...target, signal }).catch((error) => {
+      current = undefined;
+      throw error;
+    });
+    const server = new URL(`http://127.0.0.1:${port}`);
+    const credentials = async () => ({ headers: {}, tls: {} });
+    const transport = createTransport({ server, namespace, credentials, forget() {} }, systemClock);
+    void ended.then(() => {
+      current = undefined;
+      transport.close();
+    });
+    return transport.relay;
+  };
+  session.screen.tell('The API server does not reach the operator, so the page comes through a port-forward.');
+  current = open();
+  await current.catch((error) => {
+    if (!(error instanceof Failure)) throw error;
     throw new Failure(
-      `you may not see all namespaces. ${advice}. To see your own namespace, name a ServiceAccount of it in --account`,
+      `${error.message}. Check that the operator runs. The Role ${name}-page-forward has the rights for a port-forward:`,
+      `kubectl get deployment ${name} -n ${namespace}`,
+      formatBinding(namespace, `${name}-page-forward`),
     );
   });
+  return async (call) => {
+    current ??= open();
+    return (await current)(call);
+  };
+}
+
+/** Resolves when the user ends the command. */
+async function serve(session: Session, port: number, get: (path: string) => Promise<IncomingMessage>): Promise<void> {
+  const { screen, signal, flags } = session;
   // Other users of this machine, and other sites in the browser, can reach the port, but do not know this path.
   const root = `/${randomBytes(16).toString('base64url')}`;
   const server = createServer(async ({ method, url = '' }, response) => {
@@ -62,11 +146,7 @@ export async function ui(session: Session, { flags }: PluginCommand): Promise<vo
     if (method !== 'GET' || !url.startsWith(root) || !/^\/([a-z]+\.(js|css)|api(\/[\w-]+)+)?(\?|$)/.test(path))
       return refuse(response, 404, 'There is no such page. Open the address that kubectl raftsman ui has printed.');
     try {
-      const answer = await transport.relay({
-        ...call,
-        path: `${proxy}${path}`,
-        headers: { [TOKEN_HEADER]: await token() },
-      });
+      const answer = await get(path);
       // Without the operator's own header, this is the API server's word that it cannot reach the operator.
       if (answer.headers['content-security-policy'] === undefined)
         throw new Error(`status ${answer.resume().statusCode}`);

@@ -62,7 +62,7 @@ subjects:
     namespace: {{ $home }}
 {{- end }}
 ---
-# What kubectl raftsman ui needs. The chart binds it to no user.
+# With this Role, kubectl raftsman ui shows all namespaces. The chart binds it, and the next two, to no user.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -78,5 +78,37 @@ rules:
     resources: [serviceaccounts/token]
     resourceNames: [{{ $name }}-reader]
     verbs: [create]
+---
+# Only the way to the page. kubectl raftsman ui --account then shows what a ServiceAccount of the user's own namespace may see.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-page-narrow
+  namespace: {{ $home }}
+  {{- include "raftsman.metadata" (dict "root" .) | nindent 2 }}
+rules:
+  - apiGroups: [""]
+    resources: [services/proxy]
+    resourceNames: ["{{ $name }}-page:http"]
+    verbs: [get]
+---
+# In addition to one of those, where the API server cannot reach pods. Kubernetes cannot limit it to the operator's pods.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-page-forward
+  namespace: {{ $home }}
+  {{- include "raftsman.metadata" (dict "root" .) | nindent 2 }}
+rules:
+  - apiGroups: [""]
+    resources: [services]
+    resourceNames: [{{ $name }}-page]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get, list]
+  - apiGroups: [""]
+    resources: [pods/portforward]
+    verbs: [get, create]
 {{- end }}
 {{- end }}
