@@ -53,9 +53,9 @@ export class Session {
     screen: Screen,
     signal: AbortSignal,
   ): Promise<Session> {
-    // Its port-forward gets only --context and --kubeconfig, and would reach another Kubernetes, or as another user.
-    const [override] = verb === 'connect' ? Object.keys(pickOverrides(flags)) : [];
-    if (override) throw new Failure(`connect does not take --${override}: put it into a context of the kubeconfig`);
+    // Their port-forward gets only --context and --kubeconfig, and would reach another Kubernetes, or as another user.
+    const [override] = verb === 'connect' || verb === 'changes' ? Object.keys(pickOverrides(flags)) : [];
+    if (override) throw new Failure(`${verb} does not take --${override}: put it into a context of the kubeconfig`);
     const { kubeconfig, context, 'request-timeout': timeout } = flags;
     const timeoutMs = timeout === undefined ? undefined : parseRequestTimeout(timeout);
     const connection = fromKubeconfig({ kubeconfig, context, overrides: pickOverrides(flags), orPod: true, timeoutMs });

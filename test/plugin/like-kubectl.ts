@@ -155,8 +155,11 @@ export function ask(stage: Stage, who: 'kubectl' | 'plugin', given: Case, words 
   const fill = (words: string) => words.replace(/<([A-Z]+)>/g, (_, name) => `${places[name]}`);
   for (const [name, content] of Object.entries({ ...account, ...given.files })) {
     mkdirSync(dirname(join(home, name)), { recursive: true });
-    const written = typeof content === 'object' ? stringify(content, { lineWidth: 0 }) : content;
-    writeFileSync(join(home, name), typeof written === 'string' ? fill(written) : written(fill), { mode: 0o700 });
+    const written =
+      typeof content === 'function'
+        ? content(fill)
+        : fill(typeof content === 'string' ? content : stringify(content, { lineWidth: 0 }));
+    writeFileSync(join(home, name), written, { mode: 0o700 });
   }
   const variables = {
     PATH: `<HOME>/bin:${dirname(stage.kubectl)}:/usr/sbin:/usr/bin:/sbin:/bin`,
