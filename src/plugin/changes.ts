@@ -3,13 +3,15 @@ import { isExternal, productOf, type RaftCluster } from '../api/cluster.ts';
 import { joinTimes } from '../archive/revision-times.ts';
 import type { Bound } from '../cli/archive-flags.ts';
 import { listChanges, spanOf, type WantedChanges } from '../cli/list-changes.ts';
-import { secretsOf } from '../controllers/certificates.ts';
+import { rootSecretName, secretsOf } from '../controllers/certificates.ts';
 import { schemeOf } from '../controllers/names.ts';
 import { decodeRecord, recordRefOf } from '../controllers/revision-record.ts';
-import { EngineError } from '../engines/engine.ts';
+import { textOf } from '../engines/connection-credentials.ts';
+import { type Endpoint, EngineError } from '../engines/engine.ts';
 import { type MemberState, openMemberState } from '../engines/member-state.ts';
 import { openEngine } from '../engines/register.ts';
-import { configMaps } from '../kube/kinds.ts';
+import { isNotFound } from '../kube/errors.ts';
+import { configMaps, secrets } from '../kube/kinds.ts';
 import { pluginCommand } from '../overview/cluster-state.ts';
 import { chooseLayout } from './change-layouts.ts';
 import { MemberForward, readCertificates } from './member-forward.ts';
@@ -19,6 +21,8 @@ import { Failure, isForbidden, type Session } from './session.ts';
 import { UsageError } from './usage.ts';
 
 const PROGRESS_MS = 250;
+
+type Access = Pick<Endpoint, 'tls' | 'user'>;
 
 export async function changes(session: Session, { words: [name = ''], flags }: PluginCommand): Promise<void> {
   const { client, screen, signal } = session;
@@ -103,26 +107,16 @@ async function fetchState(session: Session, cluster: RaftCluster): Promise<Membe
   const { name } = cluster.metadata;
   const forward = new MemberForward(session, 'changes');
   const engine = openEngine(cluster.spec.engine.type);
-  const { client: ofClients, operator: ofOperator } = secretsOf(cluster);
   let showing: NodeJS.Timeout | undefined;
   try {
     const { member, url } = await forward.open(cluster);
     showing = setInterval(() => screen.progress(`${member} sends a snapshot`, ''), PROGRESS_MS);
-    const fetchWith = async (secret: string) =>
-      openMemberState(engine, [{ url, tls: await readCertificates(session, cluster, secret) }], { signal });
-    return await fetchWith(ofClients).catch(async (refusal) => {
-      if (!(refusal instanceof EngineError && refusal.code === 'ENGINE_FORBIDDEN' && refusal.reason !== 'tls'))
-        throw refusal;
-      const needsRoot = `${name} has users, and sends a snapshot only to a user with the role root`;
-      if (schemeOf(cluster) === 'http' || ofOperator === ofClients)
-        throw new Failure(`${needsRoot}. That takes a client certificate whose user has this role`);
-      return fetchWith(ofOperator).catch((error) => {
-        throw isForbidden(error)
-          ? new Failure(
-              `${needsRoot}. You need the right to read the Secret ${ofOperator}, which has such a certificate`,
-            )
-          : error;
-      });
+    const fetchAs = (access: Access) => openMemberState(engine, [{ url, ...access }], { signal });
+    const tls = await readCertificates(session, cluster, secretsOf(cluster).client);
+    return await fetchAs({ tls }).catch(async (error) => {
+      const lacksRole = error instanceof EngineError && error.code === 'ENGINE_FORBIDDEN' && error.reason !== 'tls';
+      if (!lacksRole) throw error;
+      return fetchAs(await readRootAccess(session, cluster));
     });
   } catch (error) {
     if (!(error instanceof EngineError) || signal.aborted) throw error;
@@ -135,5 +129,25 @@ async function fetchState(session: Session, cluster: RaftCluster): Promise<Membe
     screen.endProgress();
     engine.close();
     forward.close();
+  }
+}
+
+/** With users on, only the role root gets a snapshot. This is what the operator's Jobs use: its certificate, or without TLS root's password. */
+async function readRootAccess(session: Session, cluster: RaftCluster): Promise<Access> {
+  const { name } = cluster.metadata;
+  const hasTls = schemeOf(cluster) === 'https';
+  const secret = hasTls ? secretsOf(cluster).operator : rootSecretName(name);
+  try {
+    if (hasTls) return { tls: await readCertificates(session, cluster, secret) };
+    const { data = {} } = await session.client.get(secrets, session.ref(secret));
+    return { user: { name: 'root', password: textOf(Buffer.from(data['password'] ?? '', 'base64')) } };
+  } catch (error) {
+    const why = `${name} has users, and sends a snapshot only to a user with the role root`;
+    if (isForbidden(error)) throw new Failure(`${why}. You need the right to read the Secret ${secret}`);
+    if (!isNotFound(error)) throw error;
+    throw new Failure(
+      `${why}. The Secret ${secret} does not exist. To see why:`,
+      pluginCommand('status', session.ref(name)),
+    );
   }
 }

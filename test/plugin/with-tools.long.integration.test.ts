@@ -151,3 +151,22 @@ describe('with an etcd', () => {
     });
   });
 });
+
+test("without TLS, changes signs in with root's password", async () => {
+  const plain = await SecuredEtcd.start({ isSecure: false });
+  try {
+    await plain.ctl('anybody', 'put', '/c', 'a-value');
+    await plain.enableByHand();
+    await here.put(kinds.cluster, 'plain', { ...small, engine: { type: 'Etcd' } }, serving('plain'));
+    const args = ['changes', 'plain', '-n', here.namespace];
+    const listed = () => launchWith(server.kubeconfig, args, { PATH: forwardingTo(plain.urls[0]!) }).ended;
+    expect(await listed()).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('The Secret plain-root does not exist'),
+    });
+    await here.create(secrets, 'plain-root', { stringData: { password: 'secret' } });
+    expect(await listed()).toMatchObject({ code: 0, stdout: expect.stringMatching(/ put +\/c\n$/) });
+  } finally {
+    await plain.close();
+  }
+});
