@@ -1,19 +1,13 @@
 /** How a connection to an endpoint is secured: from the endpoint's scheme and the certificates given for it. */
-import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { checkServerIdentity, createSecureContext, type PeerCertificate, type SecureContext } from 'node:tls';
+import type { SecureContext } from 'node:tls';
 import { type ChannelCredentials, type ChannelOptions, credentials } from '@grpc/grpc-js';
-import { asBuffer } from './as-buffer.ts';
+import { type ClientCertificates, createClientContext, expectName } from '../client-tls.ts';
 import type { EtcdAddress } from './endpoint.ts';
 import { EtcdError } from './errors.ts';
 import { status } from './status.ts';
 
-/** PEM. Without `ca` the public authorities that Node knows are trusted; `cert` and `key` go together. */
-export interface ClientTls {
-  readonly ca?: string | Uint8Array;
-  /** The client's own, followed by intermediates where there are any. */
-  readonly cert?: string | Uint8Array;
-  readonly key?: string | Uint8Array;
+export interface ClientTls extends ClientCertificates {
   /** The name that the server's certificate must have, if it is not the endpoint's host. */
   readonly serverName?: string;
 }
@@ -22,9 +16,6 @@ interface ChannelSecurity {
   readonly credentials: ChannelCredentials;
   readonly options: ChannelOptions;
 }
-
-const bytesOf = (pem: string | Uint8Array | undefined): Buffer | undefined =>
-  typeof pem === 'string' ? Buffer.from(pem) : pem && asBuffer(pem);
 
 /** Groups for the TLS key exchange, by what a connection carries. */
 const keyExchanges = {
@@ -38,25 +29,12 @@ const keyExchanges = {
 const isOlder = /^3\.[0-4]\./.test(process.versions.openssl);
 
 /** Fails with `ETCD_TLS_INVALID`. */
-export function secureContextOf({ ca, cert, key }: ClientTls, carries: keyof typeof keyExchanges): SecureContext {
-  const ecdhCurve = isOlder ? 'auto' : keyExchanges[carries];
-  if ((cert === undefined) !== (key === undefined)) {
-    throw invalid(`a certificate and its key are given together, and the ${cert ? 'key' : 'certificate'} is missing`);
-  }
-  const given = { ca: bytesOf(ca), cert: bytesOf(cert), key: bytesOf(key) };
+export function secureContextOf(tls: ClientTls, carries: keyof typeof keyExchanges): SecureContext {
   try {
-    // OpenSSL accepts any bytes as CA certificates, and then trusts no server at all.
-    if (given.ca) new X509Certificate(given.ca);
-    // The CA may be an intermediate one without its root, as for etcd's own clients.
-    const how = { minVersion: 'TLSv1.2', allowPartialTrustChain: true, ecdhCurve } as const;
-    return createSecureContext({ ...given, ...how });
+    return createClientContext(tls, isOlder ? 'auto' : keyExchanges[carries]);
   } catch (error) {
-    throw invalid(`the CA, certificate or key cannot be used: ${(error as Error).message}`, error);
+    throw new EtcdError('ETCD_TLS_INVALID', status.INVALID_ARGUMENT, (error as Error).message, { cause: error });
   }
-}
-
-function invalid(message: string, cause?: unknown): EtcdError {
-  return new EtcdError('ETCD_TLS_INVALID', status.INVALID_ARGUMENT, message, { cause });
 }
 
 /** `context`: for https endpoints only. */
@@ -73,10 +51,9 @@ export function securityOf(
   }
   // An IP address must not be sent as the server's name (RFC 6066 §3), and gRPC would send it. So gRPC gets a placeholder, and the
   // certificate is checked for the address.
-  const checkAddress = (_: string, certificate: PeerCertificate): Error | undefined =>
-    checkServerIdentity(name, certificate);
+  const { checkServerIdentity } = expectName(name);
   return {
-    credentials: credentials.createFromSecureContext(context!, { checkServerIdentity: checkAddress }),
+    credentials: credentials.createFromSecureContext(context!, { checkServerIdentity }),
     options: { 'grpc.ssl_target_name_override': 'address.invalid' },
   };
 }

@@ -3,8 +3,9 @@
  * only say that a certificate does not match.
  */
 import { X509Certificate } from 'node:crypto';
-import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
+import { getCACertificates, type SecureContext } from 'node:tls';
 import type { S3Spec } from '../api/store.ts';
+import { createClientContext } from '../client-tls.ts';
 import { textOf } from './parse-answers.ts';
 import { StoreError } from './store.ts';
 
@@ -69,8 +70,8 @@ let made: { readonly of: string; readonly context: SecureContext } | undefined;
 export function trusting(authorities: readonly string[]): SecureContext {
   const of = authorities.join('\n');
   if (made?.of === of) return made.context;
-  const ca = [...getCACertificates('default'), ...authorities];
-  made = { of, context: createSecureContext({ ca, allowPartialTrustChain: true }) };
+  const ca = [...getCACertificates('default'), ...authorities].join('\n');
+  made = { of, context: createClientContext({ ca }) };
   return made.context;
 }
 

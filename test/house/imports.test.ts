@@ -13,6 +13,7 @@ const rooms = [...new Set([...texts.keys()].filter((file) => file.includes('/'))
 
 /** Files that any room may import, except for the pure rooms. They import no other file of the project. */
 const leaves = [
+  'client-tls.ts',
   'durable-files.ts',
   'flag-fault.ts',
   'given-up.ts',

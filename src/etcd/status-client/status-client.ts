@@ -2,9 +2,10 @@
  * A small gRPC client for one server, for reads that are repeated again and again, such as a member's status. gRPC's library takes 0.4 MB
  * for a connection, and several times the processor time for a call. That matters to an operator with hundreds of members.
  */
-import { connect, isIP } from 'node:net';
-import { checkServerIdentity, connect as connectSecurely, type SecureContext } from 'node:tls';
+import { connect } from 'node:net';
+import { connect as connectSecurely, type SecureContext } from 'node:tls';
 import type { MethodDefinition } from '@grpc/grpc-js';
+import { expectName } from '../../client-tls.ts';
 import type { EtcdAddress } from '../endpoint.ts';
 import { status } from '../status.ts';
 import { type Call, CallError } from './call.ts';
@@ -135,9 +136,7 @@ export class StatusClient {
           ...target,
           secureContext: context,
           ALPNProtocols: protocols,
-          // An IP address must not be sent as the server's name (RFC 6066 §3).
-          servername: isIP(name) === 0 ? name : '',
-          checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
+          ...expectName(name),
         })
       : connect(target);
     const connection = new ClientConnection(socket, { isSecure, authority });
