@@ -46,17 +46,23 @@ export interface LogCommand {
   readonly json: boolean;
 }
 
+export interface SaveCommand extends MembersNamed {
+  readonly verb: 'save';
+  readonly place: Place;
+  readonly cluster: string;
+  readonly force: boolean;
+  readonly compression: Compression | undefined;
+  readonly keys: string | undefined;
+  readonly keyId: string | undefined;
+  /** The engine is Vault, and was called by this name. */
+  readonly isOpenBao: boolean;
+  /** A server of Nomad or Consul may send its own data, without a leader. */
+  readonly isStale: boolean;
+}
+
 export type ArchiveCommand =
   | { readonly verb: 'help' }
-  | (MembersNamed & {
-      readonly verb: 'save';
-      readonly place: Place;
-      readonly cluster: string;
-      readonly force: boolean;
-      readonly compression: Compression | undefined;
-      readonly keys: string | undefined;
-      readonly keyId: string | undefined;
-    })
+  | SaveCommand
   | { readonly verb: 'inspect' | 'verify'; readonly place: Place; readonly keys: string | undefined }
   | ListCommand
   | LogCommand
@@ -81,6 +87,7 @@ const flags = {
   engine: { type: 'string' },
   'tls-dir': { type: 'string' },
   force: { type: 'boolean' },
+  stale: { type: 'boolean' },
   compression: { type: 'string' },
   from: { type: 'string' },
   store: { type: 'string' },
@@ -100,7 +107,7 @@ const flags = {
 
 /** The flags that only some verbs accept. `--store` and the flags that belong to it are for all verbs. */
 const own: Readonly<Record<Exclude<ArchiveCommand['verb'], 'help'>, readonly string[]>> = {
-  save: ['endpoints', 'cluster', 'engine', 'tls-dir', 'force', 'compression', 'key-id'],
+  save: ['endpoints', 'cluster', 'engine', 'tls-dir', 'force', 'stale', 'compression', 'key-id'],
   inspect: [],
   verify: [],
   convert: ['from', 'compression', 'key-id'],
@@ -116,13 +123,20 @@ export function parseArchiveCommand(argv: readonly string[]): ArchiveCommand {
     case 'save': {
       refuseOthers(verb, values);
       const place = placeOf(verb, values, rest);
-      const { endpoints = '', cluster = '', force = false } = values;
+      const { endpoints = '', cluster = '', force = false, stale: isStale = false } = values;
       const typed = values.engine?.toLowerCase();
-      const product = typed === 'openbao' ? 'Vault' : products.find((one) => one.toLowerCase() === typed);
+      const isOpenBao = typed === 'openbao' || typed === 'bao';
+      const product = isOpenBao ? 'Vault' : products.find((one) => one.toLowerCase() === typed);
       const engine = product ?? values.engine;
       // The commands of these products find their servers by a variable.
       if (!endpoints && !product)
         throw new UsageError('save needs --endpoints, such as --endpoints http://127.0.0.1:2379');
+      if (isStale && product === 'Vault')
+        throw new UsageError(
+          '--stale is only for Nomad and Consul: Vault and OpenBao send no snapshot without an active server. Copy the data folder of a stopped server instead',
+        );
+      if (isStale && !product)
+        throw new UsageError('--stale is only for --engine Nomad and --engine Consul: leave it out');
       return {
         verb,
         place,
@@ -131,6 +145,8 @@ export function parseArchiveCommand(argv: readonly string[]): ArchiveCommand {
         engine,
         tlsFolder: values['tls-dir'],
         force,
+        isOpenBao,
+        isStale,
         ...packingOf(values),
       };
     }

@@ -3,16 +3,12 @@ import { writeAside } from '../archive/file.ts';
 import type { ArchiveSummary, ArchiveWriting } from '../archive/types.ts';
 import { writeAll } from '../durable-files.ts';
 import { archiveOfAny } from '../engines/snapshot-archive.ts';
-import type { ArchiveCommand } from './archive-flags.ts';
+import type { SaveCommand } from './archive-flags.ts';
 import { askMembers } from './ask-members.ts';
 import { keyOf, nameOf, openTarget, refuseFolder, refuseTaken } from './target.ts';
 import type { Terminal } from './terminal.ts';
 
-export async function save(
-  command: Extract<ArchiveCommand, { verb: 'save' }>,
-  io: Terminal,
-  signal: AbortSignal,
-): Promise<ArchiveSummary> {
+export async function save(command: SaveCommand, io: Terminal, signal: AbortSignal): Promise<ArchiveSummary> {
   const { place, force } = command;
   const { store, packing } = await openTarget(command, io);
   try {

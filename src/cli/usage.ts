@@ -3,7 +3,7 @@ import { engineTypes } from '../api/engine.ts';
 import { lastByDefault } from './archive-flags.ts';
 
 export const usage = `usage: raftsman archive save    --endpoints URL[,URL...] FILE
-       raftsman archive save    --engine Vault|Nomad|Consul FILE
+       raftsman archive save    --engine Vault|OpenBao|Nomad|Consul [--stale] FILE
        raftsman archive inspect FILE
        raftsman archive verify  FILE
        raftsman archive convert SOURCE FILE
@@ -38,9 +38,11 @@ inspect, verify and log also accept snapshots of etcd that were not converted.
   --cluster NAME             save: the name of the cluster, which is stored in the archive. list: only archives of this cluster
   --engine TYPE              save, log: the engine of the members, ${engineTypes.join(' or ')} (default: detected). For Etcd, state.bin in the
                              archive is the file that etcdctl snapshot save writes
-                             save also takes Vault (for OpenBao too), Nomad and Consul. The archive is the file that their own
-                             commands write. Address, token and certificates come from their variables, such as VAULT_ADDR,
-                             VAULT_TOKEN, VAULT_CACERT, NOMAD_TOKEN and CONSUL_HTTP_TOKEN
+                             save also takes Vault, OpenBao, Nomad and Consul. The archive is the file that their own commands
+                             write. Address, token and certificates come from their variables, such as VAULT_ADDR, BAO_TOKEN,
+                             VAULT_CACERT, NOMAD_REGION and CONSUL_HTTP_TOKEN
+  --stale                    save, for Nomad and Consul: take the data that the server has, also without a leader. They may lack
+                             the newest writes
   --tls-dir FOLDER           save, log: the folder with tls.crt, tls.key and ca.crt, for https URLs
   --compression FORM         save, convert: gzip, which HashiCorp's programs can read too, or zstd, which is faster (default: that
                              of the store, or gzip)

@@ -1,33 +1,23 @@
 /** The Jobs, the command line and the operator's polls with real servers of Vault, Nomad and Consul. */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import type { ExternalCluster } from '../../src/api/cluster.ts';
 import { type Product, products } from '../../src/api/external.ts';
-import { ProductPolls } from '../../src/controllers/external-members/product-polls.ts';
-import type { Identity } from '../../src/engines/products/product.ts';
-import type { ArchiveResult, JobFailure } from '../../src/jobs/result.ts';
-import { systemClock } from '../../src/kube/clock.ts';
-import type { Live } from '../../src/kube/objects.ts';
-import { meta } from '../controllers/objects.ts';
-import { type Passed, startFront } from '../engines/products/front.ts';
+import { changeJson, type Passed, startFront } from '../engines/products/front.ts';
 import { RealServer } from '../engines/products/real-servers.ts';
-import { newFolder } from '../folder.ts';
 import { issue, newAuthority } from '../kubernetes/certificates.ts';
 import { run as runProgram } from '../kubernetes/command.ts';
 import { productPrograms, productVersions } from '../kubernetes/products.ts';
 import { run } from '../node/members.ts';
+import { freePort } from '../ports.ts';
 import { until } from '../until.ts';
+import { at, folder, job, newKey, save, secret, status, store } from './product-jobs.ts';
 
-const folder = newFolder();
-const store = join(folder, 'store');
 const servers = {} as Record<Product, RealServer>;
 let programs: string;
-let count = 0;
 
 beforeAll(async () => {
-  mkdirSync(store);
   programs = await productPrograms();
   await Promise.all(
     products.map(async (product) => {
@@ -40,54 +30,9 @@ afterAll(async () => {
   await Promise.all(Object.values(servers).map((server) => server.stop()));
 });
 
-/** As Kubernetes mounts a Secret. */
-function secret(files: Record<string, string | Buffer>): string {
-  const path = mkdtempSync(join(folder, 'secret-'));
-  for (const [name, content] of Object.entries(files)) writeFileSync(join(path, name), content);
-  return path;
-}
-
-async function job(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<ArchiveResult & JobFailure> {
-  const message = join(folder, `message-${count++}`);
-  const { stderr } = await run(['job', ...args], {
-    RAFTSMAN_STORE: JSON.stringify({ volume: { claimName: 'claim' } }),
-    RAFTSMAN_STORE_MOUNT: store,
-    RAFTSMAN_TERMINATION_LOG: message,
-    RAFTSMAN_PROGRESS_PORT: '0',
-    ...env,
-  });
-  expect(stderr).not.toMatch(/secret-value|hvs\./);
-  return JSON.parse(readFileSync(message, 'utf8'));
-}
-
-interface At {
-  readonly product: Product;
-  readonly url: string;
-  readonly token?: string;
-}
-const at = ({ product, url, token }: At) => [
-  `--engine=${product}`,
-  `--endpoints=${url}`,
-  ...(token === undefined ? [] : [`--credentials-dir=${secret({ token: `${token}\r\n` })}`]),
-];
-const newKey = () => `ns/c/n${count++}-0badcafe.snap`;
-const save = (server: At, key = newKey(), env?: NodeJS.ProcessEnv) => job(['save', `--key=${key}`, ...at(server)], env);
 const isSnapshot = ({ path, status }: Passed) => path.endsWith('/snapshot') && status === 200;
 const tryArchive = (product: Product, key: string, ...more: string[]) =>
   job(['try', `--key=${key}`, `--engine=${product}`, `--program=${join(programs, product.toLowerCase())}`, ...more]);
-
-async function status(product: Product, endpoints: readonly string[], identities: readonly Identity[] = []) {
-  const polls = new ProductPolls(systemClock, () => {});
-  const cluster = { metadata: meta('c'), spec: { external: { engine: product, endpoints } } };
-  try {
-    return await until('the status', async () => {
-      const seen = polls.seen(cluster as unknown as Live<ExternalCluster>, product, { identities }, '');
-      return !('obstacle' in seen && seen.obstacle.reason === 'Asking') && seen;
-    });
-  } finally {
-    polls.close();
-  }
-}
 
 /** The policies of the manual's table. */
 const least: Record<Product, string> = {
@@ -360,9 +305,7 @@ describe('beside each other', () => {
     // This autopilot has to look, because it gives the standby its vote.
     await using active = await RealServer.begun('Vault', { autopilot_update_interval: '5s' });
     await using standby = await RealServer.start('Vault');
-    await until('the join', () => standby.ask('POST', 'sys/storage/raft/join', { leader_api_addr: active.url }));
-    await standby.unseal(active.keys);
-    await until('the standby', async () => (await standby.ask('GET', 'sys/leader')).leader_address === active.url);
+    await standby.follow(active);
     expect(await save({ ...active, url: standby.url })).toMatchObject({ engine: 'Vault' });
     expect(await status('Vault', [standby.url, active.url])).toMatchObject({
       members: expect.arrayContaining([
@@ -375,15 +318,23 @@ describe('beside each other', () => {
     });
 
     // A name that only the servers know: here, a port on which nothing listens.
-    const hidden = (one: Passed) =>
-      one.status === 307 ? { ...one, headers: { location: `http://127.0.0.1:1${one.path}` } } : one;
+    const nowhere = `http://127.0.0.1:${await freePort()}`;
+    const hidden = (one: Passed) => {
+      if (one.path.endsWith('/leader')) return changeJson(one, (said) => ({ ...said, leader_address: nowhere }));
+      return one.status === 307 ? { ...one, headers: { location: `${nowhere}${one.path}` } } : one;
+    };
     using alone = await startFront({ next: () => standby.url, change: hidden });
     expect((await save({ ...active, url: alone.url })).error.message).toMatch(
-      /is a standby, and sends us on to http:\/\/127.0.0.1:1, .* Service NAME-active/,
+      new RegExp(`is a standby, and sends us on to ${nowhere}, .* Service NAME-active`),
     );
-    let turn = 0;
-    using balancer = await startFront({ next: () => (turn++ % 11 === 10 ? active : standby).url, change: hidden });
-    expect(await save({ ...active, url: balancer.url })).toMatchObject({ engine: 'Vault' });
+    for (const servers of [2, 3, 11]) {
+      let turn = 0;
+      using balancer = await startFront({
+        next: () => (++turn % servers === 0 ? active : standby).url,
+        change: hidden,
+      });
+      expect(await save({ ...active, url: balancer.url })).toMatchObject({ engine: 'Vault' });
+    }
 
     // The leader steps down while it sends, and its stream ends there.
     const voters = async () => (await active.ask('GET', 'sys/storage/raft/autopilot/state')).data.voters;

@@ -1,16 +1,16 @@
 /** Asks the servers of Vault, Nomad and Consul how they are, beside the reconciles. */
 import type { ExternalCluster } from '../../api/cluster.ts';
-import type { Product } from '../../api/external.ts';
+import { isOpenBao, type Product } from '../../api/external.ts';
 import { type EndpointTls, NotAllowedError } from '../../engines/engine.ts';
 import { type Identity, inSpec } from '../../engines/products/product.ts';
-import { Servers, serves } from '../../engines/products/servers.ts';
+import { type Answered, Servers, serves } from '../../engines/products/servers.ts';
 import { type Key, keyOf, type Live } from '../../kube/objects.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { Polls } from '../../runtime/polls.ts';
 import type { Seen } from './external-members.ts';
-import { type ServersSaid, seenOfServers } from './product-members.ts';
+import { refuteLeader, type ServersSaid, seenOfServers } from './product-members.ts';
 
 /** Less often than members of etcd: a poll takes four requests, and Vault writes each one with a token to its audit log. */
 const CALM_MS = 20_000;
@@ -59,7 +59,15 @@ export class ProductPolls {
     if (this.#known.get(key)?.of !== of) {
       this.forget(key);
       const urls = endpoints.map((url) => url.replace(/\/$/, ''));
-      const servers = new Servers({ product, urls, tls, identities, places: inSpec, keepAlive: true });
+      const servers = new Servers({
+        product,
+        urls,
+        tls,
+        identities,
+        places: inSpec,
+        keepAlive: true,
+        isOpenBao: isOpenBao(cluster.status),
+      });
       const known = { of, servers, maySaveUntil: 0 };
       this.#known.set(key, known);
       const jobsLogIn = login?.kubernetesRole !== undefined;
@@ -75,9 +83,11 @@ export class ProductPolls {
   /** `hasTheirRights`: the operator has the token that Jobs have. It cannot log in with their ServiceAccount. */
   async #ask(known: Known, hasTheirRights: boolean, signal: AbortSignal): Promise<ServersSaid> {
     const { servers } = known;
-    const answers = (await servers.states(signal)).map((one) => ({ ...one, trouble: servers.troubleOf(one) }));
-    const url = answers.find(({ state }) => serves(state))?.url;
-    if (url === undefined || !hasTheirRights) return { answers };
+    const survey = await servers.survey(signal);
+    const explain = (one: Answered) => ({ ...one, trouble: servers.troubleOf(one) });
+    const heard = { answers: survey.answers.map(explain), named: survey.named && explain(survey.named) };
+    const url = heard.answers.find(({ state }) => serves(state))?.url;
+    if (url === undefined || !hasTheirRights || refuteLeader(heard) !== undefined) return heard;
     try {
       const autopilot = await servers.autopilot(url, signal).catch((error: unknown) => {
         // Autopilot says nothing for some seconds after an election.
@@ -85,13 +95,13 @@ export class ProductPolls {
         return undefined;
       });
       const now = this.#clock.monotonic();
-      if (now < known.maySaveUntil) return { answers, autopilot };
+      if (now < known.maySaveUntil) return { ...heard, autopilot };
       const lack = await servers.lack(url, 'save', signal);
       if (lack === undefined) known.maySaveUntil = now + RIGHTS_MS;
-      return { answers, autopilot, lack };
+      return { ...heard, autopilot, lack };
     } catch (error) {
       signal.throwIfAborted();
-      return error instanceof NotAllowedError ? { answers, refusal: error.message } : { answers };
+      return error instanceof NotAllowedError ? { ...heard, refusal: error.message } : heard;
     }
   }
 

@@ -1,8 +1,15 @@
 /** HTTP to the servers of a product. No request waits for ever, and no answer but an archive is large. */
-import { type ClientRequest, Agent as HttpAgent, type IncomingMessage, request as overHttp } from 'node:http';
+import {
+  type ClientRequest,
+  Agent as HttpAgent,
+  type IncomingMessage,
+  request as overHttp,
+  type ProxyEnv,
+} from 'node:http';
 import { Agent as HttpsAgent, request as overHttps } from 'node:https';
-import { isIP } from 'node:net';
+import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
+import { createClientContext, expectName } from '../../client-tls.ts';
 import { type EndpointTls, EngineError, type Unavailable } from '../engine.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
@@ -13,6 +20,8 @@ export interface Reply {
   readonly json: unknown;
   /** The server's own message, on one line. */
   readonly words: string;
+  /** Where a redirect leads. */
+  readonly location?: string | undefined;
 }
 
 export interface Outgoing {
@@ -21,31 +30,61 @@ export interface Outgoing {
   readonly json?: object | undefined;
   /** `chunks` is called when the server is ready to read them, and not at all if it refuses first. */
   readonly archive?: { readonly sizeBytes: number; chunks(): AsyncIterable<Uint8Array> };
-  /** The name in the server's certificate, if neither the settings nor the URL have it. */
-  readonly knownAs?: string;
+  /** Fails with `NOT_KEPT`, and sends nothing, unless the connection of the request before is still open. */
+  readonly needsSameConnection?: boolean;
   /** For how long the server may be silent. */
   readonly silentMs: number;
   readonly signal?: AbortSignal | undefined;
 }
+
+/** How connections are made, beyond their certificates. */
+export interface Transport {
+  /** Without it each request has a connection of its own, which a load balancer may give to another server. */
+  readonly keepAlive?: boolean | undefined;
+  /** Accepts any certificate. Only a variable of the product's own command asks for that. */
+  readonly skipsVerify?: boolean | undefined;
+  readonly proxyEnv?: ProxyEnv | undefined;
+  /** The Unix socket that `SOCKET_URL` stands for. */
+  readonly socketPath?: string | undefined;
+}
+
+export const SOCKET_URL = 'http://localhost';
 
 const CONNECT_MS = 5_000;
 /** Some proxies never say that they are ready for a body. */
 const CONTINUE_MS = 5_000;
 const MOST_BYTES = 2 ** 20;
 
+/** Codes of our own, beside those of the system. */
+export const NOT_KEPT = 'NOT_KEPT';
+export const CERTIFICATES_UNUSABLE = 'CERTIFICATES_UNUSABLE';
+export const CERTIFICATE_REFUSED = 'CERTIFICATE_REFUSED';
+export const HANDSHAKE_REFUSED = 'HANDSHAKE_REFUSED';
+
+/** What the alerts of TLS mean, by their numbers (RFC 8446 §6). */
+const alerts: Readonly<Record<string, string>> = {
+  ...Object.fromEntries([42, 43, 44, 45, 46, 48, 116].map((number) => [number, CERTIFICATE_REFUSED])),
+  ...Object.fromEntries([40, 70, 71].map((number) => [number, HANDSHAKE_REFUSED])),
+};
+
 export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '');
 
 export class Connections {
-  readonly #http: HttpAgent;
-  readonly #https: HttpsAgent;
-  readonly #serverName: string | undefined;
+  readonly #tls: EndpointTls;
+  readonly #transport: Transport;
+  #http: HttpAgent | undefined;
+  #https: HttpsAgent | undefined;
+  #socket: Socket | undefined;
+  #wasKept = false;
 
-  /** Without `keepAlive` each request has a connection of its own, which a load balancer may give to another server. */
-  constructor({ serverName, ...pem }: EndpointTls = {}, keepAlive = false) {
-    const files = Object.fromEntries(Object.entries(pem).map(([name, text]) => [name, Buffer.from(text)]));
-    this.#http = new HttpAgent({ keepAlive });
-    this.#https = new HttpsAgent({ keepAlive, ...files });
-    this.#serverName = serverName;
+  constructor(tls: EndpointTls = {}, transport: Transport = {}) {
+    this.#tls = tls;
+    this.#transport = transport;
+  }
+
+  /** Whether the last request went over the connection of the one before. */
+  get wasKept(): boolean {
+    return this.#wasKept;
   }
 
   async ask(url: URL, outgoing: Outgoing): Promise<Reply> {
@@ -54,7 +93,7 @@ export class Connections {
 
   /** Resolves when the answer begins. The caller reads it, or destroys it. */
   open(url: URL, outgoing: Outgoing): Promise<IncomingMessage> {
-    const { method, json, archive, knownAs, silentMs, signal } = outgoing;
+    const { method, json, archive, needsSameConnection, silentMs, signal } = outgoing;
     const body = json && JSON.stringify(json);
     const headers = {
       ...outgoing.headers,
@@ -65,16 +104,23 @@ export class Connections {
         expect: '100-continue',
       }),
     };
-    const servername = this.#serverName ?? (isIP(hostOf(url)) && !isIP(knownAs ?? '') ? knownAs : undefined);
     return new Promise<IncomingMessage>((resolve, reject) => {
-      const options = { method, headers, signal };
+      const socketPath = url.origin === SOCKET_URL ? this.#transport.socketPath : undefined;
+      // A listener of Vault may add headers of any size to its answers.
+      const options = { method, headers, signal, socketPath, timeout: silentMs, maxHeaderSize: MOST_BYTES };
       const request =
         url.protocol === 'https:'
-          ? overHttps(url, { ...options, servername, agent: this.#https })
-          : overHttp(url, { ...options, agent: this.#http });
+          ? overHttps(url, { ...options, agent: this.#secureAgent() })
+          : overHttp(url, { ...options, agent: this.#plainAgent() });
       const giveUp = (ms: number, code: string) =>
         request.destroy(Object.assign(new Error(`no answer within ${ms / 1000} s`), { code }));
       request.once('socket', (socket) => {
+        this.#wasKept = socket === this.#socket;
+        this.#socket = socket;
+        if (needsSameConnection && !this.#wasKept)
+          request.destroy(
+            Object.assign(new Error('the connection was closed between two requests'), { code: NOT_KEPT }),
+          );
         if (!socket.connecting) return;
         const timer = setTimeout(giveUp, CONNECT_MS, CONNECT_MS, 'ETIMEDOUT');
         for (const event of ['connect', 'close']) socket.once(event, () => clearTimeout(timer));
@@ -89,9 +135,34 @@ export class Connections {
     });
   }
 
+  /** Later requests make new connections. */
   close(): void {
-    this.#http.destroy();
-    this.#https.destroy();
+    this.#http?.destroy();
+    this.#https?.destroy();
+    this.#http = this.#https = undefined;
+  }
+
+  #plainAgent(): HttpAgent {
+    const { keepAlive, proxyEnv } = this.#transport;
+    this.#http ??= new HttpAgent({ keepAlive, proxyEnv });
+    return this.#http;
+  }
+
+  #secureAgent(): HttpsAgent {
+    const { keepAlive, proxyEnv, skipsVerify } = this.#transport;
+    const { serverName } = this.#tls;
+    try {
+      this.#https ??= new HttpsAgent({
+        keepAlive,
+        proxyEnv,
+        secureContext: createClientContext(this.#tls),
+        ...(serverName !== undefined && expectName(serverName)),
+        ...(skipsVerify && { rejectUnauthorized: false }),
+      });
+    } catch (error) {
+      throw Object.assign(error as Error, { code: CERTIFICATES_UNUSABLE });
+    }
+    return this.#https;
   }
 }
 
@@ -137,7 +208,8 @@ export async function replyOf(url: URL, answer: IncomingMessage): Promise<Reply>
     .slice(0, 1000)
     .replace(/^\d+ errors? occurred:/, '')
     .replace(/[\s\p{Cc}]+(\* )?/gu, ' ');
-  return { status: answer.statusCode ?? 0, json, words: words.trim().slice(0, 300) };
+  const { statusCode: status = 0, headers } = answer;
+  return { status, json, words: words.trim().slice(0, 300), location: headers.location };
 }
 
 function parsed(text: string): unknown {
@@ -156,23 +228,34 @@ export const countIn = (value: unknown): number | undefined =>
   Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : undefined;
 
 export function unavailable({ origin }: URL, error: unknown): EngineError {
-  const { code = '', message } = error as NodeJS.ErrnoException;
+  const { code: given = '', message } = error as NodeJS.ErrnoException;
+  // An alert that comes while Node writes has the code EPROTO, and its number only in OpenSSL's text.
+  const code = alerts[/SSL alert number (\d+)/.exec(message)?.[1] ?? ''] ?? given;
   return new EngineError('ENGINE_UNAVAILABLE', `${origin}: ${wordsOf(code, message)}`, {
-    cause: error,
+    cause: Object.assign(new Error(message, { cause: error }), { code }),
     reason: reasonOf(code),
   });
 }
 
+/** The code of the system's error for which a request has failed. */
+export const findCode = ({ cause }: EngineError): string => (cause as NodeJS.ErrnoException | undefined)?.code ?? '';
+
+export const isBroken = (code: string): boolean => code === 'ECONNRESET' || code === 'EPIPE';
+
 function wordsOf(code: string, message: string): string {
   if (/wrong version number|packet length too long/.test(message)) return 'it does not speak TLS: use http://';
-  return code === 'ECONNRESET' ? 'the connection was broken' : message.trim() || code;
+  if (isBroken(code)) return 'the connection was broken';
+  // OpenSSL's `4012:error:0A000418:SSL routines:function:reason:file:line:SSL alert number 48`.
+  const alert = /SSL routines:[^:]*:([^:]* alert [^:]*):/.exec(message)?.[1];
+  // The URL of a proxy may have a password.
+  return alert ?? (message.replace(/\/\/\S+@/g, '//').trim() || code);
 }
 
 function reasonOf(code: string): Unavailable {
   if (code === 'ABORT_ERR') return 'cancelled';
   if (code === 'ECONNREFUSED') return 'refused';
   if (code === 'SILENT') return 'timeout';
-  if (/CERT|^UNABLE_TO_/.test(code)) return 'tls';
+  if (/CERT|^UNABLE_TO_/.test(code) || code === HANDSHAKE_REFUSED) return 'tls';
   return /^(EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN|ETIMEDOUT)$/.test(code) ? 'unreachable' : 'interrupted';
 }
 

@@ -55,14 +55,6 @@ export const nomad: Dialect = {
     restore: 'the type management',
     force: 'the type management',
   },
-  variables: {
-    address: ['NOMAD_ADDR'],
-    token: ['NOMAD_TOKEN'],
-    ca: ['NOMAD_CACERT'],
-    cert: ['NOMAD_CLIENT_CERT'],
-    key: ['NOMAD_CLIENT_KEY'],
-    serverName: ['NOMAD_TLS_SERVER_NAME'],
-  },
   async may(call, right) {
     const { Type, AccessorID, SecretID } = objectIn((await call('GET', 'acl/token/self')).json);
     // Without ACLs, Nomad answers with a token that stands for that.
@@ -81,14 +73,6 @@ export const consul: Dialect = {
   snapshotPath: 'snapshot',
   restoreBy: () => ({ method: 'PUT', path: 'snapshot' }),
   needs: { save: writesAcl, restore: writesAcl, force: writesAcl },
-  variables: {
-    address: ['CONSUL_HTTP_ADDR'],
-    token: ['CONSUL_HTTP_TOKEN'],
-    ca: ['CONSUL_CACERT'],
-    cert: ['CONSUL_CLIENT_CERT'],
-    key: ['CONSUL_CLIENT_KEY'],
-    serverName: ['CONSUL_TLS_SERVER_NAME'],
-  },
   async may(call) {
     const { json } = await call('POST', 'internal/acl/authorize', [{ Resource: 'acl', Access: 'write' }]);
     const { Allow } = objectIn(Array.isArray(json) ? json[0] : undefined);

@@ -20,10 +20,8 @@ export interface Dialect {
   restoreBy(isForced: boolean): { readonly method: 'PUT' | 'POST'; readonly path: string };
   /** What a token needs, in the words of the product's policies. */
   readonly needs: Readonly<Record<Right, string>>;
-  /** The variables that the product's own commands read. The first that is set counts. */
-  readonly variables: Readonly<
-    Record<'address' | 'token' | 'ca' | 'cert' | 'key' | 'serverName', readonly [string, ...string[]]>
-  >;
+  /** Only for a product whose standbys do not pass requests on to the leader. */
+  readonly standbys?: Standbys;
   /** Needs no token. `mark`: the answer at that path. */
   stateOf(call: Call, mark: Reply): Promise<ServerState>;
   /** Undefined if the token may not read it. */
@@ -34,6 +32,14 @@ export interface Dialect {
   may(call: Call, right: Right): Promise<boolean | undefined>;
 }
 
+/** These need no token. */
+export interface Standbys {
+  /** Whether the server says that it is the active one. */
+  isActive(call: Call): Promise<boolean>;
+  /** Where the server sends a client that asks for a snapshot. Undefined if it does not redirect. */
+  findRedirect(call: Call): Promise<string | undefined>;
+}
+
 /** What any client can find out from one server. */
 export interface ServerState {
   /** Leader, Follower: it serves. Nomad and Consul pass every request on to their leader, so all their servers count as followers. */
@@ -41,11 +47,17 @@ export interface ServerState {
   /** Of a sealed Vault: it has noted on its disk that it is no member any more. */
   readonly isRemoved?: boolean;
   /** The address of the leader for other servers. */
-  readonly leader?: string;
+  readonly leader?: string | undefined;
+  /** Of Vault: the address of the leader for clients. */
+  readonly leaderUrl?: string | undefined;
+  /** Of a standby of Vault 1.19 and later: whether the active server answers its heartbeats. */
+  readonly hearsLeader?: boolean | undefined;
   /** The same of all servers with a vote. */
   readonly peers?: readonly string[];
   readonly version?: string | undefined;
   readonly isOpenBao?: boolean;
+  /** A standby would answer a request for a snapshot from its own data, and seal itself on a restore. */
+  readonly standbysAnswer?: boolean;
   readonly clusterId?: string | undefined;
   /** The last entry that it has applied. */
   readonly index?: number | undefined;
@@ -84,7 +96,10 @@ export interface Places {
   readonly endpoints: string;
   readonly token: string;
   readonly ca: string;
+  readonly certificate: string;
   readonly serverName: string;
+  /** What has chosen a namespace of Vault, if anything has. */
+  readonly namespace?: string | undefined;
 }
 
 export const inSpec: Places = {
@@ -92,6 +107,7 @@ export const inSpec: Places = {
   endpoints: 'spec.external.endpoints',
   token: 'the key token of a Secret of spec.external.secretNames',
   ca: 'the key ca.crt of a Secret of spec.external.secretNames',
+  certificate: 'the keys tls.crt and tls.key of a Secret of spec.external.secretNames',
   serverName: 'spec.external.serverName',
 };
 

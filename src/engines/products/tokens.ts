@@ -83,10 +83,10 @@ async function logIn(call: Call, identity: Exclude<Identity, { token: string }>)
   if (reply.status < 400 || reply.status > 500 || reply.status === 429) throw unexpected(reply);
   const cure =
     'role' in identity
-      ? `auth/${path}/role/${identity.role} must name ${accountIn(jwt)} and the audience ${audience}, and auth/${path}/config must let Vault review tokens`
+      ? `auth/${path}/role/${identity.role} must name ${accountIn(jwt)} and the audience ${audience}, and auth/${path}/config must let the server review tokens`
       : 'correct role_id and secret_id in the Secret, since a secret_id may have expired';
   throw notAllowed(
-    `Vault refuses the login at auth/${path} (${reply.words}): ${cure}. If the auth method has another path, set spec.external.login.path`,
+    `the server refuses the login at auth/${path} (${reply.words}): ${cure}. If the auth method has another path, set spec.external.login.path`,
   );
 }
 

@@ -1,6 +1,6 @@
-/** Vault, and OpenBao, which has the same API. */
+/** Vault, and OpenBao, which has the same API and other standbys. */
 import { countIn, type Json, objectIn, textIn, unexpected } from './connections.ts';
-import type { Dialect, PilotedServer, Right, ServerState } from './product.ts';
+import type { Call, Dialect, PilotedServer, Right, ServerState } from './product.ts';
 
 const SNAPSHOT = 'sys/storage/raft/snapshot';
 const rights: Readonly<Record<Right, readonly [path: string, capability: string]>> = {
@@ -18,31 +18,35 @@ export const vault: Dialect = {
   snapshotPath: SNAPSHOT,
   restoreBy: (isForced) => ({ method: 'POST', path: rights[isForced ? 'force' : 'restore'][0] }),
   needs: { save: policyFor('save'), restore: policyFor('restore'), force: policyFor('force') },
-  variables: {
-    address: ['VAULT_ADDR', 'BAO_ADDR'],
-    token: ['VAULT_TOKEN', 'BAO_TOKEN'],
-    ca: ['VAULT_CACERT', 'BAO_CACERT'],
-    cert: ['VAULT_CLIENT_CERT', 'BAO_CLIENT_CERT'],
-    key: ['VAULT_CLIENT_KEY', 'BAO_CLIENT_KEY'],
-    serverName: ['VAULT_TLS_SERVER_NAME', 'BAO_TLS_SERVER_NAME'],
-  },
+  standbys: { isActive: async (call) => (await askLeader(call))['is_self'] === true, findRedirect },
 
   async stateOf(call, mark) {
     const seal = objectIn(mark.json);
-    const version = textIn(seal['version']);
+    const health = objectIn((await call('GET', 'sys/health')).json);
+    const known = recognise(textIn(seal['version']), health);
     const storage = textIn(seal['storage_type']);
     // Enterprise adds to the name how it uses the storage.
-    if (storage !== undefined && !storage.startsWith('raft')) return { role: 'NoLeader', unfit: withoutRaft(storage) };
-    if (seal['initialized'] === false) return { role: 'Uninitialized', version };
-    if (seal['sealed'] !== false) return { role: 'Sealed', version, isRemoved: seal['removed_from_cluster'] === true };
-    const health = objectIn((await call('GET', 'sys/health')).json);
+    if (storage !== undefined && !storage.startsWith('raft'))
+      return { ...known, role: 'NoLeader', unfit: withoutRaft(storage) };
+    if (seal['initialized'] === false) return { ...known, role: 'Uninitialized' };
+    if (seal['sealed'] !== false) return { ...known, role: 'Sealed', isRemoved: seal['removed_from_cluster'] === true };
     if (health['replication_dr_mode'] === 'secondary') return { role: 'NoLeader', unfit: secondary };
-    const reply = await call('GET', 'sys/leader');
-    if (reply.status !== 200) throw unexpected(reply);
-    // Vault says since 1.16 whether it is Enterprise. OpenBao began with 2.0, and never says so.
-    const isOpenBao = Number.parseInt(version ?? '', 10) >= 2 && 'sealed' in health && !('enterprise' in health);
-    const known = { version, isOpenBao, clusterId: textIn(seal['cluster_id']) };
-    return { ...known, ...leaderIn(objectIn(reply.json)) };
+    const said = await askLeader(call);
+    const isActive = said['is_self'] === true;
+    // A listener with redact_addresses leaves the addresses out here, but not in a redirect. OpenBao has no such setting.
+    const leaderUrl =
+      textIn(said['leader_address'], 512) ?? (isActive || known.isOpenBao ? undefined : await findRedirect(call));
+    const leader = textIn(said['leader_cluster_address'], 512) ?? leaderUrl;
+    const { ha_connection_healthy: hears } = health;
+    return {
+      ...known,
+      role: isActive ? 'Leader' : leader === undefined ? 'NoLeader' : 'Follower',
+      leader,
+      leaderUrl,
+      hearsLeader: typeof hears === 'boolean' ? hears : undefined,
+      clusterId: textIn(seal['cluster_id']),
+      index: countIn(said['raft_applied_index']),
+    };
   },
 
   async autopilot(call) {
@@ -67,16 +71,30 @@ export const vault: Dialect = {
 };
 
 const withoutRaft = (storage: string) =>
-  `keeps its data in the storage "${storage}", and only Vault on integrated storage (raft) has snapshots. ${storage === 'consul' ? 'Back up that Consul instead, with the engine Consul' : 'Back up that storage instead'}`;
+  `keeps its data in the storage "${storage}", and only integrated storage (raft) has snapshots. ${storage === 'consul' ? 'Back up that Consul instead, with the engine Consul' : 'Back up that storage instead'}`;
 
 const secondary =
   'is a secondary for disaster recovery, which accepts no tokens. Take snapshots of its primary instead';
 
-function leaderIn(said: Json): ServerState {
-  const leader = textIn(said['leader_cluster_address'], 512);
-  const index = countIn(said['raft_applied_index']);
-  if (leader === undefined) return { role: 'NoLeader', index };
-  return { role: said['is_self'] === true ? 'Leader' : 'Follower', leader, index };
+/** Vault says since 1.16 whether it is Enterprise. OpenBao began with 2.0, and never says so. */
+function recognise(version: string | undefined, health: Json): Omit<ServerState, 'role'> {
+  const isFrom = (first: string) =>
+    /^\d/.test(version ?? '') && version!.localeCompare(first, 'en', { numeric: true }) >= 0;
+  const isOpenBao = isFrom('2') && 'sealed' in health && !('enterprise' in health);
+  // A proxy may keep sys/health from us. Then the server may be either.
+  return { version, isOpenBao, standbysAnswer: isFrom('2.5') && !('enterprise' in health) };
+}
+
+async function askLeader(call: Call): Promise<Json> {
+  const reply = await call('GET', 'sys/leader');
+  if (reply.status !== 200) throw unexpected(reply);
+  return objectIn(reply.json);
+}
+
+/** A standby redirects before it looks for a token. Any other server refuses this request. */
+async function findRedirect(call: Call): Promise<string | undefined> {
+  const { status, location = '' } = await call('GET', SNAPSHOT);
+  return status === 307 ? URL.parse(location)?.origin : undefined;
 }
 
 function serverIn(id: string, server: Json): PilotedServer {

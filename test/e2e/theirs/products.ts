@@ -9,7 +9,11 @@ import type { Kubectl } from '../kubectl.ts';
 import { kubeconfig } from '../namespace.ts';
 import { localNode } from './local.ts';
 
-const serviceOf: Readonly<Record<Product, string>> = { Vault: 'vault-active', Nomad: 'nomad', Consul: 'consul-server' };
+const serviceOf: Readonly<Record<Product, string>> = {
+  Vault: 'vault-active',
+  Nomad: 'nomad',
+  Consul: 'consul-consul-server',
+};
 
 export class ProductPod {
   readonly #product: Product;

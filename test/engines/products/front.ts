@@ -1,6 +1,6 @@
 /** A proxy in front of servers, which chooses one for each request, and may change their archives. */
 import { once } from 'node:events';
-import { createServer, type IncomingHttpHeaders, request } from 'node:http';
+import { createServer, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
@@ -17,27 +17,50 @@ export interface FrontOptions {
   /** The URL of the server for the next request. */
   next(): string;
   change?(answer: Passed): Passed | Promise<Passed>;
+  /** An answer of its own, for a request that no server gets. */
+  instead?(incoming: IncomingMessage): Promise<Pick<Passed, 'status'>> | undefined;
+  /** The path below which it serves. */
+  readonly prefix?: string;
   readonly tls?: Pair;
+  /** The CA of the certificate that clients must have. */
+  readonly clientCa?: string;
+  /** A Unix socket, on which it listens instead of a port. */
+  readonly socket?: string;
 }
 
-export async function startFront({ next, change = (answer) => answer, tls }: FrontOptions) {
-  const server = tls ? createTlsServer({ cert: tls.certificate, key: tls.key }) : createServer();
+export const changeJson = (answer: Passed, change: (said: Record<string, unknown>) => object): Passed => ({
+  ...answer,
+  body: Buffer.from(JSON.stringify(change(JSON.parse(answer.body.toString())))),
+});
+
+export async function startFront(options: FrontOptions) {
+  const { next, change = (answer) => answer, instead, prefix = '', tls, clientCa: ca, socket } = options;
+  const clients = ca === undefined ? {} : { ca, requestCert: true };
+  const server = tls ? createTlsServer({ cert: tls.certificate, key: tls.key, ...clients }) : createServer();
   /** The tokens that came with each path. */
   const seen: { readonly path: string; readonly headers: IncomingHttpHeaders }[] = [];
-  server.on('request', (incoming, outgoing) => {
+  server.on('request', async (incoming, outgoing) => {
     const { method, url: path = '', headers } = incoming;
     seen.push({ path, headers });
-    const passed = request(`${next()}${path}`, { method, headers, agent: false }, async (answer) => {
-      // Like a proxy that streams, it does not know the length.
-      const { 'content-length': _, 'transfer-encoding': __, ...kept } = answer.headers;
-      const changed = await change({ path, status: answer.statusCode!, headers: kept, body: await buffer(answer) });
-      outgoing.writeHead(changed.status, changed.headers).end(changed.body);
-    });
+    const own = path.startsWith(`${prefix}/`) ? await instead?.(incoming) : { status: 404 };
+    if (own) return void outgoing.writeHead(own.status).end();
+    const passed = request(
+      `${next()}${path.slice(prefix.length)}`,
+      { method, headers, agent: false },
+      async (answer) => {
+        // Like a proxy that streams, it does not know the length.
+        const { 'content-length': _, 'transfer-encoding': __, ...kept } = answer.headers;
+        const changed = await change({ path, status: answer.statusCode!, headers: kept, body: await buffer(answer) });
+        outgoing.writeHead(changed.status, changed.headers).end(changed.body);
+      },
+    );
     incoming.pipe(passed.on('error', () => outgoing.writeHead(502).end('<html>Bad Gateway</html>')));
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  await once(socket ? server.listen(socket) : server.listen(0, '127.0.0.1'), 'listening');
   return {
-    url: `${tls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    url: socket
+      ? `unix://${socket}`
+      : `${tls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}`,
     seen,
     [Symbol.dispose]() {
       server.close();

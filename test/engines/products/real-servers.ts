@@ -98,28 +98,38 @@ export class Admin {
 }
 
 export class RealServer extends Admin {
-  readonly #child: ChildProcess;
+  /** For clients, for other servers, and for gossip. */
+  readonly ports: readonly number[];
+  readonly #spawn: () => ChildProcess;
   readonly #folder: string;
+  #child: ChildProcess;
 
-  private constructor(product: Product, url: string, child: ChildProcess, folder: string) {
-    super(product, url);
-    this.#child = child;
+  private constructor(product: Product, ports: readonly number[], start: () => ChildProcess, folder: string) {
+    super(product, `http://127.0.0.1:${ports[0]}`);
+    this.ports = ports;
+    this.#spawn = start;
+    this.#child = start();
     this.#folder = folder;
   }
 
-  /** `more`: further settings. `autopilot`: those of Vault's autopilot. */
-  static async start(product: Product, more: object = {}, autopilot?: object): Promise<RealServer> {
+  /** `more`: further settings. `listeners` in it are further listeners of Vault. `autopilot`: the settings of Vault's autopilot. */
+  static async start(
+    product: Product,
+    { listeners, ...more }: { readonly listeners?: readonly object[]; readonly [setting: string]: unknown } = {},
+    autopilot?: object,
+  ): Promise<RealServer> {
     const program = join(await productPrograms(), product.toLowerCase());
     const folder = newFolder();
     mkdirSync(join(folder, 'data'));
     const ports = await freePorts(3);
     const config = join(folder, 'server.json');
+    const usual: { listener?: object } = configOf(product, join(folder, 'data'), '127.0.0.1', ports, autopilot);
     writeFileSync(
       config,
-      JSON.stringify({ ...configOf(product, join(folder, 'data'), '127.0.0.1', ports, autopilot), ...more }),
+      JSON.stringify({ ...usual, ...(listeners && { listener: [usual.listener, ...listeners] }), ...more }),
     );
-    const child = spawn(program, [...argumentsOf[product], config], { stdio: 'ignore', env: { HOME: folder } });
-    return new RealServer(product, `http://127.0.0.1:${ports[0]}`, child, folder);
+    const start = () => spawn(program, [...argumentsOf[product], config], { stdio: 'ignore', env: { HOME: folder } });
+    return new RealServer(product, ports, start, folder);
   }
 
   static async begun(product: Product, autopilot?: object): Promise<RealServer> {
@@ -132,9 +142,25 @@ export class RealServer extends Admin {
     return join(this.#folder, 'data');
   }
 
-  async stop(): Promise<void> {
+  /** Makes this new Vault a standby of that one. */
+  async follow(active: RealServer): Promise<void> {
+    await until('the join', () => this.ask('POST', 'sys/storage/raft/join', { leader_api_addr: active.url }));
+    await this.unseal(active.keys);
+    await until('the standby', async () => (await this.ask('GET', 'sys/leader')).leader_address === active.url);
+  }
+
+  /** Its data stay. */
+  async crash(): Promise<void> {
     if (this.#child.exitCode === null && this.#child.signalCode === null && this.#child.kill('SIGKILL'))
       await once(this.#child, 'exit');
+  }
+
+  startAgain(): void {
+    this.#child = this.#spawn();
+  }
+
+  async stop(): Promise<void> {
+    await this.crash();
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
