@@ -12,11 +12,18 @@ const memberStatus = Type.Object(
     ready: flag('Whether the member serves clients.'),
     state: Type.Optional(
       choice(
-        ['Serving', 'Starting', 'Learning', 'Slow', 'Unseen', 'Hung', 'Dead', 'Lost'],
-        'The state of the member. Learning: it is catching up with the others. Slow: it answers late or is far behind. Unseen: Kubernetes reports it as ready, but the operator cannot reach it; message says why. Hung: its port is open, but it does not answer. Dead: it does not run, but its volume exists. Lost: its data are gone or corrupt.',
+        ['Serving', 'Starting', 'Learning', 'Waiting', 'Slow', 'Unseen', 'Hung', 'Dead', 'Lost'],
+        'The state of the member. Learning: it is catching up with the others. Waiting: it answers, but knows no leader. Slow: it answers late or is far behind. Unseen: Kubernetes reports it as ready, but the operator cannot reach it; message says why. Hung: its port is open, but it does not answer. Dead: it does not run, but its volume exists. Lost: its data are gone or corrupt.',
       ),
     ),
     message: Type.Optional(text('Why the member does not serve clients.', 1024)),
+    obstacle: Type.Optional(
+      choice(
+        ['PodRefused', 'Unschedulable', 'CannotStart'],
+        'What keeps its pod from running. PodRefused: Kubernetes does not create the pod, as with a full quota. Unschedulable: no node fits. CannotStart: a container lacks its image or a Secret, or keeps crashing.',
+      ),
+    ),
+    node: Type.Optional(text('The node of its pod.', 253)),
   },
   { description: 'The last known state of one member.' },
 );
@@ -147,12 +154,26 @@ const pastRestore = Type.Object(
   { description: 'A RaftRestore that replaced the data of this cluster.' },
 );
 
+const health = Type.Object(
+  {
+    state: choice(
+      ['Down', 'NeedsYou', 'Changing', 'Healthy', 'Hibernated'],
+      'Down: clients are refused, and it needs you. NeedsYou: something does not end without you, such as a missing backup. Changing: it ends by itself.',
+    ),
+    summary: Type.Optional(text('What is wrong or changing, in a few words.', 512)),
+    command: Type.Optional(text('What to type next, if the cluster needs you.', 1024)),
+    about: Type.Optional(text('The other object that the summary is about, as Kind/name.', 512)),
+  },
+  { description: 'Whether the cluster is all right. The page and kubectl raftsman status give the same answer.' },
+);
+
 export const mostPastRestores = 32;
 
 export const clusterStatus = Type.Object(
   {
     observedGeneration: Type.Optional(count('The metadata.generation that this status describes.')),
     conditions,
+    health: Type.Optional(health),
     replicas: Type.Optional(integer('The number of members.', { minimum: 0, maximum: 1000 })),
     readyReplicas: Type.Optional(integer('The number of members that serve clients.', { minimum: 0, maximum: 1000 })),
     membersReady: Type.Optional(
@@ -199,6 +220,7 @@ export const clusterStatus = Type.Object(
         64,
       ),
     ),
+    image: Type.Optional(text("The image of the members' pods. During an update it lists several.", 1024)),
     formed: Type.Optional(
       flag(
         'Whether all members have served clients together once. After that, a member with an empty volume counts as lost.',
@@ -244,6 +266,11 @@ export const clusterStatus = Type.Object(
       ),
     ),
     nextSnapshotTime: Type.Optional(time("The time when the next snapshot of this cluster's policies is due.")),
+    snapshotDueTime: Type.Optional(
+      time(
+        'The time when its policies were, or are, due for a snapshot after the last good one. An hour later, that one is overdue.',
+      ),
+    ),
     restoredFrom: Type.Optional(
       Type.Object(
         {

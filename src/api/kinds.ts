@@ -138,7 +138,6 @@ export const raftCluster: KindDefinition<RaftCluster> = {
       'Whether the last snapshot of each of its policies succeeded. Empty: it has no policy.',
     ),
     age,
-    // The last one, since it is a sentence.
     column(
       'Quorum-Lost',
       'string',
@@ -158,6 +157,9 @@ export const raftCluster: KindDefinition<RaftCluster> = {
     column('Cluster-ID', 'string', '.status.clusterId', 'The ID of the Raft cluster.', 1),
     column('Operator', 'string', '.status.operator', 'The operator that manages the cluster.', 1),
     column('Size', 'integer', '.status.sizeBytes', 'The size of the data in the largest member, in bytes.', 1),
+    column('Health', 'string', '.status.health.state', 'Healthy, Changing by itself, Hibernated, NeedsYou or Down.'),
+    column('Why', 'string', '.status.health.summary', 'What is wrong or changing.'),
+    column('Next-Step', 'string', '.status.health.command', 'What to type, if the cluster needs you.', 1),
   ],
   selectableFields: [],
   scale: {

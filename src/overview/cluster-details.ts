@@ -1,19 +1,17 @@
 /** All that people are shown of one cluster. Pure. */
-import { type AnyCluster, isExternal, quotaOf } from '../api/cluster.ts';
-import { findCondition } from '../api/conditions.ts';
-import type { RaftSnapshot } from '../api/snapshot.ts';
+import { type AnyCluster, engineOf, isExternal, quotaOf } from '../api/cluster.ts';
+import { findCondition, isTrue } from '../api/conditions.ts';
 import type { RaftSnapshotStore } from '../api/store.ts';
 import { CONFIRMED, isLasting, LEADER } from '../controllers/labels.ts';
+import { clusterNames, schemeOf } from '../controllers/names.ts';
 import { lagOf, largest, type MemberStatus } from '../engines/engine.ts';
-import { clusterRow, kubectlCommand, troublesOf } from './cluster-state.ts';
-import { clusterOf, outcomeOf, type Policy, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';
-import type { ClusterDetails, ClusterRow, KeptAsideRow, PolicyRow, SnapshotRow, Trouble } from './shown.ts';
+import { ports } from '../engines/member-flags.ts';
+import { namedAs, pluginCommand } from './cluster-state.ts';
+import { type Health, judgeCluster, type Related } from './health.ts';
+import { clusterOf, outcomeOf, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';
+import type { ClusterDetails, ClusterRow, KeptAsideRow, PolicyRow } from './shown.ts';
 
-/** Objects in the cluster's namespace. Those of other clusters are ignored. */
-export interface Surroundings {
-  /** Snapshots are among them. */
-  readonly runs: readonly Run[];
-  readonly policies: readonly Policy[];
+export interface Surroundings extends Related {
   readonly stores: readonly RaftSnapshotStore[];
   /** The members' last answers, by name. */
   readonly answers?: ReadonlyMap<string, MemberStatus>;
@@ -22,9 +20,27 @@ export interface Surroundings {
 /** A retention may keep ten thousand. */
 const MOST_SNAPSHOTS = 500;
 
-/** The line of a cluster in a list. `snapshots`: those of this cluster. */
-export function clusterLine(cluster: AnyCluster, snapshots: readonly RaftSnapshot[], now: number): ClusterRow {
-  return clusterRow(cluster, [...troublesOf(cluster, now), ...badArchive(snapshots)]);
+/** The line of a cluster in a list. For objects that the caller leaves out, the answer in the cluster's status counts. */
+export function clusterLine(cluster: AnyCluster, runs: readonly Run[], now: number): ClusterRow {
+  return clusterRow(cluster, judgeCluster(cluster, { runs, policies: [] }, now));
+}
+
+function clusterRow(cluster: AnyCluster, { state, summary, troubles }: Health): ClusterRow {
+  const { status } = cluster;
+  return {
+    ...namedAs(cluster),
+    state,
+    summary,
+    command: troubles[0]?.command,
+    engine: engineOf(cluster),
+    isExternal: isExternal(cluster),
+    members: status?.membersReady,
+    leader: status?.leader,
+    sizeBytes: status?.sizeBytes,
+    lastSnapshot: status?.lastSnapshot?.time,
+    lastSnapshotNote: status?.lastSnapshot?.beforeRestore ? 'from before the restore' : undefined,
+    nextSnapshot: status?.nextSnapshotTime,
+  };
 }
 
 export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: number): ClusterDetails {
@@ -32,20 +48,22 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   const { answers = new Map<string, MemberStatus>() } = around;
   const runs = around.runs.filter((run) => clusterOf(run) === metadata.name && isLasting(run));
   const taken = runs.filter((run) => run.kind === 'RaftSnapshot');
-  const snapshots = snapshotRows(taken);
+  const snapshots = snapshotRows(cluster, taken);
   const policies = around.policies.map(policyRow).filter((policy) => policy.cluster === metadata.name);
   const used = new Set([...policies.flatMap(({ stores }) => stores), ...taken.map(({ spec }) => spec.storeName)]);
-  const troubles = [...troublesOf(cluster, now), ...badArchive(taken)];
+  const health = judgeCluster(cluster, around, now);
   const quotaBytes = isExternal(cluster) ? undefined : quotaOf(cluster);
   return {
-    ...clusterRow(cluster, troubles),
+    ...clusterRow(cluster, health),
     version: status?.version,
+    image: status?.image,
+    ...describeAccess(cluster),
     sizeBytes: largest(answers, 'sizeBytes') ?? status?.sizeBytes,
     revision: largest(answers, 'revision') ?? status?.revision,
     quotaBytes,
-    troubles,
-    notes: notesOn(cluster),
-    memberRows: (status?.members ?? []).map(({ name, role, state, ready, message }) => {
+    troubles: health.troubles,
+    notes: notesOn(cluster, health),
+    memberRows: (status?.members ?? []).map(({ name, role, state, ready, message, node }) => {
       const answer = answers.get(name);
       return {
         name,
@@ -53,11 +71,12 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
         state: state ?? (ready ? 'Serving' : 'Starting'),
         isReady: ready,
         message,
+        node,
         sizeBytes: answer?.sizeBytes,
         lag: answer && lagOf(answer, answers.values()),
       };
     }),
-    runs: runs.filter((run) => outcomeOf(run) === 'Running').map(runRow),
+    runs: runs.filter((run) => outcomeOf(run) === 'Running').map((run) => runRow(run, now)),
     snapshots: snapshots.slice(0, MOST_SNAPSHOTS),
     snapshotCount: snapshots.length,
     keptAside: keptAsideRows(cluster),
@@ -67,24 +86,28 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   };
 }
 
-/** The status of a cluster does not say that one of its archives has failed verification. */
-function badArchive(snapshots: readonly RaftSnapshot[]): Trouble[] {
-  const bad = snapshots.filter(({ status }) => findCondition(status?.conditions, 'Verified')?.status === 'False');
-  const [newest]: readonly (SnapshotRow | undefined)[] = snapshotRows(bad);
-  if (newest === undefined) return [];
-  const message = `RaftSnapshot "${newest.name}": ${newest.message}`;
-  return [
-    { isOutage: false, title: 'A backup is bad', message, command: kubectlCommand('describe', 'RaftSnapshot', newest) },
-  ];
+function describeAccess(cluster: AnyCluster): Pick<ClusterDetails, 'endpoints' | 'connectCommand'> {
+  if (isExternal(cluster)) return { endpoints: cluster.spec.external.endpoints };
+  const named = namedAs(cluster);
+  const host = `${clusterNames(named.name).client}.${named.namespace}.svc`;
+  return {
+    endpoints: [`${schemeOf(cluster)}://${host}:${ports.client}`],
+    connectCommand: pluginCommand('connect', named),
+  };
 }
 
-function notesOn({ metadata, status }: AnyCluster): string[] {
+function notesOn({ metadata, status }: AnyCluster, { troubles }: Health): string[] {
   const progressing = findCondition(status?.conditions, 'Progressing');
   const isTold = ['UpToDate', 'External', 'QuorumLost', 'Restoring'].includes(progressing?.reason ?? '');
-  const isStalled = findCondition(status?.conditions, 'Stalled') !== undefined;
+  // Members that do not start are a trouble by then, and no progress.
+  const isStalled = troubles.some(
+    ({ message, about }) => message === progressing?.message || (progressing?.reason === 'StartingMembers' && !about),
+  );
   const leader = metadata.annotations?.[LEADER];
   return [
-    ...(progressing === undefined || isTold || isStalled ? [] : [progressing.message]),
+    ...(progressing === undefined || isTold || isStalled || isTrue(status?.conditions, 'Stalled')
+      ? []
+      : [progressing.message]),
     ...(leader === undefined ? [] : [`the annotation ${LEADER} asks that ${leader} leads`]),
   ];
 }

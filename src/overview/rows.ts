@@ -1,17 +1,19 @@
 /** One line for each snapshot, run, policy and store. Pure. */
-import type { RaftCompaction, RaftCompactionPolicy } from '../api/compaction.ts';
+import { type AnyCluster, isExternal, productOf } from '../api/cluster.ts';
+import type { RaftCompactionPolicy } from '../api/compaction.ts';
 import { type Condition, findCondition, isTrue } from '../api/conditions.ts';
 import { type AnySnapshotPolicy, isFleet } from '../api/policy.ts';
-import type { RaftRecovery } from '../api/recovery.ts';
-import { type RaftRestore, targetName } from '../api/restore.ts';
+import type { RaftRestore } from '../api/restore.ts';
 import type { RaftSnapshot } from '../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore } from '../api/store.ts';
 import { TAKEN_AT } from '../controllers/labels.ts';
 import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
+import { Patience } from './patience.ts';
+import { clusterOf, judgeRun, type Run } from './run-state.ts';
 import type { Outcome, PolicyRow, RunRow, SnapshotRow, StoreRow } from './shown.ts';
 import { spanWords } from './time-words.ts';
 
-export type Run = RaftRestore | RaftRecovery | RaftCompaction | RaftSnapshot;
+export { clusterOf, type Run };
 export type Policy = AnySnapshotPolicy | RaftCompactionPolicy;
 
 export function outcomeOf({ status }: Run): Outcome {
@@ -19,40 +21,54 @@ export function outcomeOf({ status }: Run): Outcome {
   return status?.completionTime === undefined ? 'Running' : 'Failed';
 }
 
-export const clusterOf = (run: Run): string => (run.kind === 'RaftRestore' ? targetName(run) : run.spec.clusterName);
-
 const timeOf = ({ metadata, status }: Run): string => status?.completionTime ?? metadata.creationTimestamp ?? '';
 
-export function runRow(run: Run): RunRow {
-  const complete = findCondition(run.status?.conditions, 'Complete');
+/** Without `now`, no time limit has passed. */
+export function runRow(run: Run, now = 0): RunRow {
   const outcome = outcomeOf(run);
+  const { reason, message, isWaiting, need } = judgeRun(run, new Patience(now));
   const hasPercent = run.kind === 'RaftRestore' || run.kind === 'RaftSnapshot';
   return {
     ...namedAs(run),
     kind: run.kind,
     cluster: clusterOf(run),
     outcome,
-    step: spelledOut(complete?.reason ?? 'New'),
-    message: complete?.message ?? 'the operator has not looked at it yet',
+    step: spelledOut(reason),
+    message,
     percent: hasPercent ? run.status?.progress?.percent : undefined,
     time: timeOf(run),
-    command: outcome === 'Running' ? awaitedBy(run) : undefined,
+    source: run.kind === 'RaftRestore' ? describeSource(run) : undefined,
+    isWaiting: outcome === 'Running' && isWaiting,
+    ...(outcome === 'Running' && need),
   };
 }
 
-function awaitedBy(run: Run): string | undefined {
-  if (run.kind === 'RaftRecovery' && run.status?.state === 'NeedsAcknowledgement')
-    return pluginCommand('recover', { ...namedAs(run), name: run.spec.clusterName });
-  return undefined;
+const formatUtc = (time: string) =>
+  Number.isNaN(Date.parse(time)) ? time : `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
+
+function describeSource({ spec: { source }, status }: RaftRestore): string {
+  const { snapshotName, archive, newest, moment, undoOf } = source;
+  if (snapshotName !== undefined) return `snapshot ${snapshotName}`;
+  if (archive) return `archive ${archive.key} in store ${archive.storeName}`;
+  if (newest)
+    return `the newest backup of ${newest.clusterName}${newest.notAfter ? ` before ${formatUtc(newest.notAfter)}` : ''}`;
+  if (!moment) return `the data from before restore ${undoOf}`;
+  if (moment.revision !== undefined) return `revision ${moment.revision}`;
+  const asked = moment.before
+    ? `the moment before the deletion of ${moment.before.deletionOf}`
+    : moment.time === undefined
+      ? 'the last revision'
+      : formatUtc(moment.time);
+  return status?.moment ? `${asked}, which is revision ${status.moment.revision}` : asked;
 }
 
 /** A copy is shown with its original. One whose original is gone has a row of its own. The newest comes first. */
-export function snapshotRows(snapshots: readonly RaftSnapshot[]): SnapshotRow[] {
+export function snapshotRows(cluster: AnyCluster, snapshots: readonly RaftSnapshot[]): SnapshotRow[] {
   const copies = new Map(snapshots.map(({ metadata }) => [metadata.name, [] as RaftSnapshot[]]));
   const originals: RaftSnapshot[] = [];
   for (const snapshot of snapshots) (copies.get(snapshot.spec.copyOf ?? '') ?? originals).push(snapshot);
   return originals
-    .map((snapshot) => snapshotRow(snapshot, copies.get(snapshot.metadata.name)!))
+    .map((snapshot) => snapshotRow(cluster, snapshot, copies.get(snapshot.metadata.name)!))
     .sort((a, b) => Date.parse(b.time) - Date.parse(a.time));
 }
 
@@ -62,14 +78,19 @@ const outcomes: Readonly<Record<Condition['status'], Outcome>> = {
   Unknown: 'Running',
 };
 
-function snapshotRow(snapshot: RaftSnapshot, copies: readonly RaftSnapshot[]): SnapshotRow {
+function snapshotRow(cluster: AnyCluster, snapshot: RaftSnapshot, copies: readonly RaftSnapshot[]): SnapshotRow {
   const { metadata, spec, status } = snapshot;
-  const { outcome, message, time } = runRow(snapshot);
+  const { outcome, message, time, isWaiting } = runRow(snapshot);
   const verified = findCondition(status?.conditions, 'Verified');
   const takenAt = metadata.annotations?.[TAKEN_AT] ?? '';
+  // The operator cannot replace the data of an etcd that it does not run.
+  const into = isExternal(cluster) && !productOf(cluster) ? ` --into ${spec.clusterName.slice(0, 30)}-copy` : '';
+  const isGood = outcome === 'Succeeded' && verified?.status !== 'False';
   return {
     ...namedAs(snapshot),
     outcome,
+    isWaiting,
+    restoreCommand: isGood ? pluginCommand('restore', namedAs(cluster), `snapshot ${metadata.name}${into}`) : undefined,
     time: Number.isNaN(Date.parse(takenAt)) ? time : takenAt,
     store: spec.storeName,
     message: outcome !== 'Succeeded' ? message : verified?.status === 'False' ? verified.message : undefined,
@@ -87,10 +108,14 @@ function snapshotRow(snapshot: RaftSnapshot, copies: readonly RaftSnapshot[]): S
   };
 }
 
+export function findPolicyProblem({ status }: Policy): Condition | undefined {
+  const fails = (type: string, is: Condition['status']) =>
+    status?.conditions?.find((one) => one.type === type && one.status === is);
+  return fails('Ready', 'False') ?? fails('Degraded', 'True') ?? fails('Copied', 'False');
+}
+
 export function policyRow(policy: Policy): PolicyRow {
   const { spec, status } = policy;
-  const fails = (type: string, is: Condition['status']) =>
-    status?.conditions?.find((one) => one.type === type && one.status === is)?.message;
   const common = {
     ...namedAs(policy),
     kind: policy.kind,
@@ -99,7 +124,7 @@ export function policyRow(policy: Policy): PolicyRow {
     isSuspended: spec.suspend,
     lastSuccess: status?.lastSuccessfulTime,
     next: status?.nextScheduleTime,
-    problem: fails('Ready', 'False') ?? fails('Degraded', 'True') ?? fails('Copied', 'False'),
+    problem: findPolicyProblem(policy)?.message,
   };
   if (policy.kind === 'RaftCompactionPolicy') {
     const { clusterName, keepRevisions, keepSeconds } = policy.spec;

@@ -6,6 +6,9 @@
 export const states = ['Down', 'Warning', 'Changing', 'Healthy', 'Hibernated'] as const;
 export type State = (typeof states)[number];
 
+/** `Warning` is the value in JSON. */
+export const describeState = (state: State): string => (state === 'Warning' ? 'Needs you' : state);
+
 export interface Named {
   readonly namespace: string;
   readonly name: string;
@@ -19,12 +22,16 @@ export interface Trouble {
   readonly message: string;
   /** What to type next. It is made of names alone, never of a message, which may contain anything. */
   readonly command: string;
+  /** The other object that it is about, as Kind/name. */
+  readonly about?: string;
 }
 
 export interface ClusterRow extends Named {
   readonly state: State;
   /** Why it is not healthy, in a few words. */
   readonly summary?: string;
+  /** What to type next, if it needs a person. */
+  readonly command?: string;
   readonly engine: string;
   readonly isExternal: boolean;
   /** Such as `3/3`. */
@@ -43,6 +50,7 @@ export interface MemberRow {
   readonly state: string;
   readonly isReady: boolean;
   readonly message?: string;
+  readonly node?: string;
   /** This and `lag` are known only to the operator that asks the members. */
   readonly sizeBytes?: number;
   readonly lag?: number;
@@ -53,6 +61,10 @@ export type Outcome = 'Running' | 'Succeeded' | 'Failed';
 
 export interface SnapshotRow extends Named {
   readonly outcome: Outcome;
+  /** It has not ended, and does no work now. */
+  readonly isWaiting: boolean;
+  /** The command that brings its data back, if it is good. */
+  readonly restoreCommand?: string;
   /** When it ended, or else when it was created. */
   readonly time: string;
   readonly store: string;
@@ -80,7 +92,13 @@ export interface RunRow extends Named {
   readonly percent?: number;
   /** When it ended, or else when it was created. */
   readonly time: string;
-  /** What a user has to type, if it waits for one. */
+  /** The data that a restore was asked for. */
+  readonly source?: string;
+  /** It has not ended, and does no work now. */
+  readonly isWaiting: boolean;
+  /** Why it needs a person, such as `waits: volumes too small`. */
+  readonly problem?: string;
+  /** What that person has to type. */
   readonly command?: string;
 }
 
@@ -122,8 +140,27 @@ export interface KeptAsideRow {
   readonly until?: string;
 }
 
+const keptWords: Readonly<Record<string, string>> = {
+  last: 'one of the newest',
+  proven: 'last verified',
+  earlier: 'last of an earlier cluster',
+  'in-use': 'in use',
+  locked: 'locked by the store',
+  undated: 'its time is in the future',
+  'dry-run': 'retention is a dry run',
+};
+
+/** Why the retention keeps a snapshot. `hourly` and its kin need no other words. */
+export const describeKept = ({ keptFor }: SnapshotRow): string =>
+  keptFor.map((rule) => keptWords[rule] ?? rule).join(', ');
+
 export interface ClusterDetails extends ClusterRow {
   readonly version?: string;
+  readonly image?: string;
+  /** Where clients connect. */
+  readonly endpoints: readonly string[];
+  /** The command for a shell with etcdctl. */
+  readonly connectCommand?: string;
   readonly revision?: number;
   readonly quotaBytes?: number;
   readonly troubles: readonly Trouble[];
@@ -143,3 +180,7 @@ export interface ClusterDetails extends ClusterRow {
   readonly policies: readonly PolicyRow[];
   readonly stores: readonly StoreRow[];
 }
+
+/** The embedded engine reports the version of the protocol that it speaks. Its own is in its image. */
+export const describeVersion = ({ engine, version }: ClusterDetails): string =>
+  engine === 'Embedded' ? `API of etcd ${version}` : `version ${version}`;

@@ -4,10 +4,17 @@ import type { ClusterRow, Named, PolicyRow, RunRow, State, StoreRow } from '../o
 /** The header for a reader's token. The API server removes `Authorization` from what it passes to a Service. */
 export const TOKEN_HEADER = 'x-raftsman-token';
 
+/** The header in which the plugin names the context of its kubeconfig, encoded as in a URL. */
+export const CONTEXT_HEADER = 'x-raftsman-context';
+
 export interface Answer<T> {
   /** The operator's time, in milliseconds: the reader's clock may be wrong. */
   readonly now: number;
   readonly reader: string;
+  /** The reader's name for this Kubernetes cluster, which has none of its own. */
+  readonly context?: string;
+  /** Those in which the list has rows, also if only one is asked for. */
+  readonly namespaces: readonly string[];
   readonly data: T;
 }
 
@@ -52,6 +59,19 @@ export interface History {
   /** Why Prometheus is not the source although the operator has its address, or why numbers are missing. */
   readonly problem?: string;
   readonly samples: readonly Sample[];
+}
+
+export interface EventRow {
+  readonly name: string;
+  readonly time: string;
+  readonly isWarning: boolean;
+  readonly reason: string;
+  readonly message: string;
+}
+
+export interface Events {
+  /** The newest first. Absent: the reader may not list events. */
+  readonly rows?: readonly EventRow[];
 }
 
 /** The body of every answer with another status than 200. */

@@ -19,8 +19,10 @@ import {
   states,
 } from '../overview/shown.ts';
 import type { Latest } from '../runtime/latest.ts';
-import type { Backups, Clusters, Hit, Listed } from './answers.ts';
+import type { Backups, Clusters, Events, Hit, Listed } from './answers.ts';
 import type { Reader } from './readers.ts';
+
+const MOST_EVENTS = 10;
 
 const byName = (a: Named, b: Named) => (keyOf(a) < keyOf(b) ? -1 : 1);
 const troubledFirst = (a: Named & { problem?: string }, b: Named & { problem?: string }) =>
@@ -32,8 +34,13 @@ export class Lists {
   readonly #now: number;
   /** How many rows a list has at most. */
   readonly #limit: number;
+  /** The only namespace that is listed. Empty: all. */
+  readonly #namespace: string;
+  /** All in which the reader may see something of what was listed. */
+  readonly namespaces = new Set<string>();
 
-  constructor(views: Views, reader: Reader, now: number, limit: number) {
+  constructor(views: Views, reader: Reader, now: number, limit: number, namespace: string) {
+    this.#namespace = namespace;
     this.#views = views;
     this.#reader = reader;
     this.#now = now;
@@ -44,19 +51,24 @@ export class Lists {
     const { clusters, external, snapshots } = this.#views;
     const all = [...(await this.#seen(clusters)), ...(await this.#seen(external))];
     const withSnapshots = await this.#reader.among(snapshots.cache.type, namespacesOf(all));
+    const running = (await this.#runs()).filter((run) => outcomeOf(run) === 'Running');
     const rows: ClusterRow[] = [];
     for (const cluster of all) {
       await othersTurn();
       const isShown = withSnapshots.has(cluster.metadata.namespace ?? '');
-      rows.push(clusterLine(cluster, isShown ? snapshots.cache.byIndex('cluster', keyOf(cluster)) : [], this.#now));
+      const taken = isShown ? snapshots.cache.byIndex('cluster', keyOf(cluster)) : [];
+      const own = running.filter((run) => keyBeside(run, clusterOf(run)) === keyOf(cluster));
+      rows.push(clusterLine(cluster, [...own, ...taken], this.#now));
     }
     const counts = Object.fromEntries(states.map((one) => [one, rows.filter(({ state }) => state === one).length]));
     const wanted = rows.filter(({ state }) => state === (only ?? state));
-    const running = (await this.#runs()).filter((run) => outcomeOf(run) === 'Running');
     return {
       ...this.#listed(wanted.sort(byUrgency)),
       counts: counts as Clusters['counts'],
-      runs: running.slice(0, 20).map(runRow),
+      runs: running
+        .map((run) => runRow(run, this.#now))
+        .sort(troubledFirst)
+        .slice(0, 20),
     };
   }
 
@@ -89,6 +101,20 @@ export class Lists {
     );
   }
 
+  async events({ namespace, name }: Named): Promise<Events> {
+    const found = await this.#reader.listEvents(namespace, `regarding.kind=${raftCluster.kind},regarding.name=${name}`);
+    const rows = found?.map(
+      ({ metadata, series, eventTime, deprecatedLastTimestamp, type, reason = '', note = '' }) => ({
+        name: metadata.name,
+        time: series?.lastObservedTime ?? eventTime ?? deprecatedLastTimestamp ?? metadata.creationTimestamp,
+        isWarning: type === 'Warning',
+        reason,
+        message: note,
+      }),
+    );
+    return { rows: rows?.sort((a, b) => Date.parse(b.time) - Date.parse(a.time)).slice(0, MOST_EVENTS) };
+  }
+
   async backups(): Promise<Backups> {
     const { policies, fleets, compactionPolicies, stores } = this.#views;
     const all = [
@@ -110,7 +136,7 @@ export class Lists {
   /** Those that run come first, then the newest. */
   async restores(): Promise<Listed<RunRow>> {
     const hasEnded = ({ outcome }: RunRow) => Number(outcome !== 'Running');
-    const rows = (await this.#runs()).map(runRow);
+    const rows = (await this.#runs()).map((run) => runRow(run, this.#now));
     return this.#listed(rows.sort((a, b) => hasEnded(a) - hasEnded(b) || Date.parse(b.time) - Date.parse(a.time)));
   }
 
@@ -169,7 +195,9 @@ export class Lists {
     const all = cache.list().filter(isLasting);
     if (all.length === 0) return all;
     const allowed = await this.#reader.among(cache.type, await this.#reader.among(raftCluster, namespacesOf(all)));
-    return all.filter(({ metadata }) => allowed.has(metadata.namespace ?? ''));
+    const seen = all.filter(({ metadata }) => allowed.has(metadata.namespace ?? ''));
+    for (const namespace of namespacesOf(seen)) this.namespaces.add(namespace);
+    return seen.filter(({ metadata }) => this.#namespace === '' || metadata.namespace === this.#namespace);
   }
 
   #listed<T>(rows: readonly T[]): Listed<T> {

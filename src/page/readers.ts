@@ -5,7 +5,8 @@
 import { createHash } from 'node:crypto';
 import { createClient } from '../kube/client.ts';
 import type { Connection, KubeClient } from '../kube/contract.ts';
-import { apiVersionOf, type KubeObject, type ResourceType } from '../kube/objects.ts';
+import { type Event, events } from '../kube/kinds.ts';
+import { apiVersionOf, type KubeObject, type Live, type ResourceType } from '../kube/objects.ts';
 import type { Clock } from '../runtime/clock.ts';
 
 /** A right that is taken away, or a token that expires, counts for this long. */
@@ -64,6 +65,12 @@ export class Reader {
     };
     await Promise.all(Array.from({ length: CHECKS_AT_ONCE }, check));
     return allowed;
+  }
+
+  /** Undefined if the reader may not. The operator keeps no cache of events. */
+  async listEvents(namespace: string, fieldSelector: string): Promise<readonly Live<Event>[] | undefined> {
+    if (!(await this.mayList(events, namespace))) return undefined;
+    return (await this.#client.listAll(events, { namespace, fieldSelector, timeoutMs: 10_000 })).items;
   }
 
   close(): void {

@@ -1,5 +1,6 @@
 /** Answers the requests of the page: its files, which have no data and need no token, and its lists, which need one. */
 import { readFile } from 'node:fs/promises';
+import { unescape as decode } from 'node:querystring';
 import type { FastifyRequest } from 'fastify';
 import { raftCluster } from '../api/kinds.ts';
 import { anyCluster, type Views } from '../controllers/dependencies.ts';
@@ -11,7 +12,7 @@ import type { Log } from '../log.ts';
 import { type Named, states } from '../overview/shown.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { Answering } from '../runtime/http.ts';
-import { type Answer, type History, type Refusal, type Sample, TOKEN_HEADER } from './answers.ts';
+import { type Answer, CONTEXT_HEADER, type History, type Refusal, type Sample, TOKEN_HEADER } from './answers.ts';
 import { Lists } from './lists.ts';
 import { samplesFrom } from './prometheus.ts';
 import { type Reader, Readers } from './readers.ts';
@@ -70,8 +71,11 @@ export function pageRoutes(sources: Sources): Answering {
       if (reader === undefined) throw new Refused(429, 'Too many readers have the page open. It tries again.');
       const name = await reader.name;
       const now = sources.clock.now();
-      const data = await dataAt(pathname.split('/').slice(2), searchParams, reader, now, sources);
-      return reply.send({ now, reader: name, data } satisfies Answer<unknown>);
+      const limit = Math.min(MOST_ROWS, Math.max(1, Number(searchParams.get('rows')) || USUAL_ROWS));
+      const lists = new Lists(sources.views, reader, now, limit, searchParams.get('namespace') ?? '');
+      const data = await dataAt(pathname.split('/').slice(2), searchParams, { reader, lists, now }, sources);
+      const about = { context: readContext(request), namespaces: [...lists.namespaces].sort() };
+      return reply.send({ now, reader: name, ...about, data } satisfies Answer<unknown>);
     } catch (error) {
       const { status, message } = refusalOf(error, sources.log);
       // A new connection may reach another operator pod.
@@ -87,6 +91,8 @@ function tokenOf({ headers: given }: FastifyRequest): string {
   return token;
 }
 
+const readContext = ({ headers: given }: FastifyRequest) => decode(String(given[CONTEXT_HEADER] ?? '')) || undefined;
+
 function refusalOf(error: unknown, log: Log): Refused {
   if (error instanceof Refused) return error;
   if (error instanceof ApiError && error.status === 401)
@@ -97,13 +103,16 @@ function refusalOf(error: unknown, log: Log): Refused {
   return new Refused(500, 'The operator has failed to answer. Its log says why.');
 }
 
-async function dataAt(path: readonly string[], query: URLSearchParams, reader: Reader, now: number, sources: Sources) {
+async function dataAt(
+  path: readonly string[],
+  query: URLSearchParams,
+  { reader, lists, now }: { reader: Reader; lists: Lists; now: number },
+  sources: Sources,
+) {
   const { views } = sources;
   // An empty list would say that there are no clusters.
   if (!Object.values(views).every((view) => !('cache' in view) || view.cache.synced))
     throw new Refused(503, 'The operator is starting.');
-  const limit = Math.min(MOST_ROWS, Math.max(1, Number(query.get('rows')) || USUAL_ROWS));
-  const lists = new Lists(views, reader, now, limit);
   const [list, namespace = '', name = ''] = path;
   const named = { namespace, name };
   const absent = new Refused(404, 'There is no such RaftCluster, or you may not see it.');
@@ -119,8 +128,9 @@ async function dataAt(path: readonly string[], query: URLSearchParams, reader: R
     case 'cluster':
       return (await lists.cluster(named, sources.members(keyOf(named)))) ?? Promise.reject(absent);
     case 'history':
+    case 'events':
       if (!anyCluster(views, keyOf(named)) || !(await reader.mayList(raftCluster, namespace))) throw absent;
-      return historyOf(named, now, sources);
+      return list === 'events' ? lists.events(named) : historyOf(named, now, sources);
     default:
       throw new Refused(404, 'There is no such list.');
   }

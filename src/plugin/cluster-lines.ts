@@ -1,11 +1,24 @@
 /** One cluster as lines for a terminal. Pure. */
 import { raftSnapshot } from '../api/kinds.ts';
 import { inUnits } from '../controllers/units.ts';
-import type { ClusterDetails, ClusterRow, SnapshotRow, State } from '../overview/shown.ts';
+import {
+  type ClusterDetails,
+  type ClusterRow,
+  describeKept,
+  describeState,
+  describeVersion,
+  type RunRow,
+  type SnapshotRow,
+  type State,
+} from '../overview/shown.ts';
 import { fromNow } from '../overview/time-words.ts';
 import { explained, plain, type Screen, type Tone, tabled, wrapped } from './screen.ts';
 
 const MOST_SNAPSHOTS = 3;
+/** Of one message. `-o json` has all of it. */
+const MOST_LINES = 6;
+/** The height of a usual terminal, without the prompt. */
+const SCREEN_LINES = 22;
 
 const tones: Readonly<Record<State, Tone>> = {
   Down: 'red',
@@ -32,49 +45,73 @@ export function clusterLines(
     cluster;
   const part = (title: string, lines: readonly string[]) =>
     lines.length === 0 ? [] : ['', screen.toned('bold', title), ...lines];
-  const text = (words: string) => wrapped(words, columns, '  ');
-  const toType = (line: string | undefined) => (line === undefined ? [] : [`  ${screen.toned('cyan', line)}`]);
+  const text = (words: string) => {
+    const lines = wrapped(words, columns, '  ');
+    return lines.length > MOST_LINES ? [...lines.slice(0, MOST_LINES - 1), '  … (-o json has the rest)'] : lines;
+  };
+  const toType = (line: string | undefined) => (line === undefined ? [] : [`  ${screen.toned('cyan', plain(line))}`]);
   const facts = [
     `${engine}${cluster.isExternal ? ', external' : ''}`,
+    ...(cluster.version === undefined ? [] : [describeVersion(cluster)]),
     ...(sizeBytes === undefined
       ? []
       : [`${inUnits(sizeBytes)}${quotaBytes === undefined ? '' : ` of ${inUnits(quotaBytes)}`}`]),
     ...(revision === undefined ? [] : [`revision ${revision}`]),
   ];
   const shown = snapshots.slice(0, MOST_SNAPSHOTS);
-  const problems = [...cluster.policies, ...cluster.stores, ...shown.map((one) => ({ ...one, problem: one.message }))];
+  const { troubles } = cluster;
+  // While the cluster is down, all that waits for it quotes its status.
+  const isDown = state === 'Down';
+  const failed = shown.filter(({ outcome }) => outcome !== 'Running').map((one) => ({ ...one, problem: one.message }));
+  const problems = [...(isDown ? [] : cluster.policies), ...cluster.stores, ...failed];
+  const said = troubles.map(({ message }) => message);
   const told = (some: readonly { name: string; problem?: string }[]) =>
-    some.flatMap((one) => (one.problem ? text(`${one.name}: ${one.problem}`) : []));
+    some.flatMap(({ name, problem }) => {
+      if (!problem || said.some((one) => one.includes(problem))) return [];
+      said.push(problem);
+      return text(`${name}: ${problem}`);
+    });
+  const runs = cluster.runs.filter((run) => !troubles.some(({ about }) => about === `${run.kind}/${run.name}`));
+  const runLines = (run: RunRow) => {
+    const title = `${run.kind} ${run.name}${run.source ? ` of ${run.source}` : ''}${run.percent === undefined ? '' : `, ${run.percent}%`}`;
+    if (isDown && run.isWaiting && run.kind !== 'RaftRecovery') return text(`${title}: ${run.step.toLowerCase()}`);
+    return [...text(`${title}: ${run.message}`), ...toType(run.command === cluster.command ? undefined : run.command)];
+  };
   const isKnown = !hidden.includes(raftSnapshot.plural);
-  return [
-    `${screen.toned('bold', plain(`${namespace}/${name}`))}  ${screen.toned(tones[state], state)}`,
+  const title = plain(`${namespace}/${name}`);
+  const answer = `${describeState(state)}${cluster.summary === undefined ? '' : `: ${cluster.summary}`}`;
+  const [first = '', ...rest] = wrapped(answer, columns - title.length - 2);
+  const fits = rest.length === 0;
+  const lines = [
+    `${screen.toned('bold', title)}  ${screen.toned(tones[state], fits ? first : describeState(state))}`,
     ...wrapped(facts.join(', '), columns),
-    ...cluster.troubles.flatMap(({ isOutage, title, message, command }) => [
+    ...troubles.flatMap(({ isOutage, title, message, command }) => [
       '',
-      screen.toned(isOutage ? 'red' : 'yellow', title),
+      ...wrapped(title, columns).map((line) => screen.toned(isOutage ? 'red' : 'yellow', line)),
       ...text(message),
       ...toType(command),
     ]),
+    ...part('Waiting', runs.filter(({ problem, isWaiting }) => problem ?? isWaiting).flatMap(runLines)),
     ...part('Going on', [
-      ...cluster.runs.flatMap((run) => [
-        ...text(`${run.kind} ${run.name}${run.percent === undefined ? '' : `, ${run.percent}%`}: ${run.message}`),
-        ...toType(run.command),
-      ]),
+      ...runs.filter(({ problem, isWaiting }) => !(problem ?? isWaiting)).flatMap(runLines),
       ...cluster.notes.flatMap(text),
     ]),
     ...part(`Members ${plain(cluster.members ?? '')}`, [
       ...tabled(
-        memberRows.map((member) => [member.name, member.state, member.role ?? '']),
+        memberRows.map((member) => [member.name, member.state, member.role ?? '', member.node ?? '']),
         columns,
         '  ',
       ),
-      ...(cluster.troubles.length > 0
-        ? []
-        : told(memberRows.map((member) => ({ ...member, problem: member.message })))),
+      ...(troubles.length > 0 ? [] : told(memberRows.map((member) => ({ ...member, problem: member.message })))),
     ]),
     ...part(snapshotCount > shown.length ? `Snapshots, the newest of ${snapshotCount}` : 'Snapshots', [
       ...tabled(
-        shown.map((one) => [one.name, fromNow(one.time, now), verdictOn(one), one.keptFor.join(',')]),
+        shown.map((one) => [
+          one.name,
+          one.outcome === 'Running' ? 'not taken yet' : fromNow(one.time, now),
+          verdictOn(one),
+          describeKept(one),
+        ]),
         columns,
         '  ',
       ),
@@ -108,9 +145,12 @@ export function clusterLines(
       ? []
       : ['', ...wrapped(`Not shown, since you may not list them: ${hidden.toSorted().join(', ')}`, columns)]),
   ];
+  // A terminal shows the end of a long text.
+  return lines.length > SCREEN_LINES ? [...lines, ...part('Type next', toType(cluster.command))] : lines;
 }
 
-function verdictOn({ outcome, verified, givenUpBy }: SnapshotRow): string {
+function verdictOn({ outcome, isWaiting, verified, givenUpBy }: SnapshotRow): string {
+  if (isWaiting) return 'waiting';
   if (outcome !== 'Succeeded') return outcome.toLowerCase();
   if (givenUpBy !== undefined && verified?.outcome !== 'Failed') return 'given up';
   return verified?.outcome === 'Succeeded' ? 'verified' : verified?.outcome === 'Failed' ? 'bad' : 'complete';

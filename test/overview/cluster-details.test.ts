@@ -1,36 +1,10 @@
 import { expect, test } from '@jest/globals';
-import type { RaftClusterStatus } from '../../src/api/cluster.ts';
-import { clusterDetails, clusterLine } from '../../src/overview/cluster-details.ts';
+import type { RaftRestore } from '../../src/api/restore.ts';
+import { clusterDetails } from '../../src/overview/cluster-details.ts';
+import { runRow } from '../../src/overview/rows.ts';
 import { fromNow } from '../../src/overview/time-words.ts';
 import { clusterLines } from '../../src/plugin/cluster-lines.ts';
-import { clusterOf, condition, formedStatus, now, snapshotOf } from '../controllers/objects.ts';
-
-const ready = condition('Ready', 'True', 'MembersReady');
-const notReady = condition('Ready', 'False', 'MembersNotReady');
-const unavailable = condition('Available', 'False', 'QuorumLost');
-
-test.each<[string, string | undefined, RaftClusterStatus]>([
-  ['Healthy', undefined, {}],
-  ['Changing', 'Scale up', { conditions: [notReady, condition('Progressing', 'True', 'ScaleUp')] }],
-  ['Changing', 'Members not ready', { formed: false, conditions: [notReady, unavailable] }],
-  [
-    'Changing',
-    'Restoring',
-    { conditions: [condition('Available', 'False', 'Restoring'), condition('Progressing', 'True', 'Restoring')] },
-  ],
-  ['Warning', 'Not all members serve', { conditions: [notReady, condition('Degraded', 'True', 'MembersNotReady')] }],
-  ['Warning', 'Backups fail', { conditions: [ready, condition('BackedUp', 'False', 'RunsFail')] }],
-  ['Warning', 'A change cannot go on', { conditions: [ready, condition('Stalled', 'True', 'VersionRefused')] }],
-  ['Warning', 'No operator manages it', { conditions: undefined }],
-  ['Down', 'It serves no client', { conditions: [notReady, unavailable, condition('BackedUp', 'False', 'RunsFail')] }],
-  ['Down', 'The majority is lost', { conditions: [unavailable], quorumLoss: { message: '', members: [] } }],
-  ['Down', 'It is full, and refuses writes', { alarms: [{ type: 'NoSpace', member: 'c-0', message: '' }] }],
-])('%s: %s', (state, summary, status) => {
-  expect(clusterLine(clusterOf('c', {}, { ...formedStatus, ...status }), [], now.getTime())).toMatchObject({
-    state,
-    summary,
-  });
-});
+import { clusterOf, condition, formedStatus, now, policyOf, restoreOf, snapshotOf } from '../controllers/objects.ts';
 
 test('a copy stands with its original, or alone once that is gone, and a bad archive is a trouble', () => {
   const complete = condition('Complete', 'True', 'Succeeded');
@@ -43,11 +17,15 @@ test('a copy stands with its original, or alone once that is gone, and a bad arc
       annotations: { 'raftsman.dev/taken-at': '2026-11-22T00:00:00Z' },
     }),
     snapshotOf('new', {}, ended(1, condition('Verified', 'False', 'ArchiveBad', 'it is cut short'))),
-    snapshotOf('new-copy', { copyOf: 'new', storeName: 'far' }),
+    snapshotOf('new-copy', { copyOf: 'new', storeName: 'far' }, undefined, { creationTimestamp: now.toISOString() }),
     snapshotOf('foreign', { clusterName: 'other' }, ended(1)),
   ];
   expect(
-    clusterDetails(clusterOf('c', {}, formedStatus), { runs, policies: [], stores: [] }, now.getTime()),
+    clusterDetails(
+      clusterOf('c', {}, { ...formedStatus, lastSnapshot: { name: 'new', time: '2026-11-22T01:00:00Z' } }),
+      { runs, policies: [], stores: [] },
+      now.getTime(),
+    ),
   ).toMatchObject({
     state: 'Warning',
     troubles: [
@@ -103,4 +81,68 @@ test.each([
   ['2026-11-25T02:14:00Z', 'in 3 days'],
 ])('%s is %s', (time, words) => {
   expect(fromNow(time, now.getTime())).toBe(words);
+});
+
+const onScreen = (details: ReturnType<typeof clusterDetails>) =>
+  clusterLines(details, now.getTime(), { columns: 80, toned: (_, text) => text }, []);
+
+test('a cluster that is down says its cause once, and what to type stays on the screen', () => {
+  const cause = (name: string) =>
+    `pod "${name}" cannot start: ImagePullBackOff: ${'the registry refuses it, '.repeat(4)}`;
+  const members = ['c-0', 'c-1', 'c-2'].map(
+    (name) => ({ name, ready: false, state: 'Dead', obstacle: 'CannotStart', message: cause(name) }) as const,
+  );
+  const why = `0 of 3 members serve; ${members.map(({ name, message }) => `${name}: ${message}`).join('; ')}`;
+  const conditions = [
+    condition('Available', 'False', 'QuorumLost'),
+    condition('Ready', 'False', 'MembersNotReady', why),
+    condition('BackedUp', 'False', 'RunsFail', why),
+  ];
+  const waits = { conditions: [condition('Complete', 'False', 'ClusterNotReady', `it has no quorum: ${why}`)] };
+  const runs = ['a', 'b', 'c', 'd'].map((name) => snapshotOf(name, {}, waits));
+  const policies = [policyOf({}, { conditions: [condition('Degraded', 'True', 'RunsFail', why)] })];
+  const cluster = clusterOf('c', {}, { ...formedStatus, members, conditions });
+  const lines = onScreen(clusterDetails(cluster, { runs, policies, stores: [] }, now.getTime()));
+  expect(lines.join(' ').match(/ImagePullBackOff/g)).toHaveLength(1);
+  expect(lines[0]).toBe('default/c  Down: Members cannot start');
+  expect(lines.slice(-23)).toContain('  kubectl raftsman logs c -n default');
+});
+
+test('a snapshot that waits is not called running or taken, and only a good one has a command to restore it', () => {
+  const done = [condition('Complete', 'True', 'Succeeded')];
+  const runs = [
+    snapshotOf('waits', {}, { conditions: [condition('Complete', 'False', 'StoreNotReady')] }),
+    snapshotOf('good', {}, { conditions: done, completionTime: '2026-11-22T02:00:00Z', keptFor: 'last,daily,proven' }),
+  ];
+  const details = clusterDetails(clusterOf('c', {}, formedStatus), { runs, policies: [], stores: [] }, now.getTime());
+  expect(onScreen(details).map((line) => line.trim().replaceAll(/ {2,}/g, ' | '))).toEqual(
+    expect.arrayContaining([
+      'good | 14 minutes ago | complete | one of the newest, daily, last verified',
+      'waits | not taken yet | waiting',
+    ]),
+  );
+  expect(details).toMatchObject({
+    endpoints: ['http://c-client.default.svc:2379'],
+    connectCommand: 'kubectl raftsman connect c -n default',
+    snapshots: [
+      { restoreCommand: 'kubectl raftsman restore c -n default snapshot good' },
+      { restoreCommand: undefined },
+    ],
+  });
+});
+
+test.each<[string, RaftRestore['spec']['source'], RaftRestore['status']?]>([
+  ['snapshot n', { snapshotName: 'n' }, {}],
+  ['archive a/b.snap in store s', { archive: { storeName: 's', key: 'a/b.snap' } }, {}],
+  ['the newest backup of c', { newest: { storeName: 's', clusterName: 'c', verified: false } }, {}],
+  ['the data from before restore oops', { undoOf: 'oops' }, {}],
+  ['revision 7', { moment: { clusterName: 'c', revision: 7 } }, {}],
+  ['the moment before the deletion of /a', { moment: { clusterName: 'c', before: { deletionOf: '/a' } } }, {}],
+  [
+    '2026-11-22 01:00:00 UTC, which is revision 5',
+    { moment: { clusterName: 'c', time: '2026-11-22T02:00:00+01:00' } },
+    { moment: { revision: 5 } },
+  ],
+])('a restore was asked for %s', (words, source, status) => {
+  expect(runRow(restoreOf(source, status)).source).toBe(words);
 });

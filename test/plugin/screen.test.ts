@@ -50,7 +50,11 @@ test('the status fits 60 columns, and no message can steer the terminal', () => 
   ];
   const failed = { completionTime: now.toISOString(), conditions: [condition('Complete', 'False', 'Failed', message)] };
   const around = { runs: [snapshotOf(name, { clusterName: name }, failed)], policies: [], stores: [] };
-  const details = clusterDetails(clusterOf(name, {}, { ...formedStatus, members, conditions }), around, now.getTime());
+  const details = clusterDetails(
+    clusterOf(name, {}, { ...formedStatus, members, conditions, lastSnapshot: { name, time: now.toISOString() } }),
+    around,
+    now.getTime(),
+  );
   const lines = clusterLines(details, now.getTime(), { columns: 60, toned: (_, text) => text }, ['raftrestores']);
   // A command stays on one line, so that it can be copied.
   expect(lines.filter((line) => line.length > 60)).toEqual([`  kubectl raftsman logs ${name} -n default`]);

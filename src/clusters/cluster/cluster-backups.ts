@@ -1,11 +1,11 @@
 /** What a RaftCluster's status says of its snapshots, and of the policies that take them. Pure. */
 import type { AnyCluster, RaftClusterStatus } from '../../api/cluster.ts';
-import { findCondition, isTrue, type Observation } from '../../api/conditions.ts';
+import { findCondition, isTrue, type Observation, timestamp } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { givenUpBy, restoresOf } from '../../given-up.ts';
 import type { Live } from '../../kube/objects.ts';
-import { latestDue, readSchedule, ScheduleError } from '../../schedule/index.ts';
+import { latestDue, nextAfter, readSchedule, ScheduleError } from '../../schedule/index.ts';
 
 interface Observed {
   readonly cluster: Live<AnyCluster>;
@@ -51,6 +51,22 @@ export function lastSnapshot(observed: Observed, clusterId: string | undefined):
 export function nextSnapshot(observed: Observed): string | undefined {
   return policiesOf(observed)
     .flatMap(({ status }) => status?.nextScheduleTime ?? [])
+    .sort()[0];
+}
+
+/** When the first of its policies is due for a snapshot after its last good one. In the past while that snapshot is missing. */
+export function findDueTime(observed: Observed, clusterId: string | undefined): string | undefined {
+  return policiesOf(observed)
+    .filter(({ spec }) => !spec.suspend)
+    .flatMap((policy) => {
+      const { schedule, timeZone, spreadMinutes = 0 } = policy.spec;
+      const parsed = readSchedule(schedule, timeZone);
+      const created = policy.metadata.creationTimestamp;
+      const last = lastSnapshot({ ...observed, policies: [policy] }, clusterId)?.time ?? created;
+      const after = new Date(Math.max(Date.parse(last), Date.parse(created)));
+      const due = parsed instanceof ScheduleError ? undefined : nextAfter(parsed, after);
+      return due ? [timestamp(new Date(due.getTime() + spreadMinutes * 60_000))] : [];
+    })
     .sort()[0];
 }
 

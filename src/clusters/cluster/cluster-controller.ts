@@ -3,6 +3,7 @@ import type { RaftCluster } from '../../api/cluster.ts';
 import {
   raftCluster,
   raftCompaction,
+  raftCompactionPolicy,
   raftRecovery,
   raftRestore,
   raftSnapshot,
@@ -27,6 +28,7 @@ import {
   statefulSets,
 } from '../../kube/kinds.ts';
 import { type Key, type KubeObject, keyOf, type Manifest, type ResourceType, refOf } from '../../kube/objects.ts';
+import { changesHealth, changesProblem } from '../../overview/health.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -38,6 +40,7 @@ import {
   type Watch,
   watch,
 } from '../../runtime/runtime-types.ts';
+import { WakeUps } from '../../runtime/wake-ups.ts';
 import { writeStatus } from '../../runtime/writes.ts';
 import { MemberPolls, type Postponed } from './ask-members.ts';
 import { troubleOf } from './cluster-backups.ts';
@@ -66,6 +69,7 @@ export function clusterController(deps: Dependencies): ClusterController {
   const refusals = new Refusals(deps.clock);
   const updating = new UpdatingClusters(deps, (key) => deps.manager.enqueue(CLUSTER_CONTROLLER, key));
   const refusedPods = new PodRefusals(deps, CLUSTER_CONTROLLER);
+  const wakeUps = new WakeUps(deps.clock, (key) => deps.manager.enqueue(CLUSTER_CONTROLLER, key));
 
   async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
     const now = new Date(context.now);
@@ -76,6 +80,7 @@ export function clusterController(deps: Dependencies): ClusterController {
       refusals.forget(key);
       updating.forget(key, now);
       refusedPods.of(key, []);
+      wakeUps.set(key, undefined);
       return {};
     }
     const memory = memories.get(key) ?? new ClusterMemory();
@@ -89,7 +94,8 @@ export function clusterController(deps: Dependencies): ClusterController {
       pace: () => updating.paceOf(key, now),
       lastHeard: () => polls.lastHeard(key),
     };
-    const { actions, operatorUpdate, requeueAfterMs } = planCluster(observed, now);
+    const { actions, operatorUpdate, healthChangesAt, requeueAfterMs } = planCluster(observed, now);
+    wakeUps.set(key, healthChangesAt);
     updating.planned(key, operatorUpdate, now);
     let postponed: Postponed | undefined;
     try {
@@ -120,11 +126,12 @@ export function clusterController(deps: Dependencies): ClusterController {
     close: () => {
       polls.close();
       refusedPods.close();
+      wakeUps.close();
     },
   };
 }
 
-function watchesOf({ namespace, views }: Dependencies): Watch[] {
+function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
   const { own, managed } = selections(namespace);
   const ofCluster = <T extends KubeObject>(kind: ResourceType<T>): Watch<T> => ({
     kind,
@@ -148,32 +155,39 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
       kind: raftSnapshot,
       selector: own,
       keys: (snapshot) => [keyOf({ ...refOf(keyOf(snapshot)), name: snapshot.spec.clusterName })],
-      changed: (before, after) => before.status?.completionTime !== after.status?.completionTime,
+      changed: (before, after) =>
+        before.status?.completionTime !== after.status?.completionTime || changesHealth(before, after, clock.now()),
     }),
     watch({
-      // A change does not matter, but a deletion does: it releases the cluster's lock (lock.ts).
+      // A deletion also releases the cluster's lock (lock.ts).
       kind: raftCompaction,
       selector: own,
       keys: (compaction) => [keyOf({ ...refOf(keyOf(compaction)), name: compaction.spec.clusterName })],
-      changed: () => false,
+      changed: (before, after) => changesHealth(before, after, clock.now()),
+    }),
+    watch({
+      kind: raftCompactionPolicy,
+      selector: own,
+      keys: (policy) => [keyOf({ ...refOf(keyOf(policy)), name: policy.spec.clusterName })],
+      changed: changesProblem,
     }),
     watch({
       kind: raftRecovery,
       selector: own,
       keys: (recovery) => [keyOf({ ...refOf(keyOf(recovery)), name: recovery.spec.clusterName })],
-      changed: replaces,
+      changed: (before, after) => replaces(before, after) || changesHealth(before, after, clock.now()),
     }),
     watch({
       kind: raftRestore,
       selector: own,
       keys: (restore) => [keyOf({ ...refOf(keyOf(restore)), name: targetName(restore) })],
-      changed: replaces,
+      changed: (before, after) => replaces(before, after) || changesHealth(before, after, clock.now()),
     }),
     watch({
       kind: raftSnapshotPolicy,
       selector: own,
       keys: (policy) => (isFleet(policy) ? [] : [keyOf({ ...refOf(keyOf(policy)), name: policy.spec.clusterName })]),
-      changed: (before, after) => !same(protectionBy(before), protectionBy(after)),
+      changed: (before, after) => !same(protectionBy(before), protectionBy(after)) || changesProblem(before, after),
     }),
   ];
 }

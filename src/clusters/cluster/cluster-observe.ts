@@ -14,6 +14,7 @@ import { CLUSTER, isMember } from '../../controllers/labels.ts';
 import { holderEnded, replacementOf, type WantedData } from '../../controllers/lock.ts';
 import { clusterNames, diskNames } from '../../controllers/names.ts';
 import type { RefusedPods } from '../../controllers/refused-pods.ts';
+import { findRelated } from '../../controllers/related.ts';
 import type { PodSettings } from '../../controllers/restricted.ts';
 import type { TlsState } from '../../controllers/tls-state.ts';
 import type { UsersReport } from '../../controllers/users-state.ts';
@@ -31,6 +32,7 @@ import {
   storageClasses,
 } from '../../kube/kinds.ts';
 import { type KubeObject, keyOf, type Live, type ResourceType } from '../../kube/objects.ts';
+import type { Related } from '../../overview/health.ts';
 import type { Latest } from '../../runtime/latest.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
 import { isRefusal } from '../../runtime/refusals.ts';
@@ -66,6 +68,8 @@ export interface ClusterObserved {
   readonly views: MemberViews;
   readonly snapshots: readonly Live<RaftSnapshot>[];
   readonly policies: readonly Live<RaftSnapshotPolicy>[];
+  /** All its runs and policies, for `status.health`. */
+  readonly related?: Related;
   readonly settings: PodSettings;
   /** When the revision in the status was last written, in milliseconds since 1970. */
   readonly revisionWrittenAt?: number;
@@ -156,6 +160,7 @@ export async function observe(
     views: withoutMember(answers, memory.removed),
     snapshots: views.snapshots.cache.byIndex('cluster', key),
     policies: views.policies.cache.byIndex('cluster', key),
+    related: findRelated(views, key),
     settings: deps.settings,
     revisionWrittenAt: memory.revisionWrittenAt,
     waitsFor: memory.waitsFor,

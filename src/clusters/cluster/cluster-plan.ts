@@ -13,6 +13,7 @@ import type { EventInput } from '../../kube/contract.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/kinds.ts';
 import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../kube/objects.ts';
 import type { Lineage } from '../../lineage.ts';
+import { recordHealth } from '../../overview/health.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { type Decision, decide, RECHECK_MS } from './cluster-decision.ts';
@@ -81,6 +82,8 @@ export type ClusterAction =
 export interface ClusterPlan extends Plan<ClusterAction> {
   /** How far the cluster is with an update of the operator. */
   readonly operatorUpdate?: OperatorUpdate;
+  /** When `status.health` may change by time alone, in milliseconds since 1970. */
+  readonly healthChangesAt?: number | undefined;
 }
 
 export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
@@ -91,7 +94,10 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
   const decision = decide(observed, facts, now);
   const { acts, blocked, work } = decision;
   const { remembered, keeping } = remember(observed, facts, decision, now);
-  const report = statusOf(observed, facts, decision, remembered, now);
+  const said = statusOf(observed, facts, decision, remembered, now);
+  const { related = { runs: [], policies: [] } } = observed;
+  const { status, changesAt } = recordHealth(cluster, said.status, related, now.getTime());
+  const report = { ...said, status };
   const { toWrite, waitMs } = worthWriting(observed, report.status, now);
   const isWaking =
     decision.loss === undefined && findCondition(report.status.conditions, 'Degraded')?.reason === 'QuorumLost';
@@ -114,6 +120,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
       isRefused: observed.refused !== undefined,
     }),
     operatorUpdate: acts ? decision.update.operatorUpdate : undefined,
+    healthChangesAt: changesAt,
     requeueAfterMs: soonest(
       blocked?.recheck ? RECHECK_MS : undefined,
       waitMs,

@@ -1,5 +1,5 @@
 /** What a RaftCluster's status says, and which events a change of it is worth. Pure. */
-import type { MemberStatus, Operation, QuorumLoss, RaftClusterStatus } from '../../api/cluster.ts';
+import type { MemberState, MemberStatus, Operation, QuorumLoss, RaftClusterStatus } from '../../api/cluster.ts';
 import {
   type Condition,
   type Observation,
@@ -13,7 +13,9 @@ import { podReady } from '../../controllers/pods.ts';
 import type { CertificatesReport } from '../../controllers/tls-state.ts';
 import { type Member, quorumOf } from '../../engines/engine.ts';
 import { profileOf } from '../../engines/register.ts';
-import { backedUp, lastSnapshot, nextSnapshot } from './cluster-backups.ts';
+import type { Pod } from '../../kube/kinds.ts';
+import type { Live } from '../../kube/objects.ts';
+import { backedUp, findDueTime, lastSnapshot, nextSnapshot } from './cluster-backups.ts';
 import { isPrepared, type MemberObserved } from './cluster-members.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked, Waiting } from './cluster-step.ts';
@@ -21,7 +23,7 @@ import { largestDisk } from './disks.ts';
 import { strangerWords } from './listed-members.ts';
 import type { OperatorUpdate } from './operator-update.ts';
 import { windowProblem } from './operator-update.ts';
-import { isBeingReplaced, proofOfQuorum } from './quorum.ts';
+import { isBeingReplaced, isHopeless, isStuck, proofOfQuorum } from './quorum.ts';
 import {
   alarmsOf,
   defined,
@@ -100,6 +102,7 @@ export function clusterStatus(input: StatusInput): StatusReport {
     revision: reported.revision ?? old?.revision,
     sizeBytes: reported.sizeBytes ?? old?.sizeBytes,
     version: reported.version ?? old?.version,
+    image: listImages(members) ?? old?.image,
     formed: formed || undefined,
     size: input.size,
     diskSize: largestDisk(cluster, observed.disks),
@@ -110,9 +113,10 @@ export function clusterStatus(input: StatusInput): StatusReport {
     certificatesChecked: observed.tls?.checked,
     alarms: isReplaced(input) ? undefined : alarmsOf(members),
     quorumLoss: input.loss,
-    members: members.map((member) => memberStatus(member, old?.members, hasJustJoined(member, input))),
+    members: members.map((member) => memberStatus(member, input)),
     lastSnapshot: last,
     nextSnapshotTime: next,
+    snapshotDueTime: findDueTime(observed, clusterId),
     restoredFrom: restoredFrom(input),
   });
   return { status, degraded: degraded({ ...facts, cause: facts.why }).message };
@@ -129,20 +133,44 @@ function restoredFrom({ observed, members, formed }: StatusInput): RaftClusterSt
   return { storeName, key, ...(Number.isSafeInteger(revision) ? { revision } : {}) };
 }
 
-function memberStatus(
-  { name, ready, state, status, message }: MemberObserved,
-  before: readonly MemberStatus[] = [],
-  isNew: boolean,
-): MemberStatus {
-  const id = status?.memberId ?? before.find((member) => member.name === name)?.id;
+function listImages(members: readonly MemberObserved[]): string | undefined {
+  const images = members.flatMap(({ pod }) => pod?.spec.containers?.[0]?.image ?? []);
+  return upTo(1024, [...new Set(images)].sort().join(', ')) || undefined;
+}
+
+function memberStatus(member: MemberObserved, input: StatusInput): MemberStatus {
+  const { name, ready, status, message, pod } = member;
+  const { cluster, refusedPods } = input.observed;
+  const obstacle = pod ? findObstacle(pod) : refusedPods?.[name] === undefined ? undefined : 'PodRefused';
   return {
     name,
-    id,
+    id: status?.memberId ?? cluster.status?.members?.find((one) => one.name === name)?.id,
     role: status && roleOf(status),
     ready,
-    state: isNew ? 'Learning' : state,
+    state: chooseState(member, obstacle, input),
     message: message && upTo(1024, message),
+    ...(obstacle && !ready && { obstacle }),
+    ...(pod?.spec.nodeName && { node: pod.spec.nodeName }),
   };
+}
+
+function findObstacle(pod: Live<Pod>): MemberStatus['obstacle'] {
+  if (pod.metadata.deletionTimestamp !== undefined || !isHopeless(pod)) return undefined;
+  const isUnscheduled = pod.status?.conditions?.some(
+    ({ type, status }) => type === 'PodScheduled' && status === 'False',
+  );
+  return isUnscheduled ? 'Unschedulable' : 'CannotStart';
+}
+
+/** The state for people. The plans need less: to them a member is away for whatever reason, and slow without a leader. */
+function chooseState(member: MemberObserved, obstacle: MemberStatus['obstacle'], input: StatusInput): MemberState {
+  const { state, status, pod } = member;
+  if (hasJustJoined(member, input)) return 'Learning';
+  if (state === 'Slow' && status?.leaderId === undefined) return 'Waiting';
+  const isPlanned = isReplaced(input)
+    ? !(pod && isStuck(pod, input.now))
+    : isBeingReplaced(member, input.operation, input.now);
+  return state === 'Dead' && isPlanned && obstacle === undefined ? 'Starting' : state;
 }
 
 /** Whether it has its vote, but Kubernetes has not found it ready since. Until then its status says that it is learning. */

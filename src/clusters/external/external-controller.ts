@@ -1,12 +1,20 @@
 /** Reports the state of external clusters, whose members the operator does not run. It only looks, and writes nothing but their status. */
 import type { ExternalCluster } from '../../api/cluster.ts';
-import { raftCompaction, raftRestore, raftSnapshot, raftSnapshotPolicy } from '../../api/kinds.ts';
+import {
+  raftCompaction,
+  raftCompactionPolicy,
+  raftRestore,
+  raftSnapshot,
+  raftSnapshotPolicy,
+} from '../../api/kinds.ts';
 import { targetName } from '../../api/restore.ts';
 import { type Dependencies, externalCluster, selections, writeClusterStatus } from '../../controllers/dependencies.ts';
 import { holderEnded } from '../../controllers/lock.ts';
+import { findRelated } from '../../controllers/related.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
 import { isConflict } from '../../kube/errors.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type ResourceType, refOf } from '../../kube/objects.ts';
+import { changesHealth, changesProblem, recordHealth } from '../../overview/health.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,
@@ -14,6 +22,7 @@ import {
   type Watch,
   watch,
 } from '../../runtime/runtime-types.ts';
+import { findDueTime } from '../cluster/cluster-backups.ts';
 import { clusterEvents, worthWriting } from '../cluster/shared-status.ts';
 import { externalStatus, scaleEvent, tellsOf } from './external-status.ts';
 import { twinOf } from './twin.ts';
@@ -44,22 +53,29 @@ export function externalController(deps: Dependencies): ControllerDefinition<Ext
     const twin = 'clusterId' in seen && seen.led === undefined ? twinOf(deps, cluster, seen.clusterId) : undefined;
     // While the twin is not certain, the old status stays as well.
     const isTold = twin !== undefined && (twin.isCertain || tellsOf(twin.name, cluster));
+    const backups = {
+      cluster,
+      snapshots: views.snapshots.cache.byIndex('cluster', key),
+      policies: views.policies.cache.byIndex('cluster', key),
+    };
     const report = externalStatus(
       {
-        cluster,
+        ...backups,
         seen,
         twin: isTold ? twin.name : undefined,
         certificate: external.access(cluster)?.tls?.cert,
-        snapshots: views.snapshots.cache.byIndex('cluster', key),
-        policies: views.policies.cache.byIndex('cluster', key),
         operator: settings.operator,
         holderEnded: holderEnded(cluster, views),
       },
       new Date(now),
     );
     const written = { cluster, revisionWrittenAt: revisionWrittenAt.get(key) };
-    const { toWrite, waitMs } = worthWriting(written, report.status, new Date(now));
-    const againMs = twin === undefined ? CALM_MS : twin.isCertain ? TWIN_MS : UNCERTAIN_MS;
+    const snapshotDueTime = findDueTime(backups, report.status.clusterId);
+    const said = { ...report.status, ...(snapshotDueTime && { snapshotDueTime }) };
+    const { status, changesAt = Number.POSITIVE_INFINITY } = recordHealth(cluster, said, findRelated(views, key), now);
+    const { toWrite, waitMs } = worthWriting(written, status, new Date(now));
+    const usualMs = twin === undefined ? CALM_MS : twin.isCertain ? TWIN_MS : UNCERTAIN_MS;
+    const againMs = Math.min(usualMs, changesAt - now);
     if (!toWrite) return { requeueAfterMs: waitMs ?? againMs };
     try {
       await writeClusterStatus(deps, cluster, toWrite);
@@ -94,7 +110,7 @@ export function externalMembers({ external, views }: Dependencies, key: Key): Re
   return new Map(members.flatMap(({ name, status }) => (status ? [[name, status] as const] : [])));
 }
 
-function watchesOf({ namespace }: Dependencies): Watch[] {
+function watchesOf({ namespace, clock }: Dependencies): Watch[] {
   const { own } = selections(namespace);
   // A policy with a clusterSelector has no clusterName.
   type Of = KubeObject & { readonly spec: { readonly clusterName?: string } };
@@ -109,11 +125,18 @@ function watchesOf({ namespace }: Dependencies): Watch[] {
     ofCluster(raftSnapshot),
     ofCluster(raftSnapshotPolicy),
     ofCluster(raftCompaction),
+    watch({
+      kind: raftCompactionPolicy,
+      selector: own,
+      keys: (policy) => [keyBeside(policy, policy.spec.clusterName)],
+      changed: changesProblem,
+    }),
     // A restore that is deleted leaves its lock.
     watch({
       kind: raftRestore,
       selector: own,
-      keys: (one) => (one.status?.sending ? [keyBeside(one, targetName(one))] : []),
+      keys: (one) => [keyBeside(one, targetName(one))],
+      changed: (before, after) => after.status?.sending !== undefined || changesHealth(before, after, clock.now()),
     }),
   ];
 }

@@ -15,29 +15,53 @@ import {
   runCard,
   type Shown,
   section,
+  sourceLine,
+  stateBadge,
   storeTable,
   table,
   when,
 } from './parts.ts';
 
 /** A link to the same view with more rows. */
-export type More = (list: Listed<unknown>) => Shown;
+type More = (list: Listed<unknown>) => Shown;
 
-const heading = (title: string) => html`<h1 tabindex="-1">${title}</h1>`;
+/** What all lists have around their rows. */
+export interface Frame {
+  readonly more: More;
+  /** The address of the same view with other parameters. Null removes one. */
+  readonly address: (changes: Readonly<Record<string, string | null>>) => string;
+  /** The chosen one. Empty: all. */
+  readonly namespace: string;
+  readonly namespaces: readonly string[];
+  readonly now: number;
+}
 
-export function clustersView(clusters: Clusters, only: string | null, more: More, now: number): Shown {
+function heading(title: string, { namespace, namespaces, address }: Frame): Shown {
+  const choose = ({ target }: Event) => {
+    location.hash = address({ namespace: (target as HTMLSelectElement).value || null });
+  };
+  const option = (name: string) =>
+    html`<option value=${name} .selected=${name === namespace}>${name || 'All namespaces'}</option>`;
+  const all = [...new Set(['', ...namespaces, namespace])];
+  return html`<div class="title"><h1 tabindex="-1">${title}</h1>
+    ${all.length > 2 || namespace ? html`<select aria-label="Namespace" @change=${choose}>${all.map(option)}</select>` : nothing}
+  </div>`;
+}
+
+export function clustersView(clusters: Clusters, only: string | null, frame: Frame): Shown {
+  const { more, address, now } = frame;
   const { rows, counts, runs } = clusters;
   const all = states.reduce((sum, state) => sum + counts[state], 0);
   if (all === 0)
-    return html`${heading('Clusters')}${running(runs, now)}${empty('There is no RaftCluster that you may see.')}`;
+    return html`${heading('Clusters', frame)}${running(runs, now)}${empty('There is no RaftCluster that you may see.')}`;
   const filter = (href: string, isChosen: boolean, count: number, label: Shown) =>
     html`<a href=${href} aria-current=${isChosen ? 'true' : nothing}><strong>${count}</strong>${label}</a>`;
   const backup = ({ lastSnapshot, lastSnapshotNote }: ClusterRow) =>
     lastSnapshot ? html`${when(lastSnapshot, now)}${remark(lastSnapshotNote)}` : html`<span class="faint">none</span>`;
-  return html`${heading('Clusters')}
+  return html`${heading('Clusters', frame)}
     <nav class="counts" aria-label="Clusters by their state">
-      ${filter('#/clusters', only === null, all, 'All')}
-      ${states.map((state) => (counts[state] > 0 || only === state ? filter(`#/clusters?state=${state}`, only === state, counts[state], badge(state)) : nothing))}
+      ${filter(address({ state: null }), only === null, all, 'All')}
+      ${states.map((state) => (counts[state] > 0 || only === state ? filter(address({ state }), only === state, counts[state], stateBadge(state)) : nothing))}
     </nav>
     ${running(runs, now)}
     ${
@@ -45,7 +69,7 @@ export function clustersView(clusters: Clusters, only: string | null, more: More
         ? empty('No cluster is in this state.')
         : table('Clusters', rows, [
             { title: 'Cluster', cell: (row) => inNamespace(clusterLink(row), row) },
-            { title: 'State', is: 'prose', cell: ({ state, summary }) => html`${badge(state)}${remark(summary)}` },
+            { title: 'State', is: 'prose', cell: ({ state, summary }) => html`${stateBadge(state)}${remark(summary)}` },
             { title: 'Members', is: 'wide', cell: ({ members }) => members ?? none },
             { title: 'Last snapshot', cell: backup },
             { title: 'Next snapshot', is: 'wide', cell: ({ nextSnapshot }) => when(nextSnapshot, now) },
@@ -60,29 +84,40 @@ export function clustersView(clusters: Clusters, only: string | null, more: More
     ${more(clusters)}`;
 }
 
-const running = (runs: readonly RunRow[], now: number): Shown =>
-  runs.length === 0 ? nothing : section('Going on', html`${runs.map((run) => runCard(run, now))}`);
+function running(runs: readonly RunRow[], now: number): Shown {
+  const cards = (title: string, some: readonly RunRow[]) =>
+    some.length === 0 ? nothing : section(title, html`${some.map((run) => runCard(run, now))}`);
+  return html`${cards(
+    'Needs you',
+    runs.filter(({ problem }) => problem),
+  )}${cards(
+    'Going on',
+    runs.filter(({ problem }) => !problem),
+  )}`;
+}
 
-export function backupsView({ policies, stores }: Backups, more: More, now: number): Shown {
-  return html`${heading('Backups')}
+export function backupsView({ policies, stores }: Backups, frame: Frame): Shown {
+  const { more, now } = frame;
+  return html`${heading('Backups', frame)}
   ${section('Policies', policies.total === 0 ? empty('There is no policy.') : html`${policyTable(policies.rows, now)}${more(policies)}`)}
   ${section('Stores', stores.total === 0 ? empty('There is no store.') : html`${storeTable(stores.rows, now)}${more(stores)}`)}`;
 }
 
-export function restoresView(list: Listed<RunRow>, more: More, now: number): Shown {
+export function restoresView(list: Listed<RunRow>, frame: Frame): Shown {
+  const { more, now } = frame;
   const ended = list.rows.filter(({ outcome }) => outcome !== 'Running');
   const past = table('Restores and recoveries that have ended', ended, [
     { title: 'Name', cell: (row) => inNamespace(row.name, row) },
     {
       title: 'Result',
       is: 'prose',
-      cell: ({ outcome, step, message }) => html`${badge(outcome, step)}${remark(message)}`,
+      cell: (row) => html`${badge(row.outcome, row.step)}${remark(row.message)}${sourceLine(row)}`,
     },
     { title: 'Kind', is: 'wide', cell: ({ kind }) => kindWord(kind) },
     { title: 'Cluster', is: 'wide', cell: (row) => clusterLink({ ...row, name: row.cluster }) },
     { title: 'Ended', is: 'wide', cell: ({ time }) => when(time, now) },
   ]);
-  return html`${heading('Restores')}
+  return html`${heading('Restores', frame)}
   ${running(
     list.rows.filter(({ outcome }) => outcome === 'Running'),
     now,
@@ -91,7 +126,7 @@ export function restoresView(list: Listed<RunRow>, more: More, now: number): Sho
   ${more(list)}`;
 }
 
-export function searchView(list: Listed<Hit>, words: string, more: More): Shown {
+export function searchView(list: Listed<Hit>, words: string, frame: Frame): Shown {
   const name = (hit: Hit) => (hit.kind === 'RaftCluster' ? clusterLink(hit) : hit.name);
   const hits = table('Results', list.rows, [
     { title: 'Name', is: 'prose', cell: (hit) => inNamespace(name(hit), hit) },
@@ -102,7 +137,7 @@ export function searchView(list: Listed<Hit>, words: string, more: More): Shown 
     },
     { title: 'Status', is: 'wide prose', cell: ({ says }) => remark(says) },
   ]);
-  return html`${heading('Search')}
+  return html`${heading('Search', frame)}
     <p role="status">${list.total === 1 ? '1 result' : `${list.total} results`} for “${words}”</p>
-    ${list.total === 0 ? nothing : hits}${more(list)}`;
+    ${list.total === 0 ? nothing : hits}${frame.more(list)}`;
 }

@@ -2,11 +2,11 @@
 import { html, nothing, render } from 'lit-html';
 import { keyed } from 'lit-html/directives/keyed.js';
 import type { ClusterDetails, RunRow } from '../../overview/shown.ts';
-import type { Backups, Clusters, History, Hit, Listed } from '../answers.ts';
+import type { Backups, Clusters, Events, History, Hit, Listed } from '../answers.ts';
 import { clusterView } from './cluster-view.ts';
 import { type Failure, Feed, token } from './feed.ts';
-import { backupsView, clustersView, type More, restoresView, searchView } from './list-views.ts';
-import { command, empty, type Shown } from './parts.ts';
+import { backupsView, clustersView, type Frame, restoresView, searchView } from './list-views.ts';
+import { command, empty, type Shown, setContext } from './parts.ts';
 
 const [LIST_MS, HISTORY_MS] = [2_000, 15_000];
 const TYPING_MS = 150;
@@ -18,6 +18,8 @@ interface View {
   readonly title: string;
   /** The tab that it belongs to. */
   readonly tab?: string;
+  /** The only one that it lists. The other tabs keep it. */
+  readonly namespace?: string;
   /** The first one has the data without which nothing is shown. */
   readonly feeds: readonly [Feed<unknown>, ...Feed<unknown>[]];
   body(): Shown;
@@ -27,34 +29,42 @@ function viewAt(address: string): View {
   const [path = '', query] = address.replace(/^#\/?/, '').split(/\?(.*)/);
   const asked = new URLSearchParams(query);
   const [first, namespace = '', name = ''] = path.split('/');
-  const more: More = ({ rows, total }) => {
-    const next = new URLSearchParams({ ...Object.fromEntries(asked), rows: `${rows.length * 5}` });
-    return rows.length < total
-      ? html`<p>${rows.length} of ${total}. <a href="#/${path}?${next}">Show more</a></p>`
-      : nothing;
+  const changed: Frame['address'] = (changes) => {
+    const next = new URLSearchParams(asked);
+    for (const [key, value] of Object.entries(changes)) value === null ? next.delete(key) : next.set(key, value);
+    return `#/${path}${next.size > 0 ? `?${next}` : ''}`;
   };
-  const listing = <T>(list: string, title: string, show: (data: T, now: number) => Shown): View => {
+  const more: Frame['more'] = ({ rows, total }) =>
+    rows.length < total
+      ? html`<p>${rows.length} of ${total}. <a href=${changed({ rows: `${rows.length * 5}` })}>Show more</a></p>`
+      : nothing;
+  const only = asked.get('namespace') ?? '';
+  const listing = <T>(list: string, title: string, show: (data: T, frame: Frame) => Shown): View => {
     const feed = new Feed<T>(`${list}?${asked}`, LIST_MS, draw);
-    return { path, title, tab: title, feeds: [feed], body: () => show(feed.answer!.data, feed.answer!.now) };
+    const body = () => {
+      const { data, namespaces, now } = feed.answer!;
+      return show(data, { more, address: changed, namespace: only, namespaces, now });
+    };
+    return { path, title, tab: title, namespace: only, feeds: [feed], body };
   };
   switch (first) {
     case 'cluster': {
       const key = [namespace, name].map(encodeURIComponent).join('/');
       const cluster = new Feed<ClusterDetails>(`cluster/${key}`, LIST_MS, draw);
       const history = new Feed<History>(`history/${key}`, HISTORY_MS, draw);
-      const body = () => clusterView(cluster.answer!.data, history.answer?.data, cluster.answer!.now);
-      return { path, title: name, tab: 'Clusters', feeds: [cluster, history], body };
+      const events = new Feed<Events>(`events/${key}`, HISTORY_MS, draw);
+      const body = () =>
+        clusterView(cluster.answer!.data, history.answer?.data, events.answer?.data, cluster.answer!.now);
+      return { path, title: name, tab: 'Clusters', feeds: [cluster, history, events], body };
     }
     case 'backups':
-      return listing<Backups>(first, 'Backups', (data, now) => backupsView(data, more, now));
+      return listing<Backups>(first, 'Backups', backupsView);
     case 'restores':
-      return listing<Listed<RunRow>>(first, 'Restores', (data, now) => restoresView(data, more, now));
+      return listing<Listed<RunRow>>(first, 'Restores', restoresView);
     case 'search':
-      return listing<Listed<Hit>>(first, 'Search', (data) => searchView(data, asked.get('for') ?? '', more));
+      return listing<Listed<Hit>>(first, 'Search', (data, frame) => searchView(data, asked.get('for') ?? '', frame));
     default:
-      return listing<Clusters>('clusters', 'Clusters', (data, now) =>
-        clustersView(data, asked.get('state'), more, now),
-      );
+      return listing<Clusters>('clusters', 'Clusters', (data, frame) => clustersView(data, asked.get('state'), frame));
   }
 }
 
@@ -83,7 +93,10 @@ function draw(): void {
   if (answer === undefined && failure === undefined) return;
   const before = shown;
   shown = wanted;
-  document.title = `${shown.title} · Raftsman`;
+  setContext(answer?.context);
+  // Behind an Ingress, the host says which Kubernetes cluster this is.
+  const place = answer?.context ?? (['127.0.0.1', 'localhost'].includes(location.hostname) ? '' : location.hostname);
+  document.title = [shown.title, place, 'Raftsman'].filter(Boolean).join(' · ');
   const isLocked = failure?.status === 401;
   const body = isLocked
     ? signIn(failure)
@@ -94,6 +107,7 @@ function draw(): void {
   render(
     html`<header class="top">
         <a class="brand" href="#/clusters">Raftsman</a>
+        ${place ? html`<span class="place" title="The Kubernetes cluster">${place}</span>` : nothing}
         ${isLocked ? nothing : navigation(shown)}
       </header>
       <div role="status">${failure && answer ? html`<p class="stale">${failure.message} This is what it said at ${since}.</p>` : nothing}</div>
@@ -113,9 +127,10 @@ function arrive(isElsewhere: boolean, isFirst: boolean): void {
   document.querySelector('h1')?.focus({ preventScroll: true });
 }
 
-function navigation({ tab }: View): Shown {
+function navigation({ tab, namespace }: View): Shown {
+  const query = namespace ? `?${new URLSearchParams({ namespace })}` : '';
   const link = (title: string) =>
-    html`<a href="#/${title.toLowerCase()}" aria-current=${tab === title ? 'page' : nothing}>${title}</a>`;
+    html`<a href="#/${title.toLowerCase()}${query}" aria-current=${tab === title ? 'page' : nothing}>${title}</a>`;
   const soon = () => {
     clearTimeout(typing);
     typing = setTimeout(search, TYPING_MS);

@@ -2,7 +2,15 @@
 import { html, nothing, type TemplateResult } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
 import { inUnits } from '../../controllers/units.ts';
-import type { Named, Outcome, PolicyRow, RunRow, State, StoreRow } from '../../overview/shown.ts';
+import {
+  describeState,
+  type Named,
+  type Outcome,
+  type PolicyRow,
+  type RunRow,
+  type State,
+  type StoreRow,
+} from '../../overview/shown.ts';
 import { fromNow } from '../../overview/time-words.ts';
 
 export type Shown = TemplateResult | string | typeof nothing;
@@ -32,12 +40,23 @@ const tones: Readonly<Record<State | Outcome, string>> = {
 /** Each tone has a shape as well as a colour. */
 export const badge = (as: State | Outcome, text: string = as) => html`<span class="badge ${tones[as]}">${text}</span>`;
 
+export const stateBadge = (state: State) => badge(state, describeState(state));
+
 export const clusterLink = ({ namespace, name }: Named) => html`<a href="#/cluster/${namespace}/${name}">${name}</a>`;
 
 export const inNamespace = (name: Shown, { namespace }: Named) =>
   html`<span class="name">${name}</span><span class="namespace">${namespace}</span>`;
 
-export function command(line: string): Shown {
+let contextFlag = '';
+
+/** A command that is copied from the page must reach the Kubernetes cluster that the page shows. */
+export function setContext(context: string | undefined): void {
+  const quoted = /^[\w@%+=:,./-]+$/.test(context ?? '') ? context : `'${context?.replaceAll("'", "'\\''")}'`;
+  contextFlag = context === undefined ? '' : ` --context=${quoted}`;
+}
+
+export function command(given: string): Shown {
+  const line = given + contextFlag;
   const copy = async ({ currentTarget }: Event) => {
     const button = currentTarget as HTMLButtonElement;
     getSelection()?.selectAllChildren(button.previousElementSibling!);
@@ -84,16 +103,20 @@ export const kindWord = (kind: string) =>
 
 export function runCard(run: RunRow, now: number): Shown {
   const title = `${kindWord(run.kind)} ${run.name}`;
-  return html`<article class="notice busy">
+  const { problem, isWaiting, percent } = run;
+  return html`<article class="notice ${problem === undefined ? 'busy' : 'warn'}">
     <header>
-      <h3>${title} of ${clusterLink({ ...run, name: run.cluster })}</h3>
-      <span class="faint">${run.step}, began ${when(run.time, now)}</span>
+      <h3>${title} of ${clusterLink({ ...run, name: run.cluster })} <span class="faint">in ${run.namespace}</span> ${problem}</h3>
+      <span class="faint">${problem ? 'Created' : `${isWaiting ? `Waiting (${run.step.toLowerCase()})` : run.step}, created`} ${when(run.time, now)}</span>
     </header>
-    ${run.percent === undefined ? nothing : html`<progress max="100" value=${run.percent} aria-label=${title}></progress>`}
+    ${sourceLine(run)}
+    ${percent === undefined || isWaiting ? nothing : html`<progress max="100" value=${percent} aria-label=${title}></progress>`}
     <p>${sentence(run.message)}</p>
     ${run.command === undefined ? nothing : command(run.command)}
   </article>`;
 }
+
+export const sourceLine = (run: RunRow | undefined): Shown => remark(run?.source && `Asked for ${run.source}`);
 
 const works = (problem: string | undefined, text = 'Ready') =>
   problem === undefined ? badge('Healthy', text) : html`${badge('Warning', 'Problem')}${remark(problem)}`;

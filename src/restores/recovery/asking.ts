@@ -45,12 +45,19 @@ export function planQuestion(
     fence.length === 0
       ? ''
       : ` ${fence.join(', and ')}, and serve clients that reach it: switch ${running.length === 1 ? 'that machine' : 'those machines'} off first.`;
+  const held = cluster.status?.members?.filter(
+    ({ name, obstacle, state }) => obstacle && state !== 'Lost' && others.some((one) => one.member === name),
+  );
+  const names = held?.map(({ name }) => name).join(' and ');
+  const first = names
+    ? ` Kubernetes cannot start ${names}, and status.others says why: if you fix that instead, their data may come back.`
+    : '';
   const old =
     given === undefined || given === acknowledge
       ? ''
       : ` spec.acknowledge is "${given}", which stands for other facts than these.`;
   const patch = `kubectl patch raftrecovery ${metadata.name} --namespace ${metadata.namespace} --type merge -p '{"spec":{"acknowledge":"${acknowledge}"}}'`;
-  const message = `${more.problem ?? ''}${loss}.${off}${old} To go on: ${patch}`;
+  const message = `${more.problem ?? ''}${loss}.${first}${off}${old} To go on: ${patch}`;
   const facts = { best: member, mayLose, acknowledge, survivors, others, lostAt, ...more.facts };
   return {
     ...planStatus(observed, { state: 'NeedsAcknowledgement', message }, now, facts),

@@ -107,6 +107,7 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
       cluster,
       others: cluster ? [] : allClusters(views),
       pods: members,
+      disks: views.disks.byIndex('cluster', clusterKey),
       told: [...(told.get(key)?.values() ?? [])],
       unreachable: polled.unreachable(clusterKey),
       answers,

@@ -177,12 +177,17 @@ function waitsFor(
   const { metadata, status } = cluster;
   const name = `RaftCluster "${metadata.name}"`;
   if (!left) return undefined;
-  const { survivors, unseen, starting, others } = left;
+  const { survivors, unseen, starting, refused, others } = left;
   const all = survivors.length + others.length;
   if (survivors.length >= quorumOf(all) && unrecoveredLineage(observed, cluster) === undefined)
     return {
       reason: 'MembersStarting',
       message: `${listed(survivors)} still ${survivors.length === 1 ? 'has its' : 'have their'} data, which is a majority of ${name}: without any loss, it serves again once they do. kubectl describe raftcluster ${metadata.name} says what they wait for`,
+    };
+  if (refused.length > 0 && survivors.length + refused.length >= quorumOf(all))
+    return {
+      reason: 'PodsRefused',
+      message: `${listed(refused)} still ${refused.length === 1 ? 'has its volume, but no pod' : 'have their volumes, but no pods'}. ${refused[0]!.member}: ${refused[0]!.message}. Fix that, and ${name} serves again without any loss. A recovery would need new pods too`,
     };
   if (unseen.length > 0)
     return {
@@ -201,7 +206,7 @@ function waitsFor(
   };
 }
 
-const listed = (survivors: Left['survivors']) => survivors.map(({ member }) => member).join(' and ');
+const listed = (members: readonly { readonly member: string }[]) => members.map(({ member }) => member).join(' and ');
 
 /** Begins, if the user has accepted what may be lost by what is known now. */
 function beginIfAcknowledged(

@@ -5,7 +5,7 @@ import type { RaftRecovery, RaftRecoveryStatus } from '../../api/recovery.ts';
 import type { LockAction } from '../../controllers/lock.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
 import type { EventInput } from '../../kube/contract.ts';
-import type { Pod } from '../../kube/kinds.ts';
+import type { PersistentVolumeClaim, Pod } from '../../kube/kinds.ts';
 import type { KubeObject, Live } from '../../kube/objects.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 import type { ReplacedMembers } from '../replacement/replaced-members.ts';
@@ -17,6 +17,7 @@ export interface RecoveryObserved {
   readonly others?: readonly KubeObject[];
   /** The pods of the members. */
   readonly pods: readonly Live<Pod>[];
+  readonly disks?: readonly Live<PersistentVolumeClaim>[];
   /** Pods, also deleted ones, whose members have said that they came back with old data. */
   readonly told?: readonly Live<Pod>[];
   /** The members whose machines do not answer. */

@@ -3,6 +3,8 @@
 import type { RaftCluster } from '../../api/cluster.ts';
 import { timestamp } from '../../api/conditions.ts';
 import type { OtherMember, RaftRecoveryStatus, Survivor } from '../../api/recovery.ts';
+import { MEMBER } from '../../controllers/labels.ts';
+import { diskOf } from '../../controllers/names.ts';
 import { endsOf, podReady } from '../../controllers/pods.ts';
 import type { EngineProfile } from '../../engines/profile.ts';
 import { profileOf } from '../../engines/register.ts';
@@ -18,6 +20,8 @@ export interface Left extends Required<Pick<RaftRecoveryStatus, 'survivors' | 'o
   readonly unseen: readonly string[];
   /** Members with a new pod, which may have their data. */
   readonly starting: readonly string[];
+  /** Members whose volumes still have their data, and whose pods Kubernetes refuses to create. */
+  readonly refused: readonly OtherMember[];
 }
 
 /** So long a new pod may take to say whether it has data. */
@@ -26,7 +30,12 @@ const STARTS_MS = 30_000;
 /** Undefined while the status of the cluster does not say that a majority is lost. */
 export function whatIsLeft(
   { spec, status }: Live<RaftCluster>,
-  { pods, answers: statuses, unreachable }: Pick<RecoveryObserved, 'pods' | 'answers' | 'unreachable'>,
+  {
+    pods,
+    disks = [],
+    answers: statuses,
+    unreachable,
+  }: Pick<RecoveryObserved, 'pods' | 'disks' | 'answers' | 'unreachable'>,
   now: Date,
 ): Left | undefined {
   const { quorumLoss, members: states = [] } = status ?? {};
@@ -61,7 +70,16 @@ export function whatIsLeft(
       ...(message && { message }),
     });
   }
-  return { survivors, others, unseen, starting, lostAt: quorumLoss.since };
+  const isRefused = (member: string) =>
+    states.some(({ name, obstacle }) => name === member && obstacle === 'PodRefused');
+  // A claim that was created again has no mark.
+  const hasData = (member: string) =>
+    disks.some(
+      ({ metadata }) =>
+        metadata.name === diskOf(member) && !metadata.deletionTimestamp && metadata.annotations?.[MEMBER],
+    );
+  const refused = others.filter(({ member }) => isRefused(member) && hasData(member));
+  return { survivors, others, unseen, starting, refused, lostAt: quorumLoss.since };
 }
 
 /** What the kubelet has said of a member. */
@@ -95,7 +113,7 @@ function seenOf(pod: Live<Pod>, crash: EngineProfile['crash'], isUnreachable = f
 }
 
 /** What a value to acknowledge stands for. */
-export type Facts = Omit<Left, 'unseen' | 'starting'>;
+export type Facts = Omit<Left, 'unseen' | 'starting' | 'refused'>;
 
 /** The member that is known to have most. */
 export function bestOf(survivors: readonly Survivor[]): Survivor | undefined {

@@ -10,7 +10,7 @@ import type { Live } from '../../../src/kube/objects.ts';
 import { planRecovery } from '../../../src/restores/recovery/recovery-plan.ts';
 import type { RecoveryObserved } from '../../../src/restores/recovery/recovery-types.ts';
 import type { ReplacedMember } from '../../../src/restores/replacement/replaced-members.ts';
-import { clusterOf, formedStatus, memberPod, now, recoveryOf, viewsOf } from '../../controllers/objects.ts';
+import { clusterOf, diskOf, formedStatus, memberPod, now, recoveryOf, viewsOf } from '../../controllers/objects.ts';
 
 const loss: QuorumLoss = {
   since: '2026-11-22T02:13:26Z',
@@ -329,4 +329,34 @@ describe('a recovery that cannot go on', () => {
 test('a recovery does not wait for a compaction, which cannot go on without a majority', () => {
   const operation = { type: 'Compaction', holder: 'RaftCompaction/x', since: '2026-11-22T02:13:00Z' } as const;
   expect(look({ cluster: clusterOf('c', {}, { ...lost, operation }) }).reason).toBe('NeedsAcknowledgement');
+});
+
+describe('members whose pods a quota refuses', () => {
+  const message = 'Kubernetes does not create its pod: exceeded quota: few';
+  const members = ['c-0', 'c-1', 'c-2'].map(
+    (name) => ({ name, ready: false, obstacle: 'PodRefused', message }) as const,
+  );
+  const disks = (isMarked: boolean) => [0, 1, 2].map((ordinal) => diskOf('c', ordinal, 'token', isMarked));
+  const two = {
+    cluster: clusterOf('c', {}, { ...lost, members: members.toSpliced(1, 1) }),
+    pods: [memberPod('c', 1, { ready: false })],
+  };
+  const quorumLoss = { ...loss, members: members.map(({ name }) => ({ name, answers: false })) };
+  const all = { cluster: clusterOf('c', {}, { ...lost, members, quorumLoss }), pods: [], answers: new Map() };
+
+  test.each([
+    ['two', two],
+    ['all', all],
+  ])('%s of them: with whole disks the recovery names the quota, and offers no loss', (_, seen) => {
+    const { reason, message, status } = look({ ...seen, disks: disks(true) });
+    expect([reason, status?.acknowledge]).toEqual(['PodsRefused', undefined]);
+    expect(message).toContain('exceeded quota: few');
+    expect(message).not.toMatch(/switch|has its data any more/);
+  });
+
+  test('with new, empty claims the recovery asks, and says that the pods do not start', () => {
+    const { reason, message } = look({ ...two, disks: disks(false) });
+    expect(reason).toBe('NeedsAcknowledgement');
+    expect(message).toContain('Kubernetes cannot start c-0 and c-2');
+  });
 });

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "633"
+    raftsman.dev/extent: "651"
 spec:
   group: raftsman.dev
   names:
@@ -101,6 +101,19 @@ spec:
           type: integer
           jsonPath: .status.sizeBytes
           description: The size of the data in the largest member, in bytes.
+          priority: 1
+        - name: Health
+          type: string
+          jsonPath: .status.health.state
+          description: Healthy, Changing by itself, Hibernated, NeedsYou or Down.
+        - name: Why
+          type: string
+          jsonPath: .status.health.summary
+          description: What is wrong or changing.
+        - name: Next-Step
+          type: string
+          jsonPath: .status.health.command
+          description: What to type, if the cluster needs you.
           priority: 1
       schema:
         openAPIV3Schema:
@@ -2634,6 +2647,34 @@ spec:
                         description: "The reason for the status, for people: what is wrong, and what to do about it."
                         type: string
                         maxLength: 32768
+                health:
+                  description: Whether the cluster is all right. The page and kubectl raftsman status give the same answer.
+                  type: object
+                  required:
+                    - state
+                  properties:
+                    state:
+                      description: "Down: clients are refused, and it needs you. NeedsYou: something does not end without you, such as a
+                        missing backup. Changing: it ends by itself."
+                      type: string
+                      enum:
+                        - Down
+                        - NeedsYou
+                        - Changing
+                        - Healthy
+                        - Hibernated
+                    summary:
+                      description: What is wrong or changing, in a few words.
+                      type: string
+                      maxLength: 512
+                    command:
+                      description: What to type next, if the cluster needs you.
+                      type: string
+                      maxLength: 1024
+                    about:
+                      description: The other object that the summary is about, as Kind/name.
+                      type: string
+                      maxLength: 512
                 replicas:
                   description: The number of members.
                   type: integer
@@ -2824,6 +2865,10 @@ spec:
                     not Raftsman's release.
                   type: string
                   maxLength: 64
+                image:
+                  description: The image of the members' pods. During an update it lists several.
+                  type: string
+                  maxLength: 1024
                 formed:
                   description: Whether all members have served clients together once. After that, a member with an empty volume counts as
                     lost.
@@ -3001,15 +3046,16 @@ spec:
                         description: Whether the member serves clients.
                         type: boolean
                       state:
-                        description: "The state of the member. Learning: it is catching up with the others. Slow: it answers late or is far
-                          behind. Unseen: Kubernetes reports it as ready, but the operator cannot reach it; message says
-                          why. Hung: its port is open, but it does not answer. Dead: it does not run, but its volume
-                          exists. Lost: its data are gone or corrupt."
+                        description: "The state of the member. Learning: it is catching up with the others. Waiting: it answers, but knows no
+                          leader. Slow: it answers late or is far behind. Unseen: Kubernetes reports it as ready, but
+                          the operator cannot reach it; message says why. Hung: its port is open, but it does not
+                          answer. Dead: it does not run, but its volume exists. Lost: its data are gone or corrupt."
                         type: string
                         enum:
                           - Serving
                           - Starting
                           - Learning
+                          - Waiting
                           - Slow
                           - Unseen
                           - Hung
@@ -3019,6 +3065,19 @@ spec:
                         description: Why the member does not serve clients.
                         type: string
                         maxLength: 1024
+                      obstacle:
+                        description: "What keeps its pod from running. PodRefused: Kubernetes does not create the pod, as with a full quota.
+                          Unschedulable: no node fits. CannotStart: a container lacks its image or a Secret, or keeps
+                          crashing."
+                        type: string
+                        enum:
+                          - PodRefused
+                          - Unschedulable
+                          - CannotStart
+                      node:
+                        description: The node of its pod.
+                        type: string
+                        maxLength: 253
                 quorumLoss:
                   description: Set while a majority of the members does not answer, so that the cluster cannot serve. If they do not
                     return, a RaftRecovery brings it back with the data of a member that still answers.
@@ -3102,6 +3161,11 @@ spec:
                       type: boolean
                 nextSnapshotTime:
                   description: The time when the next snapshot of this cluster's policies is due.
+                  type: string
+                  format: date-time
+                snapshotDueTime:
+                  description: The time when its policies were, or are, due for a snapshot after the last good one. An hour later, that
+                    one is overdue.
                   type: string
                   format: date-time
                 restoredFrom:
