@@ -6,7 +6,7 @@ import { CONFIRMED, isLasting, LEADER } from '../controllers/labels.ts';
 import { clusterNames, schemeOf } from '../controllers/names.ts';
 import { lagOf, largest, type MemberStatus } from '../engines/engine.ts';
 import { ports } from '../engines/member-flags.ts';
-import { namedAs, pluginCommand } from './cluster-state.ts';
+import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { type Health, judgeCluster, type Related } from './health.ts';
 import { clusterOf, outcomeOf, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';
 import type { ClusterDetails, ClusterRow, KeptAsideRow, PolicyRow } from './shown.ts';
@@ -63,7 +63,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     quotaBytes,
     troubles: health.troubles,
     notes: notesOn(cluster, health),
-    memberRows: (status?.members ?? []).map(({ name, role, state, ready, message, node }) => {
+    memberRows: (status?.members ?? []).map(({ name, role, state, ready, message, obstacle, node }) => {
       const answer = answers.get(name);
       return {
         name,
@@ -71,6 +71,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
         state: state ?? (ready ? 'Serving' : 'Starting'),
         isReady: ready,
         message,
+        obstacle: obstacle && spelledOut(obstacle),
         node,
         sizeBytes: answer?.sizeBytes,
         lag: answer && lagOf(answer, answers.values()),

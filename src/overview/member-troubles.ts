@@ -24,13 +24,16 @@ export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Trou
   const message = (!isExternal(cluster) && describeAbsent(status?.members)) || (ready?.message ?? '');
   const hasLasted = () => patience.hasRunOut(limitsMs.settling, ready?.lastTransitionTime);
   if (available?.reason === 'Restoring') {
+    const about = status?.operation?.holder;
     if (cause && hasLasted())
-      return { isOutage: true, title: `The restore is stuck: ${cause.toLowerCase()}`, message, command };
+      return { isOutage: true, title: `The restore is stuck: ${cause.toLowerCase()}`, message, command, about };
     if (!patience.hasRunOut(limitsMs.clientsOut, available.lastTransitionTime, status?.operation?.since))
       return undefined;
     const title = 'The restore is stuck, and keeps clients out';
-    return { isOutage: true, title, message: describeAbsent(status?.members) || available.message, command };
+    return { isOutage: true, title, message: describeAbsent(status?.members) || available.message, command, about };
   }
+  // A restore has just let clients in, and the probes have not noticed yet.
+  if (degraded?.reason === 'Restoring') return undefined;
   if (status?.quorumLoss) {
     // A recovery needs new pods too, and these members return with their data.
     if (obstacle?.kind === 'PodRefused')

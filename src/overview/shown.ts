@@ -50,6 +50,8 @@ export interface MemberRow {
   readonly state: string;
   readonly isReady: boolean;
   readonly message?: string;
+  /** What keeps its pod from running, such as `Unschedulable`. */
+  readonly obstacle?: string;
   readonly node?: string;
   /** This and `lag` are known only to the operator that asks the members. */
   readonly sizeBytes?: number;

@@ -9,7 +9,8 @@ import { othersTurn } from '../kube/event-loop.ts';
 import { type KubeObject, keyBeside, keyOf, type Live } from '../kube/objects.ts';
 import { clusterDetails, clusterLine } from '../overview/cluster-details.ts';
 import { byUrgency, namedAs } from '../overview/cluster-state.ts';
-import { clusterOf, outcomeOf, policyRow, runRow, storeRow } from '../overview/rows.ts';
+import { nameWithKind } from '../overview/health.ts';
+import { clusterOf, outcomeOf, policyRow, type Run, runRow, storeRow } from '../overview/rows.ts';
 import {
   type ClusterDetails,
   type ClusterRow,
@@ -66,7 +67,7 @@ export class Lists {
       ...this.#listed(wanted.sort(byUrgency)),
       counts: counts as Clusters['counts'],
       runs: running
-        .map((run) => runRow(run, this.#now))
+        .map((run) => this.#runRow(run))
         .sort(troubledFirst)
         .slice(0, 20),
     };
@@ -136,7 +137,7 @@ export class Lists {
   /** Those that run come first, then the newest. */
   async restores(): Promise<Listed<RunRow>> {
     const hasEnded = ({ outcome }: RunRow) => Number(outcome !== 'Running');
-    const rows = (await this.#runs()).map((run) => runRow(run, this.#now));
+    const rows = (await this.#runs()).map((run) => this.#runRow(run));
     return this.#listed(rows.sort((a, b) => hasEnded(a) - hasEnded(b) || Date.parse(b.time) - Date.parse(a.time)));
   }
 
@@ -184,6 +185,14 @@ export class Lists {
       if (object.kind === 'RaftRestore') return clusterOf(object);
       return 'clusterName' in object.spec ? object.spec.clusterName : undefined;
     }
+  }
+
+  /** Only its cluster knows that a restore is stuck because the members do not start. */
+  #runRow(run: Run): RunRow {
+    const row = runRow(run, this.#now);
+    const { about, state, command } = anyCluster(this.#views, keyBeside(run, clusterOf(run)))?.status?.health ?? {};
+    const isStuck = row.outcome === 'Running' && state === 'Down' && about === nameWithKind(run);
+    return isStuck ? { problem: 'is stuck', command, ...row } : row;
   }
 
   async #runs() {

@@ -98,7 +98,12 @@ export function clusterLines(
     ]),
     ...part(`Members ${plain(cluster.members ?? '')}`, [
       ...tabled(
-        memberRows.map((member) => [member.name, member.state, member.role ?? '', member.node ?? '']),
+        memberRows.map((member) => [
+          member.name,
+          member.obstacle ?? member.state,
+          member.role ?? '',
+          member.node ?? '',
+        ]),
         columns,
         '  ',
       ),

@@ -223,6 +223,7 @@ test('shows the members, hours, snapshots, policies and stores of a cluster as i
       name,
       'Serving',
       role,
+      '–',
       expect.stringMatching(/MiB$/),
       '0',
     ]);
@@ -232,9 +233,9 @@ test('shows the members, hours, snapshots, policies and stores of a cluster as i
     expect(originals.length).toBeGreaterThan(1);
     expect((await tab.rows('Snapshots')).filter(([, , kept]) => kept !== '–').map((row) => row.slice(0, 6))).toEqual(
       originals.map(({ metadata, status: of }) => [
-        metadata.name,
+        `${metadata.name} Restore`,
         expect.stringMatching(/ago$|^now$/),
-        of!.keptFor!.replaceAll(',', ', '),
+        of!.keptFor!.replaceAll(',', ', ').replace('last', 'one of the newest').replace('proven', 'last verified'),
         expect.stringMatching(/^Read /),
         'nearby, far-away',
         `${of!.revision}`,
@@ -242,7 +243,7 @@ test('shows the members, hours, snapshots, policies and stores of a cluster as i
     );
     expect(await tab.page.locator('.timeline circle.verified').count()).toBe(originals.length);
   });
-  await tab.page.getByRole('img', { name: /^Size: at most 1\.\d MiB$/ }).waitFor();
+  await tab.page.getByRole('img', { name: /^Size, peak: 1\.\d MiB$/ }).waitFor();
   await tab.page.getByRole('img', { name: /^Leaders in turn: orders-\d, orders-\d/ }).waitFor();
   await tab.page.getByText(/Snapshot by policy hourly\s+(in \d+|now)/).waitFor();
   expect((await tab.rows('Policies')).map((row) => row.slice(0, 5))).toEqual([
@@ -263,8 +264,9 @@ test('two tabs follow a restore by themselves, and markup in its message stays t
     source: { snapshotName: 'later' },
     target: { cluster: { name: 'orders' } },
   });
-  for (const { page } of [list, one])
-    await page.getByRole('heading', { name: 'Restore rehearsal of orders' }).waitFor();
+  await list.page.getByRole('heading', { name: 'Restore rehearsal of orders in shop' }).waitFor();
+  // The operator's clock is hours ahead, so the restore has waited too long for its snapshot.
+  await one.page.getByRole('heading', { name: 'Restore rehearsal waits: snapshot not found' }).waitFor();
   await create(kinds.snapshot, 'later', { clusterName: 'orders', storeName: 'nearby' });
   const source = { moment: { clusterName: 'orders', before: { deletionOf: markup } } };
   // The operator's clock is ahead, and it knows the API server's only to the second. It asks about a restore that may have waited for another.

@@ -54,7 +54,7 @@ export class Place {
     return new Place(server, await server.namespace(name));
   }
 
-  private constructor(server: ApiServer, namespace: string) {
+  constructor(server: ApiServer, namespace: string) {
     this.server = server;
     this.namespace = namespace;
   }

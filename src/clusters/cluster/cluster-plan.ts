@@ -24,7 +24,7 @@ import { type ClusterObjects, clusterObjects } from './cluster-objects.ts';
 import { type ClusterObserved, PARTS, type Part } from './cluster-observe.ts';
 import { isDisk } from './cluster-ownership.ts';
 import type { StatusInput } from './cluster-status.ts';
-import { clusterStatus } from './cluster-status.ts';
+import { clusterStatus, REOPENS_MS } from './cluster-status.ts';
 import type { ClusterStep, Work } from './cluster-step.ts';
 import { isUnbound } from './disks.ts';
 import { type DiskMark, mayGo } from './listed-members.ts';
@@ -99,8 +99,9 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
   const { status, changesAt } = recordHealth(cluster, said.status, related, now.getTime());
   const report = { ...said, status };
   const { toWrite, waitMs } = worthWriting(observed, report.status, now);
-  const isWaking =
-    decision.loss === undefined && findCondition(report.status.conditions, 'Degraded')?.reason === 'QuorumLost';
+  const degraded = findCondition(status.conditions, 'Degraded')?.reason;
+  const isWaking = decision.loss === undefined && degraded === 'QuorumLost';
+  const isReopening = observed.replacement === undefined && degraded === 'Restoring';
   return {
     actions: inOrder({
       owners: owners(observed, facts),
@@ -127,6 +128,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
       work.recheckMs,
       nextExpiryMs(remembered.keptAside, now),
       isWaking ? WAKES_MS : undefined,
+      isReopening ? REOPENS_MS : undefined,
     ),
   };
 }

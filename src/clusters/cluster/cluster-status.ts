@@ -8,10 +8,11 @@ import {
   type Unfinished,
   upTo,
 } from '../../api/conditions.ts';
-import { memberSelector, RESTORE_REVISION } from '../../controllers/labels.ts';
+import type { RaftRestore } from '../../api/restore.ts';
+import { lineageOn, memberSelector, RESTORE_REVISION } from '../../controllers/labels.ts';
 import { podReady } from '../../controllers/pods.ts';
 import type { CertificatesReport } from '../../controllers/tls-state.ts';
-import { type Member, quorumOf } from '../../engines/engine.ts';
+import { knowsLeader, type Member, quorumOf } from '../../engines/engine.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Live } from '../../kube/objects.ts';
@@ -111,7 +112,7 @@ export function clusterStatus(input: StatusInput): StatusReport {
     operator: observed.settings.operator,
     certificatesExpire: observed.tls?.report.expires,
     certificatesChecked: observed.tls?.checked,
-    alarms: isReplaced(input) ? undefined : alarmsOf(members),
+    alarms: isReplaced(input) || isReopening(input) ? undefined : alarmsOf(members),
     quorumLoss: input.loss,
     members: members.map((member) => memberStatus(member, input)),
     lastSnapshot: last,
@@ -166,6 +167,8 @@ function findObstacle(pod: Live<Pod>): MemberStatus['obstacle'] {
 function chooseState(member: MemberObserved, obstacle: MemberStatus['obstacle'], input: StatusInput): MemberState {
   const { state, status, pod } = member;
   if (hasJustJoined(member, input)) return 'Learning';
+  // The operator does not ask a pod whose data are being replaced.
+  if (state === 'Unseen' && pod && lineageOn(pod.metadata) < (input.lineage ?? 1)) return 'Starting';
   if (state === 'Slow' && status?.leaderId === undefined) return 'Waiting';
   const isPlanned = isReplaced(input)
     ? !(pod && isStuck(pod, input.now))
@@ -258,6 +261,21 @@ const replacing = ({ observed: { cluster } }: StatusInput) =>
     message: `${cluster.status?.operation?.holder} replaces the data of this cluster: clients wait until that is done`,
   }) as const;
 
+/** Probes and the operator's polls need some seconds to notice that a restore has let clients in. */
+export const REOPENS_MS = 15_000;
+
+/** Whether a restore has just ended, and all members serve by their own word, while an old answer or a probe still says otherwise. */
+function isReopening({ observed, members, now }: StatusInput): boolean {
+  const hasJustEnded = ({ status: { replacement, completionTime } = {} }: RaftRestore) =>
+    replacement?.step === 'Opening' && !(now.getTime() - Date.parse(completionTime ?? '') >= REOPENS_MS);
+  if (!observed.replacers?.restores.some(hasJustEnded)) return false;
+  const alarms = alarmsOf(members) ?? [];
+  const isBehind = alarms.length > 0 || members.some(({ ready }) => !ready);
+  return isBehind && alarms.every(({ type }) => type === 'Shut') && members.every(({ status }) => knowsLeader(status));
+}
+
+const reopening = { reason: 'Restoring', message: 'a restore has ended, and clients are let in again' } as const;
+
 /** Pods that still exist although the cluster is to hibernate. */
 const stopping = (input: StatusInput) =>
   hibernates(input) ? input.observed.pods.map(({ metadata }) => metadata.name).sort() : [];
@@ -326,6 +344,7 @@ function progressing({ input, serve, why }: StatusFacts): ConditionBody {
       reason: 'Refused',
       message: `Kubernetes refuses what spec asks for, and the operator tries again: ${refused}`,
     };
+  if (isReopening(input)) return { status: 'True', ...reopening };
   if (loss && (waiting === undefined || RESTING.has(waiting.reason)))
     return {
       status: 'False',
@@ -351,6 +370,7 @@ function degraded({ input, serve, cause, quorum, writable }: StatusFacts): Condi
   if (!formed) return { status: 'False', reason: 'NotFormed', message: 'the members have not yet served together' };
   if (isReplaced(input)) return { status: 'False', ...replacing(input) };
   if (hibernates(input)) return { status: 'False', reason: 'Hibernated', message: hibernated };
+  if (isReopening(input)) return { status: 'False', ...reopening };
   const alarms = alarmsOf(members) ?? [];
   // A member that knows of differing data is not ready, so the quorum seems to be lost: the alarm is the real reason.
   const [first] = alarms;

@@ -12,6 +12,9 @@ const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 /** A lag below this does not fill the drawing: members are asked at different moments, so a few entries mean nothing. */
 const HARMLESS_LAG = 100;
 
+/** The operator remembers sizes rounded up to this. */
+const SAMPLED_BYTES = 1024;
+
 /** From one sample to the next, as shares of the drawing's width. */
 interface Stretch extends Sample {
   readonly left: number;
@@ -31,7 +34,7 @@ export function historyCharts({ from, to, samples, source, problem }: History): 
   const axis = html`<div class="axis" aria-hidden="true"><span>${span} ago</span><span>now</span></div>`;
   const entries = (count: number) => (count === 1 ? '1 entry' : `${count.toLocaleString('en')} entries`);
   return html`<div class="charts">
-      ${curve('Size', stretches, ({ sizeBytes }) => sizeBytes, inUnits, axis)}
+      ${curve('Size', stretches, ({ sizeBytes }) => sizeBytes, inUnits, axis, SAMPLED_BYTES)}
       ${curve('Lag of the slowest member', stretches, ({ lag }) => lag, entries, axis, HARMLESS_LAG)}
       ${leaders(stretches, axis)}
     </div>
@@ -45,7 +48,7 @@ function curve(
   read: (sample: Sample) => number | undefined,
   words: (value: number) => string,
   axis: Shown,
-  leastHeight = 1,
+  leastHeight: number,
 ): Shown {
   const values = stretches.map(read);
   const most = Math.max(0, ...values.filter((value) => value !== undefined));
@@ -62,7 +65,7 @@ function curve(
   const now = values.at(-1);
   const said = line === '' ? 'unknown' : `peak: ${words(most)}`;
   return html`<figure>
-    <figcaption>${title}<strong>${now === undefined ? '–' : words(now)}</strong><span class="faint">${said}</span></figcaption>
+    <figcaption>${title}<strong>${now === undefined ? '–' : words(now)}</strong><span class="faint">${now !== undefined && most - now < leastHeight ? '' : said}</span></figcaption>
     <svg viewBox="0 0 ${WIDTH} ${HEIGHT}" preserveAspectRatio="none" role="img" aria-label="${title}, ${said}">
       <path class="area" d=${area} /><path class="line" d=${line} />
     </svg>

@@ -121,17 +121,18 @@ function eventTable({ name, namespace }: ClusterDetails, { rows }: Events, now: 
 }
 
 function members(rows: readonly MemberRow[]): Shown {
-  const tone = ({ isReady, state }: MemberRow) =>
-    state === 'Starting' || state === 'Learning'
-      ? 'Changing'
-      : state === 'Serving'
-        ? 'Healthy'
-        : isReady || state === 'Waiting'
-          ? 'Warning'
-          : 'Down';
+  const tone = ({ isReady, state, obstacle }: MemberRow) => {
+    if (state === 'Serving') return 'Healthy';
+    if (state === 'Starting' || state === 'Learning') return obstacle ? 'Warning' : 'Changing';
+    return isReady || state === 'Waiting' ? 'Warning' : 'Down';
+  };
   return table('Members', rows, [
     { title: 'Member', cell: ({ name }) => html`<span class="name">${name}</span>` },
-    { title: 'State', is: 'prose', cell: (row) => html`${badge(tone(row), row.state)}${remark(row.message)}` },
+    {
+      title: 'State',
+      is: 'prose',
+      cell: (row) => html`${badge(tone(row), row.obstacle ?? row.state)}${remark(row.message)}`,
+    },
     { title: 'Role', cell: ({ role }) => (role === 'Leader' ? html`<strong>${role}</strong>` : (role ?? none)) },
     { title: 'Node', is: 'wide prose', cell: ({ node }) => node ?? none },
     { title: 'Size', is: 'wide figure', cell: ({ sizeBytes }) => bytes(sizeBytes) },

@@ -110,7 +110,7 @@ export function runCard(run: RunRow, now: number): Shown {
       <span class="faint">${problem ? 'Created' : `${isWaiting ? `Waiting (${run.step.toLowerCase()})` : run.step}, created`} ${when(run.time, now)}</span>
     </header>
     ${sourceLine(run)}
-    ${percent === undefined || isWaiting ? nothing : html`<progress max="100" value=${percent} aria-label=${title}></progress>`}
+    ${percent === undefined || isWaiting || problem ? nothing : html`<progress max="100" value=${percent} aria-label=${title}></progress>`}
     <p>${sentence(run.message)}</p>
     ${run.command === undefined ? nothing : command(run.command)}
   </article>`;

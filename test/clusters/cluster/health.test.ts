@@ -5,7 +5,16 @@ import type { ClusterObserved } from '../../../src/clusters/cluster/cluster-obse
 import { planCluster } from '../../../src/clusters/cluster/cluster-plan.ts';
 import type { Pod } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { condition, memberPod, now, policyOf, snapshotOf, viewsOf } from '../../controllers/objects.ts';
+import {
+  condition,
+  formedStatus,
+  memberPod,
+  now,
+  policyOf,
+  restoreOf,
+  snapshotOf,
+  viewsOf,
+} from '../../controllers/objects.ts';
 import { running } from './scene.ts';
 
 const statusOf = (observed: ClusterObserved, time = now) =>
@@ -59,4 +68,31 @@ test('the one member that is left waits, and the others say what keeps their pod
     image: 'raftsman:1',
     members: [{ state: 'Waiting', node: 'north' }, { obstacle: 'Unschedulable' }, { obstacle: 'PodRefused' }],
   });
+});
+
+test.each([
+  [
+    'pods that are not ready yet',
+    'QuorumLost',
+    { pods: running().pods.map((pod) => ({ ...pod, status: { ...pod.status, conditions: [] } })) },
+  ],
+  [
+    'answers that still have its alarm',
+    'Shut',
+    { views: viewsOf('c', 0, 3, { alarms: [{ type: 'Shut', memberId: '0' }] }) },
+  ],
+])('right after a restore, %s are no damage, unless they last', (_, reason, seen) => {
+  const replacement = { step: 'Opening', since: '2026-11-22T02:13:58Z' } as const;
+  const restores = [restoreOf({ snapshotName: 'n' }, { replacement, completionTime: '2026-11-22T02:13:59Z' })];
+  const status = { ...formedStatus, conditions: [condition('Degraded', 'False', 'Restoring')] };
+  const observed = running({ ...seen, status, replacers: { restores, recoveries: [] } });
+  const warnings = (time: Date) =>
+    planCluster(observed, time).actions.flatMap((one) =>
+      one.kind === 'event' && one.event.type === 'Warning' ? [one.event.reason] : [],
+    );
+  expect(warnings(now)).toEqual([]);
+  expect(statusOf(observed)?.health?.state).not.toBe('Down');
+  expect(planCluster(observed, now).requeueAfterMs).toBeLessThan(30_000);
+  const later = statusOf(observed, new Date(now.getTime() + 30_000));
+  expect([findCondition(later?.conditions, 'Degraded')?.reason, later?.health?.state]).toEqual([reason, 'Down']);
 });
