@@ -1,6 +1,7 @@
 /** All that people are shown of one cluster. Pure. */
-import { type AnyCluster, engineOf, isExternal, quotaOf } from '../api/cluster.ts';
+import { type AnyCluster, engineOf, isExternal, productOf, quotaOf } from '../api/cluster.ts';
 import { findCondition, isTrue } from '../api/conditions.ts';
+import { isOpenBao, unmarkVersion } from '../api/external.ts';
 import type { RaftSnapshotStore } from '../api/store.ts';
 import { CONFIRMED, isLasting, LEADER } from '../controllers/labels.ts';
 import { clusterNames, schemeOf } from '../controllers/names.ts';
@@ -9,7 +10,7 @@ import { ports } from '../engines/member-flags.ts';
 import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { type Health, judgeCluster, type Related } from './health.ts';
 import { clusterOf, outcomeOf, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';
-import type { ClusterDetails, ClusterRow, KeptAsideRow, PolicyRow } from './shown.ts';
+import type { ClusterDetails, ClusterRow, KeptAsideRow, PolicyRow, SnapshotRow } from './shown.ts';
 
 export interface Surroundings extends Related {
   readonly stores: readonly RaftSnapshotStore[];
@@ -48,7 +49,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   const { answers = new Map<string, MemberStatus>() } = around;
   const runs = around.runs.filter((run) => clusterOf(run) === metadata.name && isLasting(run));
   const taken = runs.filter((run) => run.kind === 'RaftSnapshot');
-  const snapshots = snapshotRows(cluster, taken);
+  const snapshots = snapshotRows(taken);
   const policies = around.policies.map(policyRow).filter((policy) => policy.cluster === metadata.name);
   const used = new Set([...policies.flatMap(({ stores }) => stores), ...taken.map(({ spec }) => spec.storeName)]);
   const health = judgeCluster(cluster, around, now);
@@ -56,6 +57,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   return {
     ...clusterRow(cluster, health),
     version: status?.version,
+    release: describeRelease(cluster),
     image: status?.image,
     ...describeAccess(cluster),
     sizeBytes: largest(answers, 'sizeBytes') ?? status?.sizeBytes,
@@ -78,13 +80,30 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
       };
     }),
     runs: runs.filter((run) => outcomeOf(run) === 'Running').map((run) => runRow(run, now)),
-    snapshots: snapshots.slice(0, MOST_SNAPSHOTS),
+    snapshots: snapshots
+      .slice(0, MOST_SNAPSHOTS)
+      .map((row) => ({ ...row, restoreCommand: formatRestore(cluster, row) })),
     snapshotCount: snapshots.length,
     keptAside: keptAsideRows(cluster),
     upcoming: upcoming(cluster, policies, runs, now),
     policies,
     stores: around.stores.filter(({ metadata }) => used.has(metadata.name)).map(storeRow),
   };
+}
+
+function formatRestore(cluster: AnyCluster, { name, outcome, verified }: SnapshotRow): string | undefined {
+  if (outcome !== 'Succeeded' || verified?.outcome === 'Failed') return undefined;
+  // The operator cannot replace the data of an etcd that it does not run.
+  const into = isExternal(cluster) && !productOf(cluster) ? ' --into restored --size 10Gi' : '';
+  return pluginCommand('restore', namedAs(cluster), `snapshot ${name}${into}`);
+}
+
+/** The embedded engine reports the version of the protocol that it speaks. Its own is in its image. */
+function describeRelease(cluster: AnyCluster): string | undefined {
+  const { version } = cluster.status ?? {};
+  if (version === undefined) return undefined;
+  if (isOpenBao({ version })) return `OpenBao ${unmarkVersion(version)}`;
+  return engineOf(cluster) === 'Embedded' ? `API of etcd ${version}` : `version ${version}`;
 }
 
 function describeAccess(cluster: AnyCluster): Pick<ClusterDetails, 'endpoints' | 'connectCommand'> {

@@ -1,5 +1,4 @@
 /** One line for each snapshot, run, policy and store. Pure. */
-import { type AnyCluster, isExternal, productOf } from '../api/cluster.ts';
 import type { RaftCompactionPolicy } from '../api/compaction.ts';
 import { type Condition, findCondition, isTrue } from '../api/conditions.ts';
 import { type AnySnapshotPolicy, isFleet } from '../api/policy.ts';
@@ -7,7 +6,7 @@ import type { RaftRestore } from '../api/restore.ts';
 import type { RaftSnapshot } from '../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore } from '../api/store.ts';
 import { TAKEN_AT } from '../controllers/labels.ts';
-import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
+import { namedAs, spelledOut } from './cluster-state.ts';
 import { Patience } from './patience.ts';
 import { clusterOf, judgeRun, type Run } from './run-state.ts';
 import type { Outcome, PolicyRow, RunRow, SnapshotRow, StoreRow } from './shown.ts';
@@ -63,12 +62,12 @@ function describeSource({ spec: { source }, status }: RaftRestore): string {
 }
 
 /** A copy is shown with its original. One whose original is gone has a row of its own. The newest comes first. */
-export function snapshotRows(cluster: AnyCluster, snapshots: readonly RaftSnapshot[]): SnapshotRow[] {
+export function snapshotRows(snapshots: readonly RaftSnapshot[]): SnapshotRow[] {
   const copies = new Map(snapshots.map(({ metadata }) => [metadata.name, [] as RaftSnapshot[]]));
   const originals: RaftSnapshot[] = [];
   for (const snapshot of snapshots) (copies.get(snapshot.spec.copyOf ?? '') ?? originals).push(snapshot);
   return originals
-    .map((snapshot) => snapshotRow(cluster, snapshot, copies.get(snapshot.metadata.name)!))
+    .map((snapshot) => snapshotRow(snapshot, copies.get(snapshot.metadata.name)!))
     .sort((a, b) => Date.parse(b.time) - Date.parse(a.time));
 }
 
@@ -78,19 +77,15 @@ const outcomes: Readonly<Record<Condition['status'], Outcome>> = {
   Unknown: 'Running',
 };
 
-function snapshotRow(cluster: AnyCluster, snapshot: RaftSnapshot, copies: readonly RaftSnapshot[]): SnapshotRow {
+function snapshotRow(snapshot: RaftSnapshot, copies: readonly RaftSnapshot[]): SnapshotRow {
   const { metadata, spec, status } = snapshot;
   const { outcome, message, time, isWaiting } = runRow(snapshot);
   const verified = findCondition(status?.conditions, 'Verified');
   const takenAt = metadata.annotations?.[TAKEN_AT] ?? '';
-  // The operator cannot replace the data of an etcd that it does not run.
-  const into = isExternal(cluster) && !productOf(cluster) ? ` --into ${spec.clusterName.slice(0, 30)}-copy` : '';
-  const isGood = outcome === 'Succeeded' && verified?.status !== 'False';
   return {
     ...namedAs(snapshot),
     outcome,
     isWaiting,
-    restoreCommand: isGood ? pluginCommand('restore', namedAs(cluster), `snapshot ${metadata.name}${into}`) : undefined,
     time: Number.isNaN(Date.parse(takenAt)) ? time : takenAt,
     store: spec.storeName,
     message: outcome !== 'Succeeded' ? message : verified?.status === 'False' ? verified.message : undefined,

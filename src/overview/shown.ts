@@ -158,6 +158,8 @@ export const describeKept = ({ keptFor }: SnapshotRow): string =>
 
 export interface ClusterDetails extends ClusterRow {
   readonly version?: string;
+  /** The version in words, such as `OpenBao 2.6.2`. */
+  readonly release?: string;
   readonly image?: string;
   /** Where clients connect. */
   readonly endpoints: readonly string[];
@@ -182,7 +184,3 @@ export interface ClusterDetails extends ClusterRow {
   readonly policies: readonly PolicyRow[];
   readonly stores: readonly StoreRow[];
 }
-
-/** The embedded engine reports the version of the protocol that it speaks. Its own is in its image. */
-export const describeVersion = ({ engine, version }: ClusterDetails): string =>
-  engine === 'Embedded' ? `API of etcd ${version}` : `version ${version}`;

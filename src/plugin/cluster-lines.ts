@@ -6,7 +6,6 @@ import {
   type ClusterRow,
   describeKept,
   describeState,
-  describeVersion,
   type RunRow,
   type SnapshotRow,
   type State,
@@ -52,7 +51,7 @@ export function clusterLines(
   const toType = (line: string | undefined) => (line === undefined ? [] : [`  ${screen.toned('cyan', plain(line))}`]);
   const facts = [
     `${engine}${cluster.isExternal ? ', external' : ''}`,
-    ...(cluster.version === undefined ? [] : [describeVersion(cluster)]),
+    ...(cluster.release === undefined ? [] : [cluster.release]),
     ...(sizeBytes === undefined
       ? []
       : [`${inUnits(sizeBytes)}${quotaBytes === undefined ? '' : ` of ${inUnits(quotaBytes)}`}`]),

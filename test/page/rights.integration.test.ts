@@ -92,16 +92,16 @@ const named = (prefixes: readonly string[], ends: string) =>
 
 /** The route, what it has of a namespace, and what it has for a reader who may list only clusters there. */
 const lists = [
-  ['clusters', 'cluster external recovery restore', 'cluster external'],
+  ['clusters', 'cluster external recovery restore snapshot', 'cluster external'],
   ['backups', 'cluster fleet policy store tidying', ''],
-  ['restores', 'cluster recovery restore', ''],
+  ['restores', 'cluster recovery restore snapshot', ''],
   [
     'search?for=',
     'cluster compaction external fleet policy recovery restore snapshot store tidying',
     'cluster external',
   ],
 ] as const;
-const ofOneCluster = ['cluster', 'history'];
+const ofOneCluster = ['cluster', 'history', 'events'];
 
 describe('signing in', () => {
   const routes = [...lists.map(([path]) => path), ...ofOneCluster.map((path) => `${path}/SHOP/shop-cluster`)];
@@ -179,9 +179,12 @@ describe('one cluster', () => {
   });
 
   test('comes with those objects around it that the reader may list', async () => {
-    const around = 'cluster compaction damage policy recovery restore snapshot store tidying';
+    const around = 'cluster cluster-client compaction damage policy recovery restore snapshot store tidying';
     expect(await namesIn('cluster/SHOP/shop-cluster', readers.both)).toEqual(named(['shop'], around));
-    expect(await namesIn('cluster/SHOP/shop-cluster', readers.clustersOnly)).toEqual(['shop-cluster']);
+    expect(await namesIn('cluster/SHOP/shop-cluster', readers.clustersOnly)).toEqual([
+      'shop-cluster',
+      'shop-cluster-client',
+    ]);
   });
 
   test('has a history that ends with its present size', async () => {

@@ -24,7 +24,7 @@ export async function servePage(connection: Connection, namespaces: readonly str
   const log = createLog({ write: () => {} });
   const manager = createManager({ client, log });
   const views = createViews(manager, systemClock, namespaces.join(','));
-  const clock = manualClock();
+  const clock = manualClock(Date.now());
   const files = pathToFileURL(`${folder}/`);
   const page = openPage({ connection, files, manager, views, members: () => new Map(), clock, log });
   const http = await serveHttp({

@@ -4,7 +4,6 @@ import { inUnits } from '../../controllers/units.ts';
 import {
   type ClusterDetails,
   describeKept,
-  describeVersion,
   type KeptAsideRow,
   type MemberRow,
   type RunRow,
@@ -83,10 +82,10 @@ export function clusterView(
 }
 
 function facts(cluster: ClusterDetails, now: number): Shown {
-  const { engine, isExternal, version, members = '–', sizeBytes, quotaBytes, revision, lastSnapshot } = cluster;
+  const { engine, isExternal, release, members = '–', sizeBytes, quotaBytes, revision, lastSnapshot } = cluster;
   const fact = (term: string, value: Shown, more = '') =>
     html`<div><dt>${term}</dt><dd>${value} <span class="faint">${more}</span></dd></div>`;
-  const about = [version && describeVersion(cluster), isExternal ? 'external' : undefined].filter(Boolean);
+  const about = [release, isExternal ? 'external' : undefined].filter(Boolean);
   return html`<dl class="facts">
     ${fact('Members serving', members)}
     ${fact('Last snapshot', lastSnapshot === undefined ? 'none' : when(lastSnapshot, now), cluster.lastSnapshotNote)}
