@@ -280,7 +280,7 @@ describe('`kubectl get`', () => {
       alarms: [{ type: 'NoSpace', member: 'shown-0', message: 'full' }],
     });
     const [head, row] = rows('raft', 'shown');
-    const columns = 'NAME READY MEMBERS LEADER LAST-SNAPSHOT NEXT-SNAPSHOT ALARM BACKED-UP AGE QUORUM-LOST';
+    const columns = 'NAME READY MEMBERS LEADER LAST-SNAPSHOT NEXT-SNAPSHOT ALARM BACKED-UP AGE QUORUM-LOST HEALTH WHY';
     expect(head).toEqual(columns.split(' '));
     expect(row).toEqual([
       'shown',

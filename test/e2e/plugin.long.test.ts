@@ -31,7 +31,10 @@ const json = async (line: string) => JSON.parse(await type(`${line} -o json`));
 /** A busy machine can cost a cluster its leader at any moment. */
 const etcdctl = (words: string) => until(words, () => type(`kubectl raftsman connect demo -- etcdctl ${words}`));
 const healthy = () =>
-  until('a healthy cluster', async () => (await json('kubectl raftsman status demo')).state === 'Healthy');
+  until('a healthy cluster', async () => {
+    const { state, summary, members } = await json('kubectl raftsman status demo');
+    return state === 'Healthy' || (summary === 'No backup' && members === '3/3');
+  });
 
 /** A command that goes on, and all that it has printed so far. */
 function begin(...args: string[]): { readonly child: ChildProcess; said(): string } {
@@ -69,7 +72,7 @@ test('status shows a cluster in 60 columns, lists all, and names what does not e
   await healthy();
   const lines = await inTerminal('kubectl raftsman status demo');
   expect(lines.join('\n')).toMatch(
-    /^e2e-plugin\/demo {2}\w+\nEmbedded, .*Members \d\/3\n {2}demo-0 .*Snapshots\n {2}none\n/s,
+    /^e2e-plugin\/demo {2}Needs you: No backup\nEmbedded, .*Members \d\/3\n {2}demo-0 .*Snapshots\n {2}none\n/s,
   );
   expect(lines.filter((line) => line.length > 60 && !line.includes('kubectl'))).toEqual([]);
   expect(await type('kubectl raftsman status -A')).toMatch(/^NAME +STATE .*^e2e-plugin\/demo +\w+/ms);
