@@ -81,6 +81,11 @@ test('has the plugin for kubectl with its completion, also as one file', async (
   const dist = join(folder, 'elsewhere/node_modules/raftsman/dist');
   for (const plugin of [join(dirname(program), 'kubectl-raftsman'), join(dist, 'kubectl-raftsman')])
     expect((await run(plugin, [])).stdout).toMatch(/^usage: kubectl raftsman COMMAND/);
+  const plugin = join(dirname(program), 'kubectl-raftsman');
+  expect((await run(plugin, ['help', 'restore'])).stdout).toMatch(/^usage: kubectl raftsman restore/);
+  expect(JSON.parse((await run(plugin, ['version', '--client', '-o', 'json'])).stdout)).toEqual({
+    plugin: { version },
+  });
   expect((await run(join(dirname(program), 'kubectl_complete-raftsman'), ['sn'])).stdout).toMatch(
     /^snapshot\t.*\n:4\n$/,
   );
