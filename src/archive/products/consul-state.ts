@@ -1,7 +1,17 @@
 /** The types of records in the state of Consul, and what users have stored in each. The numbers between them are only in Raft's log. */
 import type { Stored } from '../types.ts';
 import { PackedValue } from './message-pack.ts';
-import { formOf, noteClusterId, ofServers, splitMessage, takeFields, takeStamped, takeWhole } from './typed-records.ts';
+import {
+  formOf,
+  noteClusterId,
+  ofServers,
+  splitMessage,
+  takeFields,
+  takeFieldsBut,
+  takeSettings,
+  takeStamped,
+  takeWhole,
+} from './typed-records.ts';
 
 export const consulForm = formOf({
   0: { kind: 'Register', stored: takeExternalService },
@@ -11,7 +21,7 @@ export const consulForm = formOf({
   5: ofServers('Tombstone'),
   6: ofServers('CoordinateBatchUpdate'),
   7: { kind: 'PreparedQuery', stored: takeStamped },
-  9: { kind: 'Autopilot', stored: takeStamped },
+  9: { kind: 'Autopilot', stored: takeSettings },
   10: { kind: 'Area', stored: takeWhole },
   11: ofServers('ACLBootstrap'),
   12: { kind: 'Intention', stored: takeStamped },
@@ -61,10 +71,8 @@ function takeConfigEntry(record: PackedValue): Stored | undefined {
   const entry = given && (readWrapped(given.data)[0] ?? given);
   if (kind === undefined || entry === undefined || entry.fields.size === 0) return takeWhole(record);
   if (kind.text === 'bound-api-gateway') return undefined;
-  if (!entry.fields.has('Status')) return takeStamped(entry);
-  const names = [...entry.fields.keys()].filter((name) => !ofControllers.includes(name) && !entry.field(name).isEmpty);
-  const { parts } = takeFields(entry, names.sort());
-  return { parts: [kind.data, Buffer.from(names.join()), ...parts], isStamped: false };
+  const { parts, isStamped } = entry.fields.has('Status') ? takeFieldsBut(entry, ofControllers) : takeSettings(entry);
+  return { parts: [kind.data, ...parts], isStamped };
 }
 
 function readWrapped(bytes: Buffer): readonly PackedValue[] {

@@ -1,7 +1,7 @@
 /** The types of records in the state of Nomad, up to 2.0, and what users have stored in each. */
 import type { StateFacts } from '../types.ts';
 import type { PackedValue } from './message-pack.ts';
-import { formOf, noteClusterId, ofServers, takeFields, takeStamped } from './typed-records.ts';
+import { formOf, noteClusterId, ofServers, takeFields, takeSettings, takeStamped } from './typed-records.ts';
 
 /** Claims, health and state change the index of a volume. */
 const ofVolume = ['Namespace', 'ID', 'Name', 'CreateIndex', 'PluginID', 'Parameters', 'RequestedCapabilities'];
@@ -32,7 +32,7 @@ export const nomadForm = formOf({
   10: ofServers('Deployment'),
   11: { kind: 'ACLPolicy', stored: takeStamped },
   12: { kind: 'ACLToken', stored: takeStamped },
-  13: { kind: 'SchedulerConfig', stored: takeStamped },
+  13: { kind: 'SchedulerConfig', stored: takeSettings },
   14: { ...ofServers('ClusterMetadata'), facts: noteClusterId },
   15: ofServers('ServiceIdentityTokenAccessor'),
   16: ofServers('ScalingPolicy'),

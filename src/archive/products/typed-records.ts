@@ -38,7 +38,7 @@ function entryOf({ kind, stored, nameField, facts }: RecordType, record: PackedV
 /** A type that servers or agents write by themselves, or that only follows records of another type. */
 export const ofServers = (kind: string): RecordType => ({ kind, stored: () => undefined });
 
-const identifying = ['Namespace', 'ID', 'AccessorID', 'Kind', 'Name', 'Key', 'Path', 'Value', 'Data', 'Rules'];
+const identifying = ['Namespace', 'ID', 'AccessorID', 'Name', 'Key', 'Path', 'Value', 'Data', 'Rules'];
 
 /** For a record whose index changes only when users change it. The index stands for the fields that each version has in another form. */
 export function takeStamped(record: PackedValue, indexField = 'ModifyIndex'): Stored | undefined {
@@ -53,6 +53,17 @@ export const takeFields = (record: PackedValue, names: readonly string[]): Store
   parts: names.map((name) => record.field(name).normalize()),
   isStamped: false,
 });
+
+/** All fields that have a value, except these. */
+export function takeFieldsBut(record: PackedValue, others: readonly string[]): Stored {
+  const names = [...record.fields.keys()]
+    .filter((name) => !others.includes(name) && !record.field(name).isEmpty)
+    .sort();
+  return { parts: [Buffer.from(names.join()), ...takeFields(record, names).parts], isStamped: false };
+}
+
+/** For settings without an ID: two clusters can have different ones at the same index. */
+export const takeSettings = (record: PackedValue): Stored => ({ ...takeFieldsBut(record, ['Hash']), isStamped: true });
 
 export function takeWhole(record: PackedValue): Stored {
   const message = splitMessage(record.data).map(({ bytes }) => bytes);

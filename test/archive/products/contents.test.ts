@@ -168,7 +168,7 @@ describe('what users have stored', () => {
       'Consul',
       configEntry('service-intentions', {}),
       configEntry('service-intentions', { Hash: 5 }),
-      configEntry('service-intentions', { ModifyIndex: 8 }),
+      configEntry('service-intentions', { Sources: [{ Name: 'db', Action: 'deny' }] }),
     ],
     [
       'proxy-defaults',
