@@ -87,7 +87,7 @@ test('has the plugin for kubectl with its completion, also as one file', async (
     plugin: { version },
   });
   expect((await run(join(dirname(program), 'kubectl_complete-raftsman'), ['sn'])).stdout).toMatch(
-    /^snapshot\t.*\n:4\n$/,
+    /^snapshot\t.*\nsnapshots\t.*\n:4\n$/,
   );
 });
 
