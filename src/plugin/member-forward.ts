@@ -1,11 +1,11 @@
 /** How `connect` and `changes` reach a member: a forwarded port, and the certificates of a Secret. */
-import { type ChildProcess, spawn } from 'node:child_process';
 import type { RaftCluster } from '../api/cluster.ts';
 import { raftCluster } from '../api/kinds.ts';
 import { memberHost, schemeOf } from '../controllers/names.ts';
 import { pause, systemClock } from '../kube/clock.ts';
 import { secrets } from '../kube/kinds.ts';
 import { pluginCommand } from '../overview/cluster-state.ts';
+import { forwardPort } from './port-forward.ts';
 import { Failure, type Session } from './session.ts';
 
 const AGAIN_MS = 1_000;
@@ -37,7 +37,6 @@ export class MemberForward {
   readonly #session: Session;
   readonly #verb: string;
   readonly #closed = new AbortController();
-  #child: ChildProcess | undefined;
 
   /** `verb`: the command that needs it. */
   constructor(session: Session, verb: string) {
@@ -46,37 +45,22 @@ export class MemberForward {
   }
 
   async open(cluster: RaftCluster, wantedPort = ''): Promise<{ readonly member: string; readonly url: string }> {
-    const { namespace, flags } = this.#session;
     const member = memberOf(cluster, this.#session);
-    const where = (['context', 'kubeconfig'] as const).flatMap((flag) =>
-      flags[flag] ? [`--${flag}=${flags[flag]}`] : [],
-    );
-    const ports = `${wantedPort}:client`;
-    const args = [...where, `--namespace=${namespace}`, 'port-forward', '--address=127.0.0.1', `pod/${member}`, ports];
-    // In a process group of its own, or Ctrl-C would end it with the command.
-    const child = spawn('kubectl', args, { stdio: ['ignore', 'pipe', 'pipe'], detached: true });
-    this.#child = child;
-    const port = await new Promise<string>((resolve, reject) => {
-      let [said, complaint] = ['', ''];
-      child.stdout.on('data', (chunk) => {
-        said = (said + chunk).slice(-200);
-        const found = /127\.0\.0\.1:(\d+) ->/.exec(said);
-        if (found) resolve(found[1]!);
-      });
-      child.stderr.on('data', (chunk) => {
-        complaint = (complaint + chunk).slice(-1_000);
-      });
-      child.once('error', () => reject(new Failure(`${this.#verb} needs kubectl on the PATH`)));
-      child.once('close', () => reject(new Failure(`kubectl cannot forward a port to ${member}: ${complaint.trim()}`)));
+    const { port, ended } = await forwardPort(this.#session, {
+      verb: this.#verb,
+      namespace: this.#session.namespace,
+      kind: 'pod',
+      name: member,
+      ports: `${wantedPort}:client`,
+      signal: this.#closed.signal,
     });
-    child.once('close', () => void this.#reopen(cluster.metadata.name, port));
+    void ended.then(() => this.#reopen(cluster.metadata.name, port));
     // The members' certificates have the name localhost.
     return { member, url: schemeOf(cluster) === 'https' ? `https://localhost:${port}` : `http://127.0.0.1:${port}` };
   }
 
   close(): void {
     this.#closed.abort();
-    this.#child?.kill();
   }
 
   async #reopen(name: string, port: string): Promise<void> {

@@ -248,8 +248,17 @@ export function wholeNumber(flag: FlagName, text: string, most = Number.MAX_SAFE
   return Number(text);
 }
 
+/** kubectl's users know these. With a row each, they would hide the flags of the command. */
+const namedOnly: readonly string[] = Object.keys(connectionFlags).filter(
+  (name) => !['namespace', 'context'].includes(name),
+);
+
 /** Headings, and what is explained below them. */
-export function helpOf(verb: VerbName | undefined): { readonly head: string; readonly rows: readonly string[][] } {
+export function helpOf(verb: VerbName | undefined): {
+  readonly head: string;
+  readonly rows: readonly string[][];
+  readonly foot?: string;
+} {
   if (verb === undefined)
     return {
       head: 'usage: kubectl raftsman COMMAND [flags]\nkubectl raftsman help COMMAND lists the flags.',
@@ -260,9 +269,12 @@ export function helpOf(verb: VerbName | undefined): { readonly head: string; rea
     head: [`usage: kubectl raftsman ${verb} ${takes && `${takes} `}[flags]\n${help}`, ...(more ? [more] : [])].join(
       '\n\n',
     ),
-    rows: flagsOf(verb).map((name) => {
-      const { short, value, help: does } = describeFlag(verb, name);
-      return [`${short ? `-${short}, ` : ''}--${name}${value ? ` ${value}` : ''}`, does];
-    }),
+    foot: `As in kubectl: ${namedOnly.map((name) => `--${name}`).join(', ')}`,
+    rows: flagsOf(verb)
+      .filter((name) => !namedOnly.includes(name))
+      .map((name) => {
+        const { short, value, help: does } = describeFlag(verb, name);
+        return [`${short ? `-${short}, ` : ''}--${name}${value ? ` ${value}` : ''}`, does];
+      }),
   };
 }

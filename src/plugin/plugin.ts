@@ -46,11 +46,16 @@ export async function runPlugin(argv: readonly string[], others: readonly string
     if (argv[0] === '--version') return printed(screen, [version]);
     const command = parsePluginCommand(argv, others);
     if (command.verb === undefined || command.flags.help) {
-      const { head, rows } = helpOf(command.verb);
+      const { head, rows, foot } = helpOf(command.verb);
       const fitted = head
         .split('\n')
         .flatMap((line) => (line.length > screen.columns ? wrapped(line, screen.columns) : line));
-      return printed(screen, [...fitted, '', ...explained(rows, screen.columns, '  ')]);
+      return printed(screen, [
+        ...fitted,
+        '',
+        ...explained(rows, screen.columns, '  '),
+        ...(foot ? ['', ...wrapped(foot, screen.columns)] : []),
+      ]);
     }
     // It opens its own session, since it also works without Kubernetes.
     if (command.verb === 'version') {

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { parse } from 'yaml';
 import { CLUSTER } from '../../src/controllers/labels.ts';
 import { clusterNames } from '../../src/controllers/names.ts';
 import { encodeRecord } from '../../src/controllers/revision-record.ts';
@@ -56,7 +57,7 @@ const plugin = (line: string, env?: NodeJS.ProcessEnv) =>
 describe('the program', () => {
   test.each([
     ['version', `${version}\n`],
-    ['help restore', expect.stringMatching(/^usage: kubectl raftsman restore .*--into NAME/s)],
+    ['help restore', expect.stringMatching(/^usage: kubectl raftsman restore .*--into NAME.*As in kubectl: .*--as,/s)],
     ['restore --help', expect.stringMatching(/^usage: kubectl raftsman restore .*--into NAME/s)],
   ])('%s needs no Kubernetes', async (line, stdout) => {
     expect(await plugin(line, { KUBECONFIG: join(newFolder(), 'absent') })).toEqual({ code: 0, stdout, stderr: '' });
@@ -167,7 +168,11 @@ describe('connect', () => {
     const script = 'etcdctl put greeting hello; echo "$ETCDCTL_CERT|"; exit 7';
     const { code, stdout, asked } = await connected('orders', script, { ETCDCTL_CERT: 'other.crt' });
     expect([code, stdout]).toEqual([7, 'OK\n|\n']);
-    expect(asked).toBe(`--namespace=${here.namespace} port-forward --address=127.0.0.1 pod/orders-1 :client\n`);
+    // The context is named, so that `kubectl config use-context` in another shell does not move the port.
+    const context = parse(readFileSync(server.kubeconfig, 'utf8'))['current-context'];
+    expect(asked).toBe(
+      `--context=${context} --namespace=${here.namespace} port-forward --address=127.0.0.1 pod/orders-1 :client\n`,
+    );
   });
 
   test('sets ETCDCTL_API only for an etcdctl until 3.3, which lacks the command version without it', async () => {
