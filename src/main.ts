@@ -46,7 +46,6 @@ async function main(command: string | undefined, argv: string[]): Promise<number
       return 0;
     // The script in bin says so if it was called as kubectl-raftsman.
     case 'plugin':
-    case 'plugin-help':
       return runPlugin(argv);
     case 'help':
     case '--help':

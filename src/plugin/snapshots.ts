@@ -7,7 +7,7 @@ import { isNotFound } from '../kube/errors.ts';
 import { keyBeside } from '../kube/objects.ts';
 import { pluginCommand } from '../overview/cluster-state.ts';
 import { snapshotRows } from '../overview/rows.ts';
-import type { SnapshotRow } from '../overview/shown.ts';
+import { describeKept, type SnapshotRow } from '../overview/shown.ts';
 import { fromNow } from '../overview/time-words.ts';
 import { type Column, describeEmptyList, formatList, listSelected } from './lists.ts';
 import type { PluginCommand } from './plugin-flags.ts';
@@ -50,7 +50,7 @@ function listRows(all: readonly RaftSnapshot[]): Row[] {
 
 function chooseColumns(now: number, namesCluster: boolean): Column<Row>[] {
   return [
-    { head: 'STATE', cell: describeState },
+    { head: 'STATE', cell: describeOutcome },
     { head: 'WHEN', cell: ({ time }) => fromNow(time, now) },
     { head: 'CLUSTER', cell: ({ cluster }) => cluster, isWide: !namesCluster },
     { head: 'REVISION', cell: ({ revision }) => revision },
@@ -66,11 +66,13 @@ function chooseColumns(now: number, namesCluster: boolean): Column<Row>[] {
           .join(', '),
       isWide: true,
     },
+    { head: 'KEPT AS', cell: describeKept, isWide: true },
     { head: 'MESSAGE', cell: ({ message }) => message, isWide: true },
   ];
 }
 
-function describeState({ outcome, verified, givenUpBy }: SnapshotRow): string {
+function describeOutcome({ outcome, isWaiting, verified, givenUpBy }: SnapshotRow): string {
+  if (isWaiting) return 'waiting';
   if (outcome !== 'Succeeded') return outcome.toLowerCase();
   if (verified?.outcome === 'Failed') return 'bad';
   if (givenUpBy !== undefined) return 'given up';

@@ -15,7 +15,7 @@ import { TransportError } from '../kube/errors.ts';
 import { keyBeside, keyOf } from '../kube/objects.ts';
 import { clusterDetails, clusterLine, type Surroundings } from '../overview/cluster-details.ts';
 import { byUrgency } from '../overview/cluster-state.ts';
-import type { ClusterDetails, ClusterRow } from '../overview/shown.ts';
+import { type ClusterDetails, type ClusterRow, describeState } from '../overview/shown.ts';
 import { fromNow } from '../overview/time-words.ts';
 import { clusterLines, lastSnapshotWords } from './cluster-lines.ts';
 import { describeEmptyList, formatList, listSelected } from './lists.ts';
@@ -94,12 +94,17 @@ async function listed(session: Session): Promise<Row[]> {
 function formatRows(session: Session, rows: readonly Row[]): string[] {
   const { now } = session;
   return formatList(session, rows, [
-    { head: 'STATE', cell: ({ state }) => state },
+    { head: 'STATE', cell: ({ state }) => describeState(state) },
     { head: 'MEMBERS', cell: ({ members }) => members },
     { head: 'LAST SNAPSHOT', cell: (row) => lastSnapshotWords(row, now) },
     { head: 'NEXT SNAPSHOT', cell: ({ nextSnapshot }) => nextSnapshot && fromNow(nextSnapshot, now), isWide: true },
     { head: 'ENGINE', cell: ({ engine }) => engine, isWide: true },
-    { head: 'VERSION', cell: ({ version }) => version, isWide: true },
+    // The embedded engine reports the version of etcd's API that it speaks.
+    {
+      head: 'VERSION',
+      cell: ({ engine, version }) => (engine === 'Embedded' ? version && `API ${version}` : version),
+      isWide: true,
+    },
     { head: 'LEADER', cell: ({ leader }) => leader, isWide: true },
     { head: 'SIZE', cell: ({ sizeBytes }) => (sizeBytes === undefined ? undefined : inUnits(sizeBytes)), isWide: true },
     { head: 'REVISION', cell: ({ revision }) => revision, isWide: true },
