@@ -119,6 +119,7 @@ const readOwn: Readonly<Record<Product, (variables: Variables, urls: readonly st
   Consul: (variables) => ({ skipsVerify: variables.readFlag('HTTP_SSL_VERIFY') === false }),
 };
 
+/** `vault` applies none of CLIENT_TIMEOUT, MAX_RETRIES, RATE_LIMIT and WRAP_TTL to a snapshot, so they are not read. */
 function readVault(variables: Variables, urls: readonly string[]): Partial<ServersNamed> {
   // The lookup is only for an address without a port.
   if (variables.readFlag('SRV_LOOKUP') && urls.some((url) => new URL(url).port === ''))

@@ -14,7 +14,10 @@ export interface Variable {
 
 export const refuse = (message: string): EngineError => new EngineError('ENGINE_ENDPOINT_INVALID', message);
 
-/** The variables of one command. Their names are given without its prefix. */
+/**
+ * The variables of one command. Their names are given without its prefix: ADDR stands for VAULT_ADDR, BAO_ADDR or NOMAD_ADDR, HTTP_ADDR for
+ * CONSUL_HTTP_ADDR, and TOKEN for NOMAD_TOKEN.
+ */
 export class Variables {
   readonly product: Product;
   readonly isOpenBao: boolean;
@@ -57,7 +60,7 @@ export class Variables {
     throw refuse(`${found.name} is "${found.value}": use true or false`);
   }
 
-  /** The CA, and the client's certificate with its key. */
+  /** The CA, and the client's certificate with its key. Only `bao` has BAO_CLIENT_CERT_BYTES and BAO_CLIENT_KEY_BYTES. */
   async readCertificates(): Promise<Given> {
     const { product, isOpenBao } = this;
     const ca = this.find('CACERT', 'CAPATH', ...(product === 'Vault' ? ['CACERT_BYTES'] : []));

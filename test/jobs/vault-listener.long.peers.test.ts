@@ -1,8 +1,10 @@
 /** One real Vault with a listener for each setting. Each setting works, or gets a message that names it. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { startBalancer } from '../engines/products/balancer.ts';
+import { startFront } from '../engines/products/front.ts';
 import { RealServer } from '../engines/products/real-servers.ts';
 import { issue, newAuthority } from '../kubernetes/certificates.ts';
 import { run } from '../node/members.ts';
@@ -200,4 +202,23 @@ test('a slow restore names http_read_timeout and changes nothing, and a slow sna
   expect((await vault.ask('GET', 'shop/item')).data.value).toBe('newer');
   using download = await startBalancer([urls.writeTimeout], { afterBytes: 6000, ms: 4000 });
   expect((await saveAt(download.url)).error.message).toContain('raise http_write_timeout');
+});
+
+// Vault 2.0.1 has no namespaces, and takes an archive of any size. A proxy gives the statuses for these.
+test('a namespace without snapshots, and a limit on the size of a restore, are named', async () => {
+  const { key } = await save(vault);
+  using front = await startFront({
+    next: () => vault.url,
+    instead: (incoming) =>
+      incoming.url?.endsWith('/snapshot')
+        ? buffer(incoming).then(() => ({ status: incoming.method === 'GET' ? 404 : 413 }))
+        : undefined,
+  });
+  expect((await saveAt(front.url)).error.message).toContain('use a listener without chroot_namespace');
+  expect((await job(['send', `--key=${key}`, ...through(front.url)])).error.message).toContain(
+    'Raise max_request_size',
+  );
+  const env = { VAULT_ADDR: front.url, VAULT_TOKEN: vault.token, VAULT_NAMESPACE: 'team' };
+  const { stderr } = await run(['archive', 'save', '--engine=Vault', join(folder, 'none.snap')], env);
+  expect(stderr).toContain('Only the root namespace has snapshots: unset VAULT_NAMESPACE');
 });
