@@ -346,7 +346,8 @@ const programs: Readonly<Record<string, (words: readonly string[], variables: re
       (kind) => kind !== 'raftsman' && !otherKinds.includes(kind) && crdOf(kind) === undefined,
     );
     const crd = crdOf(kinds[0]!);
-    const scales = crd !== undefined && 'scale' in crd.spec.versions[0]!.subresources;
+    // `my-etcd` is a StatefulSet that the operator does not manage.
+    const scales = words.includes('my-etcd') || (crd !== undefined && 'scale' in crd.spec.versions[0]!.subresources);
     const patch = words[words.findIndex((word) => word === '-p' || word === '--patch') + 1];
     return [
       ...unknown.map((kind) => `no kind ${kind}`),
