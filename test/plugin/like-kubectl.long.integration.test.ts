@@ -28,7 +28,7 @@ beforeAll(async () => {
 });
 afterAll(() => stage?.stop());
 
-const at = (config: string | object, more: Case = {}): Case => ({
+const at = (config: string | Record<string, unknown>, more: Case = {}): Case => ({
   ...more,
   files: { '.kube/config': config, ...more.files },
 });

@@ -135,7 +135,9 @@ export const makeConfig = (user: object = { token: 't' }, cluster: object = trus
 
 export interface Case {
   /** Below the home folder, which is also the current one. Objects are written as YAML. */
-  readonly files?: Readonly<Record<string, string | object | ((fill: (text: string) => string) => Buffer)>>;
+  readonly files?: Readonly<
+    Record<string, string | Record<string, unknown> | ((fill: (text: string) => string) => Buffer)>
+  >;
   readonly env?: Readonly<Record<string, string>>;
   readonly flags?: string;
   /** With a service account, in a mount namespace of its own. */
@@ -153,7 +155,7 @@ export function ask(stage: Stage, who: 'kubectl' | 'plugin', given: Case, words 
   const home = newFolder();
   const places: Record<string, unknown> = { ...stage.places, HOME: home };
   const fill = (words: string) => words.replace(/<([A-Z]+)>/g, (_, name) => `${places[name]}`);
-  for (const [name, content] of Object.entries({ ...account, ...given.files })) {
+  for (const [name, content] of Object.entries({ ...account, ...given.files } as NonNullable<Case['files']>)) {
     mkdirSync(dirname(join(home, name)), { recursive: true });
     const written =
       typeof content === 'function'
