@@ -23,13 +23,13 @@ beforeAll(async () => {
 afterAll(async () => {
   plugin?.kill();
   await reader?.type(`kubectl delete ${HOME} --ignore-not-found role,rolebinding cut-page-narrow cut-page-forward`);
-  await reader?.type(`kubectl delete ${HOME} --ignore-not-found service cut-page`);
+  await reader?.type(`kubectl delete ${HOME} --ignore-not-found service,endpoints cut-page`);
   reader?.leave();
   await removeNamespace(kubectl);
 });
 
 test('the page comes through a port-forward, with only the rights of the chartâ€™s Roles', async () => {
-  // Other tests use the real Service meanwhile. A copy of type ExternalName selects the same pods, but has no endpoints for the proxy.
+  // Other tests use the real Service meanwhile. A copy of type ExternalName selects the same pods, but its Endpoints stay empty.
   const copy = (what: string, more = '') =>
     reader.type(
       `kubectl get ${HOME} ${what} -o yaml | sed -e 's/raftsman-page/cut-page/' -e '/ uid:/d' ${more} | kubectl create -f -`,
@@ -38,6 +38,8 @@ test('the page comes through a port-forward, with only the rights of the chartâ€
     'service raftsman-page',
     "-e 's/type: ClusterIP/type: ExternalName\\n  externalName: localhost/' -e '/clusterIP\\|ipFamil\\|- IPv\\|- [0-9]\\|TrafficPolicy/d'",
   );
+  const endpoints = { apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'cut-page' } };
+  await reader.type(`echo '${JSON.stringify(endpoints)}' | kubectl create ${HOME} -f -`);
   await copy('role raftsman-page-narrow raftsman-page-forward');
   for (const role of ['cut-page-narrow', 'cut-page-forward'])
     await reader.type(`kubectl create rolebinding ${role} ${HOME} --role=${role} --user=ann`);
