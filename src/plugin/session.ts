@@ -48,14 +48,7 @@ export class Session {
   readonly kubectlFlags: readonly string[];
   readonly #interruptLogin: () => void;
 
-  static async open(
-    { flags, verb }: Pick<PluginCommand, 'flags'> & Partial<PluginCommand>,
-    screen: Screen,
-    signal: AbortSignal,
-  ): Promise<Session> {
-    // Their port-forward gets only --context and --kubeconfig, and would reach another Kubernetes, or as another user.
-    const [override] = verb === 'connect' || verb === 'changes' ? Object.keys(pickOverrides(flags)) : [];
-    if (override) throw new Failure(`${verb} does not take --${override}: put it into a context of the kubeconfig`);
+  static async open({ flags }: Pick<PluginCommand, 'flags'>, screen: Screen, signal: AbortSignal): Promise<Session> {
     const { kubeconfig, context, 'request-timeout': timeout } = flags;
     const timeoutMs = timeout === undefined ? undefined : parseRequestTimeout(timeout);
     const connection = fromKubeconfig({ kubeconfig, context, overrides: pickOverrides(flags), orPod: true, timeoutMs });
