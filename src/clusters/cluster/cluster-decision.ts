@@ -49,6 +49,7 @@ export function decide(observed: ClusterObserved, facts: ClusterFacts, now: Date
     size,
     formed,
     maxLearners,
+    now,
   });
   const loss = lossOf(observed, facts, membership, now);
   const update = updateOf(observed, facts, isFrozen(loss) || membership.isApart === true, now);

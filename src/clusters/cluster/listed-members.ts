@@ -24,6 +24,7 @@ export interface MembershipInput {
   readonly formed: boolean;
   /** How many learners members of a version take at once. */
   readonly maxLearners: (version: string) => number;
+  readonly now: Date;
 }
 
 export interface DiskMark {

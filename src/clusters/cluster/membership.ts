@@ -25,6 +25,7 @@ import {
   viewOf,
   whyKept,
 } from './listed-members.ts';
+import { isStuck } from './quorum.ts';
 
 export interface MembershipPlan extends Work {
   /** Disks whose member has just become known. This is recorded before the step. */
@@ -43,6 +44,8 @@ export interface MembershipPlan extends Work {
 
 /** How soon a step that the cluster refused for now is tried again, in milliseconds. Costs no API request. */
 export const STEP_RETRY_MS = 200;
+/** No watch reports that a pod has outlived its time. */
+const ENDING_MS = 10_000;
 
 export function planMembership(input: MembershipInput): MembershipPlan {
   const { cluster, list, clusterId, formed } = input;
@@ -295,10 +298,13 @@ function passing(view: MembershipView): Work | undefined {
     const pod = podAt(ordinal);
     return pod?.spec.nodeName !== undefined && !isHeldUp(pod);
   });
-  const isStuck = ({ observed }: ListedMember) => observed?.pod !== undefined && isHeldUp(observed.pod);
-  if (first === undefined || next === undefined || !learners.every(isStuck)) return undefined;
+  const hasToWait = ({ observed }: ListedMember) => observed?.pod !== undefined && isHeldUp(observed.pod);
+  if (first === undefined || next === undefined || !learners.every(hasToWait)) return undefined;
   if (second === undefined && takesTwo(view, [])) return arrival(view, next);
-  const idle = learners.find(({ started }) => !started);
+  // The operator itself deletes the pod of a new learner. If that cost the learner its place, two of them would take turns for ever.
+  const endsInTime = ({ observed }: ListedMember) =>
+    observed?.pod?.metadata.deletionTimestamp !== undefined && !isStuck(observed.pod, input.now);
+  const idle = learners.find((learner) => !learner.started && !endsInTime(learner));
   if (idle === undefined) return undefined;
   const { member } = newcomer(view, next);
   return { operation: arrivalOf(view, next, member, `${member} joins before ${idle.name}`), ...removal(idle) };
@@ -308,6 +314,7 @@ function passing(view: MembershipView): Work | undefined {
 function starting(view: MembershipView, { name, ordinal, observed }: ListedMember): Work {
   const why = observed?.message ?? 'it has no pod yet';
   const operation = arrivalOf(view, ordinal, name, `${name} joins: ${why}`);
+  if (observed?.pod?.metadata.deletionTimestamp !== undefined) return { operation, recheckMs: ENDING_MS };
   if (observed?.state !== 'Hung') return { operation };
   return { operation, step: { kind: 'wakeLearner', member: name }, recheckMs: STEP_RETRY_MS };
 }

@@ -141,6 +141,7 @@ export class MemberModel {
       size: this.size,
       formed: true,
       maxLearners: () => 2,
+      now: new Date(0),
     };
   }
 

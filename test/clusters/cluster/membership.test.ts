@@ -40,6 +40,7 @@ function look({ wanted = 3, states = [], leader = 0, status = {}, ...rest }: Loo
     disks: members.map(({ ordinal }) => diskOf('c', ordinal, 't', true)),
     formed: true,
     maxLearners: () => 2,
+    now: new Date('2026-12-01T00:00:00Z'),
     size,
     ...rest,
     list,
@@ -360,6 +361,13 @@ describe('a learner whose node is dead', () => {
     const { step, operation } = planMembership(stuck('', change, 1));
     expect(step).toEqual({ kind: 'removeMember', member: 'c-1', id: '1a' });
     expect(operation).toMatchObject({ type: 'ScaleUp', member: 'c-2', message: 'c-2 joins before c-1' });
+  });
+
+  test('keeps its place while its pod is only being replaced, so that two learners do not take turns for ever', () => {
+    const given = stuck('', 'ending', 1);
+    const now = new Date(given.members[1]!.pod!.metadata.deletionTimestamp!);
+    expect(planMembership({ ...given, now })).toMatchObject({ operation: { member: 'c-1' }, recheckMs: 10_000 });
+    expect(planMembership({ ...given, now }).step).toBeUndefined();
   });
 
   test('is not removed if it has started, as its disk may have older data that exist nowhere else', () =>
