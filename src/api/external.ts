@@ -63,7 +63,7 @@ const verification = Type.Object(
     image: Type.Optional(
       Type.String({
         description:
-          'The image of the server. If it has no tag, it gets the version that wrote the archive. Default: hashicorp/vault, hashicorp/nomad or hashicorp/consul. For OpenBao, set openbao/openbao.',
+          'The image of the server. If it has no tag, it gets the version that wrote the archive. Default: hashicorp/vault, openbao/openbao, hashicorp/nomad or hashicorp/consul.',
         minLength: 1,
         maxLength: 512,
         ...spelled('^[^\\s]+$', 'must be the name of an image, without spaces'),
@@ -71,7 +71,7 @@ const verification = Type.Object(
     ),
     unsealSecretName: Type.Optional(
       nameOf(
-        'A Secret with what unseals Vault: unseal-keys, with one key a line, or seal.hcl, with the seal block of an auto-unseal. Default: the server takes the archive, and stays sealed.',
+        'A Secret with what unseals Vault: unseal-keys, with one key a line, or seal.hcl, with the seal block of an auto-unseal. For Nomad: seal.hcl, with its keyring blocks. Default: the server takes the archive, and stays sealed.',
       ),
     ),
   },

@@ -21,7 +21,7 @@ const moment = Type.Object(
       ),
     ),
     revision: Type.Optional({
-      ...count('The last revision to restore. raftsman archive log lists revisions.'),
+      ...count('The last revision to restore. kubectl raftsman changes lists revisions.'),
       minimum: 1,
     }),
     time: Type.Optional(time('Restore the newest revision that was certainly reached by this time.')),

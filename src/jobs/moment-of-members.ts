@@ -120,7 +120,7 @@ class Search {
 
   get refusal(): ArchiveError {
     const advice =
-      'Name one of these revisions or times, or restore from a backup. raftsman archive log lists the changes';
+      'Name one of these revisions or times, or restore from a backup. kubectl raftsman changes CLUSTER lists the changes';
     return missing([[...this.#causes].join('; '), ...this.#held, ...this.#unreadable, advice].join('. '));
   }
 }

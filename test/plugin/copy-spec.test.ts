@@ -73,7 +73,7 @@ test('a new field of a cluster needs a decision whether a copy inherits it', () 
   const { podTemplate, tls } = newClusterSpec.properties;
   expect([newClusterSpec, tls, podTemplate].map(({ properties }) => Object.keys(properties).join(' '))).toEqual([
     'replicas engine storage log tls podTemplate networkPolicy maintenanceWindow paused',
-    'mode extraNames managed certManager secrets',
+    'mode extraNames clientWithoutName managed certManager secrets',
     'metadata resources nodeSelector tolerations affinity topologySpreadConstraints priorityClassName runtimeClassName schedulerName imagePullSecrets serviceAccountName securityContext env envFrom volumes volumeMounts',
   ]);
 });

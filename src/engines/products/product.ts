@@ -56,6 +56,8 @@ export interface ServerState {
   readonly peers?: readonly string[];
   readonly version?: string | undefined;
   readonly isOpenBao?: boolean;
+  /** Of Vault: the type of its seal, unless that is unseal keys. */
+  readonly autoUnseal?: string | undefined;
   /** A standby would answer a request for a snapshot from its own data, and seal itself on a restore. */
   readonly standbysAnswer?: boolean;
   readonly clusterId?: string | undefined;

@@ -83,8 +83,14 @@ function checkOf({ product }: Servers, sent: FromLeader): (summary: ArchiveSumma
   };
 }
 
-const notWhole = ({ url }: FromLeader, why: string): EngineError =>
-  new EngineError(
+function notWhole({ url, answer, state }: FromLeader, why: string): EngineError {
+  // Vault uses its seal only at the end of an archive. If that fails, it ends its answer as if the archive were whole.
+  const advice =
+    state.autoUnseal !== undefined && answer.complete
+      ? `The server cuts an archive short if its auto-unseal (${state.autoUnseal}) fails: a token may have expired or been revoked, or the KMS may refuse it. Check the server's log, and fix that before a server restarts`
+      : 'If this happens again, look for a time limit of a proxy or of the server';
+  return new EngineError(
     'ENGINE_SNAPSHOT_CORRUPT',
-    `${url.origin} has sent an archive that is not whole: ${why}. If this happens again, look for a time limit of a proxy or of the server`,
+    `${url.origin} has sent an archive that is not whole: ${why}. ${advice}`,
   );
+}

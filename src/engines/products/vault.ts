@@ -44,6 +44,7 @@ export const vault: Dialect = {
       leader,
       leaderUrl,
       hearsLeader: typeof hears === 'boolean' ? hears : undefined,
+      autoUnseal: seal['recovery_seal'] === true ? textIn(seal['type']) : undefined,
       clusterId: textIn(seal['cluster_id']),
       index: countIn(said['raft_applied_index']),
     };
