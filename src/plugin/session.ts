@@ -39,6 +39,8 @@ export class Session {
   readonly server: URL;
   /** The name of the kubeconfig's context, or words for the pod's own account where there is none. */
   readonly context: string;
+  /** Only the name, if there is a context. */
+  readonly contextName: string | undefined;
   readonly namespace: string;
   readonly flags: Flags;
   readonly screen: Screen;
@@ -60,6 +62,7 @@ export class Session {
     this.transport = createTransport(connection, systemClock);
     this.server = connection.server;
     this.context = describeContext(connection, flags);
+    this.contextName = connection.context;
     this.namespace = flags.namespace || connection.namespace;
     this.flags = flags;
     this.screen = screen;

@@ -15,7 +15,7 @@ import { systemClock } from '../kube/clock.ts';
 import { ApiError, isNotFound, TransportError } from '../kube/errors.ts';
 import { pods, services } from '../kube/kinds.ts';
 import type { Named } from '../overview/shown.ts';
-import { type Refusal, TOKEN_HEADER } from '../page/answers.ts';
+import { CONTEXT_HEADER, type Refusal, TOKEN_HEADER } from '../page/answers.ts';
 import { type PluginCommand, wholeNumber } from './plugin-flags.ts';
 import { forwardPort } from './port-forward.ts';
 import { Failure, isForbidden, operatorOf, patiently, type Session } from './session.ts';
@@ -48,8 +48,9 @@ export async function ui(session: Session, { flags }: PluginCommand): Promise<vo
   const done = new AbortController();
   try {
     const relay = proxy ?? (await openForward(session, operator, AbortSignal.any([signal, done.signal])));
+    const context = { [CONTEXT_HEADER]: encodeURIComponent(session.contextName ?? '') };
     await serve(session, port, async (path) =>
-      relay({ method: 'GET', ...patiently, signal, path, headers: { [TOKEN_HEADER]: await token() } }),
+      relay({ method: 'GET', ...patiently, signal, path, headers: { ...context, [TOKEN_HEADER]: await token() } }),
     );
   } finally {
     done.abort();

@@ -210,7 +210,7 @@ function isNewer(one: MemberStatus, other: MemberStatus): boolean {
 
 function stateOf(status: MemberStatus): Pick<ExternalMember, 'state' | 'message'> {
   if (status.isLearner) return { state: 'Learning', message: 'it is a learner, and does not vote yet' };
-  if (status.leaderId === undefined) return { state: 'Slow', message: 'it answers, but knows no leader' };
+  if (status.leaderId === undefined) return { state: 'Waiting', message: 'it answers, but knows no leader' };
   return { state: 'Serving' };
 }
 

@@ -105,10 +105,12 @@ function succeed(underway: Underway): RestorePlan {
   const { revision: restored, keys, hash = '' } = restore.status?.archive ?? {};
   const { compared = members.length } = replacement;
   const size = Math.max(compared, target.status?.size ?? target.spec.replicas);
-  const who = compared === size ? `all ${size} members` : `${compared} of the ${size} members`;
+  const all = size === 1 ? 'the one member' : `all ${size} members`;
+  const who = compared === size ? all : `${compared} of the ${size} members`;
+  const [hold, take] = compared === 1 ? ['holds', 'takes'] : ['hold', 'take'];
   const what = keys === undefined ? 'the data' : `the ${counted(keys, 'key')}`;
   const message = [
-    `${who} of RaftCluster "${name}" hold ${what} of revision ${restored}, which is revision ${revision} now, and take writes`,
+    `${who} of RaftCluster "${name}" ${hold} ${what} of revision ${restored}, which is revision ${revision} now, and ${take} writes`,
     ...(compared === size ? [] : ['The others join them']),
     ...(userChanges.length === 0 ? [] : [`As to users, ${userChanges.join(', and ')}`]),
     describeUndo(underway, undoUntil),
