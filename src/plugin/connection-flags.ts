@@ -5,6 +5,7 @@ import { type Flag, UsageError } from './usage.ts';
 /** Those that replace a part of the kubeconfig. */
 const overriding = {
   as: { value: 'USER', help: 'act as this user' },
+  'as-group': { value: 'GROUP', multiple: true, help: 'act as a member of this group; may be repeated' },
   'as-uid': { value: 'UID', help: 'act with this UID' },
   cluster: { value: 'NAME', help: 'the Kubernetes cluster of the kubeconfig' },
   user: { value: 'NAME', help: 'the user of the kubeconfig' },
@@ -15,7 +16,7 @@ const overriding = {
   'certificate-authority': { value: 'FILE', help: 'the CA of the API server' },
   'tls-server-name': { value: 'NAME', help: "the name in the API server's certificate" },
   'insecure-skip-tls-verify': { help: "do not check the API server's certificate" },
-} as const satisfies Partial<Record<keyof Overrides, Flag>>;
+} as const satisfies Record<keyof Overrides, Flag>;
 
 export const connectionFlags = {
   namespace: { short: 'n', value: 'NAME', help: 'the namespace (default: that of the context)' },

@@ -46,7 +46,11 @@ export const flags = {
 
 export type FlagName = keyof typeof flags;
 export type Flags = {
-  readonly [Name in Exclude<FlagName, 'output'>]?: (typeof flags)[Name] extends { value: string } ? string : boolean;
+  readonly [Name in Exclude<FlagName, 'output'>]?: (typeof flags)[Name] extends { multiple: true }
+    ? readonly string[]
+    : (typeof flags)[Name] extends { value: string }
+      ? string
+      : boolean;
 } & {
   /** Absent: text for people. */
   readonly output?: DataFormat;
@@ -166,9 +170,9 @@ export interface PluginCommand {
 }
 
 const options = Object.fromEntries(
-  Object.entries<Flag>(flags).map(([name, { short, value }]) => [
+  Object.entries<Flag>(flags).map(([name, { short, value, multiple = false }]) => [
     name,
-    { type: value === undefined ? ('boolean' as const) : ('string' as const), ...(short && { short }) },
+    { type: value === undefined ? ('boolean' as const) : ('string' as const), multiple, ...(short && { short }) },
   ]),
 );
 
@@ -184,7 +188,9 @@ export function parsePluginCommand(argv: readonly string[], others: readonly str
   // As kubectl takes them.
   const args = argv
     .slice(0, end)
-    .map((word) => word.replace(/^--dry-run=client$/, '--dry-run').replace(/^(-[nol])=/, '$1'));
+    .map((word) =>
+      word.replace(/^(--dry-run)=client$|^(--insecure-skip-tls-verify)=true$/, '$1$2').replace(/^(-[nols])=/, '$1'),
+    );
   const [first, topic] = parseLoosely(args).words;
   const verb = first === 'help' ? topic : first;
   if (verb === undefined || verb === 'help') return { verb: undefined, words: [], rest: [], flags: { help: true } };

@@ -4,6 +4,8 @@ export interface Flag {
   readonly short?: string;
   /** What its value is called. Absent: it takes none. */
   readonly value?: string;
+  /** It may be repeated, and gives a list. */
+  readonly multiple?: boolean;
   readonly help: string;
 }
 

@@ -125,6 +125,8 @@ const equal: [string, Case, Seen][] = [
   ['--as and --as-uid', withUser({ token: 't', as: 'x', 'as-groups': ['kept'] }, { flags: '--as ann --as-uid=1' }), { 'impersonate-user': ['ann'], 'impersonate-group': ['kept'] }],
   ['--server', withCluster({ ...trusted, 'tls-server-name': 'other.test' }, { flags: `-s ${SERVER}/s` }), { path: expect.stringMatching('^/s/') }],
   ['--insecure-skip-tls-verify', withCluster({ server: SERVER, 'certificate-authority-data': base64(ann.certificate) }, { flags: '--insecure-skip-tls-verify' }), bearer('t')],
+  ['--as-group, repeated', withUser({ token: 't', as: 'x', 'as-groups': ['old'] }, { flags: '--as-group a,b --as-group=c' }), { 'impersonate-group': ['a,b', 'c'] }],
+  ['--insecure-skip-tls-verify=true', withCluster({ server: SERVER }, { flags: '--insecure-skip-tls-verify=true' }), bearer('t')],
   ['flags without a kubeconfig', { files: { ca: root.certificate, crt: bob.certificate, key: bob.key }, flags: `--server=${SERVER} --certificate-authority=ca --client-certificate=crt --client-key=key --tls-server-name=api.test --request-timeout=1m` }, { certificate: 'bob', serverName: 'api.test' }],
 ];
 
