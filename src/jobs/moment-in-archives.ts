@@ -63,7 +63,9 @@ export async function momentInArchives(work: MomentWork, moment: Moment): Promis
   }
   throw refusals.length === 0
     ? tooNew(newest, moment)
-    : missing(`${refusals.join('; ')}. kubectl raftsman snapshots lists the backups, and raftsman archive log (in the npm package) the changes in one`);
+    : missing(
+        `${refusals.join('; ')}. kubectl raftsman snapshots lists the backups, and raftsman archive log (in the npm package) the changes in one`,
+      );
 }
 
 /** Undefined for a file that is no archive. */

@@ -36,7 +36,7 @@ export function lastSnapshotWords({ lastSnapshot, lastSnapshotNote }: ClusterRow
 export function clusterLines(
   cluster: ClusterDetails,
   now: number,
-  screen: Pick<Screen, 'columns' | 'toned'>,
+  screen: Pick<Screen, 'columns' | 'toned' | 'formatCommand'>,
   hidden: readonly string[],
 ): string[] {
   const { columns } = screen;
@@ -48,7 +48,8 @@ export function clusterLines(
     const lines = wrapped(words, columns, '  ');
     return lines.length > MOST_LINES ? [...lines.slice(0, MOST_LINES - 1), '  … (-o json has the rest)'] : lines;
   };
-  const toType = (line: string | undefined) => (line === undefined ? [] : [`  ${screen.toned('cyan', plain(line))}`]);
+  const toType = (line: string | undefined) =>
+    line === undefined ? [] : [`  ${screen.toned('cyan', screen.formatCommand(line))}`];
   const facts = [
     `${engine}${cluster.isExternal ? ', external' : ''}`,
     ...(cluster.release === undefined ? [] : [cluster.release]),
@@ -113,7 +114,7 @@ export function clusterLines(
         shown.map((one) => [
           one.name,
           one.outcome === 'Running' ? 'not taken yet' : fromNow(one.time, now),
-          verdictOn(one),
+          describeOutcome(one),
           describeKept(one),
         ]),
         columns,
@@ -153,7 +154,7 @@ export function clusterLines(
   return lines.length > SCREEN_LINES ? [...lines, ...part('Type next', toType(cluster.command))] : lines;
 }
 
-function verdictOn({ outcome, isWaiting, verified, givenUpBy }: SnapshotRow): string {
+export function describeOutcome({ outcome, isWaiting, verified, givenUpBy }: SnapshotRow): string {
   if (isWaiting) return 'waiting';
   if (outcome !== 'Succeeded') return outcome.toLowerCase();
   if (givenUpBy !== undefined && verified?.outcome !== 'Failed') return 'given up';

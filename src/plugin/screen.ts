@@ -47,6 +47,17 @@ export class Screen {
   #hasBar = false;
   #lastStep = '';
 
+  /** The user's `--context`. Without it, a command that the plugin advises would go to another Kubernetes. */
+  context: string | undefined;
+
+  /** A command for the user to type. */
+  formatCommand(line: string): string {
+    const { context } = this;
+    if (!context || !/^kubectl (?!config )/.test(line)) return plain(line);
+    const quoted = /^[\w@%+=:,./-]+$/.test(context) ? context : `'${context.replaceAll("'", "'\\''")}'`;
+    return plain(`${line} --context=${quoted}`);
+  }
+
   get columns(): number {
     return process.stdout.columns || process.stderr.columns || Number(process.env['COLUMNS']) || USUAL_COLUMNS;
   }
@@ -79,11 +90,6 @@ export class Screen {
     this.print([formatItem(value, format)]);
   }
 
-  json(value: unknown, indent = 2): void {
-    if (indent === 0) this.item(value, 'json');
-    else this.data(value, 'json');
-  }
-
   /** In place of all that a terminal shows. */
   redraw(lines: readonly string[]): void {
     const fitting = lines.slice(0, (process.stdout.rows || lines.length + 1) - 1);
@@ -95,7 +101,7 @@ export class Screen {
     this.endProgress();
     const { columns } = process.stderr;
     const lines = columns ? wrapped(text, columns) : [plain(text)];
-    process.stderr.write([...lines, ...commands.map((line) => `  ${plain(line)}`), ''].join('\n'));
+    process.stderr.write([...lines, ...commands.map((line) => `  ${this.formatCommand(line)}`), ''].join('\n'));
   }
 
   /** A terminal gets one line that changes. A log gets a line for each step. Without `percent`, the bar only shows that time passes. */

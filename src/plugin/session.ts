@@ -66,14 +66,11 @@ export class Session {
     this.namespace = flags.namespace || connection.namespace;
     this.flags = flags;
     this.screen = screen;
+    screen.context = flags.context;
     this.signal = signal;
     this.kubectlFlags = connection.kubectlFlags;
     this.#interruptLogin = connection.interruptLogin;
     signal.addEventListener('abort', this.#interruptLogin, { once: true });
-  }
-
-  get wantsJson(): boolean {
-    return this.flags.output === 'json';
   }
 
   /** Kubernetes' time, which objects have. The clock of this machine may be wrong. */

@@ -1,4 +1,5 @@
 /** `snapshots`: all RaftSnapshots of a cluster, or of all clusters, the newest first. They outlive their cluster, so it need not exist. */
+
 import { raftSnapshot } from '../api/kinds.ts';
 import type { RaftSnapshot } from '../api/snapshot.ts';
 import { isLasting } from '../controllers/labels.ts';
@@ -9,6 +10,7 @@ import { pluginCommand } from '../overview/cluster-state.ts';
 import { snapshotRows } from '../overview/rows.ts';
 import { describeKept, type SnapshotRow } from '../overview/shown.ts';
 import { fromNow } from '../overview/time-words.ts';
+import { describeOutcome } from './cluster-lines.ts';
 import { type Column, describeEmptyList, formatList, listSelected } from './lists.ts';
 import type { PluginCommand } from './plugin-flags.ts';
 import type { Session } from './session.ts';
@@ -69,12 +71,4 @@ function chooseColumns(now: number, namesCluster: boolean): Column<Row>[] {
     { head: 'KEPT AS', cell: describeKept, isWide: true },
     { head: 'MESSAGE', cell: ({ message }) => message, isWide: true },
   ];
-}
-
-function describeOutcome({ outcome, isWaiting, verified, givenUpBy }: SnapshotRow): string {
-  if (isWaiting) return 'waiting';
-  if (outcome !== 'Succeeded') return outcome.toLowerCase();
-  if (verified?.outcome === 'Failed') return 'bad';
-  if (givenUpBy !== undefined) return 'given up';
-  return verified?.outcome === 'Succeeded' ? 'verified' : 'complete';
 }

@@ -111,12 +111,15 @@ export async function supportBundle(session: Session, { words: [name = ''], flag
       );
     },
   );
-  if (session.wantsJson)
-    screen.json({
-      file,
-      contents: parts.map((part) => ({ file: part.file, what: part.what })),
-      missing,
-      note: LEFT_OUT,
-    });
+  if (session.flags.output)
+    screen.data(
+      {
+        file,
+        contents: parts.map((part) => ({ file: part.file, what: part.what })),
+        missing,
+        note: LEFT_OUT,
+      },
+      session.flags.output,
+    );
   else screen.print([`${file} has:`, ...about(screen.columns)]);
 }

@@ -162,7 +162,7 @@ async function serve(session: Session, port: number, get: (path: string) => Prom
   });
   await once(server.listen(port, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}${root}/`;
-  if (session.wantsJson) screen.json({ url }, 0);
+  if (flags.output) screen.item({ url }, flags.output);
   else screen.print([url]);
   screen.tell('The page is at this address until you press Ctrl-C.');
   if (screen.isTerminal && !flags['no-browser'])

@@ -60,7 +60,12 @@ test('after a restore, the screen says what is kept aside, and which backups are
   const conditions = [condition('Complete', 'True', 'Succeeded')];
   const runs = [snapshotOf('oops-before', {}, { conditions, completionTime: since, givenUpBy: 'oops' })];
   const details = clusterDetails(cluster, { runs, policies: [], stores: [] }, now.getTime());
-  const lines = clusterLines(details, now.getTime(), { columns: 100, toned: (_, text) => text }, []);
+  const lines = clusterLines(
+    details,
+    now.getTime(),
+    { columns: 100, toned: (_, text) => text, formatCommand: String },
+    [],
+  );
   expect(lines.slice(lines.indexOf('Snapshots')).map((line) => line.trim().replaceAll(/ {2,}/g, ' | '))).toEqual([
     'Snapshots',
     'oops-before | 14 minutes ago | given up',
@@ -84,7 +89,7 @@ test.each([
 });
 
 const onScreen = (details: ReturnType<typeof clusterDetails>) =>
-  clusterLines(details, now.getTime(), { columns: 80, toned: (_, text) => text }, []);
+  clusterLines(details, now.getTime(), { columns: 80, toned: (_, text) => text, formatCommand: String }, []);
 
 test('a cluster that is down says its cause once, and what to type stays on the screen', () => {
   const cause = (name: string) =>

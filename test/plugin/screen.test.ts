@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { clusterDetails } from '../../src/overview/cluster-details.ts';
 import { chooseLayout } from '../../src/plugin/change-layouts.ts';
 import { clusterLines } from '../../src/plugin/cluster-lines.ts';
-import { tabled, wrapped } from '../../src/plugin/screen.ts';
+import { Screen, tabled, wrapped } from '../../src/plugin/screen.ts';
 import { clusterOf, condition, formedStatus, now, snapshotOf } from '../controllers/objects.ts';
 
 test('a text is wrapped without losing a character', () => {
@@ -55,9 +55,20 @@ test('the status fits 60 columns, and no message can steer the terminal', () => 
     around,
     now.getTime(),
   );
-  const lines = clusterLines(details, now.getTime(), { columns: 60, toned: (_, text) => text }, ['raftrestores']);
+  const lines = clusterLines(details, now.getTime(), { columns: 60, toned: (_, text) => text, formatCommand: String }, [
+    'raftrestores',
+  ]);
   // A command stays on one line, so that it can be copied.
   expect(lines.filter((line) => line.length > 60)).toEqual([`  kubectl raftsman logs ${name} -n default`]);
   expect(lines.join('')).not.toMatch(/\p{Cc}/u);
   expect(lines.join(' ')).toContain('Not shown, since you may not list them: raftrestores');
+});
+
+test.each([
+  [undefined, 'kubectl raftsman recover demo', 'kubectl raftsman recover demo'],
+  ['prod-eu', 'kubectl raftsman recover demo', 'kubectl raftsman recover demo --context=prod-eu'],
+  ["ann's", 'kubectl get pods', `kubectl get pods --context='ann'\\''s'`],
+  ['prod-eu', 'kubectl config get-contexts', 'kubectl config get-contexts'],
+])('with the context %s, the advice %s is shown as %s', (context, line, shown) => {
+  expect(Object.assign(new Screen(), { context }).formatCommand(line)).toBe(shown);
 });

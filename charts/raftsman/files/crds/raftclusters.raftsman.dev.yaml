@@ -2570,7 +2570,7 @@ spec:
                       properties:
                         image:
                           description: "The image of the server. If it has no tag, it gets the version that wrote the archive. Default:
-                            hashicorp/vault, hashicorp/nomad or hashicorp/consul. For OpenBao, set openbao/openbao."
+                            hashicorp/vault, openbao/openbao, hashicorp/nomad or hashicorp/consul."
                           type: string
                           minLength: 1
                           maxLength: 512
@@ -2579,7 +2579,8 @@ spec:
                               message: spec.external.verification.image must be the name of an image, without spaces
                         unsealSecretName:
                           description: "A Secret with what unseals Vault: unseal-keys, with one key a line, or seal.hcl, with the seal block of an
-                            auto-unseal. Default: the server takes the archive, and stays sealed."
+                            auto-unseal. For Nomad: seal.hcl, with its keyring blocks. Default: the server takes the
+                            archive, and stays sealed."
                           type: string
                           minLength: 1
                           maxLength: 253

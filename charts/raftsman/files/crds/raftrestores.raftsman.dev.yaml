@@ -217,7 +217,7 @@ spec:
                               message: 'spec.source.moment.storeName must be the name of an object, as kubectl prints it: lower-case letters, digits,
                                 "-" and "."'
                         revision:
-                          description: The last revision to restore. raftsman archive log lists revisions.
+                          description: The last revision to restore. kubectl raftsman changes lists revisions.
                           type: integer
                           format: int64
                           minimum: 1
