@@ -1,6 +1,8 @@
 /** Only for commands that connect to members, so that the others do not load the code for that. */
+
+import { EngineError } from '../engine-error.ts';
 import { parseEndpoints, withCertificates } from '../engines/endpoints.ts';
-import { type Endpoint, type Engine, EngineError } from '../engines/engine.ts';
+import type { Endpoint, Engine } from '../engines/engine.ts';
 import { openEngine } from '../engines/register.ts';
 import type { MembersNamed } from './archive-flags.ts';
 

@@ -2,8 +2,8 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Product } from '../api/external.ts';
+import { EngineError } from '../engine-error.ts';
 import type { Given } from '../engines/connection-credentials.ts';
-import { EngineError } from '../engines/engine.ts';
 import type { Terminal } from './terminal.ts';
 
 /** A variable that is set, under the name that the user has typed. */

@@ -2,9 +2,10 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { EngineError } from '../engine-error.ts';
 import { socketFileIn } from '../etcd/endpoint.ts';
 import { accessIn, credentialKeys, type Given, productKeys, textOf } from './connection-credentials.ts';
-import { type Endpoint, EngineError } from './engine.ts';
+import type { Endpoint } from './engine.ts';
 
 /** `URL[,URL…]` as in etcdctl's `--endpoints`; a bare `host:port` means http, and `unix:///path` is a socket of this machine. */
 export function parseEndpoints(text: string): Endpoint[] {

@@ -1,6 +1,8 @@
 /** What every engine that speaks the etcd v3 protocol has in common. */
 import { createHash } from 'node:crypto';
 import type { EngineType } from '../api/cluster.ts';
+import type { Fingerprint } from '../archive/fingerprint.ts';
+import { EngineError, type EngineErrorCode } from '../engine-error.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';
 import {
@@ -13,21 +15,18 @@ import { decimalId, hexId } from '../etcd/ids.ts';
 import { methods } from '../etcd/methods.ts';
 import { shutId } from '../lineage.ts';
 import { digestKeys } from './digest/digest-member.ts';
-import {
-  type Alarm,
-  type CallOptions,
-  type DowngradeAction,
-  type Endpoint,
-  type Engine,
-  EngineError,
-  type EngineErrorCode,
-  type Fingerprint,
-  type Member,
-  type MemberStatus,
-  type NewMember,
-  type OpenSnapshot,
-  type OpenSnapshotOptions,
-  type RecordsHash,
+import type {
+  Alarm,
+  CallOptions,
+  DowngradeAction,
+  Endpoint,
+  Engine,
+  Member,
+  MemberStatus,
+  NewMember,
+  OpenSnapshot,
+  OpenSnapshotOptions,
+  RecordsHash,
 } from './engine.ts';
 import { EtcdUsers } from './etcd-users.ts';
 import { listMarked, revokeMarked } from './marked-leases.ts';

@@ -1,18 +1,11 @@
 /** Users and roles of members that speak etcd's protocol. Each function may be interrupted at any point, and called again. */
 import type { MethodDefinition } from '@grpc/grpc-js';
+import { EngineError } from '../engine-error.ts';
 import type { EtcdClient, CallOptions as Limits } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';
 import { authMethods, memberMethods } from '../etcd/methods.ts';
 import { passDoorMetadata } from '../etcd/pass-door.ts';
-import {
-  type CallOptions,
-  type Endpoint,
-  EngineError,
-  type EngineUsers,
-  type FirstUsers,
-  type KnownUser,
-  type NewUser,
-} from './engine.ts';
+import type { CallOptions, Endpoint, EngineUsers, FirstUsers, KnownUser, NewUser } from './engine.ts';
 import { commonNameOf } from './missing-rights.ts';
 
 /** As `EtcdProtocol.call`. */

@@ -1,8 +1,8 @@
 /** Explains why members with users refuse a request, and names the command that grants the right. Pure. */
 import { X509Certificate } from 'node:crypto';
+import { EngineError, NotAllowedError } from '../engine-error.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import type { Access } from './connection-credentials.ts';
-import { EngineError, NotAllowedError } from './engine.ts';
 
 /** The user that members see in this certificate. Undefined when it has no common name. */
 export function commonNameOf(certificate: string | Uint8Array): string | undefined {

@@ -1,16 +1,9 @@
+import type { Fingerprint } from '../archive/fingerprint.ts';
 import { joinTimes, type RevisionTimes } from '../archive/revision-times.ts';
 import type { ArchiveProgress, ArchiveWriting, Packing } from '../archive/types.ts';
 import { writeArchive } from '../archive/write.ts';
-import {
-  type Endpoint,
-  type Engine,
-  EngineError,
-  type EngineErrorCode,
-  type Fingerprint,
-  knowsLeader,
-  type OpenSnapshot,
-  type OpenSnapshotOptions,
-} from './engine.ts';
+import { EngineError, type EngineErrorCode } from '../engine-error.ts';
+import { type Endpoint, type Engine, knowsLeader, type OpenSnapshot, type OpenSnapshotOptions } from './engine.ts';
 
 /** How many times a snapshot is tried: its revision may be compacted before its fingerprint was taken. */
 const attempts = 3;

@@ -2,10 +2,11 @@
  * Reads the past from the state of a member, which holds every change since the last compaction. So an archive can be searched, and taken back
  * to any revision since then.
  */
+
+import type { Fingerprint } from '../archive/fingerprint.ts';
 import type { History } from '../archive/moment.ts';
 import type { DigestedRecord, DigestOptions } from './digest/digest-file.ts';
 import type { Positions } from './digest/positions.ts';
-import type { Fingerprint } from './engine.ts';
 
 /** One change. Buffer, record and value are valid until the call returns. Only the key is certain to be in the buffer. */
 export type OnChange = (

@@ -1,9 +1,9 @@
 /** Why a member does not answer: what can be told from the outside. */
 import { connect, isIP } from 'node:net';
+import type { Unavailable } from '../engine-error.ts';
 import { parseEndpoint } from '../etcd/endpoint.ts';
 import type { EtcdError } from '../etcd/errors.ts';
 import { status } from '../etcd/status.ts';
-import type { Unavailable } from './engine.ts';
 
 /** How long a member that has not answered in time may take to accept a TCP connection, in milliseconds. */
 export const knockMs = 250;

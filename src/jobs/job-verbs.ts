@@ -16,8 +16,9 @@ import {
   type TakenFacts,
 } from '../archive/types.ts';
 import { writeAll } from '../durable-files.ts';
+import type { EngineError } from '../engine-error.ts';
 import { changeFor, isChanged, type StateChange } from '../engines/convert-state.ts';
-import type { Endpoint, Engine, EngineError } from '../engines/engine.ts';
+import type { Endpoint, Engine } from '../engines/engine.ts';
 import { archiveOfAny } from '../engines/snapshot-archive.ts';
 import { beginningOf, verifyFound } from '../engines/verify-found.ts';
 import type { Log } from '../log.ts';

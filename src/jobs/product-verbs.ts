@@ -22,9 +22,9 @@ import {
 import { isGzip, unpacked } from '../archive/unpack.ts';
 import { verifyArchive } from '../archive/verify.ts';
 import { writeAll } from '../durable-files.ts';
+import { EngineError } from '../engine-error.ts';
 import { accessIn, identitiesIn } from '../engines/connection-credentials.ts';
 import { givenIn, parseEndpoints } from '../engines/endpoints.ts';
-import { EngineError } from '../engines/engine.ts';
 import { Connections } from '../engines/products/connections.ts';
 import { askAboutKeyring, describeKms } from '../engines/products/nomad-keyring.ts';
 import { inSpec } from '../engines/products/product.ts';

@@ -6,8 +6,9 @@ import { listChanges, spanOf, type WantedChanges } from '../cli/list-changes.ts'
 import { rootSecretName, secretsOf } from '../controllers/certificates.ts';
 import { schemeOf } from '../controllers/names.ts';
 import { decodeRecord, recordRefOf } from '../controllers/revision-record.ts';
+import { EngineError } from '../engine-error.ts';
 import { textOf } from '../engines/connection-credentials.ts';
-import { type Endpoint, EngineError } from '../engines/engine.ts';
+import type { Endpoint } from '../engines/engine.ts';
 import { type MemberState, openMemberState } from '../engines/member-state.ts';
 import { openEngine } from '../engines/register.ts';
 import { isNotFound } from '../kube/errors.ts';

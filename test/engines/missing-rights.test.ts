@@ -1,7 +1,7 @@
 /** Checks which message users get if a member refuses a request, and the command that grants the right. */
 import { describe, expect, test } from '@jest/globals';
+import { EngineError, NotAllowedError, type Unavailable } from '../../src/engine-error.ts';
 import type { Access } from '../../src/engines/connection-credentials.ts';
-import { EngineError, NotAllowedError, type Unavailable } from '../../src/engines/engine.ts';
 import { whoIsRefused } from '../../src/engines/missing-rights.ts';
 import { EtcdError, type EtcdErrorCode } from '../../src/etcd/errors.ts';
 import { issue, newAuthority } from '../kubernetes/certificates.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import type { Fingerprint } from '../../src/engines/engine.ts';
+import type { Fingerprint } from '../../src/archive/fingerprint.ts';
 import { etcdProfile } from '../../src/engines/etcd/etcd-profile.ts';
 import type { ArchiveResult, JobFailure } from '../../src/jobs/result.ts';
 import type { Environment, StoreSpec } from '../../src/stores/store.ts';

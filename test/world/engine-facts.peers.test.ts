@@ -5,8 +5,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { EngineType } from '../../src/api/engine.ts';
+import type { EngineError } from '../../src/engine-error.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
-import type { Endpoint, Engine, EngineError } from '../../src/engines/engine.ts';
+import type { Endpoint, Engine } from '../../src/engines/engine.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { authMethods } from '../../src/etcd/methods.ts';
 import { electionFlags, quickElections } from '../elections.ts';

@@ -8,7 +8,7 @@ import type { Dependencies } from '../../controllers/dependencies.ts';
 import { writeLock } from '../../controllers/lock.ts';
 import { writeRecord } from '../../controllers/outcome.ts';
 import { inUnits } from '../../controllers/units.ts';
-import { EngineError } from '../../engines/engine.ts';
+import { EngineError } from '../../engine-error.ts';
 import { whoIsRefused } from '../../engines/missing-rights.ts';
 import type { EventInput } from '../../kube/contract.ts';
 import { keyOf } from '../../kube/objects.ts';

@@ -1,5 +1,6 @@
 /** What the controller remembers of a run between reconciles. A new operator starts without it, and has to look once more. */
-import { type EngineError, NotAllowedError, OPERATOR_USER } from '../../engines/engine.ts';
+import { type EngineError, NotAllowedError } from '../../engine-error.ts';
+import { OPERATOR_USER } from '../../engines/engine.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { MOST_REFUSED_MS, retryDelay } from '../../runtime/retry.ts';
 import type { CompactionStep, PresentMember } from './compaction-work.ts';

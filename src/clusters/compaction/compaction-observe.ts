@@ -3,7 +3,7 @@ import { type AnyCluster, type ExternalCluster, engineTypeOf, isExternal } from 
 import type { RaftCompaction } from '../../api/compaction.ts';
 import { anyCluster, type Dependencies } from '../../controllers/dependencies.ts';
 import { isReading } from '../../controllers/outcome.ts';
-import { EngineError } from '../../engines/engine.ts';
+import { EngineError } from '../../engine-error.ts';
 import { whoIsRefused } from '../../engines/missing-rights.ts';
 import { profileOf } from '../../engines/register.ts';
 import { type Key, keyOf, type Live } from '../../kube/objects.ts';

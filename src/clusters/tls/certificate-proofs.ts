@@ -6,7 +6,7 @@ import type { RaftCluster } from '../../api/cluster.ts';
 import type { Dependencies } from '../../controllers/dependencies.ts';
 import { isMember } from '../../controllers/labels.ts';
 import { type Credentials, endpointOf } from '../../controllers/tls-state.ts';
-import { EngineError } from '../../engines/engine.ts';
+import { EngineError } from '../../engine-error.ts';
 import type { Key, Live } from '../../kube/objects.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { Polls } from '../../runtime/polls.ts';

@@ -1,7 +1,8 @@
 /** What the answers of an external cluster's members say about the cluster. Pure. */
 import type { MemberStatus as ListedMember, MemberState, RaftClusterStatus } from '../../api/cluster.ts';
+import { EngineError, NotAllowedError } from '../../engine-error.ts';
 import type { Access } from '../../engines/connection-credentials.ts';
-import { EngineError, type Member, type MemberStatus, NotAllowedError } from '../../engines/engine.ts';
+import type { Member, MemberStatus } from '../../engines/engine.ts';
 import { whoIsRefused } from '../../engines/missing-rights.ts';
 import { leadsNowhere } from '../../engines/unreachable.ts';
 import { messageOf } from '../../runtime/event-words.ts';

@@ -1,14 +1,9 @@
 /** Asks the members of external clusters for their status, beside the reconciles, with the Secrets that their RaftCluster names. */
 import type { EngineType, ExternalCluster } from '../../api/cluster.ts';
 import { isProduct } from '../../api/external.ts';
+import { EngineError } from '../../engine-error.ts';
 import type { Access } from '../../engines/connection-credentials.ts';
-import {
-  type CallOptions,
-  type Endpoint,
-  EngineError,
-  type KnownUser,
-  type MemberStatus,
-} from '../../engines/engine.ts';
+import type { CallOptions, Endpoint, KnownUser, MemberStatus } from '../../engines/engine.ts';
 import type { Secret } from '../../kube/kinds.ts';
 import { type Key, keyOf, type Live, type ObjectRef } from '../../kube/objects.ts';
 import type { Clock } from '../../runtime/clock.ts';

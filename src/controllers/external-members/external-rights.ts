@@ -1,7 +1,8 @@
 /** Whether members let the user from the Secrets take snapshots. Some report their status to any user, whatever the password. Pure. */
 import type { EngineType } from '../../api/engine.ts';
+import { EngineError, NotAllowedError } from '../../engine-error.ts';
 import type { Access } from '../../engines/connection-credentials.ts';
-import { EngineError, type KnownUser, NotAllowedError } from '../../engines/engine.ts';
+import type { KnownUser } from '../../engines/engine.ts';
 import { grantingRoot, whoIsRefused } from '../../engines/missing-rights.ts';
 import type { Answer } from '../../runtime/polls.ts';
 import type { Obstacle } from './external-access.ts';

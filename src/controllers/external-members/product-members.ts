@@ -1,7 +1,7 @@
 /** What the answers of the servers of Vault, Nomad or Consul say about their cluster. Pure. */
 import { isIP } from 'node:net';
 import { markOpenBao } from '../../api/external.ts';
-import type { EngineError } from '../../engines/engine.ts';
+import type { EngineError } from '../../engine-error.ts';
 import type { Autopilot, PilotedServer, ServerState } from '../../engines/products/product.ts';
 import { type Answered, oneOf, serves } from '../../engines/products/troubles.ts';
 import { counted } from '../units.ts';

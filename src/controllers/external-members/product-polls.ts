@@ -1,7 +1,8 @@
 /** Asks the servers of Vault, Nomad and Consul how they are, beside the reconciles. */
 import type { ExternalCluster } from '../../api/cluster.ts';
 import { isOpenBao, type Product } from '../../api/external.ts';
-import { type EndpointTls, NotAllowedError } from '../../engines/engine.ts';
+import { NotAllowedError } from '../../engine-error.ts';
+import type { EndpointTls } from '../../engines/engine.ts';
 import { type Identity, inSpec } from '../../engines/products/product.ts';
 import { type Answered, Servers, serves } from '../../engines/products/servers.ts';
 import { type Key, keyOf, type Live } from '../../kube/objects.ts';

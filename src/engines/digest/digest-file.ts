@@ -1,8 +1,8 @@
 /** Computes the hash of `digestKeys` from a file that holds a member's state, at its last revision. */
 import { setImmediate } from 'node:timers/promises';
+import type { Fingerprint } from '../../archive/fingerprint.ts';
 import { KeyHash, type KeyRecord } from '../../archive/key-hash.ts';
 import { readWhole } from '../../archive/read-whole.ts';
-import type { Fingerprint } from '../engine.ts';
 import { KeyOrder } from './key-order.ts';
 import { KeySort, mostBytes, mostKeys } from './key-sort.ts';
 import type { Positions } from './positions.ts';

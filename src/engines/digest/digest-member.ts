@@ -3,11 +3,12 @@
  * equal before and after. Memory is bounded, however large keys and values are together.
  */
 
+import type { Fingerprint } from '../../archive/fingerprint.ts';
 import { KeyHash } from '../../archive/key-hash.ts';
+import { EngineError } from '../../engine-error.ts';
 import type { EtcdClient } from '../../etcd/client.ts';
 import { EtcdError } from '../../etcd/errors.ts';
 import type { KeyValue } from '../../etcd/gen/kv.ts';
-import { EngineError, type Fingerprint } from '../engine.ts';
 
 /** From the smallest key to the largest, as etcd's clients ask for all. */
 const everything = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };

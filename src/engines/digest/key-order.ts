@@ -5,7 +5,7 @@
 import { readSync, writeSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { openNameless, withPlace } from '../../archive/file.ts';
-import { EngineError } from '../engine.ts';
+import { EngineError } from '../../engine-error.ts';
 import type { KeySort, Place } from './key-sort.ts';
 
 const headBytes = 16;

@@ -7,6 +7,7 @@ import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { revisionKey } from '../../archive/etcd/backend-writer.ts';
 import { readWhole } from '../../archive/read-whole.ts';
 import { crc32c } from '../../crc/crc32c.ts';
+import { EngineError } from '../../engine-error.ts';
 import {
   type DigestedRecord,
   type DigestOptions,
@@ -15,7 +16,6 @@ import {
   type ReadRecords,
 } from '../digest/digest-file.ts';
 import { Positions } from '../digest/positions.ts';
-import { EngineError } from '../engine.ts';
 import type { StateHistory } from '../state-history.ts';
 import type { StateHeader } from './state-reader.ts';
 

@@ -2,7 +2,7 @@
 import { type BackendFacts, factsIn } from '../../archive/etcd/backend-facts.ts';
 import type { ReadAt } from '../../archive/etcd/bolt.ts';
 import { ArchiveError } from '../../archive/types.ts';
-import { EngineError } from '../engine.ts';
+import { EngineError } from '../../engine-error.ts';
 
 /** Makes an EngineError of the error about a damaged file, so that the next member is asked. */
 export async function asMembers<T>(reading: Promise<T>): Promise<T> {

@@ -3,16 +3,11 @@ import { tmpdir } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { openNameless, piecesOf, readAt, withPlace } from '../../archive/file.ts';
 import { writeAll } from '../../durable-files.ts';
+import { EngineError } from '../../engine-error.ts';
 import { EtcdError } from '../../etcd/errors.ts';
 import { methods } from '../../etcd/methods.ts';
 import type { SnapshotStream } from '../../etcd/snapshot-stream.ts';
-import {
-  type CallOptions,
-  type Endpoint,
-  EngineError,
-  type OpenSnapshot,
-  type OpenSnapshotOptions,
-} from '../engine.ts';
+import type { CallOptions, Endpoint, OpenSnapshot, OpenSnapshotOptions } from '../engine.ts';
 import { EtcdProtocol, refused, translate } from '../etcd-protocol.ts';
 import { steady } from '../stalled-stream.ts';
 import { asMembers, backendFacts } from './backend-file.ts';

@@ -9,8 +9,8 @@ import { RecordView } from '../../archive/etcd/record-view.ts';
 import { type Pages, readRecords, type StoredRecord } from '../../archive/etcd/records.ts';
 import { readAt } from '../../archive/file.ts';
 import { ArchiveError, type ArchiveMeta, type TakenFacts } from '../../archive/types.ts';
+import { EngineError } from '../../engine-error.ts';
 import { type DigestOptions, digestFile, type ReadRecords } from '../digest/digest-file.ts';
-import { EngineError } from '../engine.ts';
 import { backendFacts } from './backend-file.ts';
 import { heldFacts } from './users-and-alarms.ts';
 

@@ -5,8 +5,8 @@
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { Bolt, type Bucket, type ReadAt } from '../../archive/etcd/bolt.ts';
 import type { HeldAlarm, HeldFacts, HeldUsers } from '../../archive/held.ts';
+import { EngineError } from '../../engine-error.ts';
 import { hexId } from '../../etcd/ids.ts';
-import { EngineError } from '../engine.ts';
 import { asMembers } from './backend-file.ts';
 
 const root = 'root';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type PassingOptions, passArchive } from '../../archive/passing.ts';
 import { ArchiveError, type ArchiveSummary, type ArchiveWriting } from '../../archive/types.ts';
-import { EngineError, NotAllowedError } from '../engine.ts';
+import { EngineError, NotAllowedError } from '../../engine-error.ts';
 import { steady } from '../stalled-stream.ts';
 import { unavailable } from './connections.ts';
 import type { FromLeader, Servers } from './servers.ts';

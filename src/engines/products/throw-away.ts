@@ -17,7 +17,7 @@ import { Bolt } from '../../archive/etcd/bolt.ts';
 import { readAt } from '../../archive/file.ts';
 import { vaultEntry } from '../../archive/products/vault-state.ts';
 import type { ArchiveSummary, Entry, Keyring } from '../../archive/types.ts';
-import { EngineError } from '../engine.ts';
+import { EngineError } from '../../engine-error.ts';
 import { Connections, type Json, type Outgoing, objectIn, textIn } from './connections.ts';
 import { acceptsSettings, newerSettings } from './consul-settings.ts';
 import { askAboutKeyring, type KeyringAnswer } from './nomad-keyring.ts';

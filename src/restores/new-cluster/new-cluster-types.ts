@@ -1,7 +1,8 @@
 /** What a restore into a new cluster knows beside what every restore knows. */
 
 import type { RaftRestore } from '../../api/restore.ts';
-import type { Alarm, Fingerprint } from '../../engines/engine.ts';
+import type { Fingerprint } from '../../archive/fingerprint.ts';
+import type { Alarm } from '../../engines/engine.ts';
 import type { Refusal } from '../replacement/replaced-members.ts';
 import type { RestoreObserved } from '../restore-types.ts';
 /** A member's data at the archive's revision, or why they could not be read. */

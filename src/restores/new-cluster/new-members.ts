@@ -4,10 +4,11 @@
  */
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { RaftRestore } from '../../api/restore.ts';
+import type { Fingerprint } from '../../archive/fingerprint.ts';
 import type { Dependencies } from '../../controllers/dependencies.ts';
 import { memberNames } from '../../controllers/names.ts';
 import { podReady } from '../../controllers/pods.ts';
-import type { Alarm, Endpoint, Engine, Fingerprint, MemberStatus } from '../../engines/engine.ts';
+import type { Alarm, Endpoint, Engine, MemberStatus } from '../../engines/engine.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { Pod } from '../../kube/kinds.ts';
 import type { Key, Live } from '../../kube/objects.ts';

@@ -13,7 +13,8 @@ import type { ClusterStep } from '../../../src/clusters/cluster/cluster-step.ts'
 import { performStep } from '../../../src/clusters/cluster/perform-step.ts';
 import type { Dependencies } from '../../../src/controllers/dependencies.ts';
 import { TEMPLATE } from '../../../src/controllers/labels.ts';
-import { type Engine, EngineError, type MemberStatus } from '../../../src/engines/engine.ts';
+import { EngineError } from '../../../src/engine-error.ts';
+import type { Engine, MemberStatus } from '../../../src/engines/engine.ts';
 import type { Pod } from '../../../src/kube/kinds.ts';
 import { keyOf, type Live } from '../../../src/kube/objects.ts';
 import { SILENT_AFTER } from '../../../src/runtime/polls.ts';

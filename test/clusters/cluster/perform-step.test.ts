@@ -3,7 +3,8 @@ import type { ClusterStep } from '../../../src/clusters/cluster/cluster-step.ts'
 import { performStep, proveSize } from '../../../src/clusters/cluster/perform-step.ts';
 import type { Dependencies } from '../../../src/controllers/dependencies.ts';
 import { MEMBER } from '../../../src/controllers/labels.ts';
-import { type Engine, EngineError, type Member, type MemberStatus } from '../../../src/engines/engine.ts';
+import { EngineError } from '../../../src/engine-error.ts';
+import type { Engine, Member, MemberStatus } from '../../../src/engines/engine.ts';
 import { keyOf } from '../../../src/kube/objects.ts';
 import { fakeDependencies } from '../../controllers/fake-dependencies.ts';
 import { clusterOf, diskOf, formedStatus, listOf, memberPod, viewsOf } from '../../controllers/objects.ts';

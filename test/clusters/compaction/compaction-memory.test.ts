@@ -2,7 +2,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { RunMemory } from '../../../src/clusters/compaction/compaction-memory.ts';
 import type { CompactionStep } from '../../../src/clusters/compaction/compaction-work.ts';
-import { EngineError, type MemberStatus } from '../../../src/engines/engine.ts';
+import { EngineError } from '../../../src/engine-error.ts';
+import type { MemberStatus } from '../../../src/engines/engine.ts';
 
 const step: CompactionStep = { kind: 'compact', revision: 7, said: '' };
 const away = new EngineError('ENGINE_UNAVAILABLE', 'no answer');

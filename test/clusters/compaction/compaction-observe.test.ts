@@ -5,7 +5,8 @@ import { apiVersion } from '../../../src/api/meta.ts';
 import { RunMemory } from '../../../src/clusters/compaction/compaction-memory.ts';
 import { observe } from '../../../src/clusters/compaction/compaction-observe.ts';
 import { RevisionMemory } from '../../../src/clusters/compaction/revision-history.ts';
-import { type Engine, EngineError } from '../../../src/engines/engine.ts';
+import { EngineError } from '../../../src/engine-error.ts';
+import type { Engine } from '../../../src/engines/engine.ts';
 import { fakeDependencies } from '../../controllers/fake-dependencies.ts';
 import {
   clusterOf,

@@ -6,7 +6,8 @@ import {
   type Given,
   seenIn,
 } from '../../../src/controllers/external-members/external-members.ts';
-import { EngineError, type MemberStatus } from '../../../src/engines/engine.ts';
+import { EngineError } from '../../../src/engine-error.ts';
+import type { MemberStatus } from '../../../src/engines/engine.ts';
 import type { Answer } from '../../../src/runtime/polls.ts';
 
 const list = ['a', 'b', 'c'].map((id) => ({

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { EngineType } from '../../../src/api/engine.ts';
 import { certificateSaid } from '../../../src/clusters/external/external-status.ts';
 import { type Known, rightsIn, whoAreWe } from '../../../src/controllers/external-members/external-rights.ts';
-import { EngineError } from '../../../src/engines/engine.ts';
+import { EngineError } from '../../../src/engine-error.ts';
 import type { Answer } from '../../../src/runtime/polls.ts';
 import { issue, newAuthority } from '../../kubernetes/certificates.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { isOpenBao } from '../../../src/api/external.ts';
 import { type ServersSaid, seenOfServers } from '../../../src/controllers/external-members/product-members.ts';
-import { EngineError } from '../../../src/engines/engine.ts';
+import { EngineError } from '../../../src/engine-error.ts';
 import { inSpec, type ServerState } from '../../../src/engines/products/product.ts';
 import { type Answered, explainAnswer } from '../../../src/engines/products/troubles.ts';
 

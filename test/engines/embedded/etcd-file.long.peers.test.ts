@@ -4,7 +4,7 @@ import { copyFileSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, expect, test } from '@jest/globals';
-import type { Fingerprint } from '../../../src/engines/engine.ts';
+import type { Fingerprint } from '../../../src/archive/fingerprint.ts';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { openEngine } from '../../../src/engines/register.ts';
 import { runJob } from '../../../src/jobs/job-command.ts';

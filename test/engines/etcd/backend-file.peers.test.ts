@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { BackendFacts } from '../../../src/archive/etcd/backend-facts.ts';
 import { Bolt } from '../../../src/archive/etcd/bolt.ts';
-import { EngineError } from '../../../src/engines/engine.ts';
+import { EngineError } from '../../../src/engine-error.ts';
 import { backendFacts } from '../../../src/engines/etcd/backend-file.ts';
 import { collect } from '../../archive/samples.ts';
 import { loneElections } from '../../elections.ts';

@@ -1,14 +1,7 @@
 /** Calls to the members of Tally: JSON over HTTP. They report their status and accept new members, and refuse all else. */
 import type { EngineType } from '../../../src/api/cluster.ts';
-import {
-  type CallOptions,
-  type Endpoint,
-  type Engine,
-  EngineError,
-  type Member,
-  type MemberStatus,
-  type NewMember,
-} from '../../../src/engines/engine.ts';
+import { EngineError } from '../../../src/engine-error.ts';
+import type { CallOptions, Endpoint, Engine, Member, MemberStatus, NewMember } from '../../../src/engines/engine.ts';
 
 /** The answer to `GET /member`. */
 export interface TallyMember {

@@ -4,7 +4,7 @@ import { raftCompactionPolicy, withDefaults } from '../../../src/api/kinds.ts';
 import type { RaftSnapshotPolicy } from '../../../src/api/policy.ts';
 import { externalStatus } from '../../../src/clusters/external/external-status.ts';
 import { type Answers, seenIn } from '../../../src/controllers/external-members/external-members.ts';
-import { EngineError } from '../../../src/engines/engine.ts';
+import { EngineError } from '../../../src/engine-error.ts';
 import type { KubeObject, Live } from '../../../src/kube/objects.ts';
 import { clusterOf, condition, formedStatus, meta, policyOf, snapshotOf, storeOf } from '../../controllers/objects.ts';
 

@@ -3,7 +3,8 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
-import { type Endpoint, type EngineError, OPERATOR_USER } from '../../../src/engines/engine.ts';
+import type { EngineError } from '../../../src/engine-error.ts';
+import { type Endpoint, OPERATOR_USER } from '../../../src/engines/engine.ts';
 import { lettingIn } from '../../../src/engines/missing-rights.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../src/etcd/methods.ts';

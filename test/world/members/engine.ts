@@ -1,16 +1,14 @@
 /** The members of the model, as the operator calls them. `engine-facts.peers.test.ts` holds each of its facts against both real engines. */
 import type { EngineType } from '../../../src/api/engine.ts';
+import { EngineError, type EngineErrorCode, type Unavailable } from '../../../src/engine-error.ts';
 import {
   type CallOptions,
   type Endpoint,
   type Engine,
-  EngineError,
-  type EngineErrorCode,
   type EngineUsers,
   type Member,
   type MemberStatus,
   quorumOf,
-  type Unavailable,
 } from '../../../src/engines/engine.ts';
 import { profileOf } from '../../../src/engines/register.ts';
 import { pause } from '../../../src/kube/clock.ts';
