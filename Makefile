@@ -31,7 +31,7 @@ MEGABYTES ?=
 URL ?=
 # The test files of `test-stalled`: parts of their paths
 FILE ?=
-# Jest's own arguments, such as ARGS='-t "HR-12"' or ARGS=test/raft
+# Jest's own arguments, such as ARGS='-t "HR-12"' or ARGS=test/member/raft
 ARGS ?=
 
 help: ## List the targets
@@ -41,15 +41,15 @@ $(INSTALLED): package.json package-lock.json
 	@command -v npm >/dev/null || { echo "make: npm is not on this machine: install Node.js (any version; the project brings its own Node 26)" >&2; exit 1; }
 	@echo "installing the project's packages (npm ci)"
 	@# Go modules come meanwhile, unless there is nothing to compile: Kubernetes comes ready built where there is a conda.
-	@if command -v go >/dev/null && ! { [ -n "$(filter demo cluster-up test test-stories test-stalled,$(MAKECMDGOALS))" ] && command -v micromamba mamba conda >/dev/null; }; then (for folder in test/kubernetes/build* test/torture/porcupine; do (cd $$folder && GOFLAGS=-mod=readonly GOTOOLCHAIN=local go list -deps ./... tool); done >/dev/null 2>&1 &) fi
+	@if command -v go >/dev/null && ! { [ -n "$(filter demo cluster-up test test-stories test-stalled,$(MAKECMDGOALS))" ] && command -v micromamba mamba conda >/dev/null; }; then (for folder in hack/kubernetes/build* test/stress/torture/porcupine; do (cd $$folder && GOFLAGS=-mod=readonly GOTOOLCHAIN=local go list -deps ./... tool); done >/dev/null 2>&1 &) fi
 	@npm ci --silent --no-fund --no-audit
 	@touch $@
 
 demo: $(INSTALLED) ## The whole story on a real Kubernetes, in two minutes: cluster, data, snapshots, disaster, restore (root; CONTEXT=name uses your own)
-	@$(RUN) test/demo/demo.ts --cluster $(CLUSTER) $(if $(CONTEXT),--context $(CONTEXT) --image $(IMAGE))
+	@$(RUN) hack/demo/demo.ts --cluster $(CLUSTER) $(if $(CONTEXT),--context $(CONTEXT) --image $(IMAGE))
 
 down: $(INSTALLED) ## Remove all that `demo` and `cluster-up` made (with CONTEXT=name: what the demo made in your own cluster)
-	@$(if $(CONTEXT),$(RUN) test/demo/demo.ts --context $(CONTEXT) --down,$(RUN) test/kubernetes/main.ts down --name $(CLUSTER))
+	@$(if $(CONTEXT),$(RUN) hack/demo/demo.ts --context $(CONTEXT) --down,$(RUN) hack/kubernetes/main.ts down --name $(CLUSTER))
 
 test: lint ## Lint and the quick tests: units, members, peers, controllers, simulations. Leaves out what this machine cannot run, and says so
 	@$(SUITES) quick -- $(ARGS)
@@ -59,20 +59,20 @@ test-stories: $(INSTALLED) ## Five whole stories on one real node: the README, a
 
 test-all: lint ## Every test: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root)
 	@# What only the long tests need is compiled beside the quick ones, after their own programs.
-	@$(RUN) test/kubernetes/main.ts build etcd etcdctl etcdutl versitygw
+	@$(RUN) hack/kubernetes/main.ts build etcd etcdctl etcdutl versitygw
 	@nice -n 19 $(MAKE) programs-of-long & programs=$$!; status=0; \
 	$(SUITES) quick,stories,long,timed -- $(ARGS) || status=$$?; \
 	wait $$programs || status=$$?; \
 	exit $$status
 
-test-stalled: $(INSTALLED) ## The quick tests, or FILE=test/node, while single processes are stopped for 1.3 s at seeded times (SEED= to repeat)
+test-stalled: $(INSTALLED) ## The quick tests, or FILE=test/member, while single processes are stopped for 1.3 s at seeded times (SEED= to repeat)
 	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) $(if $(FILE),quick$(,)stories$(,)long,quick) $(FILE:%=--file %) --stalls $(or $(SEED),$$RANDOM) -- $(ARGS)
 
 programs-of-long: $(INSTALLED)
-	@$(RUN) test/kubernetes/main.ts build
-	@$(RUN) test/kubernetes/main.ts build helm etcd-3.4.31 etcdctl-3.4.31 registry fake-gcs-server
-	@$(RUN) test/stores/azurite-build.ts
-	@$(RUN) test/kubernetes/main.ts etcd-images
+	@$(RUN) hack/kubernetes/main.ts build
+	@$(RUN) hack/kubernetes/main.ts build helm etcd-3.4.31 etcdctl-3.4.31 registry fake-gcs-server
+	@$(RUN) test/archives/stores/azure/azurite-build.ts
+	@$(RUN) hack/kubernetes/main.ts etcd-images
 
 test-unit: $(INSTALLED) ## Tests that start no cluster and build nothing
 	@$(JEST) $(ARGS) --maxWorkers=2 --selectProjects unit
@@ -93,67 +93,67 @@ test-clients: $(INSTALLED) ## Other people's clients of etcd: etcdctl, Go, Pytho
 	@ENGINE=$(ENGINE) $(JEST) $(ARGS) --maxWorkers=2 --selectProjects clients
 
 soak: $(INSTALLED) ## Random operations and faults on real clusters of both engines for MINUTES=10, nothing lost (root; SEED= to repeat a run)
-	@$(RUN) test/soak/soak.ts --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(ARGS)
+	@$(RUN) test/stress/soak/soak.ts --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(ARGS)
 
 soak-kubernetes: $(INSTALLED) ## A Kubernetes kept in three members whose leaders are killed for MINUTES=10, nothing lost, nothing stale (root)
-	@$(RUN) test/soak/kubernetes.ts --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(ARGS)
+	@$(RUN) test/stress/soak/kubernetes.ts --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(ARGS)
 
 disasters: $(INSTALLED) ## Wrong writes, and two of three nodes lost, under writing clients: prints for how long they waited (root; MEGABYTES=512 for more data)
 	@RAFTSMAN_MEGABYTES=$(MEGABYTES) $(MAKE) test-e2e ARGS='$(or $(ARGS),test/e2e/wrong-write test/e2e/lost-quorum)'
 
 sim: $(INSTALLED) ## Whole clusters simulated, SEEDS=2000 of them or one SEED=, every promise checked at every step
-	@$(RUN) test/sim/sim.ts $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),2000)) $(ARGS)
+	@$(RUN) test/stress/sim/sim.ts $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),2000)) $(ARGS)
 
 world: $(INSTALLED) ## The operator in a simulated Kubernetes, with users and faults: SEEDS=200 grouped by what failed, or the story of one SEED=
-	@$(RUN) test/world/main.ts $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),200)) $(ARGS)
+	@$(RUN) test/stress/world/main.ts $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),200)) $(ARGS)
 
 fuzz: $(INSTALLED) ## Changed inputs for every parser that is ours for MINUTES=10, guided by the branches that they reach (SEED= to repeat; ARGS='--only http2')
-	@$(RUN) test/fuzz/main.ts --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(ARGS)
+	@$(RUN) test/stress/fuzz/main.ts --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(ARGS)
 
 mutants: $(INSTALLED) ## Builds with one rule switched off, and who catches each (ARGS='--only NAME' for one)
-	@$(RUN) test/mutants/main.ts $(ARGS)
+	@$(RUN) test/stress/mutants/main.ts $(ARGS)
 
 torture: $(INSTALLED) ## Members as processes under many faults at once for MINUTES=10, every history checked by porcupine (root; SEED= to repeat a round, MEMBERS=3 or 5)
-	@$(RUN) test/torture/torture.ts --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(MEMBERS),--members $(MEMBERS)) $(ARGS)
+	@$(RUN) test/stress/torture/torture.ts --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(MEMBERS),--members $(MEMBERS)) $(ARGS)
 
 bench: $(INSTALLED) ## Speed and memory as ratios against the real peers, interleaved in one run (root)
-	@$(RUN) test/bench/main.ts $(ARGS)
+	@$(RUN) hack/bench/main.ts $(ARGS)
 
 lint: $(INSTALLED) ## Types, lint, format, and that generated files are up to date
-	@for types in . src/page/browser; do $(NODE) node_modules/typescript/bin/tsc -p $$types || { echo "make lint: the types do not hold (above)" >&2; exit 1; }; done
+	@for types in . src/operator/page/browser; do $(NODE) node_modules/typescript/bin/tsc -p $$types || { echo "make lint: the types do not hold (above)" >&2; exit 1; }; done
 	@node_modules/.bin/biome check . || { echo "make lint: run 'make format' for what can be mended by itself" >&2; exit 1; }
-	@$(RUN) src/api/generate.ts --check
-	@$(RUN) test/house/conformance.ts --check
+	@$(RUN) hack/generate/crds.ts --check
+	@$(RUN) hack/generate/conformance.ts --check
 
 format: $(INSTALLED) ## Format the sources
 	@node_modules/.bin/biome check --write .
 
-generate: $(INSTALLED) ## crds/, the chart's copy of them, the etcd messages and docs/conformance.md, from their sources
-	@$(RUN) src/api/generate.ts
-	@$(RUN) src/etcd/generate.ts
-	@$(RUN) test/house/conformance.ts
+generate: $(INSTALLED) ## crds/, the chart's copy of them, the etcd messages and docs/internals/conformance.md, from their sources
+	@$(RUN) hack/generate/crds.ts
+	@$(RUN) hack/generate/etcd-messages.ts
+	@$(RUN) hack/generate/conformance.ts
 
 dist: $(INSTALLED) ## Bundle src/ into dist/
 	@$(NODE) esbuild.config.js
 
 krew: dist ## Pack the kubectl plugin and its manifest for Krew into dist/krew (URL= where the archive will be)
-	@$(RUN) src/plugin/krew.ts dist '$(URL)'
+	@$(RUN) hack/generate/krew.ts dist '$(URL)'
 
 image: $(INSTALLED) ## Build the image from the Dockerfile and load it into the local Kubernetes CLUSTER (IMAGE=raftsman:dev)
-	@$(RUN) test/kubernetes/main.ts image --file Dockerfile --tag $(IMAGE) --name $(CLUSTER)
+	@$(RUN) hack/kubernetes/main.ts image --file Dockerfile --tag $(IMAGE) --name $(CLUSTER)
 
 etcd-image: $(INSTALLED) ## Build an image of etcd into the local Kubernetes CLUSTER, for members with engine.type Etcd (Go compiles it)
-	@$(RUN) test/kubernetes/main.ts etcd-images default --name $(CLUSTER)
+	@$(RUN) hack/kubernetes/main.ts etcd-images default --name $(CLUSTER)
 
 cluster-up: $(INSTALLED) ## A local Kubernetes: one node, storage, DNS, an S3 server (root); CLUSTER=name for another beside it
-	@$(RUN) test/kubernetes/main.ts up --name $(CLUSTER)
+	@$(RUN) hack/kubernetes/main.ts up --name $(CLUSTER)
 
 cluster-down: $(INSTALLED) ## Remove the local Kubernetes
-	@$(RUN) test/kubernetes/main.ts down --name $(CLUSTER)
+	@$(RUN) hack/kubernetes/main.ts down --name $(CLUSTER)
 
 run: $(INSTALLED) ## The operator on the host against $$KUBECONFIG, with readable logs (members use IMAGE)
 	@test -n "$${KUBECONFIG:-}" || { echo "make run: set KUBECONFIG (make cluster-up prints it)" >&2; exit 1; }
-	@$$($(RUN) test/kubernetes/main.ts tool kubectl) apply --server-side -f crds/
+	@$$($(RUN) hack/kubernetes/main.ts tool kubectl) apply --server-side -f crds/
 	@RAFTSMAN_IMAGE=$(IMAGE) bin/raftsman operator --leader-elect=false --log-format text $(ARGS)
 
 .PHONY: help demo down test test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters torture sim world fuzz mutants bench lint format generate dist krew image etcd-image cluster-up cluster-down run

@@ -65,8 +65,8 @@ const program = build({
   // A thread begins in a file of its own, beside the program.
   entryPoints: {
     main: 'src/main.ts',
-    'bcrypt-thread': 'src/node/serve/users/bcrypt-thread.ts',
-    'state-thread': 'src/node/state/state-thread.ts',
+    'bcrypt-thread': 'src/member/serve/users/bcrypt-thread.ts',
+    'state-thread': 'src/member/state/state-thread.ts',
   },
   outdir,
   outExtension: { '.js': '.mjs' },
@@ -84,7 +84,7 @@ const program = build({
 const pluginFile = join(outdir, 'kubectl-raftsman');
 const plugin = build({
   ...forNode,
-  entryPoints: ['src/plugin/one-file.ts'],
+  entryPoints: ['src/tools/plugin/one-file.ts'],
   outfile: pluginFile,
   minifyIdentifiers: true,
   target: 'node20',
@@ -102,9 +102,9 @@ var require = process.getBuiltinModule('module').createRequire(process.argv[1]);
 
 const page = build({
   entryPoints: {
-    page: 'src/page/browser/main.ts',
-    index: 'src/page/browser/index.html',
-    style: 'src/page/browser/style.css',
+    page: 'src/operator/page/browser/main.ts',
+    index: 'src/operator/page/browser/index.html',
+    style: 'src/operator/page/browser/style.css',
   },
   outdir: join(outdir, 'page'),
   loader: { '.html': 'copy' },

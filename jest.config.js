@@ -26,8 +26,8 @@ const project = (displayName, testMatch, extra = {}) => ({
 
 /** Their tests start Raftsman as processes, many times. */
 const bundled = {
-  globalSetup: '<rootDir>/test/program-setup.ts',
-  globalTeardown: '<rootDir>/test/program-teardown.ts',
+  globalSetup: '<rootDir>/test/setup/program-setup.ts',
+  globalTeardown: '<rootDir>/test/setup/program-teardown.ts',
 };
 
 export default {

@@ -2,8 +2,8 @@
  * The composition root: the only file that sees every room. Each command is imported when it is asked for, so that a
  * member's process never loads the operator's libraries, and the operator never loads Raft.
  */
-import { collectLess } from './spare-memory.ts';
-import { version } from './version.ts';
+import { collectLess } from './base/release-memory.ts';
+import { version } from './base/version.ts';
 
 const usage = `raftsman ${version}: runs Raft clusters on Kubernetes, with backups and restores
 
@@ -24,22 +24,22 @@ Used by the operator and its chart:
 `;
 
 const runPlugin = async (argv: readonly string[]): Promise<number> =>
-  (await import('./plugin/plugin.ts')).runPlugin(argv, ['operator', 'node', 'archive']);
+  (await import('./tools/plugin/plugin.ts')).runPlugin(argv, ['operator', 'node', 'archive']);
 
 async function main(command: string | undefined, argv: string[]): Promise<number> {
   switch (command) {
     case 'operator':
-      return (await import('./operator/operator.ts')).runOperator(argv);
+      return (await import('./operator/start/operator.ts')).runOperator(argv);
     case 'uninstall':
-      return (await import('./operator/uninstall.ts')).runUninstall(argv);
+      return (await import('./operator/start/uninstall.ts')).runUninstall(argv);
     case 'node':
-      return (await import('./node/start/process.ts')).runNode(argv);
+      return (await import('./member/start/process.ts')).runNode(argv);
     case 'archive': {
-      const { runArchive } = await import('./cli/archive.ts');
+      const { runArchive } = await import('./tools/archive/archive.ts');
       return runArchive(argv, undefined, collectLess);
     }
     case 'job':
-      return (await import('./jobs/job-command.ts')).runJob(argv);
+      return (await import('./tools/jobs/job-command.ts')).runJob(argv);
     case 'version':
     case '--version':
       process.stdout.write(`${version}\n`);

@@ -182,7 +182,7 @@ export const restoreSpec = Type.Object(
 
 const revision = (description: string) => Type.Optional(count(description));
 
-/** What the controller of the cluster gives to the members (src/lineage.ts). RaftRecoveries want such data, too. */
+/** What the controller of the cluster gives to the members (src/base/lineage.ts). RaftRecoveries want such data, too. */
 export const lineage = Type.Object(
   {
     number: integer('The number of the lineage.', { minimum: 2, maximum: 1_000_000 }),

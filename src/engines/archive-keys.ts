@@ -1,6 +1,6 @@
 /** What the operator needs of the keys for encrypted archives: whether a value is a key, and the command that makes a new one. */
-import { keyForNew, newKeyIn } from '../archive/keys.ts';
-import { ArchiveError } from '../archive/types.ts';
+import { keyForNew, newKeyIn } from '../archives/format/keys.ts';
+import { ArchiveError } from '../archives/format/types.ts';
 
 export { newKeyIn };
 

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { EngineError } from '../engine-error.ts';
+import { EngineError } from '../base/engine-error.ts';
 import { socketFileIn } from '../etcd/endpoint.ts';
 import { accessIn, credentialKeys, type Given, productKeys, textOf } from './connection-credentials.ts';
 import type { Endpoint } from './engine.ts';

@@ -5,11 +5,11 @@
 
 import type { FileHandle } from 'node:fs/promises';
 import type { EngineType } from '../api/engine.ts';
-import type { Fingerprint } from '../archive/fingerprint.ts';
-import type { HeldFacts } from '../archive/held.ts';
-import { EngineError } from '../engine-error.ts';
+import type { Fingerprint } from '../archives/format/fingerprint.ts';
+import type { HeldFacts } from '../archives/format/held.ts';
+import { EngineError } from '../base/engine-error.ts';
 import type { PasswordUser } from '../etcd/client.ts';
-import type { VolumeReport } from '../lineage.ts';
+import type { VolumeReport } from '../base/lineage.ts';
 
 /**
  * The user name of the operator and its Jobs where members have users: the common name of their certificate. All clusters have the same, so
@@ -245,7 +245,7 @@ export interface Engine {
    */
   shut(endpoints: readonly Endpoint[], options?: CallOptions): Promise<void>;
   /**
-   * Ends that, and revokes the leases that a restore has changed (archive/changed-leases.ts). All others have their whole time again, except
+   * Ends that, and revokes the leases that a restore has changed (archives/format/changed-leases.ts). All others have their whole time again, except
    * those of an etcd with a single member. After an interruption, call it again to finish. Without a name, the caller
    * will sign in as root, so a root that exists is replaced.
    */

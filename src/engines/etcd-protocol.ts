@@ -1,8 +1,8 @@
 /** What every engine that speaks the etcd v3 protocol has in common. */
 import { createHash } from 'node:crypto';
 import type { EngineType } from '../api/cluster.ts';
-import type { Fingerprint } from '../archive/fingerprint.ts';
-import { EngineError, type EngineErrorCode } from '../engine-error.ts';
+import type { Fingerprint } from '../archives/format/fingerprint.ts';
+import { EngineError, type EngineErrorCode } from '../base/engine-error.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';
 import {
@@ -13,8 +13,8 @@ import {
 } from '../etcd/gen/rpc.ts';
 import { decimalId, hexId } from '../etcd/ids.ts';
 import { methods } from '../etcd/methods.ts';
-import { shutId } from '../lineage.ts';
-import { digestKeys } from './digest/digest-member.ts';
+import { shutId } from '../base/lineage.ts';
+import { digestKeys } from './digest-member.ts';
 import type {
   Alarm,
   CallOptions,

@@ -1,6 +1,6 @@
 /** Users and roles of members that speak etcd's protocol. Each function may be interrupted at any point, and called again. */
 import type { MethodDefinition } from '@grpc/grpc-js';
-import { EngineError } from '../engine-error.ts';
+import { EngineError } from '../base/engine-error.ts';
 import type { EtcdClient, CallOptions as Limits } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';
 import { authMethods, memberMethods } from '../etcd/methods.ts';

@@ -2,8 +2,8 @@
  * Finds the deletions of one key in a history. Kubernetes deletes a namespace in steps: it marks the object, deletes all that is in it, and
  * deletes its key last. So a deletion begins with the first value that has a `deletionTimestamp`.
  */
-import { classifyValue } from '../archive/kubernetes-value.ts';
-import type { OnChange } from './state-history.ts';
+import { classifyValue } from '../archives/format/kubernetes-value.ts';
+import type { OnChange } from '../archives/state/state-history.ts';
 
 export interface Deletion {
   /** The revision of its first change. The moment before the deletion is one less. If that is compacted, it may have begun earlier. */

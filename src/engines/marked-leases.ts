@@ -1,5 +1,5 @@
-/** Finds and revokes the leases that members have marked when they began a lineage (archive/changed-leases.ts). */
-import { findMarked, markOf } from '../archive/changed-leases.ts';
+/** Finds and revokes the leases that members have marked when they began a lineage (archives/format/changed-leases.ts). */
+import { findMarked, markOf } from '../archives/format/changed-leases.ts';
 import type { EtcdClient, CallOptions as Limits } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import { methods } from '../etcd/methods.ts';

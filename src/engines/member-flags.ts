@@ -1,5 +1,5 @@
 /** The flags and variables that tell members of both engines who and where they are. Both engines use etcd's names. Pure. */
-import { keepAsideFrom, lineageFrom, tokenOf } from '../lineage.ts';
+import { keepAsideFrom, lineageFrom, tokenOf } from '../base/lineage.ts';
 import { keepAsideKey, keepAsideListKey } from './member-containers.ts';
 import type { ClusterConfig, EngineProfile, Json, MemberInput } from './profile.ts';
 

@@ -1,6 +1,6 @@
 /** Explains why members with users refuse a request, and names the command that grants the right. Pure. */
 import { X509Certificate } from 'node:crypto';
-import { EngineError, NotAllowedError } from '../engine-error.ts';
+import { EngineError, NotAllowedError } from '../base/engine-error.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import type { Access } from './connection-credentials.ts';
 

@@ -1,6 +1,6 @@
 /** What the members of one engine run, as pure functions: no connection, no clock, no request. */
 import type { EngineType, RaftClusterSpec } from '../api/cluster.ts';
-import type { KeepAside, Lineage } from '../lineage.ts';
+import type { KeepAside, Lineage } from '../base/lineage.ts';
 
 /** A piece of a Kubernetes object. */
 export type Json = Readonly<Record<string, unknown>>;

@@ -1,4 +1,4 @@
-import { EngineError } from '../engine-error.ts';
+import { EngineError } from '../base/engine-error.ts';
 
 /** In milliseconds. A member whose disk hangs still answers gRPC's keepalive, and sends no data. */
 const stallMs = 30_000;

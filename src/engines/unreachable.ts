@@ -1,6 +1,6 @@
 /** Why a member does not answer: what can be told from the outside. */
 import { connect, isIP } from 'node:net';
-import type { Unavailable } from '../engine-error.ts';
+import type { Unavailable } from '../base/engine-error.ts';
 import { parseEndpoint } from '../etcd/endpoint.ts';
 import type { EtcdError } from '../etcd/errors.ts';
 import { status } from '../etcd/status.ts';

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import type { SecureContext } from 'node:tls';
 import { type ChannelCredentials, type ChannelOptions, credentials } from '@grpc/grpc-js';
-import { type ClientCertificates, createClientContext, expectName } from '../client-tls.ts';
+import { type ClientCertificates, createClientContext, expectName } from '../base/client-tls.ts';
 import type { EtcdAddress } from './endpoint.ts';
 import { EtcdError } from './errors.ts';
 import { status } from './status.ts';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Log } from '../log.ts';
+import type { Log } from '../base/log.ts';
 import { type Clock, pause, systemClock } from './clock.ts';
 import type { EventInput, EventRecorder, KubeClient } from './contract.ts';
 import { ApiError, isAlreadyExists, isNotFound, namespaceEnds } from './errors.ts';

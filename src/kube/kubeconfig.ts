@@ -1,4 +1,4 @@
-/** A connection that means what the kubeconfig means to kubectl. test/plugin/like-kubectl compares the two. */
+/** A connection that means what the kubeconfig means to kubectl. test/tools/plugin/like-kubectl compares the two. */
 import { existsSync, readFileSync } from 'node:fs';
 import tls from 'node:tls';
 import { createProxyAgent, findProxy } from './api-proxy.ts';

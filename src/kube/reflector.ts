@@ -1,4 +1,4 @@
-import type { Log } from '../log.ts';
+import type { Log } from '../base/log.ts';
 import { type Clock, pause, systemClock } from './clock.ts';
 import type { KubeClient, Selection, WatchEvent } from './contract.ts';
 import { ApiError, isGone } from './errors.ts';

@@ -3,9 +3,9 @@ import { join, resolve } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { crdFiles, customResourceDefinition, yamlOf } from '../../src/api/crd.ts';
-import { generate, generatedFiles } from '../../src/api/generate.ts';
+import { generate, generatedFiles } from '../../hack/generate/crds.ts';
 import { kinds, raftCluster, withDefaults } from '../../src/api/kinds.ts';
-import { newFolder } from '../folder.ts';
+import { newFolder } from '../setup/folder.ts';
 import { examples } from './manifests.ts';
 
 type Schema = Record<string, unknown> & {

@@ -10,8 +10,8 @@ import type { KubeClient } from '../../src/kube/contract.ts';
 import { ApiError } from '../../src/kube/errors.ts';
 import type { KubeObject, ResourceType } from '../../src/kube/objects.ts';
 import { type ApiServer, apiServer } from '../kube/api-server.ts';
-import { tool } from '../kubernetes/index.ts';
-import { until } from '../until.ts';
+import { tool } from '../../hack/kubernetes/index.ts';
+import { until } from '../setup/until.ts';
 import {
   cluster,
   compaction,

@@ -6,8 +6,8 @@ import { type AnyKind, kinds, type Manifest, raftSnapshotPolicy, raftSnapshotSto
 import { beyond } from '../../src/api/unknown-fields.ts';
 import type { KubeObject, Live, ResourceType } from '../../src/kube/objects.ts';
 import { type ApiServer, apiServer } from '../kube/api-server.ts';
-import { tool } from '../kubernetes/index.ts';
-import { until } from '../until.ts';
+import { tool } from '../../hack/kubernetes/index.ts';
+import { until } from '../setup/until.ts';
 import { installKinds, without } from './install-kinds.ts';
 import { examples } from './manifests.ts';
 

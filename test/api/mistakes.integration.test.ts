@@ -7,10 +7,10 @@ import { customResourceDefinition } from '../../src/api/crd.ts';
 import { kinds } from '../../src/api/kinds.ts';
 import { group } from '../../src/api/meta.ts';
 import type { Manifest, ResourceType } from '../../src/kube/objects.ts';
-import { newFolder } from '../folder.ts';
+import { newFolder } from '../setup/folder.ts';
 import { type ApiServer, apiServer } from '../kube/api-server.ts';
-import { tool } from '../kubernetes/index.ts';
-import { until } from '../until.ts';
+import { tool } from '../../hack/kubernetes/index.ts';
+import { until } from '../setup/until.ts';
 import { mistakes } from './mistakes.ts';
 
 const crds: ResourceType<Manifest> = {

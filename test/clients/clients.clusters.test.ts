@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { bytes, TestCluster } from '../node/members.ts';
+import { bytes, TestCluster } from '../member/members.ts';
 import { Clients } from './clients.ts';
 
 let cluster: TestCluster;

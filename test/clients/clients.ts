@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient, type EtcdClientOptions } from '../../src/etcd/client.ts';
 import { EtcdError } from '../../src/etcd/errors.ts';
-import { until } from '../until.ts';
+import { until } from '../setup/until.ts';
 
 export interface ClientsOptions {
   /** The endpoints for writer `n`, in the order in which to try them. Called again after each failure. */

@@ -3,8 +3,8 @@
  *
  * `make test-clients ENGINE=etcd` tests a second real etcd in place of the embedded engine. What fails then is a mistake of the test.
  */
-import { tool } from '../kubernetes/go-build.ts';
-import { TestCluster } from '../node/members.ts';
+import { tool } from '../../hack/kubernetes/go-build.ts';
+import { TestCluster } from '../member/members.ts';
 
 const names = ['etcd', 'embedded'] as const;
 

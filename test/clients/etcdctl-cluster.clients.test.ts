@@ -2,7 +2,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect } from '@jest/globals';
-import { until } from '../until.ts';
+import { until } from '../setup/until.ts';
 import { sideBySide } from './etcdctl/side-by-side.ts';
 
 const alike = sideBySide({ realMembers: 3 });

@@ -1,6 +1,6 @@
 /** Tests etcdctl's commands for watches, leases, locks and elections. */
 import { describe } from '@jest/globals';
-import { electionFlags, quickElections } from '../elections.ts';
+import { electionFlags, quickElections } from '../setup/elections.ts';
 import { sideBySide } from './etcdctl/side-by-side.ts';
 import type { Terminal } from './etcdctl/terminal.ts';
 

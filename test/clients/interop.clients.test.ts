@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { buildProgram } from '../compat/go-program.ts';
-import { newFolder } from '../folder.ts';
+import { newFolder } from '../setup/folder.ts';
 import { describeMessages } from './interop/messages.ts';
 import { serveCases } from './interop/server.ts';
 import { javaPackages, pythonPackages } from './packages.ts';

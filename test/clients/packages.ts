@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from '../kubernetes/command.ts';
-import { withLock } from '../kubernetes/lock.ts';
-import { cacheRoot } from '../kubernetes/places.ts';
+import { run } from '../../hack/kubernetes/command.ts';
+import { withLock } from '../../hack/kubernetes/lock.ts';
+import { cacheRoot } from '../../hack/kubernetes/places.ts';
 
 /** A folder in the cache. `install` fills it once for each version of these files. */
 async function installed(

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import type { TestCluster } from '../node/members.ts';
+import type { TestCluster } from '../member/members.ts';
 
 export interface Teller {
   readonly command: string;

@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
-import { convertToFile } from '../../src/archive/convert.ts';
-import { openSource } from '../../src/archive/sources/open.ts';
-import type { ArchiveSummary } from '../../src/archive/types.ts';
-import { sampleState, verdict } from '../archive/samples.ts';
-import { stateOf } from '../archive/sources/samples.ts';
-import { newFolder } from '../folder.ts';
+import { convertToFile } from '../../src/archives/format/convert.ts';
+import { openSource } from '../../src/archives/format/sources/open.ts';
+import type { ArchiveSummary } from '../../src/archives/format/types.ts';
+import { sampleState, verdict } from '../archives/format/samples.ts';
+import { stateOf } from '../archives/format/sources/samples.ts';
+import { newFolder } from '../setup/folder.ts';
 import { buildProgram, perform } from './go-program.ts';
 import { buildOracle, judge } from './raft-snapshot/oracle.ts';
 

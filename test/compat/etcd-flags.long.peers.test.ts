@@ -1,16 +1,16 @@
-/** Compares the list of etcd's flags that test/node/flags/etcd-flags.test.ts uses with etcd's sources. */
+/** Compares the list of etcd's flags that test/member/flags/etcd-flags.test.ts uses with etcd's sources. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { features } from '../../src/node/flags/etcd-flags.ts';
-import { etcdFlags } from '../node/flags/etcd-flag-names.ts';
+import { features } from '../../src/member/flags/etcd-flags.ts';
+import { etcdFlags } from '../member/flags/etcd-flag-names.ts';
 import { go } from './go-program.ts';
 
 const builds = { '3.5': 'build-etcd-3.5.36', '3.6': 'build-etcd-3.6.17', '3.7': 'build-etcd-3.7.4' } as const;
-const listFile = resolve(import.meta.dirname, '../node/flags/etcd-flag-names.ts');
+const listFile = resolve(import.meta.dirname, '../member/flags/etcd-flag-names.ts');
 
 async function sourceOf(build: string): Promise<string> {
-  const folder = resolve(import.meta.dirname, '../kubernetes', build);
+  const folder = resolve(import.meta.dirname, '../../hack/kubernetes', build);
   await go(folder, 'mod', 'download', 'go.etcd.io/etcd/server/v3');
   return (await go(folder, 'list', '-m', '-f', '{{.Dir}}', 'go.etcd.io/etcd/server/v3')).trim();
 }

@@ -1,10 +1,10 @@
 /**
  * Reads the test cases that etcd's Raft publishes with its Go module. They stay in Go's module cache, in the version that
- * test/kubernetes/build pins, and are never copied.
+ * hack/kubernetes/build pins, and are never copied.
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { compileSettings } from '../kubernetes/go-settings.ts';
+import { compileSettings } from '../../hack/kubernetes/go-settings.ts';
 import { go } from './go-program.ts';
 
 const module = 'go.etcd.io/raft/v3';

@@ -3,9 +3,9 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { etcdctl } from '../etcd/etcdctl.ts';
-import { tool } from '../kubernetes/index.ts';
-import { TestCluster } from '../node/members.ts';
-import { until } from '../until.ts';
+import { tool } from '../../hack/kubernetes/index.ts';
+import { TestCluster } from '../member/members.ts';
+import { until } from '../setup/until.ts';
 
 let program: string;
 let cluster: TestCluster;

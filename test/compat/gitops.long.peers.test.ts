@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { states } from '../controllers/states.ts';
+import { states } from '../operator/resources/states.ts';
 import { buildProgram } from './go-program.ts';
 
 interface Verdict {

@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
-import { compileSettings } from '../kubernetes/go-settings.ts';
-import { cacheRoot } from '../kubernetes/places.ts';
+import { compileSettings } from '../../hack/kubernetes/go-settings.ts';
+import { cacheRoot } from '../../hack/kubernetes/places.ts';
 
 /** Builds Go programs that use the code of other projects. Their modules are downloaded when a test first needs them. */
 

@@ -1,7 +1,7 @@
 /** Tests whether a cluster accepts another member while one is down, with a real etcd and with Raftsman. */
 import { expect, test } from '@jest/globals';
 import { startMembers } from '../clients/engines.ts';
-import { until } from '../until.ts';
+import { until } from '../setup/until.ts';
 
 /** The metrics of a leader that has noticed the missing member. */
 const noticed = {

@@ -3,8 +3,8 @@
 import { Client, credentials, type MethodDefinition } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { healthMethods, methods } from '../../src/etcd/methods.ts';
-import { TestCluster } from '../node/members.ts';
-import { until } from '../until.ts';
+import { TestCluster } from '../member/members.ts';
+import { until } from '../setup/until.ts';
 import { ownStorageVersion, type RealEtcd, startEtcd } from './real-etcd.ts';
 
 let etcd: RealEtcd;

@@ -6,7 +6,7 @@ import type { LeaderKey } from '../../src/etcd/gen/election.ts';
 import { electionMethods, lockMethods, methods } from '../../src/etcd/methods.ts';
 import { patientClient } from '../etcd/client.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
-import { until } from '../until.ts';
+import { until } from '../setup/until.ts';
 import { type RealEtcd, startEtcd } from './real-etcd.ts';
 
 let real: RealEtcd;

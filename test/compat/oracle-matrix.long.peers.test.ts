@@ -13,8 +13,8 @@ import {
   verdict,
   verify,
   written,
-} from '../archive/samples.ts';
-import { newFolder } from '../folder.ts';
+} from '../archives/format/samples.ts';
+import { newFolder } from '../setup/folder.ts';
 import { perform } from './go-program.ts';
 import { buildOracle, fixtures, judge } from './raft-snapshot/oracle.ts';
 

@@ -1,9 +1,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { verifyArchiveFile } from '../../src/archive/file.ts';
-import { mixedState, sampleMeta, sampleState, verdict, verify, written } from '../archive/samples.ts';
-import { newFolder } from '../folder.ts';
+import { verifyArchiveFile } from '../../src/archives/format/file.ts';
+import { mixedState, sampleMeta, sampleState, verdict, verify, written } from '../archives/format/samples.ts';
+import { newFolder } from '../setup/folder.ts';
 import { perform } from './go-program.ts';
 import { buildOracle, judge } from './raft-snapshot/oracle.ts';
 

@@ -41,7 +41,7 @@ const told: Readonly<Record<string, readonly string[]>> = {
   snapshot_succeed_via_app_resp_behind: ['snapshot_older_than_asked'],
 };
 
-const ours = join(import.meta.dirname, '..', 'raft', 'testdata');
+const ours = join(import.meta.dirname, '../member/raft/testdata');
 let theirs: string[];
 
 beforeAll(async () => {

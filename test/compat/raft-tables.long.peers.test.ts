@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { configurationOf, membersOf, quorumIndex, voteResult } from '../../src/raft/configuration.ts';
-import { changed } from '../../src/raft/membership.ts';
+import { configurationOf, membersOf, quorumIndex, voteResult } from '../../src/member/raft/configuration.ts';
+import { changed } from '../../src/member/raft/membership.ts';
 import {
   asMemberId,
   type Configuration,
@@ -8,7 +8,7 @@ import {
   type MemberId,
   RaftError,
   type Suffrage,
-} from '../../src/raft/types.ts';
+} from '../../src/member/raft/types.ts';
 import { type Case, casesIn } from './etcd-raft.ts';
 
 /** Compares the arithmetic of quorums and configurations with the test cases that etcd's Raft publishes. */

@@ -3,8 +3,8 @@ import { expect, test } from '@jest/globals';
 import { startMembers } from '../clients/engines.ts';
 import { patientClient } from '../etcd/client.ts';
 import { etcdctl } from '../etcd/etcdctl.ts';
-import { tool } from '../kubernetes/go-build.ts';
-import { bytes, textOf } from '../node/members.ts';
+import { tool } from '../../hack/kubernetes/go-build.ts';
+import { bytes, textOf } from '../member/members.ts';
 
 test.each(['etcd', 'embedded'] as const)('%s serves at unix:///path, also after it was killed', async (engine) => {
   const cluster = await startMembers(engine, [], 1);

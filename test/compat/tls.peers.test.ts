@@ -8,11 +8,11 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { ClientTls } from '../../src/etcd/security.ts';
 import { patientClient } from '../etcd/client.ts';
 import { etcdctl } from '../etcd/etcdctl.ts';
-import { issue, newAuthority, type Pair } from '../kubernetes/certificates.ts';
-import { tool } from '../kubernetes/index.ts';
-import { bytes, TestCluster, type TestMember, type TestTls, textOf } from '../node/members.ts';
-import { clientOf, MountedSecret, serving } from '../node/tls-files.ts';
-import { until } from '../until.ts';
+import { issue, newAuthority, type Pair } from '../../hack/kubernetes/certificates.ts';
+import { tool } from '../../hack/kubernetes/index.ts';
+import { bytes, TestCluster, type TestMember, type TestTls, textOf } from '../member/members.ts';
+import { clientOf, MountedSecret, serving } from '../member/tls-files.ts';
+import { until } from '../setup/until.ts';
 
 const [ours, strange] = [newAuthority('ours'), newAuthority('strange')];
 
@@ -90,7 +90,7 @@ describe.each(['raftsman node', 'etcd'] as const)('%s with TLS', (kind) => {
     expect((await member.client.range({ key: bytes('no') })).count).toBe(0);
   });
 
-  // Embedded members speak no HTTP with each other. test/node/peers/member-certificates has the same cases for them.
+  // Embedded members speak no HTTP with each other. test/member/peers/member-certificates has the same cases for them.
   if (kind === 'etcd')
     test('a certificate of the same authority without the name of a member is refused between members', async () => {
       const asks = (given: Pair) =>

@@ -6,7 +6,7 @@ import { authMethods } from '../../src/etcd/methods.ts';
 import { putOp } from '../../src/etcd/requests.ts';
 import { patientClient } from '../etcd/client.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
-import { TestWatches, toldIn } from '../node/serve/watch/client.ts';
+import { TestWatches, toldIn } from '../member/serve/watch/client.ts';
 import { type RealEtcd, startEtcd } from './real-etcd.ts';
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { patienceMs } from '../until.ts';
+import { patienceMs } from '../setup/until.ts';
 import { systemNamespace } from './install.ts';
 import { condition, type Kubectl } from './kubectl.ts';
 import { example, newNamespace, ready, removeNamespace, root } from './namespace.ts';

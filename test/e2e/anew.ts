@@ -2,13 +2,13 @@
 import { linkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { defaultVersion } from '../../src/engines/etcd/releases.ts';
-import { version as raftsmanVersion } from '../../src/version.ts';
-import { type Cluster, startNode } from '../kubernetes/cluster.ts';
-import { etcdImage } from '../kubernetes/etcd-image.ts';
-import { importImage, tagImage } from '../kubernetes/image-build.ts';
-import type { EtcdVersion } from '../kubernetes/parts.ts';
-import { clusterFolder, inside } from '../kubernetes/places.ts';
-import { toStderr } from '../kubernetes/progress.ts';
+import { version as raftsmanVersion } from '../../src/base/version.ts';
+import { type Cluster, startNode } from '../../hack/kubernetes/cluster.ts';
+import { etcdImage } from '../../hack/kubernetes/etcd-image.ts';
+import { importImage, tagImage } from '../../hack/kubernetes/image-build.ts';
+import type { EtcdVersion } from '../../hack/kubernetes/parts.ts';
+import { clusterFolder, inside } from '../../hack/kubernetes/places.ts';
+import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { localName } from './namespace.ts';
 import { image, imageArchive } from './setup.ts';
 

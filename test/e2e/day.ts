@@ -6,7 +6,7 @@
 import type { RaftCluster } from '../../src/api/cluster.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { Clients } from '../clients/clients.ts';
-import { patienceMs } from '../until.ts';
+import { patienceMs } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 

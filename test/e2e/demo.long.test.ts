@@ -1,6 +1,6 @@
 /** The demo on a real node. */
 import { expect, test } from '@jest/globals';
-import { destroy } from '../demo/story.ts';
+import { destroy } from '../../hack/demo/story.ts';
 import { example, newNamespace, ready, removeNamespace } from './namespace.ts';
 
 test('its disaster does not wait for the garbage collector', async () => {

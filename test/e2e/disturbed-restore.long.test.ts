@@ -5,7 +5,7 @@ import { raftRecovery } from '../../src/api/kinds.ts';
 import { apiVersion } from '../../src/api/meta.ts';
 import { authMethods } from '../../src/etcd/methods.ts';
 import { patientClient } from '../etcd/client.ts';
-import { patienceMs, until } from '../until.ts';
+import { patienceMs, until } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';
 import { example, newNamespace, removeNamespace } from './namespace.ts';
 import { expectData, orderRestore, outcomeOf, runRestore, withBothEngines, writeBatch } from './restoring.ts';

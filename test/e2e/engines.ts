@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { keyTreeIn } from '../engines/etcd/key-tree.ts';
-import { overwrite, rot } from '../storage/rot.ts';
+import { overwrite, rot } from '../member/storage/rot.ts';
 import type { EngineUnderTest } from './day.ts';
 
 /** All files below a folder. */

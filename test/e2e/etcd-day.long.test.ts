@@ -1,5 +1,5 @@
 import { beforeAll } from '@jest/globals';
-import { etcdVersions } from '../kubernetes/parts.ts';
+import { etcdVersions } from '../../hack/kubernetes/parts.ts';
 import { storyMs } from './day.ts';
 import { etcd } from './engines.ts';
 import { bringEtcd } from './etcd-images.ts';

@@ -1,6 +1,6 @@
-import { etcdImage } from '../kubernetes/etcd-image.ts';
-import type { EtcdVersion } from '../kubernetes/parts.ts';
-import { toStderr } from '../kubernetes/progress.ts';
+import { etcdImage } from '../../hack/kubernetes/etcd-image.ts';
+import type { EtcdVersion } from '../../hack/kubernetes/parts.ts';
+import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { localName } from './namespace.ts';
 
 /** Loads images of these etcds into the node that the tests share. By itself, it has only the newest. */

@@ -1,6 +1,6 @@
 /** Calls kubectl, so that tests see the same output as users. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { until } from '../until.ts';
+import { until } from '../setup/until.ts';
 
 /** Most looks start a kubectl, which takes processor time from the members. */
 const lookEveryMs = 200;

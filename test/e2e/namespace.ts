@@ -1,7 +1,7 @@
 /** Creates a namespace for a test, with the strictest rules for pods and a store in the local S3 server. */
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { patienceMs } from '../until.ts';
+import { patienceMs } from '../setup/until.ts';
 import { Kubectl } from './kubectl.ts';
 
 export const root = join(import.meta.dirname, '../..');

@@ -4,8 +4,8 @@
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { withLock } from '../kubernetes/lock.ts';
-import { patienceMs } from '../until.ts';
+import { withLock } from '../../hack/kubernetes/lock.ts';
+import { patienceMs } from '../setup/until.ts';
 import { install, operatorReady, type Release, systemNamespace, uninstall } from './install.ts';
 import { anywhere, helm, kubeconfig, localName } from './namespace.ts';
 import { image } from './setup.ts';

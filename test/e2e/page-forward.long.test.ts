@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { until } from '../until.ts';
+import { until } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';
 import { kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
 import { commandsOf, pageOf, Reader } from './pages.ts';

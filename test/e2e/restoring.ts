@@ -1,7 +1,7 @@
 /** Restores into a running cluster, as a user orders them, and ways to hold them up. */
 import { expect } from '@jest/globals';
 import { apiVersion } from '../../src/api/meta.ts';
-import { patienceMs, until } from '../until.ts';
+import { patienceMs, until } from '../setup/until.ts';
 import { digest, readData, writeData } from './data.ts';
 import { condition, type Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';

@@ -4,15 +4,15 @@
  */
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { newFolder } from '../folder.ts';
-import { startCluster, stopCluster } from '../kubernetes/cluster.ts';
-import { etcdImage } from '../kubernetes/etcd-image.ts';
-import { tool } from '../kubernetes/go-build.ts';
-import { buildImage } from '../kubernetes/image-build.ts';
-import { versions } from '../kubernetes/parts.ts';
-import { clusterFolder } from '../kubernetes/places.ts';
-import { toStderr } from '../kubernetes/progress.ts';
-import { until } from '../until.ts';
+import { newFolder } from '../setup/folder.ts';
+import { startCluster, stopCluster } from '../../hack/kubernetes/cluster.ts';
+import { etcdImage } from '../../hack/kubernetes/etcd-image.ts';
+import { tool } from '../../hack/kubernetes/go-build.ts';
+import { buildImage } from '../../hack/kubernetes/image-build.ts';
+import { versions } from '../../hack/kubernetes/parts.ts';
+import { clusterFolder } from '../../hack/kubernetes/places.ts';
+import { toStderr } from '../../hack/kubernetes/progress.ts';
+import { until } from '../setup/until.ts';
 
 const root = join(import.meta.dirname, '../..');
 export const image = 'raftsman:e2e';

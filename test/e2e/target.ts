@@ -1,5 +1,5 @@
 /** The address of a cluster and its certificates for clients, from the Secret. */
-import { secretNames } from '../../src/controllers/certificates.ts';
+import { secretNames } from '../../src/operator/resources/certificates.ts';
 import type { PasswordUser } from '../../src/etcd/client.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
 import type { Kubectl } from './kubectl.ts';

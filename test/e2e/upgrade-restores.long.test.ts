@@ -1,6 +1,6 @@
 /** Restores across a change of the operator's version: what the last release began is finished and undone, and it takes the clusters back. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { patienceMs } from '../until.ts';
+import { patienceMs } from '../setup/until.ts';
 import { install } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import type { LiveCluster } from './live-cluster.ts';

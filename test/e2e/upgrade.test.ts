@@ -1,7 +1,7 @@
 /** Upgrades from the last release to this work tree, by the command of the manual, while clients write to clusters of both engines. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { Clients } from '../clients/clients.ts';
-import { patienceMs } from '../until.ts';
+import { patienceMs } from '../setup/until.ts';
 import { differences, type KeyValue, readData, writeData } from './data.ts';
 import { install, operatorReady } from './install.ts';
 import type { Kubectl } from './kubectl.ts';

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { withCertificates, withCredentials } from '../../src/engines/endpoints.ts';
-import { newFolder } from '../folder.ts';
+import { newFolder } from '../setup/folder.ts';
 
 const root = newFolder();
 

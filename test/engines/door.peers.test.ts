@@ -3,17 +3,17 @@
  * nothing changes.
  */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { markOf } from '../../src/archive/changed-leases.ts';
+import { markOf } from '../../src/archives/format/changed-leases.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { Endpoint, Engine } from '../../src/engines/engine.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { methods } from '../../src/etcd/methods.ts';
 import { putOp } from '../../src/etcd/requests.ts';
-import { shutId } from '../../src/lineage.ts';
-import { electionFlags, quickElections } from '../elections.ts';
+import { shutId } from '../../src/base/lineage.ts';
+import { electionFlags, quickElections } from '../setup/elections.ts';
 import { patientClient } from '../etcd/client.ts';
-import { bytes, TestCluster } from '../node/members.ts';
-import { until } from '../until.ts';
+import { bytes, TestCluster } from '../member/members.ts';
+import { until } from '../setup/until.ts';
 import { Pods } from './etcd/pods.ts';
 
 interface Members {

@@ -3,19 +3,19 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
-import type { EngineError } from '../../src/engine-error.ts';
+import type { EngineError } from '../../src/base/engine-error.ts';
 import type { Endpoint, Engine } from '../../src/engines/engine.ts';
 import type { MemberArchive } from '../../src/engines/profile.ts';
 import { profileOf } from '../../src/engines/register.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { methods } from '../../src/etcd/methods.ts';
-import { runJob } from '../../src/jobs/job-command.ts';
-import { isSameBeginning, type Lineage, raisedAbove, type VolumeReport } from '../../src/lineage.ts';
-import { realMeter } from '../../src/storage/volume-report.ts';
+import { runJob } from '../../src/tools/jobs/job-command.ts';
+import { isSameBeginning, type Lineage, raisedAbove, type VolumeReport } from '../../src/base/lineage.ts';
+import { realMeter } from '../../src/member/storage/volume-report.ts';
 import { patientClient } from '../etcd/client.ts';
-import { newFolder } from '../folder.ts';
-import { bytes, textOf } from '../node/members.ts';
-import { until } from '../until.ts';
+import { newFolder } from '../setup/folder.ts';
+import { bytes, textOf } from '../member/members.ts';
+import { until } from '../setup/until.ts';
 import { volumeStore } from './etcd/pods.ts';
 
 /** Three members, each with a disk of its own. */

@@ -3,9 +3,9 @@ import { describe, expect, test } from '@jest/globals';
 import { embeddedProfile } from '../../src/engines/embedded/embedded-profile.ts';
 import { etcdProfile } from '../../src/engines/etcd/etcd-profile.ts';
 import type { EngineProfile, Json, MemberInput } from '../../src/engines/profile.ts';
-import { type Lineage, wantedLineage } from '../../src/lineage.ts';
-import { logReserveBytes } from '../../src/node/serve/disk-space.ts';
-import { clusterOf } from '../controllers/objects.ts';
+import { type Lineage, wantedLineage } from '../../src/base/lineage.ts';
+import { logReserveBytes } from '../../src/member/serve/disk-space.ts';
+import { clusterOf } from '../operator/resources/objects.ts';
 
 const inputOf = (type: 'Embedded' | 'Etcd', more: Partial<MemberInput> = {}): MemberInput => ({
   spec: clusterOf('c', { engine: { type } }).spec,

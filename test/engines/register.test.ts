@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { engineTypes } from '../../src/api/engine.ts';
 import { openEngine, profileOf } from '../../src/engines/register.ts';
-import { operatorUsage } from '../../src/operator/operator-flags.ts';
+import { operatorUsage } from '../../src/operator/start/operator-flags.ts';
 
 const chart = (file: string) => readFileSync(join(import.meta.dirname, '../../charts/raftsman', file), 'utf8');
 

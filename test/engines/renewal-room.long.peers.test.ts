@@ -1,7 +1,7 @@
 /** The room that members take for the data of a new lineage. */
 import { test } from '@jest/globals';
-import { formedMembers } from '../node/formed-members.ts';
-import { TestCluster } from '../node/members.ts';
+import { formedMembers } from '../member/formed-members.ts';
+import { TestCluster } from '../member/members.ts';
 import { formedEtcds } from './etcd/etcd-members.ts';
 import { Pods } from './etcd/pods.ts';
 import { renewWithinRoom } from './lineages.ts';

@@ -1,7 +1,7 @@
 /** Locks and elections of a real `etcdctl` through restores, with real members of both engines. */
 import { afterAll, beforeAll, describe, test } from '@jest/globals';
-import { formedMembers } from '../node/formed-members.ts';
-import { TestCluster } from '../node/members.ts';
+import { formedMembers } from '../member/formed-members.ts';
+import { TestCluster } from '../member/members.ts';
 import { formedEtcds } from './etcd/etcd-members.ts';
 import { Pods } from './etcd/pods.ts';
 import { endLocksAtMoment, endLocksByArchive, LockedCluster, replaceUnopened } from './restored-locks.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { steady } from '../../src/engines/stalled-stream.ts';
-import { collect, sampleState, stream } from '../archive/samples.ts';
+import { collect, sampleState, stream } from '../archives/format/samples.ts';
 
 test('a stream is passed on unchanged, and its source ends when its reader has enough', async () => {
   const state = sampleState(100_000);

@@ -6,13 +6,13 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
-import type { EngineError } from '../../src/engine-error.ts';
+import type { EngineError } from '../../src/base/engine-error.ts';
 import type { MemberStatus } from '../../src/engines/engine.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
-import { type LastWords, type Lineage, raisedAbove, wordsIn } from '../../src/lineage.ts';
+import { type LastWords, type Lineage, raisedAbove, wordsIn } from '../../src/base/lineage.ts';
 import { patientClient } from '../etcd/client.ts';
-import { bytes, textOf } from '../node/members.ts';
-import { until } from '../until.ts';
+import { bytes, textOf } from '../member/members.ts';
+import { until } from '../setup/until.ts';
 import type { Members } from './lineages.ts';
 
 const clientOf = (members: Members, names: readonly string[]): EtcdClient =>

@@ -3,7 +3,7 @@
  */
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { EngineError } from '../../src/engine-error.ts';
+import { EngineError } from '../../src/base/engine-error.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { CallOptions } from '../../src/engines/engine.ts';
 import { type EtcdErrorCode, etcdError } from '../../src/etcd/errors.ts';

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { profileOf } from '../../src/engines/register.ts';
-import { runPrepare } from '../../src/jobs/prepare-command.ts';
-import { runNode } from '../../src/node/start/process.ts';
-import { newFolder } from '../folder.ts';
-import { tool } from '../kubernetes/go-build.ts';
-import { Chance } from '../soak/random.ts';
+import { runPrepare } from '../../src/tools/jobs/prepare/prepare-command.ts';
+import { runNode } from '../../src/member/start/process.ts';
+import { newFolder } from '../setup/folder.ts';
+import { tool } from '../../hack/kubernetes/go-build.ts';
+import { Chance } from '../stress/soak/random.ts';
 import { kept } from './kept.ts';
 
 /** A member that is lost, corrupt or removed gets a new disk. No value in a spec may make the operator believe that. */

@@ -3,8 +3,8 @@ import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:tls';
 import { expect, test } from '@jest/globals';
 import type { EtcdClient } from '../../src/etcd/client.ts';
-import { newAuthority } from '../kubernetes/certificates.ts';
-import { clientOf, serving } from '../node/tls-files.ts';
+import { newAuthority } from '../../hack/kubernetes/certificates.ts';
+import { clientOf, serving } from '../member/tls-files.ts';
 import { patientClient } from './client.ts';
 
 const range = (client: EtcdClient) => client.range({ key: Buffer.from('key') });

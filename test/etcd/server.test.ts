@@ -10,7 +10,7 @@ import {
   Compare_CompareTarget as Target,
 } from '../../src/etcd/gen/rpc.ts';
 import { paddedSize, SealedState } from '../../src/etcd/maintenance-stream.ts';
-import { KeyValues } from '../../src/node/state/kv.ts';
+import { KeyValues } from '../../src/member/state/kv.ts';
 import { patientClient } from './client.ts';
 import { type Single, startSingle } from './single.ts';
 

@@ -5,17 +5,17 @@
 import { type EtcdError, etcdError } from '../../src/etcd/errors.ts';
 import { type EtcdServer, serveEtcd } from '../../src/etcd/server.ts';
 import { defaultLimits } from '../../src/etcd/validate.ts';
-import { createLog } from '../../src/log.ts';
-import { defaultQuotaBytes } from '../../src/node/flags/node-options.ts';
-import type { MemberDriver } from '../../src/node/run/member-driver.ts';
-import type { LeaseClock } from '../../src/node/serve/lease/lease-clock.ts';
-import { Membership } from '../../src/node/serve/membership.ts';
-import { Quota } from '../../src/node/serve/quota.ts';
-import { Services } from '../../src/node/serve/services.ts';
-import { type AuthOptions, authDefaults } from '../../src/node/serve/users/user-authentication.ts';
-import { KeyValues, type KeyValuesOptions } from '../../src/node/state/kv.ts';
-import { configurationOf } from '../../src/raft/configuration.ts';
-import { asIndex, asMemberId } from '../../src/raft/types.ts';
+import { createLog } from '../../src/base/log.ts';
+import { defaultQuotaBytes } from '../../src/member/flags/node-options.ts';
+import type { MemberDriver } from '../../src/member/run/member-driver.ts';
+import type { LeaseClock } from '../../src/member/serve/lease/lease-clock.ts';
+import { Membership } from '../../src/member/serve/membership.ts';
+import { Quota } from '../../src/member/serve/quota.ts';
+import { Services } from '../../src/member/serve/services.ts';
+import { type AuthOptions, authDefaults } from '../../src/member/serve/users/user-authentication.ts';
+import { KeyValues, type KeyValuesOptions } from '../../src/member/state/kv.ts';
+import { configurationOf } from '../../src/member/raft/configuration.ts';
+import { asIndex, asMemberId } from '../../src/member/raft/types.ts';
 
 export interface Single {
   readonly keyValues: KeyValues;

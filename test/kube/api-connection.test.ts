@@ -2,7 +2,7 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import { connect } from '../../src/kube/api-connection.ts';
-import { newFolder } from '../folder.ts';
+import { newFolder } from '../setup/folder.ts';
 
 let folder: string;
 beforeEach(() => {

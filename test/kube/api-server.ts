@@ -44,6 +44,6 @@ export async function apiServer(name: string, { alone = false }: Wanted = {}): P
 }
 
 async function start(name: string): Promise<{ kubeconfig: string; stop(): Promise<void> }> {
-  const { startControlPlane } = await import('../kubernetes/control-plane.ts');
+  const { startControlPlane } = await import('../../hack/kubernetes/control-plane.ts');
   return await startControlPlane(name);
 }

@@ -6,7 +6,7 @@ import { writeSync } from 'node:fs';
 import { connect } from '../../src/kube/api-connection.ts';
 import { createClient } from '../../src/kube/client.ts';
 import { createElection, LeadershipLostError } from '../../src/kube/leader-election.ts';
-import { createLog } from '../../src/log.ts';
+import { createLog } from '../../src/base/log.ts';
 
 const [kubeconfig = '', namespace = '', identity = ''] = process.argv.slice(2);
 const client = createClient(await connect({ kubeconfig }));

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { createRecorder } from '../../src/kube/event-recorder.ts';
 import { configMaps, events, leases } from '../../src/kube/kinds.ts';
-import { createLog } from '../../src/log.ts';
-import { until } from '../until.ts';
+import { createLog } from '../../src/base/log.ts';
+import { until } from '../setup/until.ts';
 import { type ApiServer, apiServer } from './api-server.ts';
 
 let server: ApiServer;

@@ -1,4 +1,4 @@
-/** What a connection does over time. test/plugin/like-kubectl compares its first request with that of kubectl. */
+/** What a connection does over time. test/tools/plugin/like-kubectl compares its first request with that of kubectl. */
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
@@ -10,8 +10,8 @@ import { createTransport } from '../../src/kube/api-transport.ts';
 import { systemClock } from '../../src/kube/clock.ts';
 import type { Connection } from '../../src/kube/contract.ts';
 import { fromKubeconfig } from '../../src/kube/kubeconfig.ts';
-import { newFolder } from '../folder.ts';
-import { issue, newAuthority } from '../kubernetes/certificates.ts';
+import { newFolder } from '../setup/folder.ts';
+import { issue, newAuthority } from '../../hack/kubernetes/certificates.ts';
 
 let home: string;
 let env: Record<string, string>;

@@ -4,8 +4,8 @@ import { ApiError, TransportError } from '../../src/kube/errors.ts';
 import { type ConfigMap, configMaps } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { createReflector, type ReflectorEvent } from '../../src/kube/reflector.ts';
-import { createLog } from '../../src/log.ts';
-import { createCache } from '../../src/runtime/cache.ts';
+import { createLog } from '../../src/base/log.ts';
+import { createCache } from '../../src/operator/runtime/cache.ts';
 import { manualClock, settle } from './manual-clock.ts';
 
 const item = (name: string, version: number, uid = name): Live<ConfigMap> => ({

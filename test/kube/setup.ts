@@ -1,6 +1,6 @@
 /** Starts one API server for all test files that need one, and makes the bundle that their members and Jobs run. */
-import { type Cluster, startControlPlane } from '../kubernetes/control-plane.ts';
-import bundle from '../program-setup.ts';
+import { type Cluster, startControlPlane } from '../../hack/kubernetes/control-plane.ts';
+import bundle from '../setup/program-setup.ts';
 
 export const running = globalThis as { raftsmanPlane?: Cluster };
 

@@ -1,4 +1,4 @@
-import removeBundle from '../program-teardown.ts';
+import removeBundle from '../setup/program-teardown.ts';
 import { running } from './setup.ts';
 
 export default async function teardown(): Promise<void> {

@@ -5,7 +5,7 @@ import { relative } from 'node:path';
 import vm from 'node:vm';
 import type { EnvironmentContext, JestEnvironmentConfig } from '@jest/environment';
 import type { Circus } from '@jest/types';
-import { newFolder } from '../folder.ts';
+import { newFolder } from '../setup/folder.ts';
 import { limitsOf, root } from './suites.ts';
 import { watch } from './watchdog.ts';
 

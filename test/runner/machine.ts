@@ -1,11 +1,11 @@
 /** How to find out whether this machine has what a test file needs. */
-import { run, which } from '../kubernetes/command.ts';
-import { unpackDebian } from '../kubernetes/debian.ts';
-import { buildParts, installedGoComplaint } from '../kubernetes/go-build.ts';
-import { isBuilt } from '../kubernetes/go-settings.ts';
-import { unpackReady } from '../kubernetes/ready.ts';
-import { machineComplaint } from '../kubernetes/sandbox.ts';
-import { isInHistory } from '../node/first-release.ts';
+import { run, which } from '../../hack/kubernetes/command.ts';
+import { unpackDebian } from '../../hack/kubernetes/debian.ts';
+import { buildParts, installedGoComplaint } from '../../hack/kubernetes/go-build.ts';
+import { isBuilt } from '../../hack/kubernetes/go-settings.ts';
+import { unpackReady } from '../../hack/kubernetes/ready.ts';
+import { machineComplaint } from '../../hack/kubernetes/sandbox.ts';
+import { isInHistory } from '../member/first-release.ts';
 
 import type { Machine } from './needs.ts';
 

@@ -1,19 +1,19 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { silent } from '../kubernetes/progress.ts';
+import { silent } from '../../hack/kubernetes/progress.ts';
 import { choose, type NeedName, needNames, needsOf } from './needs.ts';
 import { allTestFiles, limitsOf, root, suiteOf } from './suites.ts';
 
 describe('a file’s name', () => {
   test.each([
-    ['test/raft/log.test.ts', 'quick', []],
-    ['test/node/tls.clusters.test.ts', 'quick', []],
+    ['test/member/raft/log.test.ts', 'quick', []],
+    ['test/member/tls.clusters.test.ts', 'quick', []],
     ['test/compat/tls.peers.test.ts', 'quick', ['go']],
     ['test/kube/apply.integration.test.ts', 'quick', ['root', 'conda']],
-    ['test/archive/convert.long.test.ts', 'long', []],
+    ['test/archives/format/convert.long.test.ts', 'long', []],
     ['test/clients/stories.clients.test.ts', 'long', ['go', 'root', 'clients']],
-    ['test/node/day.timed.clusters.test.ts', 'timed', []],
+    ['test/member/day.timed.clusters.test.ts', 'timed', []],
     ['test/e2e/readme.test.ts', 'stories', ['go', 'root', 'apt-get', 'history', 'chromium']],
     ['test/e2e/image.long.test.ts', 'long', ['go', 'root', 'apt-get', 'history', 'chromium']],
   ])('%s belongs to the suite %s, and needs %j', (file, suite, wanted) => {

@@ -1,5 +1,5 @@
 /** What test files need of a machine beside Node, and which of them can run on it. */
-import type { Progress } from '../kubernetes/progress.ts';
+import type { Progress } from '../../hack/kubernetes/progress.ts';
 
 export const needNames = [
   'go',

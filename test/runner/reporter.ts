@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { ids } from '../house/conformance.ts';
-import { isWhole, unproven } from '../house/coverage.ts';
+import { ids } from '../../hack/generate/conformance.ts';
+import { isWhole, unproven } from '../architecture/coverage.ts';
 import { failuresIn, type Results, skippedIn, slowestIn, withEarlier } from './results.ts';
 import { allTestFiles } from './suites.ts';
 

@@ -13,7 +13,7 @@ const { default: Sequencer } = createRequire(import.meta.url)(
 const order = [
   'test/e2e/etcd-day.long.test.ts',
   'test/e2e/embedded-day.long.test.ts',
-  'test/sim/thousands.long.clusters.test.ts',
+  'test/stress/sim/thousands.long.clusters.test.ts',
   'test/e2e/company.long.test.ts',
   '.integration.test.ts',
   // The node for these tests needs half a minute to start.

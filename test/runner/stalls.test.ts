@@ -4,7 +4,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
-import { until } from '../until.ts';
+import { until } from '../setup/until.ts';
 import { stall } from './stalls.ts';
 
 let child: ChildProcess;

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
-import { Chance } from '../soak/random.ts';
+import { Chance } from '../stress/soak/random.ts';
 
 /** Longer than the election timeout that members have by default. */
 export const stallMs = 1_300;

@@ -1,7 +1,7 @@
-import { restoredRevision } from '../../archive/restored-revision.ts';
-import { fetchedArchive } from '../../lineage.ts';
-import { nearest } from '../../nearest.ts';
-import { version } from '../../version.ts';
+import { restoredRevision } from '../../archives/format/restored-revision.ts';
+import { fetchedArchive } from '../../base/lineage.ts';
+import { nearest } from '../../base/did-you-mean.ts';
+import { version } from '../../base/version.ts';
 import { lastLine } from '../last-log-line.ts';
 import {
   dataFolder,

@@ -1,8 +1,8 @@
 import type { RaftClusterSpec } from '../../api/cluster.ts';
-import { revisionKey } from '../../archive/etcd/backend-writer.ts';
-import { restoredRevision } from '../../archive/restored-revision.ts';
-import { crc32c } from '../../crc/crc32c.ts';
-import { tokenOf } from '../../lineage.ts';
+import { revisionKey } from '../../archives/format/etcd/backend-writer.ts';
+import { restoredRevision } from '../../archives/format/restored-revision.ts';
+import { crc32c } from '../../base/crc/crc32c.ts';
+import { tokenOf } from '../../base/lineage.ts';
 import {
   basics,
   checksumFlag,

@@ -1,5 +1,5 @@
 /** Which flags `etcd --help` lists, by minor version. Pure. */
-import { nearest } from '../../nearest.ts';
+import { nearest } from '../../base/did-you-mean.ts';
 import { compareVersions, parseVersion, type Version } from '../versions.ts';
 import { isBefore, minorOf, newestOf } from './releases.ts';
 

@@ -9,8 +9,8 @@ import {
 import { Agent as HttpsAgent, request as overHttps } from 'node:https';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import { createClientContext, expectName } from '../../client-tls.ts';
-import { EngineError, type Unavailable } from '../../engine-error.ts';
+import { createClientContext, expectName } from '../../base/client-tls.ts';
+import { EngineError, type Unavailable } from '../../base/engine-error.ts';
 import type { EndpointTls } from '../engine.ts';
 
 export type Json = Readonly<Record<string, unknown>>;

@@ -1,7 +1,7 @@
 /** Settings that only newer versions of Consul have. It refuses to start with one that it does not know, so it is asked first. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { EngineError } from '../../engine-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
 
 export const newerSettings: Readonly<Record<string, object>> = {
   // On by default: the server would dial the peers that the archive names, with the real cluster's secrets.

@@ -1,5 +1,5 @@
 /** Whether Nomad can use the root keys of an archive that it has taken. It takes one without a word even if it cannot. */
-import type { Keyring } from '../../archive/types.ts';
+import type { Keyring } from '../../archives/format/types.ts';
 import { type Connections, objectIn } from './connections.ts';
 
 /** `Unknown`: Nomad does not tell. */

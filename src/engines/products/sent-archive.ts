@@ -1,8 +1,8 @@
 /** The archive that the leader of a product sends. It counts only if it is whole, and as new as the cluster has said. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type PassingOptions, passArchive } from '../../archive/passing.ts';
-import { ArchiveError, type ArchiveSummary, type ArchiveWriting } from '../../archive/types.ts';
-import { EngineError, NotAllowedError } from '../../engine-error.ts';
+import { type PassingOptions, passArchive } from '../../archives/format/passing.ts';
+import { ArchiveError, type ArchiveSummary, type ArchiveWriting } from '../../archives/format/types.ts';
+import { EngineError, NotAllowedError } from '../../base/engine-error.ts';
 import { steady } from '../stalled-stream.ts';
 import { unavailable } from './connections.ts';
 import type { FromLeader, Servers } from './servers.ts';

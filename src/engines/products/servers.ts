@@ -1,7 +1,7 @@
 /** The servers of one cluster of Vault, Nomad or Consul: how they are, and the requests that only their leader answers. */
 import { isIP } from 'node:net';
 import type { Product } from '../../api/external.ts';
-import type { EngineError, NotAllowedError } from '../../engine-error.ts';
+import type { EngineError, NotAllowedError } from '../../base/engine-error.ts';
 import { leadsNowhere } from '../unreachable.ts';
 import { Connections, hostOf, type Outgoing } from './connections.ts';
 import type { Autopilot, Dialect, Right } from './product.ts';

@@ -1,6 +1,6 @@
 /** The token for the servers of a product: one that users have given, or one that Vault issues at a login. */
 import { readFile } from 'node:fs/promises';
-import { EngineError, NotAllowedError } from '../../engine-error.ts';
+import { EngineError, NotAllowedError } from '../../base/engine-error.ts';
 import { objectIn, textIn, unexpected } from './connections.ts';
 import { audience, type Call, type Dialect, type Identity, type Places } from './product.ts';
 

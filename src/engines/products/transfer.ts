@@ -5,7 +5,7 @@
  * that has just said `is_self` gets the request, over the connection on which it said so.
  */
 import type { IncomingMessage } from 'node:http';
-import { EngineError, NotAllowedError } from '../../engine-error.ts';
+import { EngineError, NotAllowedError } from '../../base/engine-error.ts';
 import { findCode, NOT_KEPT, type Outgoing, replyOf, unavailable, unexpected } from './connections.ts';
 import { isRefusal } from './nomad-and-consul.ts';
 import type { Right, ServerState } from './product.ts';

@@ -1,6 +1,6 @@
 /** What keeps the servers of a product from serving us, and what helps. Pure. */
 import type { Product } from '../../api/external.ts';
-import { EngineError } from '../../engine-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import {
   CERTIFICATE_REFUSED,
   CERTIFICATES_UNUSABLE,

@@ -1,7 +1,7 @@
 /** Requests to one address of a product, one after the other. They share a connection for as long as the other side keeps it. */
 import type { IncomingMessage } from 'node:http';
 import type { Product } from '../../api/external.ts';
-import { EngineError } from '../../engine-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import type { EndpointTls } from '../engine.ts';
 import { type Connections, type Outgoing, objectIn, type Reply, type Transport, unexpected } from './connections.ts';
 import { consul, nomad } from './nomad-and-consul.ts';

@@ -10,7 +10,7 @@ export const protobufFileName = "kv.proto";
 
 /**
  * The key-value record of the etcd v3 protocol. Field numbers are the protocol's; a record written with them is also
- * what the state's hash is taken over (src/mvcc/hash.ts), so that our hash and etcd's agree.
+ * what the state's hash is taken over (src/member/mvcc/hash.ts), so that our hash and etcd's agree.
  */
 
 export interface KeyValue {

@@ -26,7 +26,7 @@ export interface HashKeysResponse {
 }
 
 export interface VolumeResponse {
-  /** What the member's volume holds, as JSON: a VolumeReport of src/lineage.ts. */
+  /** What the member's volume holds, as JSON: a VolumeReport of src/base/lineage.ts. */
   report: string;
 }
 

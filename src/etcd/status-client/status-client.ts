@@ -5,7 +5,7 @@
 import { connect } from 'node:net';
 import { connect as connectSecurely, type SecureContext } from 'node:tls';
 import type { MethodDefinition } from '@grpc/grpc-js';
-import { expectName } from '../../client-tls.ts';
+import { expectName } from '../../base/client-tls.ts';
 import type { EtcdAddress } from '../endpoint.ts';
 import { status } from '../status.ts';
 import { type Call, CallError } from './call.ts';

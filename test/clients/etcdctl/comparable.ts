@@ -1,5 +1,5 @@
 /** Removes from the output of two clusters what always differs: IDs, addresses, terms and times. */
-import type { TestCluster } from '../../node/members.ts';
+import type { TestCluster } from '../../member/members.ts';
 import type { Said } from './terminal.ts';
 
 /** IDs of members, clusters and leases, in decimal or hexadecimal. Short ones have blanks before them. */

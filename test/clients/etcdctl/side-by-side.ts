@@ -1,7 +1,7 @@
 /** Runs one session in a terminal with a real etcd and with Raftsman. All output of etcdctl must be the same. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { tool } from '../../kubernetes/go-build.ts';
-import type { TestCluster } from '../../node/members.ts';
+import { tool } from '../../../hack/kubernetes/go-build.ts';
+import type { TestCluster } from '../../member/members.ts';
 import { startMembers, tried } from '../engines.ts';
 import { comparable } from './comparable.ts';
 import { type Said, Terminal } from './terminal.ts';

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { patientFlags } from '../../etcd/etcdctl.ts';
-import type { TestCluster } from '../../node/members.ts';
+import type { TestCluster } from '../../member/members.ts';
 import { endpointsOf } from '../engines.ts';
 
 /** The output of one command, without logs of etcdctl's connection. */

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { KubeClient } from '../../../src/kube/contract.ts';
 import { type ConfigMap, configMaps } from '../../../src/kube/kinds.ts';
-import { Chance } from '../../soak/random.ts';
+import { Chance } from '../../stress/soak/random.ts';
 
 export class Churn {
   /** The expected value of each object. */

@@ -1,4 +1,4 @@
-import { PAUSE_IMAGE } from '../../kubernetes/images.ts';
+import { PAUSE_IMAGE } from '../../../hack/kubernetes/images.ts';
 
 const metadata = { name: 'web' };
 const labels = (app: string) => ({ app });

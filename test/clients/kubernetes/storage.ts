@@ -3,12 +3,12 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { StartStorage } from '../../kubernetes/control-plane-parts.ts';
-import { tool } from '../../kubernetes/go-build.ts';
-import { raftsmanInside } from '../../kubernetes/own-programs.ts';
-import { cachedInside, inside } from '../../kubernetes/places.ts';
-import { runInside, type Sandbox } from '../../kubernetes/sandbox.ts';
-import { until } from '../../until.ts';
+import type { StartStorage } from '../../../hack/kubernetes/control-plane-parts.ts';
+import { tool } from '../../../hack/kubernetes/go-build.ts';
+import { raftsmanInside } from '../../../hack/kubernetes/own-programs.ts';
+import { cachedInside, inside } from '../../../hack/kubernetes/places.ts';
+import { runInside, type Sandbox } from '../../../hack/kubernetes/sandbox.ts';
+import { until } from '../../setup/until.ts';
 import type { EngineName } from '../engines.ts';
 
 const names = ['m0', 'm1', 'm2'] as const;

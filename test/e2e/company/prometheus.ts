@@ -7,11 +7,11 @@ import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { newFolder } from '../../folder.ts';
-import { debianEnvironment, unpackDebian } from '../../kubernetes/debian.ts';
-import { silent } from '../../kubernetes/progress.ts';
-import { freePort } from '../../ports.ts';
-import { until } from '../../until.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { debianEnvironment, unpackDebian } from '../../../hack/kubernetes/debian.ts';
+import { silent } from '../../../hack/kubernetes/progress.ts';
+import { freePort } from '../../setup/ports.ts';
+import { until } from '../../setup/until.ts';
 import type { Kubectl } from '../kubectl.ts';
 
 interface Monitor {
@@ -56,7 +56,7 @@ async function targetsOf(kubectl: Kubectl, { selector, namespaceSelector, endpoi
   });
 }
 
-/** Rules without their waiting times. test/operator/metrics checks those. */
+/** Rules without their waiting times. test/operator/start/metrics checks those. */
 const atOnce = ({ groups }: Rules) => ({
   groups: groups.map((group) => ({
     ...group,

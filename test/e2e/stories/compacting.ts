@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { raftCompaction } from '../../../src/api/kinds.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { patienceMs } from '../../until.ts';
+import { patienceMs } from '../../setup/until.ts';
 import { type Day, storyMs } from '../day.ts';
 import type { LiveCluster } from '../live-cluster.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { patienceMs } from '../../until.ts';
+import { patienceMs } from '../../setup/until.ts';
 import { type Day, storyMs } from '../day.ts';
 
 export function hibernating(day: () => Day): void {

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { Pod } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { patienceMs } from '../../until.ts';
+import { patienceMs } from '../../setup/until.ts';
 import { Day, storyMs } from '../day.ts';
 
 const restarts = (pod: Live<Pod> | undefined) => pod?.status?.containerStatuses?.[0]?.restartCount ?? 0;

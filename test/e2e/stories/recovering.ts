@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { patienceMs } from '../../until.ts';
+import { patienceMs } from '../../setup/until.ts';
 import { type Day, print, storyMs } from '../day.ts';
 import { condition, type Printed } from '../kubectl.ts';
 import { LiveCluster } from '../live-cluster.ts';

@@ -1,12 +1,12 @@
 import type { X509Certificate } from 'node:crypto';
 import { connect } from 'node:tls';
 import { expect, test } from '@jest/globals';
-import { SPREAD_MS } from '../../../src/clusters/tls/authority.ts';
-import { certificatesOf } from '../../../src/clusters/tls/inspect-secret.ts';
-import { secretNames } from '../../../src/controllers/certificates.ts';
+import { SPREAD_MS } from '../../../src/operator/clusters/tls/authority.ts';
+import { certificatesOf } from '../../../src/operator/clusters/tls/inspect-secret.ts';
+import { secretNames } from '../../../src/operator/resources/certificates.ts';
 import type { ClientTls } from '../../../src/etcd/security.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { patienceMs } from '../../until.ts';
+import { patienceMs } from '../../setup/until.ts';
 import { type Day, storyMs } from '../day.ts';
 
 /** A pod that is about to end may not answer. */
@@ -40,7 +40,7 @@ const authorities = ({ ca }: ClientTls): X509Certificate[] => certificatesOf(Str
 
 /**
  * After each step, the operator waits two minutes until all clients have the new CA, and then for a proof from the members. Here, all have
- * it at once. So this tells the operator that the time is over, and it needs only the proof. test/clusters/tls checks that it waits.
+ * it at once. So this tells the operator that the time is over, and it needs only the proof. test/operator/clusters/tls checks that it waits.
  */
 async function minutesLater({ cluster, kubectl }: Day): Promise<void> {
   const since = new Date(Date.now() - SPREAD_MS).toISOString();

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { patienceMs } from '../../until.ts';
+import { patienceMs } from '../../setup/until.ts';
 import { type Day, storyMs } from '../day.ts';
 
 const lookEveryMs = 50;

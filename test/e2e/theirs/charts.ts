@@ -2,8 +2,8 @@
  * Creates what `helm install` of several etcd charts creates: Services, Secrets and a StatefulSet, with the names and settings of each
  * chart.
  */
-import { issue, newAuthority } from '../../kubernetes/certificates.ts';
-import { etcdImageName } from '../../kubernetes/etcd-image.ts';
+import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
+import { etcdImageName } from '../../../hack/kubernetes/etcd-image.ts';
 import type { Kubectl } from '../kubectl.ts';
 import { type Theirs, trusting } from './local.ts';
 

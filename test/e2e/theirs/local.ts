@@ -1,10 +1,10 @@
 /** The node that the tests share, for etcds that the operator does not run, on the node or beside it. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { type Addresses, addressesOf } from '../../kubernetes/addresses.ts';
-import type { Authority, Pair, Subject } from '../../kubernetes/certificates.ts';
-import { issue } from '../../kubernetes/certificates.ts';
-import { readRecord } from '../../kubernetes/record.ts';
+import { type Addresses, addressesOf } from '../../../hack/kubernetes/addresses.ts';
+import type { Authority, Pair, Subject } from '../../../hack/kubernetes/certificates.ts';
+import { issue } from '../../../hack/kubernetes/certificates.ts';
+import { readRecord } from '../../../hack/kubernetes/record.ts';
 import type { Target } from '../target.ts';
 
 /** An existing etcd, before the reader follows a page. */

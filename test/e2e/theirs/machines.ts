@@ -3,11 +3,11 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { newFolder } from '../../folder.ts';
-import { newAuthority } from '../../kubernetes/certificates.ts';
-import { tool } from '../../kubernetes/go-build.ts';
-import { freePorts } from '../../ports.ts';
-import { until } from '../../until.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { newAuthority } from '../../../hack/kubernetes/certificates.ts';
+import { tool } from '../../../hack/kubernetes/go-build.ts';
+import { freePorts } from '../../setup/ports.ts';
+import { until } from '../../setup/until.ts';
 import { localNode, type Theirs, trusting, writePair } from './local.ts';
 
 export async function startMachines(kubeconfig: string): Promise<Theirs> {

@@ -3,10 +3,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import type { DowngradeAction, Endpoint } from '../../../src/engines/engine.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
-import { collect } from '../../archive/samples.ts';
+import { collect } from '../../archives/format/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { issue, newAuthority } from '../../kubernetes/certificates.ts';
-import { versions } from '../../kubernetes/parts.ts';
+import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
+import { versions } from '../../../hack/kubernetes/parts.ts';
 import { SecuredEtcd, type SecuredOptions } from './secured.ts';
 
 const MiB = 1024 * 1024;

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { etcdVersions } from '../../kubernetes/parts.ts';
-import { until } from '../../until.ts';
+import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
+import { until } from '../../setup/until.ts';
 import { Pods } from './pods.ts';
 
 const [six, , five, seven] = etcdVersions;

@@ -4,8 +4,8 @@ import { describe, expect, test } from '@jest/globals';
 import type { MemberStatus } from '../../../src/engines/engine.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { etcdVersions } from '../../kubernetes/parts.ts';
-import { until } from '../../until.ts';
+import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
+import { until } from '../../setup/until.ts';
 import { Pods } from './pods.ts';
 
 const marker = Buffer.from('what every member must hold');

@@ -1,8 +1,8 @@
 /** While etcd gets no writes, it reports too late how much space a compaction has freed. The engine makes it count again. */
 import { expect, test } from '@jest/globals';
 import { patientClient } from '../../etcd/client.ts';
-import { type EtcdVersion, etcdVersions, oldestEtcd } from '../../kubernetes/parts.ts';
-import { until } from '../../until.ts';
+import { type EtcdVersion, etcdVersions, oldestEtcd } from '../../../hack/kubernetes/parts.ts';
+import { until } from '../../setup/until.ts';
 import { SecuredEtcd } from './secured.ts';
 
 const values = 40;

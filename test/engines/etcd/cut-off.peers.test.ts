@@ -2,11 +2,11 @@
 import { expect, test } from '@jest/globals';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { archiveOfAny } from '../../../src/engines/snapshot-archive.ts';
-import { resultOf } from '../../../src/jobs/job-verbs.ts';
-import { electionFlags, quickElections } from '../../elections.ts';
+import { resultOf } from '../../../src/tools/jobs/job-verbs.ts';
+import { electionFlags, quickElections } from '../../setup/elections.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { PeerProxy } from '../../node/proxy.ts';
-import { until } from '../../until.ts';
+import { PeerProxy } from '../../member/proxy.ts';
+import { until } from '../../setup/until.ts';
 import { SecuredEtcd } from './secured.ts';
 
 test('a snapshot comes from a member that is cut off only if no other member has newer data', async () => {

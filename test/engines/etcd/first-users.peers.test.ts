@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { authMethods } from '../../../src/etcd/methods.ts';
-import { compareBeginnings, isSameBeginning, raisedAbove, volumeReportIn } from '../../../src/lineage.ts';
+import { compareBeginnings, isSameBeginning, raisedAbove, volumeReportIn } from '../../../src/base/lineage.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { bytes, textOf } from '../../node/members.ts';
-import { until } from '../../until.ts';
+import { bytes, textOf } from '../../member/members.ts';
+import { until } from '../../setup/until.ts';
 import { addAgain } from '../lineages.ts';
 import { formedEtcds } from './etcd-members.ts';
 import { Pods } from './pods.ts';

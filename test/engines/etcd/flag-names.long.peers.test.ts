@@ -6,8 +6,8 @@ import { flagsFor, unknownIn } from '../../../src/engines/etcd/flag-names.ts';
 import { flagProblems } from '../../../src/engines/owned-flags.ts';
 import { profileOf } from '../../../src/engines/register.ts';
 import { parseVersion } from '../../../src/engines/versions.ts';
-import { clusterOf } from '../../controllers/objects.ts';
-import { etcdTools } from '../../kubernetes/go-build.ts';
+import { clusterOf } from '../../operator/resources/objects.ts';
+import { etcdTools } from '../../../hack/kubernetes/go-build.ts';
 
 const versions = ['3.5.36', '3.6.17', '3.7.4'] as const;
 /** The flags in `etcd --help`, without those that the operator refuses. */

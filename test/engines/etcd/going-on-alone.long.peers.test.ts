@@ -1,6 +1,6 @@
 /** A majority of a cluster's disks is lost: etcds, in the containers of their pods. */
 import { test } from '@jest/globals';
-import { quickElections } from '../../elections.ts';
+import { quickElections } from '../../setup/elections.ts';
 import { surviveAlone } from '../survivors.ts';
 import { formedEtcds } from './etcd-members.ts';
 import { Pods } from './pods.ts';

@@ -1,7 +1,7 @@
 /** Finds where etcd keeps its keys in its database, so that a test can damage a part that etcd reads when it starts. */
 import { open } from 'node:fs/promises';
-import { Bolt } from '../../../src/archive/etcd/bolt.ts';
-import { readAt } from '../../../src/archive/file.ts';
+import { Bolt } from '../../../src/archives/format/etcd/bolt.ts';
+import { readAt } from '../../../src/archives/format/file.ts';
 
 export interface KeyTree {
   /** The root page of the tree. */

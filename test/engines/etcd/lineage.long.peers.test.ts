@@ -1,6 +1,6 @@
 /** The other minor versions of etcd that members run, when another state takes the place of their data. */
 import { test } from '@jest/globals';
-import { etcdVersions } from '../../kubernetes/parts.ts';
+import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
 import { joinWithoutData, returnWithOldData, takeUpAndGiveBack } from '../lineages.ts';
 import { formedEtcds } from './etcd-members.ts';
 import { Pods } from './pods.ts';

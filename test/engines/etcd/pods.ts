@@ -13,15 +13,15 @@ import { EtcdEngine } from '../../../src/engines/etcd/etcd-engine.ts';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { dataFolder } from '../../../src/engines/member-containers.ts';
 import type { Json, MemberArchive } from '../../../src/engines/profile.ts';
-import { runJob } from '../../../src/jobs/job-command.ts';
-import type { Lineage } from '../../../src/lineage.ts';
-import { clusterOf } from '../../controllers/objects.ts';
-import { calmElections } from '../../elections.ts';
-import { newFolder } from '../../folder.ts';
-import { etcdTools } from '../../kubernetes/go-build.ts';
-import { type EtcdVersion, versions } from '../../kubernetes/parts.ts';
-import { compiled, mainFile } from '../../program.ts';
-import { patienceMs, until } from '../../until.ts';
+import { runJob } from '../../../src/tools/jobs/job-command.ts';
+import type { Lineage } from '../../../src/base/lineage.ts';
+import { clusterOf } from '../../operator/resources/objects.ts';
+import { calmElections } from '../../setup/elections.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { etcdTools } from '../../../hack/kubernetes/go-build.ts';
+import { type EtcdVersion, versions } from '../../../hack/kubernetes/parts.ts';
+import { compiled, mainFile } from '../../setup/program.ts';
+import { patienceMs, until } from '../../setup/until.ts';
 
 interface Container {
   readonly name: string;

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
-import { runJob } from '../../../src/jobs/job-command.ts';
+import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { newFolder } from '../../folder.ts';
-import { type EtcdVersion, etcdVersions } from '../../kubernetes/parts.ts';
-import { until } from '../../until.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { type EtcdVersion, etcdVersions } from '../../../hack/kubernetes/parts.ts';
+import { until } from '../../setup/until.ts';
 import { Pods, volumeStore } from './pods.ts';
 
 const [six, , five, seven] = etcdVersions;

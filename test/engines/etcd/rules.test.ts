@@ -6,8 +6,8 @@ import { versionChange } from '../../../src/engines/etcd/releases.ts';
 import { flagProblems } from '../../../src/engines/owned-flags.ts';
 import type { MemberInput } from '../../../src/engines/profile.ts';
 import { profileOf } from '../../../src/engines/register.ts';
-import { flags } from '../../../src/node/flags/flag-table.ts';
-import { clusterOf } from '../../controllers/objects.ts';
+import { flags } from '../../../src/member/flags/flag-table.ts';
+import { clusterOf } from '../../operator/resources/objects.ts';
 
 describe('versions of etcd', () => {
   test.each([

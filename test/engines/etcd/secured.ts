@@ -8,14 +8,14 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { EtcdEngine } from '../../../src/engines/etcd/etcd-engine.ts';
-import { calmElections, electionFlags, loneElections } from '../../elections.ts';
+import { calmElections, electionFlags, loneElections } from '../../setup/elections.ts';
 import { etcdctl } from '../../etcd/etcdctl.ts';
-import { newFolder } from '../../folder.ts';
-import { type Authority, issue, newAuthority, type Pair } from '../../kubernetes/certificates.ts';
-import { etcdTools } from '../../kubernetes/go-build.ts';
-import { type EtcdVersion, versions } from '../../kubernetes/parts.ts';
-import { freePorts } from '../../ports.ts';
-import { until } from '../../until.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { type Authority, issue, newAuthority, type Pair } from '../../../hack/kubernetes/certificates.ts';
+import { etcdTools } from '../../../hack/kubernetes/go-build.ts';
+import { type EtcdVersion, versions } from '../../../hack/kubernetes/parts.ts';
+import { freePorts } from '../../setup/ports.ts';
+import { until } from '../../setup/until.ts';
 
 export interface SecuredOptions {
   readonly version?: EtcdVersion;

@@ -1,6 +1,6 @@
 /** Signing in by password, with a real etcd. */
 import { expect, test } from '@jest/globals';
-import { until } from '../../until.ts';
+import { until } from '../../setup/until.ts';
 import { Pods } from './pods.ts';
 import { SecuredEtcd } from './secured.ts';
 

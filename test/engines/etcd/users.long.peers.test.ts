@@ -5,9 +5,9 @@ import type { Endpoint } from '../../../src/engines/engine.ts';
 import { OPERATOR_USER } from '../../../src/engines/engine.ts';
 import { lettingIn } from '../../../src/engines/missing-rights.ts';
 import { snapshotArchive } from '../../../src/engines/snapshot-archive.ts';
-import { collect } from '../../archive/samples.ts';
-import type { EtcdVersion } from '../../kubernetes/parts.ts';
-import { etcdVersions, oldestEtcd } from '../../kubernetes/parts.ts';
+import { collect } from '../../archives/format/samples.ts';
+import type { EtcdVersion } from '../../../hack/kubernetes/parts.ts';
+import { etcdVersions, oldestEtcd } from '../../../hack/kubernetes/parts.ts';
 import { SecuredEtcd } from './secured.ts';
 
 const forbidden = { code: 'ENGINE_FORBIDDEN', reason: undefined };

@@ -4,7 +4,7 @@ import { createServer, type IncomingHttpHeaders, type IncomingMessage, request }
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import type { Pair } from '../../kubernetes/certificates.ts';
+import type { Pair } from '../../../hack/kubernetes/certificates.ts';
 
 export interface Passed {
   readonly path: string;

@@ -5,10 +5,10 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Product } from '../../../src/api/external.ts';
 import { dialects } from '../../../src/engines/products/servers.ts';
-import { newFolder } from '../../folder.ts';
-import { productPrograms } from '../../kubernetes/products.ts';
-import { freePorts } from '../../ports.ts';
-import { until } from '../../until.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { productPrograms } from '../../../hack/kubernetes/products.ts';
+import { freePorts } from '../../setup/ports.ts';
+import { until } from '../../setup/until.ts';
 
 /** The API of a server, as its administrator uses it. */
 export class Admin {

@@ -1,6 +1,6 @@
 /** Calls to the members of Tally: JSON over HTTP. They report their status and accept new members, and refuse all else. */
 import type { EngineType } from '../../../src/api/cluster.ts';
-import { EngineError } from '../../../src/engine-error.ts';
+import { EngineError } from '../../../src/base/engine-error.ts';
 import type { CallOptions, Endpoint, Engine, Member, MemberStatus, NewMember } from '../../../src/engines/engine.ts';
 
 /** The answer to `GET /member`. */

@@ -18,7 +18,7 @@ import { withDefaults } from '../../../src/etcd/requests.ts';
 import { stream, unary } from '../../../src/etcd/routes.ts';
 import type { EtcdServerOptions } from '../../../src/etcd/server.ts';
 import { Unread } from '../../../src/etcd/unread.ts';
-import { issue, newAuthority } from '../../kubernetes/certificates.ts';
+import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
 import {
   answerTo,
   ask,

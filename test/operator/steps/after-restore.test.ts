@@ -4,7 +4,7 @@ import type { RaftCluster, RaftClusterStatus } from '../../../src/api/cluster.ts
 import { timestamp } from '../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { clusterOf, policyOf, snapshotOf } from '../../controllers/objects.ts';
+import { clusterOf, policyOf, snapshotOf } from '../resources/objects.ts';
 import { type End, type Flow, live, type World } from './world.ts';
 
 const statusOf = (world: World) => world.server.one<RaftCluster>('RaftCluster', 'c')!.status!;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { Chance } from '../../soak/random.ts';
+import { Chance } from '../../stress/soak/random.ts';
 import { flows } from './flows.ts';
 import { type End, live } from './world.ts';
 

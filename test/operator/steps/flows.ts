@@ -1,7 +1,7 @@
 /** What users do about archives, and the result. */
 import type { RaftRestore } from '../../../src/api/restore.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { clusterOf, policyOf, restoreOf, snapshotOf } from '../../controllers/objects.ts';
+import { clusterOf, policyOf, restoreOf, snapshotOf } from '../resources/objects.ts';
 import type { Flow, World } from './world.ts';
 
 const shop = { labels: { team: 'shop' } };

@@ -1,9 +1,9 @@
-/** What users see of each kind of restore and of a recovery, step by step. The transcripts are in test/controllers/testdata/steps. */
+/** What users see of each kind of restore and of a recovery, step by step. The transcripts are in test/operator/resources/testdata/steps. */
 import { test } from '@jest/globals';
 import type { RaftRestore } from '../../../src/api/restore.ts';
-import type { ArchiveResult, Comparison, Outcome } from '../../../src/jobs/result.ts';
+import type { ArchiveResult, Comparison, Outcome } from '../../../src/archives/job-result.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { expectGoldenText } from '../../controllers/golden.ts';
+import { expectGoldenText } from '../resources/golden.ts';
 import {
   archiveResult,
   checksumHex,
@@ -12,7 +12,7 @@ import {
   restoreOf,
   snapshotOf,
   storeOf,
-} from '../../controllers/objects.ts';
+} from '../resources/objects.ts';
 import { Operator } from './operator.ts';
 import { Survivors } from './survivors.ts';
 import { Transcript } from './transcript.ts';

@@ -1,0 +1,288 @@
+/**
+ * Every figure that has a limit, with its kind. Promises are stated here, with their reasons. The numbers of regressions and aims are read
+ * from the tables of the manual, so that there is only one of each.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { jobResources } from '../../src/operator/resources/pod-resources.ts';
+import { quantity } from '../../src/kube/quantity.ts';
+import type { EngineName } from './bare.ts';
+import type { Aim, Promised, Regression } from './limits.ts';
+import { stated } from './manual.ts';
+
+const read = (path: string): string => readFileSync(join(import.meta.dirname, '../..', path), 'utf8');
+export const manual = read('docs/performance.md');
+const chart = parse(read('charts/raftsman/values.yaml')) as { resources: { limits: { memory: string } } };
+
+function mebibytes(whose: string, limit: unknown): number {
+  const bytes = quantity(limit);
+  if (bytes === undefined)
+    throw new Error(`the memory limit of ${whose} is ${limit}, which is no amount such as 384Mi`);
+  return bytes / 2 ** 20;
+}
+const operatorMebibytes = mebibytes('the chart', chart.resources.limits.memory);
+const jobMebibytes = mebibytes('a Job', jobResources().limits?.['memory']);
+
+const promise = (what: string, bound: Promised['bound'], value: number, because: string): Promised => ({
+  kind: 'promise',
+  what,
+  bound,
+  value,
+  because,
+});
+const regression = (what: string, of: Regression['of'], value: number): Regression => ({
+  kind: 'regression',
+  what,
+  of,
+  value,
+});
+const aim = (what: string, value: number, bound: Aim['bound'] = 'at most'): Aim => ({
+  kind: 'aim',
+  what,
+  bound,
+  value,
+});
+
+/** This many MiB more are no growth, because V8 decides when to free memory. */
+const noGrowth = 64;
+
+export const promises = {
+  idleRequests: promise(
+    'requests per minute of an idle operator',
+    'at most',
+    0,
+    'everything else in Kubernetes needs the same API server',
+  ),
+  idleWrites: promise(
+    'writes after a restart with a thousand clusters',
+    'at most',
+    0,
+    "each write loads Kubernetes' own etcd, and wakes all who watch the object",
+  ),
+  operatorMemory: promise(
+    'MiB of the operator with a thousand clusters and the page open',
+    'below',
+    0.75 * operatorMebibytes,
+    `the operator is killed at the chart's limit of ${operatorMebibytes} MiB, and needs a quarter of that for peaks`,
+  ),
+  snapshotCost: promise(
+    'CPU time per snapshot with 500 clusters, compared with 50',
+    'at most',
+    1.2,
+    'a cost that grows with the number of clusters makes the snapshots of many clusters late',
+  ),
+  crowd: promise(
+    'slowdown of a start by 40 waiting clusters, beyond that of a bare start',
+    'at most',
+    1.2,
+    'clusters that cannot start must not hold up those of others',
+  ),
+  savingMemory: promise(
+    'MiB more to save 5 GB than 500 MB',
+    'at most',
+    noGrowth,
+    'a Job whose memory grows with the data is killed one day, and takes no more snapshots',
+  ),
+  convertingMemory: promise(
+    'MiB more to convert 2 GB than 200 MB',
+    'at most',
+    noGrowth,
+    'a snapshot that is larger than the memory could not be converted',
+  ),
+  vaultMemory: promise(
+    'MiB of a Job that saves 1 GB of Vault',
+    'at most',
+    jobMebibytes / 2,
+    `a Job is killed at its default limit of ${jobMebibytes} MiB, and larger Vaults need a margin`,
+  ),
+} as const;
+
+const under = (heading: string) => (row: string, column: string) => stated(manual, heading, row, column);
+
+function each<Key extends string | number, T>(keys: readonly Key[], make: (key: Key) => T): Readonly<Record<Key, T>> {
+  return Object.fromEntries(keys.map((key) => [key, make(key)])) as Record<Key, T>;
+}
+
+/** `make` gets the engine's name in the manual. */
+function eachEngine<T>(make: (engine: string) => T): Readonly<Record<EngineName, T>> {
+  return { Embedded: make('embedded'), Etcd: make('etcd') };
+}
+
+/** `make` gets the content's name in the manual. */
+const eachContent = <T>(make: (content: string) => T) => ({
+  shrinks: make('JSON'),
+  'hardly shrinks': make('hardly compresses'),
+});
+
+/** Requests per second and their p99. */
+export interface Rate {
+  readonly perSecond: Regression;
+  readonly p99: Regression;
+}
+
+function rate(what: string, heading: string, row: string, [perSecond, p99] = ['ratio', 'p99 ratio']): Rate {
+  return {
+    perSecond: regression(`${what}, per second, to etcd`, 'speed', under(heading)(row, perSecond)),
+    p99: regression(`${what}, p99, to etcd`, 'time', under(heading)(row, p99)),
+  };
+}
+
+/** By the milliseconds that are added to each fsync, and by the number of clients. */
+export const puts = each([0, 1, 10], (ms) =>
+  each([1, 16, 64, 256], (clients) => {
+    const what = `puts of ${clients} ${clients === 1 ? 'client' : 'clients'}`;
+    if (ms === 0) return rate(what, 'Puts', `${clients}`);
+    return rate(`${what}, +${ms} ms`, 'Puts', `${clients}`, [`puts/s, +${ms} ms`, `p99, +${ms} ms`]);
+  }),
+);
+
+/** By the number of clients. */
+export const putCpu = each<number, Readonly<Record<'leader' | 'follower', Regression>>>([64, 256], (clients) =>
+  each(['leader', 'follower'], (role) =>
+    regression(`CPU time of a ${role} per put, ${clients} clients, to etcd`, 'time', under('Puts')(`${clients}`, role)),
+  ),
+);
+
+export const ranges = each(['linearizable', 'serializable'], (row) => rate(`${row} ranges`, 'Ranges', row));
+
+export const streams = each(
+  ['events to 100 watchers', 'events to 10,000 watchers', 'keep-alives of 10,000 leases'],
+  (row) => rate(row, 'Watches and leases', row),
+);
+
+const memoryRatio = (row: string) => regression(`memory, ${row}, to etcd`, 'memory', under('Memory')(row, 'ratio'));
+export const memory = {
+  idle: memoryRatio('new member'),
+  many: memoryRatio('250,000 puts of 256 bytes to 100,000 keys'),
+  large: memoryRatio('150,000 keys of 1 KiB'),
+  idleMebibytes: aim('MiB of a new member', under('Memory')('new member', 'aim')),
+};
+
+const ofLife = under("A cluster's life");
+export const life = eachEngine((engine) => {
+  const toBare = (row: string, bare = engine) =>
+    regression(`${engine}, ${row}, to bare ${bare}`, 'time', ofLife(row, engine) / ofLife(row, `bare ${bare}`));
+  const within = (row: string, unit: string) => aim(`${engine}, ${row}, ${unit}`, ofLife(row, 'aim'));
+  return {
+    start: toBare('apply to three Ready'),
+    up: within('3 to 5 members', 's'),
+    down: within('5 to 3 members', 's'),
+    follower: toBare('deleted follower back'),
+    move: within('outage: planned move of the leader', 'ms'),
+    delete: within("outage: leader's pod deleted", 'ms'),
+    kill: toBare('outage: `kill -9` of the leader', 'etcd'),
+    hung: within('hung member shown', 's'),
+    dead: within('dead member shown', 's'),
+  };
+});
+
+const atRest = under('Clusters at rest');
+const external = (row: string, of: Regression['of']) => regression(`${row}, external to own`, of, atRest(row, 'ratio'));
+const ofVaults = (row: string, of: Regression['of']) =>
+  regression(`${row}, Vaults to external etcds`, of, atRest(row, 'Vaults to external'));
+export const foreign = {
+  external: {
+    processorMs: external('CPU time', 'time'),
+    memoryMb: external('resident memory', 'memory'),
+    apiRequests: external('requests to the API server', 'count'),
+    memberRequests: external('requests to members', 'count'),
+  },
+  vault: { processorMs: ofVaults('CPU time', 'time'), memoryMb: ofVaults('resident memory', 'memory') },
+  own: {
+    processorMs: aim('CPU time for own clusters, ms', 1000 * atRest('CPU time', 'aim')),
+    memoryMb: aim('resident memory for own clusters, MiB', atRest('resident memory', 'aim')),
+  },
+};
+
+const ofThousand = (what: string, row: string) => aim(what, under('A thousand clusters')(row, 'aim'));
+const pauseRow = 'longest pause of the event loop, including the start';
+export const thousand = {
+  pause: ofThousand('longest pause until the start is over, ms', pauseRow),
+  pauseWithSnapshots: ofThousand('longest pause until all snapshots are taken, ms', pauseRow),
+  settled: ofThousand('settled after a restart, s', 'time after a restart until nothing is left to do'),
+  processor: ofThousand('CPU time per minute at rest, s', 'CPU time per minute, at rest'),
+  memory: ofThousand('memory at rest, MiB', 'memory, at rest'),
+  firstView: ofThousand(
+    'first view of the page, s',
+    'first view of [the page](page.md), in a Chromium on the same machine',
+  ),
+  pageMemory: ofThousand('memory that the page adds, MiB', 'memory that the open page adds'),
+  status: ofThousand(
+    'status of one cluster, s',
+    "`kubectl raftsman status` of one cluster, from the plugin's start to its end",
+  ),
+  places: ofThousand(
+    'time for 500 snapshots, to ten at a time without a gap',
+    'time for 500 snapshots with `maxConcurrent: 10`, compared with ten at a time without any gap',
+  ),
+};
+
+const ofArchives = under('Archives');
+export const archive = {
+  toS3: eachContent((content) =>
+    eachEngine((engine) =>
+      each(['Gzip', 'Zstd'], (compression) => {
+        const column = `${content}, ${compression.toLowerCase()}`;
+        return regression(`${engine} into S3, ${column}, to etcdctl and sha256sum`, 'time', ofArchives(engine, column));
+      }),
+    ),
+  ),
+  byHand: eachEngine((engine) =>
+    regression(`${engine} into a file, to etcdctl and sha256sum`, 'time', ofArchives('to a file', engine)),
+  ),
+  byEtcdctl: eachContent((content) =>
+    regression(`etcdctl snapshot save, ${content}, embedded to etcd`, 'time', ofArchives('embedded to etcd', content)),
+  ),
+  formats: eachContent((content) =>
+    each(['gzip write', 'zstd write', 'gzip verify', 'zstd verify'], (work) =>
+      regression(
+        `speed of ${work}, ${content}, to raft-snapshot`,
+        'speed',
+        ofArchives(work.replace(' ', ', '), content),
+      ),
+    ),
+  ),
+  writes: eachEngine((engine) =>
+    aim(`${engine}, share of writes answered during a snapshot at half load`, ofArchives('half', 'aim'), 'at least'),
+  ),
+};
+
+export const vault = regression("a Job's snapshot, to Vault's own command", 'time', under('Vault')('1 GB', 'ratio'));
+
+export const convert = regression(
+  'conversion of 2 GB, to etcdutl and sha256sum',
+  'time',
+  under('Converting snapshots of etcd')('2,004 MB', 'ratio'),
+);
+
+export const restore = eachContent((content) =>
+  eachEngine((engine) => {
+    const row = `${engine}, ${content}`;
+    return regression(`restore, ${row}, to etcdutl and a bare start`, 'time', under('Restores')(row, 'ratio'));
+  }),
+);
+
+const takingBack = under('Taking a cluster back');
+/** The seconds for which clients wait on a real node however few the data are, since Kubernetes replaces the pods. */
+export const floorSeconds = takingBack('floor', '300 keys');
+/** By the megabytes of data. */
+export const undo = eachEngine((engine) =>
+  each([1, 50, 512], (megabytes) => {
+    const share = takingBack('aim for our share', megabytes === 1 ? '300 keys' : `${megabytes} MB`);
+    const of = (how: string) =>
+      aim(`${engine}, ${megabytes} MB ${how}, floor of ${floorSeconds} s plus our share`, floorSeconds + share);
+    return { restore: of('taken back'), undo: of('undone') };
+  }),
+);
+
+export const changesLog = eachEngine((engine) =>
+  aim(`${engine}, archive log of 100,000 changes, s`, takingBack('100,000 changes', 'aim')),
+);
+
+const ofPause = (row: string) => aim(`${row}, ms of own work`, under('Pauses by snapshots')(row, 'aim'));
+export const pause = {
+  take: ofPause('leader takes a snapshot'),
+  send: ofPause('leader sends it'),
+  install: ofPause('follower installs it'),
+};

@@ -1,0 +1,131 @@
+/**
+ * The story of the demo, on any Kubernetes: a cluster, data, an on-demand and a scheduled snapshot, a disaster, and a new cluster from the
+ * archive with every key. Each step throws if something is wrong.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { differences, digest, readData, type Written, writeData } from '../../test/e2e/data.ts';
+import { condition, type Kubectl, type Printed } from '../../test/e2e/kubectl.ts';
+import { onCluster } from '../../test/e2e/target.ts';
+import type { Steps } from './steps.ts';
+
+const examples = join(import.meta.dirname, '../../examples');
+const example = (file: string) => readFileSync(join(examples, file), 'utf8');
+
+const keys = 2000;
+
+/** The cluster that examples/restore.yaml creates. */
+export const restored = 'demo-restored';
+
+export const count = (number: number): string => number.toLocaleString('en');
+
+/** For each cluster and store, the name of a snapshot can be used only once, and the store may outlive the demo. */
+const first = `demo-first-${Date.now().toString(36)}`;
+
+export interface Story {
+  readonly kubectl: Kubectl;
+  readonly steps: Steps;
+  /** A manifest with the RaftSnapshotStore `backups` and the objects that it needs. */
+  readonly store: string;
+  /** Where the archives are, for the output: `bucket raftsman`. */
+  readonly storeName: string;
+}
+
+function bytes(count: number): string {
+  return count < 10_240
+    ? `${count} B`
+    : count < 10 * 1048576
+      ? `${(count / 1024).toFixed(1)} KiB`
+      : `${(count / 1048576).toFixed(1)} MiB`;
+}
+
+function progressOf(object: Printed): string {
+  const at = object.status?.['progress'] as { percent?: number; bytes?: number } | undefined;
+  const complete = condition(object, 'Complete');
+  return `${complete?.reason ?? 'Pending'}${at?.percent === undefined ? '' : ` ${at.percent} % (${bytes(at.bytes ?? 0)})`}`;
+}
+
+/** The policy's first complete snapshot. */
+async function scheduledSnapshot(kubectl: Kubectl, policy: string, timeoutMs: number): Promise<Printed> {
+  return kubectl.until(
+    `a snapshot by the schedule of ${policy}`,
+    timeoutMs,
+    async () => {
+      const made = (await kubectl.list('raftsnapshots')).filter((one) => one.metadata.name.startsWith(`${policy}-`));
+      const failed = made.find((one) => condition(one, 'Complete')?.reason === 'Failed');
+      if (failed) throw new Error(`${failed.metadata.name} failed: ${condition(failed, 'Complete')?.message}`);
+      return made.find((one) => condition(one, 'Complete')?.status === 'True');
+    },
+    () => kubectl.run(['describe', 'raftsnapshotpolicy', policy]),
+  );
+}
+
+/** Deletes a cluster with its pods and disks. */
+export async function destroy(kubectl: Kubectl, cluster: string): Promise<void> {
+  await kubectl.run(['delete', 'raftcluster', cluster, '--wait=true']);
+  // Kubernetes' garbage collector would do this, but it learns of new CRDs only every 30 s.
+  await kubectl.run(['delete', 'statefulset', cluster, '--ignore-not-found']);
+  const members = `raftsman.dev/cluster=${cluster},app.kubernetes.io/component=member`;
+  await kubectl.run(['wait', '--for=delete', 'pod', '-l', members, '--timeout=60s']);
+  await kubectl.run(['delete', 'persistentvolumeclaim', '-l', `raftsman.dev/cluster=${cluster}`, '--wait=true']);
+  const left = await kubectl.list('pods,persistentvolumeclaims', '-l', members);
+  if (left.length > 0) throw new Error(`${left.map((one) => one.metadata.name).join(', ')} should be gone`);
+}
+
+/** Resolves to the number of restored keys. */
+export async function tell({ kubectl, steps, store, storeName }: Story): Promise<number> {
+  await steps.run('three members start: examples/cluster.yaml', async (note) => {
+    await kubectl.apply([example('cluster.yaml'), store, example('policy.yaml')].join('---\n'));
+    const cluster = await kubectl.untilCondition('raftcluster', 'demo', { type: 'Ready', status: 'True' }, 120_000);
+    note(`RaftCluster demo runs: three members with a disk each, led by ${cluster.status?.['leader']}`);
+  });
+
+  const { written, before } = await steps.run('writing keys', async (note) => {
+    const written: Written = await onCluster(kubectl, 'demo', (target) => writeData(target, 'demo', keys));
+    const { items } = await onCluster(kubectl, 'demo', readData);
+    const wrong = differences(written.expected, items);
+    if (wrong.length > 0) throw new Error(`the cluster does not hold what was written: ${wrong.join('; ')}`);
+    note(`${count(items.length)} keys are in it, after ${count(written.puts + written.deletes)} writes`);
+    return { written, before: items };
+  });
+
+  await steps.run('a snapshot: examples/snapshot.yaml', async (note) => {
+    await kubectl.apply(example('snapshot.yaml').replaceAll('demo-first', first));
+    const done = await kubectl.untilCondition(
+      'raftsnapshot',
+      first,
+      { type: 'Complete', status: 'True' },
+      120_000,
+      (object) => note(`a snapshot: ${progressOf(object)}`),
+    );
+    const revision = Number(done.status?.['revision'] ?? Number.NaN);
+    if (!(revision >= written.revision))
+      throw new Error(`the snapshot is at revision ${revision}, older than the last write at ${written.revision}`);
+    note(`a snapshot of them is in ${storeName}: ${bytes(Number(done.status?.['sizeBytes']))}`);
+  });
+
+  await steps.run('the schedule takes one by itself at the full minute: examples/policy.yaml', async (note) => {
+    const { metadata } = await scheduledSnapshot(kubectl, 'demo-minutely', 150_000);
+    note(`the schedule took another by itself: ${metadata.name}`);
+  });
+
+  await steps.run('the disaster: the cluster and its disks are deleted', async (note) => {
+    await kubectl.run(['delete', 'raftsnapshotpolicy', 'demo-minutely']);
+    await destroy(kubectl, 'demo');
+    note('the disaster: the cluster and all its disks are deleted');
+  });
+
+  return steps.run('a new cluster from the snapshot: examples/restore.yaml', async (note) => {
+    await kubectl.apply(example('restore.yaml').replaceAll('demo-first', first));
+    await kubectl.untilCondition('raftrestore', restored, { type: 'Complete', status: 'True' }, 180_000, (object) =>
+      note(`a new cluster from the snapshot: ${progressOf(object)}`),
+    );
+    const { items } = await onCluster(kubectl, restored, readData);
+    const wrong = differences(written.expected, items);
+    if (wrong.length > 0) throw new Error(`the restored data differ: ${wrong.join('; ')}`);
+    if (digest(items) !== digest(before))
+      throw new Error('the restored keys have other revisions or versions than before');
+    note(`RaftCluster ${restored} runs from the snapshot, and every key, value and revision is as it was`);
+    return items.length;
+  });
+}

@@ -1,0 +1,151 @@
+/**
+ * A program in the cluster that creates a `local` volume, a folder of the node, for each claim of its class. Unlike hostPath volumes, these
+ * support fsGroup, so that pods without root can write to them.
+ */
+import { chmodSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { createClient } from '../../src/kube/client.ts';
+import { isAlreadyExists } from '../../src/kube/errors.ts';
+import { persistentVolumeClaims } from '../../src/kube/kinds.ts';
+import type { KubeObject, Live, Manifest, ResourceType } from '../../src/kube/objects.ts';
+import { createReflector } from '../../src/kube/reflector.ts';
+import { createLog } from '../../src/base/log.ts';
+
+/** The settings of the program, as JSON. */
+export interface ProvisionerSettings {
+  readonly server: string;
+  /** Paths of files. */
+  readonly authority: string;
+  readonly certificate: string;
+  readonly key: string;
+  /** The names of the StorageClass and its provisioner. */
+  readonly className: string;
+  readonly provisioner: string;
+  readonly node: string;
+  /** The folder for all volumes. */
+  readonly folder: string;
+}
+
+interface Claim extends KubeObject {
+  readonly spec: {
+    readonly storageClassName?: string;
+    readonly volumeName?: string;
+    readonly accessModes?: readonly string[];
+    readonly resources?: { readonly requests?: { readonly storage?: string } };
+  };
+}
+
+interface Volume extends KubeObject {
+  readonly spec: { readonly persistentVolumeReclaimPolicy?: string; readonly local?: { readonly path: string } };
+  readonly status?: { readonly phase?: string };
+}
+
+const provisionedBy = 'pv.kubernetes.io/provisioned-by';
+const claimType = persistentVolumeClaims as unknown as ResourceType<Claim>;
+const volumeType: ResourceType<Volume> = {
+  group: '',
+  version: 'v1',
+  kind: 'PersistentVolume',
+  plural: 'persistentvolumes',
+  namespaced: false,
+};
+
+const settings = JSON.parse(process.argv[2]!) as ProvisionerSettings;
+const log = createLog({ format: 'text' });
+const file = (path: string) => readFileSync(path, 'utf8');
+const credentials = {
+  headers: {},
+  tls: { ca: file(settings.authority), cert: file(settings.certificate), key: file(settings.key) },
+};
+const client = createClient({
+  server: new URL(settings.server),
+  namespace: 'default',
+  credentials: async () => credentials,
+  forget: () => {},
+});
+
+const volumeOf = ({ metadata }: Live<Claim>): string => `pvc-${metadata.uid}`;
+
+async function provision(claim: Live<Claim>): Promise<void> {
+  const path = join(settings.folder, volumeOf(claim));
+  mkdirSync(path, { recursive: true });
+  // Pods without fsGroup can write too. This sets the rights whatever the umask is.
+  chmodSync(path, 0o777);
+  const { name, namespace, uid, resourceVersion } = claim.metadata;
+  const volume: Manifest = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name: volumeOf(claim), annotations: { [provisionedBy]: settings.provisioner } },
+    spec: {
+      capacity: { storage: claim.spec.resources?.requests?.storage },
+      accessModes: claim.spec.accessModes,
+      persistentVolumeReclaimPolicy: 'Delete',
+      storageClassName: settings.className,
+      volumeMode: 'Filesystem',
+      local: { path },
+      claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid, resourceVersion },
+      nodeAffinity: {
+        required: {
+          nodeSelectorTerms: [
+            { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [settings.node] }] },
+          ],
+        },
+      },
+    },
+  };
+  await client.create(volumeType, volume as unknown as Volume).catch((error: unknown) => {
+    if (!isAlreadyExists(error)) throw error;
+  });
+}
+
+async function remove({ metadata, spec }: Live<Volume>): Promise<void> {
+  rmSync(spec.local!.path, { recursive: true, force: true });
+  await client.delete(volumeType, { name: metadata.name });
+}
+
+const claims = new Map<string, Live<Claim>>();
+const volumes = new Map<string, Live<Volume>>();
+const needed = ({ metadata, spec }: Live<Claim>) =>
+  spec.storageClassName === settings.className && !spec.volumeName && metadata.deletionTimestamp === undefined;
+const released = ({ metadata, spec, status }: Live<Volume>) =>
+  metadata.annotations?.[provisionedBy] === settings.provisioner &&
+  metadata.deletionTimestamp === undefined &&
+  status?.phase === 'Released' &&
+  spec.persistentVolumeReclaimPolicy === 'Delete';
+
+let waits = Promise.resolve();
+let asked = false;
+
+/** Checks all claims and volumes again, after the check that is running. */
+function look(): void {
+  if (asked) return;
+  asked = true;
+  waits = waits.then(async () => {
+    asked = false;
+    const work = [
+      ...[...claims.values()].filter((claim) => needed(claim) && !volumes.has(volumeOf(claim))).map(provision),
+      ...[...volumes.values()].filter(released).map(remove),
+    ];
+    const failures = (await Promise.allSettled(work)).filter(({ status }) => status === 'rejected');
+    for (const { reason } of failures as PromiseRejectedResult[]) log.error('not done yet', { reason });
+    if (failures.length > 0) setTimeout(look, 500);
+  });
+}
+
+function keep<T extends KubeObject>(type: ResourceType<T>, known: Map<string, Live<T>>): Promise<void> {
+  const upsert = (object: Live<T>) => {
+    known.set(object.metadata.name + (object.metadata.namespace ?? ''), object);
+    look();
+  };
+  const sink = {
+    replace(objects: readonly Live<T>[]) {
+      known.clear();
+      for (const object of objects) upsert(object);
+    },
+    upsert,
+    remove: (object: Live<T>) => void known.delete(object.metadata.name + (object.metadata.namespace ?? '')),
+  };
+  return createReflector({ client, type, sink, log, retryMs: [100, 2_000] }).run(new AbortController().signal);
+}
+
+await Promise.all([keep(claimType, claims), keep(volumeType, volumes)]);

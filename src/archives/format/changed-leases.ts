@@ -1,0 +1,86 @@
+/**
+ * Which leases end when other data replace those of a running cluster. A client that holds a lock or leads an election watches only its
+ * lease. So a lease that loses or gains a key by the restore must end, or two clients would hold one lock.
+ *
+ * Its keys must still be there when the members' data are compared. So a member only marks the lease, and `Engine.open` revokes it through
+ * the log. The mark is a second lease without keys, whose id follows from the first one's. The lease itself stays as it is: a client takes
+ * the time of its next keep-alive from the answer to the last one.
+ */
+import { hash } from 'node:crypto';
+import type { Lineage } from '../../base/lineage.ts';
+
+/** A key that was deleted and created again is another one: it has a new place in the queue of a lock. */
+export interface LeasedKey {
+  /** One character for each byte. */
+  readonly key: string;
+  readonly createRevision: number;
+}
+
+/** For each lease of a state, by its decimal id, what `hashLeasedKeys` returns for its keys. */
+export type HeldKeys = ReadonlyMap<string, string>;
+
+export interface LeaseEnds {
+  /** Leases that the new data begin without. They have no keys there. */
+  readonly dropped: readonly string[];
+  /** The ids of the marks to add. */
+  readonly marks: readonly string[];
+}
+
+/** Longer than any restore keeps clients out. */
+export const markSeconds = 86_400;
+
+const noKeys = '';
+
+export function hashLeasedKeys(keys: Iterable<LeasedKey>): string {
+  const named = Array.from(keys, ({ key, createRevision }) => `${createRevision} ${key}`);
+  return named.length === 0 ? noKeys : hash('sha256', JSON.stringify(named.sort()), 'base64');
+}
+
+/** Positive, as etcd's own ids are. */
+export const markOf = (id: string): string =>
+  String((hash('sha256', `raftsman ends lease ${id}`, 'buffer').readBigUInt64BE() >> 1n) | 1n);
+
+/** The leases among these that have their mark among them, too. */
+export const findMarked = (ids: ReadonlySet<string>): string[] => [...ids].filter((id) => ids.has(markOf(id)));
+
+/** What the new data are compared with. */
+export interface Earlier {
+  /** The member's own data that the new ones are made of, as they were at their end. Absent: the new data come from an archive. */
+  readonly source?: HeldKeys | undefined;
+  /** The data of the lineage before. Absent: these are the source, or the member cannot read them. */
+  readonly givenUp?: HeldKeys | undefined;
+}
+
+/** A snapshot and an undo give back leases that have ended since, with their keys: those may be all that a user wants back. */
+const isMoment = ({ origin }: Lineage): boolean =>
+  origin !== undefined && 'archive' in origin && origin.until !== undefined;
+
+/** If not, the new data need not be read. */
+export const mayEndLeases = ({ source, givenUp }: Earlier, lineage: Lineage): boolean =>
+  source !== undefined || (givenUp !== undefined && (givenUp.size > 0 || isMoment(lineage)));
+
+/**
+ * `restored`: the data with which `lineage` begins.
+ *
+ * A member whose given-up data are damaged may mark fewer leases than the others. That does no harm, because all marks go through the log in
+ * the end. A dropped lease does not, so only the source decides that, which is the same on all members.
+ */
+export function planLeaseEnds(restored: HeldKeys, { source, givenUp }: Earlier, lineage: Lineage): LeaseEnds {
+  const [dropped, marks]: [string[], string[]] = [[], []];
+  for (const [id, keys] of restored) {
+    const mark = markOf(id);
+    if (restored.has(mark)) continue;
+    const isCut = source !== undefined && keys !== (source.get(id) ?? noKeys);
+    if (isCut && keys === noKeys) dropped.push(id);
+    else if (isCut || (givenUp !== undefined && differsFrom(givenUp, id, keys, lineage))) marks.push(mark);
+  }
+  return { dropped, marks };
+}
+
+/** Whether the lease's holder knows other keys than these. */
+function differsFrom(givenUp: HeldKeys, id: string, keys: string, lineage: Lineage): boolean {
+  const before = givenUp.get(id);
+  if (before === undefined) return keys !== noKeys && isMoment(lineage);
+  // A mark that is still there means that clients were never let in. The same keys are a second attempt, and other keys are the way back.
+  return givenUp.has(markOf(id)) ? keys === before : keys !== before;
+}

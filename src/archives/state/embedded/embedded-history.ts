@@ -1,0 +1,164 @@
+/**
+ * Reads the changes in a state of the embedded engine, from a file. Archives tell the fingerprint of their newest revision, but those of
+ * Raftsman 0.1.0 do not: they have a hash over a history that a restored cluster does not have.
+ */
+import type { FileHandle } from 'node:fs/promises';
+import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
+import { revisionKey } from '../../format/etcd/backend-writer.ts';
+import { readWhole } from '../../format/read-whole.ts';
+import { crc32c } from '../../../base/crc/crc32c.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import {
+  type DigestedRecord,
+  type DigestOptions,
+  digestFile,
+  inTurns,
+  type ReadRecords,
+} from '../digest/digest-file.ts';
+import { Positions } from '../digest/positions.ts';
+import type { StateHistory } from '../state-history.ts';
+import type { StateHeader } from './state-reader.ts';
+
+/** Magic, version and two lengths. Then comes the header, as long as the second length says, and then the records. */
+const preambleBytes = 21;
+const headerLengthAt = 17;
+const recordMarker = 1;
+/** The shortest record. */
+const leastBytes = 6;
+
+/** Computes the fingerprint of a state in a file, as it was at the revision `until`. */
+export async function digestState(
+  file: FileHandle,
+  options: DigestOptions,
+  until?: number,
+): ReturnType<typeof digestFile> {
+  const { size: sizeBytes } = await file.stat();
+  const state = { fd: file.fd, sizeBytes };
+  const record = new StateRecord();
+  const reading: ReadRecords = (add) =>
+    readRecords(
+      state,
+      record,
+      (buffer, at, position) => {
+        const length = record.version === 0 ? 0 : record.valueEnd - at;
+        add(buffer, record.keyAt, record.keyEnd, position, length);
+      },
+      until,
+    );
+  return digestFile(state, record, reading, options);
+}
+
+export async function openEmbeddedHistory(file: FileHandle): Promise<StateHistory> {
+  const state = { fd: file.fd, sizeBytes: (await file.stat()).size };
+  const { compactRevision, revision: newest } = headerIn(file.fd).fields;
+  const record = new StateRecord();
+  /** `at` and `position`: where the record begins in the buffer and in the file. */
+  const readValue = (at: number, position: number) =>
+    readWhole(state.fd, Buffer.allocUnsafe(record.valueEnd - record.valueAt), position + record.valueAt - at);
+  return {
+    oldest: Math.max(1, compactRevision),
+    newest,
+    changes: (onChange) =>
+      readRecords(state, record, (buffer, at, position) =>
+        onChange(buffer, record, record.modRevision, record.version === 0, () => readValue(at, position)),
+      ),
+    fingerprint: async (revision, options) => ({ revision, ...(await digestState(file, options, revision)) }),
+    places: () => new Positions(state.sizeBytes, leastBytes),
+    recordsHash: async (revision, live, signal) => {
+      let crc = crc32c(0, Buffer.from('key'));
+      const onRecord = (buffer: Buffer, at: number, position: number) => {
+        if (!live.has(position)) return;
+        for (const part of asInEtcd(record, buffer, readValue(at, position))) crc = crc32c(crc, part);
+      };
+      await inTurns(readRecords(state, record, onRecord, revision), signal);
+      return crc;
+    },
+  };
+}
+
+/** The record of a live key as etcd's database stores it: its revision, and then a `mvccpb.KeyValue`. */
+function asInEtcd(record: StateRecord, buffer: Buffer, value: Buffer): readonly Uint8Array[] {
+  const { modRevision, sub, createRevision, version, lease } = record;
+  const head = new BinaryWriter().uint32(10).bytes(buffer.subarray(record.keyAt, record.keyEnd));
+  head.uint32(16).int64(createRevision).uint32(24).int64(modRevision).uint32(32).int64(version);
+  // Empty fields are left out.
+  if (value.length > 0) head.uint32(42).uint32(value.length);
+  const tail = BigInt(lease) === 0n ? [] : [new BinaryWriter().uint32(48).int64(lease).finish()];
+  return [revisionKey(modRevision, sub), head.finish(), value, ...tail];
+}
+
+function headerIn(fd: number): { readonly fields: StateHeader; readonly end: number } {
+  const length = readWhole(fd, Buffer.alloc(preambleBytes), 0).readUInt32LE(headerLengthAt);
+  const header = readWhole(fd, Buffer.alloc(length), preambleBytes).toString();
+  return { fields: JSON.parse(header) as StateHeader, end: preambleBytes + length };
+}
+
+/**
+ * A record has a marker, a revision, its place in the revision, a key and a version. A version of 0 means a deletion; otherwise create
+ * revision, lease and value follow.
+ */
+class StateRecord implements DigestedRecord {
+  keyAt = 0;
+  keyEnd = 0;
+  valueAt = 0;
+  valueEnd = 0;
+  createRevision = 0;
+  modRevision = 0;
+  sub = 0;
+  version = 0;
+  lease: string | bigint = '0';
+
+  /** Throws when the bytes end before the value begins. */
+  read(buffer: Buffer, from: number, length: number): void {
+    const reader = new BinaryReader(buffer.subarray(from, from + length));
+    const number = () => Number(reader.uint64());
+    reader.pos = 1;
+    this.modRevision = number();
+    this.sub = number();
+    const keyLength = number();
+    this.keyAt = from + reader.pos;
+    this.keyEnd = this.keyAt + keyLength;
+    reader.pos += keyLength;
+    this.version = number();
+    const isDeletion = this.version === 0;
+    this.createRevision = isDeletion ? 0 : number();
+    this.lease = isDeletion ? '0' : reader.int64();
+    const valueLength = isDeletion ? 0 : number();
+    this.valueAt = from + reader.pos;
+    this.valueEnd = this.valueAt + valueLength;
+  }
+}
+
+/** Skips the values: the window on the file has to hold a record only up to where its value begins. */
+function* readRecords(
+  { fd, sizeBytes }: { readonly fd: number; readonly sizeBytes: number },
+  record: StateRecord,
+  onRecord: (buffer: Buffer, at: number, position: number) => void,
+  until = Number.POSITIVE_INFINITY,
+): ReturnType<ReadRecords> {
+  let position = headerIn(fd).end;
+  let window = Buffer.allocUnsafeSlow(1024 * 1024);
+  for (;;) {
+    const filled = Math.max(0, Math.min(window.length, sizeBytes - position));
+    readWhole(fd, window.subarray(0, filled), position);
+    let at = 0;
+    while (at < filled) {
+      if (window[at] !== recordMarker) return;
+      try {
+        record.read(window, at, filled - at);
+      } catch {
+        break;
+      }
+      if (record.modRevision > until) return;
+      onRecord(window, at, position + at);
+      at = record.valueEnd;
+    }
+    if (at === 0) {
+      if (filled === sizeBytes - position || filled === 0)
+        throw new EngineError('ENGINE_SNAPSHOT_CORRUPT', `the snapshot has no whole record at byte ${position}`);
+      window = Buffer.allocUnsafeSlow(2 * window.length);
+    }
+    position += at;
+    yield;
+  }
+}

@@ -1,0 +1,49 @@
+import type { FileHandle } from 'node:fs/promises';
+import { historyIn } from '../../format/etcd/backend-facts.ts';
+import { Bolt, corrupt } from '../../format/etcd/bolt.ts';
+import { RecordView } from '../../format/etcd/record-view.ts';
+import { readRecords, revisionBytes, type StoredRecord } from '../../format/etcd/records.ts';
+import { readAt } from '../../format/file.ts';
+import { crc32c } from '../../../base/crc/crc32c.ts';
+import { inTurns } from '../digest/digest-file.ts';
+import { Positions } from '../digest/positions.ts';
+import type { StateHistory } from '../state-history.ts';
+import { digestBackend } from './snapshot-file.ts';
+
+/** The shortest record, with its revision. */
+const leastBytes = 20;
+
+/** `file`: etcd's database, with or without the checksum at its end. */
+export async function openEtcdHistory(file: FileHandle): Promise<StateHistory> {
+  const read = (position: number, length: number) => readAt(file, position, length);
+  const bolt = await Bolt.open(read);
+  const keys = await bolt.bucket('key');
+  if (keys === undefined) throw corrupt('it has no bucket of the name key');
+  const place = { fd: file.fd, sizeBytes: (await file.stat()).size, isCopy: false };
+  const pages = { ...place, pageSize: bolt.pageSize };
+  const record = new RecordView();
+  return {
+    ...(await historyIn(read)),
+    changes: (onChange) =>
+      readRecords(pages, keys.root, ({ page, from, length, revision, isTombstone }) => {
+        // Only raises the revision.
+        if (length === 0) return;
+        record.read(page, from, length);
+        onChange(page, record, revision, isTombstone, () => page.subarray(record.valueAt, record.valueEnd));
+      }),
+    fingerprint: async (revision, options) => ({
+      revision,
+      ...(await digestBackend(read, place, options, revision)),
+    }),
+    places: () => new Positions(place.sizeBytes, leastBytes),
+    recordsHash: async (revision, live, signal) => {
+      let crc = crc32c(0, Buffer.from('key'));
+      const onRecord = ({ page, from, length, position }: StoredRecord) => {
+        // The empty record of a restore is so short that it can share its bit with the next one. A record's revision is stored before it.
+        if (length > 0 && live.has(position)) crc = crc32c(crc, page, from - revisionBytes, from + length);
+      };
+      await inTurns(readRecords(pages, keys.root, onRecord, revision), signal);
+      return crc;
+    },
+  };
+}

@@ -1,0 +1,96 @@
+/**
+ * Reads what etcd's backend file holds beside the keys. Users and alarms are part of a snapshot, and apply in the cluster that is made from
+ * it.
+ */
+import { BinaryReader } from '@bufbuild/protobuf/wire';
+import { Bolt, type Bucket, type ReadAt } from '../../format/etcd/bolt.ts';
+import type { HeldAlarm, HeldFacts, HeldUsers } from '../../format/held.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { hexId } from '../../../etcd/ids.ts';
+import { asMembers } from './backend-file.ts';
+
+const root = 'root';
+/** How many bytes the names of all users may have together: they go into the termination message of a Job, which holds 4096. */
+const mostNameBytes = 1_000;
+/** There can be no more than two for each member of a cluster. */
+const mostAlarms = 16;
+/** The field numbers in protobuf: of a user, and of an alarm. */
+const [nameField, rolesField] = [1, 3];
+const [memberField, alarmField] = [1, 2];
+const alarmTypes = [undefined, 'NoSpace', 'Corrupt'] as const;
+
+/** `ENGINE_SNAPSHOT_CORRUPT` when the file is no backend. */
+export function heldFacts(read: ReadAt): Promise<HeldFacts> {
+  return asMembers(heldIn(read));
+}
+
+async function heldIn(read: ReadAt): Promise<HeldFacts> {
+  const bolt = await Bolt.open(read);
+  const [meta, alarms, enabled] = [await bolt.bucket('meta'), await bolt.bucket('alarm'), await bolt.bucket('auth')];
+  const version = Buffer.from((await meta?.get('storageVersion')) ?? []).toString();
+  const isEnabled = (await enabled?.get('authEnabled'))?.[0] === 1;
+  return {
+    users: { enabled: isEnabled, root: await rootUsers(await bolt.bucket('authUsers')) },
+    alarms: await alarmsIn(alarms),
+    // It is empty for a moment while a cluster is upgraded to 3.6.
+    storageVersion: version || undefined,
+  };
+}
+
+async function rootUsers(users: Bucket | undefined): Promise<HeldUsers['root']> {
+  const names: string[] = [];
+  let left = mostNameBytes;
+  if (users === undefined) return names;
+  for await (const [, value] of users.entries()) {
+    const { name, roles } = decoded(() => userOf(value));
+    left -= roles.includes(root) ? Buffer.byteLength(JSON.stringify(name)) : 0;
+    if (left < 0) break;
+    if (roles.includes(root)) names.push(name);
+  }
+  return names;
+}
+
+function userOf(bytes: Uint8Array): { name: string; roles: string[] } {
+  const reader = new BinaryReader(bytes);
+  const user = { name: '', roles: [] as string[] };
+  while (reader.pos < reader.len) {
+    const [field, type] = reader.tag();
+    if (field === nameField) user.name = reader.string();
+    else if (field === rolesField) user.roles.push(reader.string());
+    else reader.skip(type, field);
+  }
+  return user;
+}
+
+function alarmOf(bytes: Uint8Array): { memberId: string; type: HeldAlarm['type'] | undefined } {
+  const reader = new BinaryReader(bytes);
+  let [memberId, type] = ['0', 0];
+  while (reader.pos < reader.len) {
+    const [field, wire] = reader.tag();
+    if (field === memberField) memberId = hexId(String(reader.uint64()));
+    else if (field === alarmField) type = reader.int32();
+    else reader.skip(wire, field);
+  }
+  return { memberId, type: alarmTypes[type] };
+}
+
+/** An alarm is the key of its record. */
+async function alarmsIn(bucket: Bucket | undefined): Promise<HeldAlarm[]> {
+  const alarms: HeldAlarm[] = [];
+  if (bucket === undefined) return alarms;
+  for await (const [key] of bucket.entries()) {
+    const { memberId, type } = decoded(() => alarmOf(key));
+    if (type !== undefined) alarms.push({ type, memberId });
+    if (alarms.length === mostAlarms) break;
+  }
+  return alarms;
+}
+
+/** Replaces the protobuf library's errors. */
+function decoded<T>(decode: () => T): T {
+  try {
+    return decode();
+  } catch (cause) {
+    throw new EngineError('ENGINE_SNAPSHOT_CORRUPT', 'a record of its users or alarms is damaged', { cause });
+  }
+}

@@ -1,0 +1,34 @@
+/** Finds out from an archive's state what its metadata do not tell: the past, and some facts that Raftsman 0.1.0 left out. */
+import type { FileHandle } from 'node:fs/promises';
+import type { EngineType } from '../../api/cluster.ts';
+import type { ReadAt } from '../format/etcd/bolt.ts';
+import type { HeldFacts } from '../format/held.ts';
+import { digestState, openEmbeddedHistory } from './embedded/embedded-history.ts';
+import { openEtcdHistory } from './etcd/etcd-history.ts';
+import { heldFacts } from './etcd/users-and-alarms.ts';
+import type { StateHistory } from './state-history.ts';
+
+export interface StateForm {
+  /** `file`: a whole state. */
+  openHistory(file: FileHandle): Promise<StateHistory>;
+  /** What a state in a file holds beside the keys. Absent where states hold nothing that the archive does not tell. */
+  readonly heldIn?: (read: ReadAt) => Promise<HeldFacts>;
+  /** For archives of earlier releases whose hash differs from that of today's members. Absent where there are none. */
+  readonly earlierHash?: EarlierHash;
+}
+
+export interface EarlierHash {
+  /** Whether a hash in an archive is one of those. */
+  is(hash: string): boolean;
+  /** Computes the hash that today's members give for the state in a file. `folder`: for temporary files. */
+  renew(file: FileHandle, options: { readonly folder: string; readonly signal?: AbortSignal }): Promise<string>;
+}
+
+export const stateForms: Readonly<Record<EngineType, StateForm>> = {
+  // The hash of Raftsman 0.1.0 is the CRC-32C over a member's history, which a restore does not keep.
+  Embedded: {
+    openHistory: openEmbeddedHistory,
+    earlierHash: { is: (hash) => hash.length === 8, renew: async (...state) => (await digestState(...state)).hash },
+  },
+  Etcd: { openHistory: openEtcdHistory, heldIn: heldFacts },
+};

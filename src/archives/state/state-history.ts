@@ -1,0 +1,32 @@
+/**
+ * Reads the past from the state of a member, which holds every change since the last compaction. So an archive can be searched, and taken back
+ * to any revision since then.
+ */
+
+import type { Fingerprint } from '../format/fingerprint.ts';
+import type { History } from '../format/moment.ts';
+import type { DigestedRecord, DigestOptions } from './digest/digest-file.ts';
+import type { Positions } from './digest/positions.ts';
+
+/** One change. Buffer, record and value are valid until the call returns. Only the key is certain to be in the buffer. */
+export type OnChange = (
+  buffer: Buffer,
+  record: DigestedRecord,
+  revision: number,
+  isDeletion: boolean,
+  readValue: () => Buffer,
+) => void;
+
+export interface StateHistory extends History {
+  /** Calls back for each change since the last compaction, and before that for the last change of each key. Yields now and then. */
+  changes(onChange: OnChange): Generator<void, void, undefined>;
+  /** The fingerprint of the state at this revision. */
+  fingerprint(revision: number, options: DigestOptions): Promise<Fingerprint>;
+  /** An empty set for places in this state. */
+  places(): Positions;
+  /**
+   * The checksum of the records of all live keys. Members have it too, once they were taken back to this revision, and all before it is
+   * compacted: see `EngineProfile.raisedHash`. `live`: as `fingerprint` of this revision has filled it.
+   */
+  recordsHash(revision: number, live: Positions, signal?: AbortSignal): Promise<number>;
+}

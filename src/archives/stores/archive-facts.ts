@@ -1,0 +1,113 @@
+/**
+ * What is known of an archive, in a small file beside it: `nightly-29400870-1f3c9a20.json` for `nightly-29400870-1f3c9a20.snap`. This file
+ * makes lists quick. The archive counts if they differ: restores read only that. An archive without the file is just as good.
+ */
+import * as Type from 'typebox';
+import { Check } from 'typebox/schema';
+import { count, text, time } from '../../api/schema.ts';
+import { archiveFacts } from '../../api/snapshot.ts';
+import { type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
+
+/** Increase it when an existing field changes its meaning. A new field needs no new version, since older readers leave it out. */
+const version = 1;
+/** In bytes. Ours have less than a thousand, but another program's file of that name can have any size. */
+const mostBytes = 16 * 1024;
+
+const schema = Type.Object({
+  version: Type.Literal(version),
+  sizeBytes: count('The size of the archive in bytes. Facts of another size are those of another archive.'),
+  ...archiveFacts,
+  cluster: Type.Optional(text('The name of the cluster at that time.', 253)),
+  createdAt: Type.Optional(time('When the snapshot was taken.')),
+  stateBytes: Type.Optional(count('Bytes of the state, which disk and quota of each member must hold.')),
+  givenUpBy: Type.Optional(text('The RaftRestore that gave up the state in it.', 253)),
+  verification: Type.Optional(
+    Type.Object({ mode: text('How it was last proven.', 63), time: time('When it was last proven.') }),
+  ),
+});
+
+export type ArchiveFacts = Omit<Type.Static<typeof schema>, 'version'>;
+
+const archive = /-[0-9a-f]{8}\.snap$/;
+const beside = /-[0-9a-f]{8}\.json$/;
+
+/** The key of an archive's facts. Undefined if no RaftSnapshot has written the archive: then no facts are stored beside it. */
+export function keyOfFacts(key: string): string | undefined {
+  return archive.test(key) ? key.replace(/snap$/, 'json') : undefined;
+}
+
+export function isKeyOfFacts(key: string): boolean {
+  return beside.test(key);
+}
+
+/** Undefined if the file is damaged, comes from another program, or has an unknown version. */
+export function parseFacts(said: string): ArchiveFacts | undefined {
+  let value: unknown;
+  try {
+    value = JSON.parse(said);
+  } catch {
+    return undefined;
+  }
+  if (!Check(schema, value)) return undefined;
+  const { version: _, ...facts } = known(schema.properties, value);
+  return facts;
+}
+
+export function factsText(facts: ArchiveFacts): string {
+  return `${JSON.stringify({ version, ...known(schema.properties, facts) })}\n`;
+}
+
+/** Only the fields that the file has. */
+function known<T extends object>(fields: object, value: T): T {
+  return Object.fromEntries(
+    Object.entries(value).filter(([name, fact]) => Object.hasOwn(fields, name) && fact !== undefined),
+  ) as T;
+}
+
+/** Undefined if there are no facts about this very archive, or the credentials may not read them. */
+export async function readFacts(
+  store: Store,
+  { key, sizeBytes }: Pick<StoredObject, 'key' | 'sizeBytes'>,
+  options: StoreCallOptions = {},
+): Promise<ArchiveFacts | undefined> {
+  const name = keyOfFacts(key);
+  if (name === undefined) return undefined;
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  try {
+    for await (const chunk of (await store.get(name, options)).chunks) {
+      chunks.push(chunk);
+      length += chunk.length;
+      if (length > mostBytes) return undefined;
+    }
+  } catch (error) {
+    if (error instanceof StoreError && (error.code === 'STORE_KEY_MISSING' || error.code === 'STORE_ACCESS_DENIED'))
+      return undefined;
+    throw error;
+  }
+  const facts = parseFacts(Buffer.concat(chunks).toString());
+  return facts?.sizeBytes === sizeBytes ? facts : undefined;
+}
+
+/** Replaces existing facts. Does nothing for an archive that no RaftSnapshot has written. */
+export async function writeFacts(
+  store: Store,
+  key: string,
+  facts: ArchiveFacts,
+  options: StoreCallOptions = {},
+): Promise<void> {
+  const name = keyOfFacts(key);
+  if (name === undefined) return;
+  const bytes = Buffer.from(factsText(facts));
+  await store.put(name, once(bytes), { ...options, sizeHint: bytes.length });
+}
+
+/** Call it after the archive was deleted. If it fails, the facts that remain are harmless. */
+export async function deleteFacts(store: Store, key: string, options: StoreCallOptions = {}): Promise<void> {
+  const name = keyOfFacts(key);
+  if (name !== undefined) await store.delete(name, options);
+}
+
+async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes;
+}

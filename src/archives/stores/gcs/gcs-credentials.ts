@@ -1,0 +1,112 @@
+/** Access tokens for Google Cloud Storage: from a file with credentials, or from the workload identity that GKE gives the pod. */
+import { createPrivateKey, type KeyObject, sign } from 'node:crypto';
+import { askForToken, denied, form, readCredentials, type TokenSource, tokenIn } from '../access-token.ts';
+import { type ExternalAccount, federated } from './gcs-federation.ts';
+import { type Environment, StoreError } from '../store.ts';
+import { bareText, credentialsIn } from '../store-secret.ts';
+
+const scope = 'https://www.googleapis.com/auth/devstorage.read_write';
+const advice = 'give the whole JSON key file of a service account';
+
+/**
+ * `GOOGLE_CREDENTIALS` has the text of a key file, `GOOGLE_APPLICATION_CREDENTIALS` the path of a file with credentials. Without either,
+ * the token comes from the machine's metadata server.
+ */
+export function googleTokens(env: Environment): TokenSource {
+  if (env['GOOGLE_CREDENTIALS'] !== undefined)
+    return async (options) => {
+      const file = parse(credentialsIn(env, ['GOOGLE_CREDENTIALS']).GOOGLE_CREDENTIALS ?? '');
+      // These credentials name files to read and servers to ask. The operator must not do either because a Secret says so.
+      if (file['type'] === 'external_account')
+        throw denied(
+          'the credentials are of type external_account, which only the pods can use that have its token: leave out spec.gcs.credentialsSecret, and name the file in GOOGLE_APPLICATION_CREDENTIALS, in env of spec.podTemplate',
+        );
+      return serviceAccount(file)(options);
+    };
+  const path = bareText(env['GOOGLE_APPLICATION_CREDENTIALS']);
+  if (path)
+    return async (options) => {
+      const file = parse(await readCredentials(path, 'the file that GOOGLE_APPLICATION_CREDENTIALS names'));
+      const source =
+        file['type'] === 'external_account' ? federated(file as ExternalAccount, scope) : serviceAccount(file);
+      return source(options);
+    };
+  return metadataServer(env['GCE_METADATA_HOST'] || 'metadata.google.internal');
+}
+
+function parse(text: string): Readonly<Record<string, unknown>> {
+  try {
+    return (JSON.parse(text.replace(/^\uFEFF/, '')) as Record<string, unknown> | null) ?? {};
+  } catch {
+    throw denied(`the credentials are not JSON: ${advice}`);
+  }
+}
+
+/** Signs a request with the key of the service account, for which Google returns a token. */
+function serviceAccount(file: Readonly<Record<string, unknown>>): TokenSource {
+  return async (options) => {
+    const { account, key, keyId, server } = keyIn(file);
+    const now = Math.floor(Date.now() / 1000);
+    const encode = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
+    const claims = { iss: account, scope, aud: server, iat: now, exp: now + 3600 };
+    const text = `${encode({ alg: 'RS256', typ: 'JWT', kid: keyId })}.${encode(claims)}`;
+    const assertion = `${text}.${sign('sha256', Buffer.from(text), key).toString('base64url')}`;
+    const answer = await askForToken(
+      { name: server, field: 'token_uri of the key file', kind: 'token server of Google' },
+      form(server, { grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', assertion }),
+      options,
+    );
+    return tokenIn(
+      answer,
+      `Google gives ${account} no token; check that the account and its key still exist, and the clock of this machine`,
+    );
+  };
+}
+
+/** The metadata server of GKE, Compute Engine or a replacement. That of GKE may not answer in the first seconds of a pod. */
+export function metadataServer(host: string): TokenSource {
+  return async (options) => {
+    const url = new URL(`http://${host}/computeMetadata/v1/instance/service-accounts/default/token`);
+    const answer = await askForToken(
+      { name: `the metadata server ${host}`, field: 'GCE_METADATA_HOST' },
+      { method: 'GET', url, headers: { 'metadata-flavor': 'Google' } },
+      { ...options, idleMs: 3_000, direct: true },
+    ).catch((error: unknown) => {
+      // Only Google's machines can resolve this name.
+      throw error instanceof StoreError && error.lasting ? denied(`${nameless}: ${error.message}`, error) : error;
+    });
+    if (answer.status === 404) throw denied(`${nameless}: the metadata server ${host} knows none`);
+    return tokenIn(
+      answer,
+      'Google gives this pod no token; check that the Google service account of its ServiceAccount exists, and grants it the role Workload Identity User',
+    );
+  };
+}
+
+const nameless =
+  'there are no credentials: name a Secret in spec.gcs.credentialsSecret, or give the pods a workload identity';
+
+interface Key {
+  readonly account: string;
+  readonly key: KeyObject;
+  readonly keyId: string | undefined;
+  /** Where tokens come from. */
+  readonly server: string;
+}
+
+function keyIn(file: Readonly<Record<string, unknown>>): Key {
+  const { type, client_email: account, private_key: key, private_key_id: keyId, token_uri: server } = file;
+  if (type !== 'service_account') throw denied(`the credentials are of type ${String(type)}: ${advice}`);
+  if (typeof account !== 'string' || typeof key !== 'string')
+    throw denied(`the credentials lack client_email or private_key: ${advice}`);
+  try {
+    return {
+      account,
+      key: createPrivateKey(key),
+      keyId: typeof keyId === 'string' ? keyId : undefined,
+      server: typeof server === 'string' ? server : 'https://oauth2.googleapis.com/token',
+    };
+  } catch (cause) {
+    throw denied(`the private_key of the credentials cannot be read: ${advice}`, cause);
+  }
+}

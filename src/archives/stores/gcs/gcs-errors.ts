@@ -1,0 +1,77 @@
+/** Turns the errors of Google Cloud Storage into messages that say what to do. */
+
+import type { GcsSpec } from '../../../api/store-gcs.ts';
+import type { Answer } from '../http-exchange.ts';
+import { jsonOf } from '../parse-answers.ts';
+import type { StoreError, StoreErrorCode } from '../store.ts';
+import { type Attempt, failure } from '../store-operation.ts';
+import { isBusy, retryAfter } from '../store-transfer.ts';
+
+interface Refusal {
+  readonly status: number;
+  readonly message: string;
+  readonly reason: string;
+}
+
+/** Undefined if the answer is not Google's, but that of a login page or another service. */
+function refusalIn(answer: Answer): Refusal | undefined {
+  const { status, body, headers } = answer;
+  const { error } = jsonOf(answer.body);
+  if (typeof error === 'object' && error !== null) {
+    const { message = '', errors } = error as { message?: string; errors?: readonly { reason?: string }[] };
+    return { status, message, reason: errors?.[0]?.reason ?? '' };
+  }
+  // A download is refused in plain text.
+  if (!headers['content-type']?.startsWith('text/plain')) return undefined;
+  return { status, message: body.toString('utf8').trim(), reason: '' };
+}
+
+export function translateGcs(answer: Answer, attempt: Attempt<GcsSpec>): StoreError | undefined {
+  const refusal = refusalIn(answer);
+  if (refusal === undefined && answer.status < 500) return undefined;
+  const { status, message = '', reason = '' } = refusal ?? { status: answer.status };
+  const code = codeOf(status, reason, message, attempt.key);
+  const said = [reason || `status ${status}`, message].filter((part) => part !== '').join(': ');
+  const why = code === 'STORE_ACCESS_DENIED' ? refusedFor(reason, message) : undefined;
+  const lacksRight = code === 'STORE_ACCESS_DENIED' && why === undefined;
+  const retryAfterMs = isBusy(status) ? retryAfter(answer.headers['retry-after']) : undefined;
+  return failure(code, attempt, { advice: why ?? adviceOn(code, attempt), said }, { lacksRight, retryAfterMs });
+}
+
+function codeOf(status: number, reason: string, message: string, key: string): StoreErrorCode {
+  if (status === 404)
+    return key === '' || /bucket does not exist/i.test(message) ? 'STORE_BUCKET_MISSING' : 'STORE_KEY_MISSING';
+  if (status === 401 || status === 403) return 'STORE_ACCESS_DENIED';
+  if (reason === 'userProjectMissing' || reason === 'invalidGrant') return 'STORE_ACCESS_DENIED';
+  return status >= 500 || status === 429 || status === 408 ? 'STORE_UNREACHABLE' : 'STORE_FAILED';
+}
+
+/** Undefined if the credentials are valid but lack a right. */
+function refusedFor(reason: string, message: string): string | undefined {
+  if (reason === 'retentionPolicyNotMet' || /retention (policy|period)|hold/i.test(message))
+    return 'a retention policy or a hold of the bucket protects the object: try again when that is over';
+  if (reason === 'accountDisabled' || /billing/i.test(message))
+    return 'the project has no active billing account: link one to it';
+  if (/VPC Service Controls|organization.?s policy/i.test(message))
+    return 'a perimeter of VPC Service Controls blocks this request: allow the project or network';
+  if (reason === 'authError' || reason === 'required')
+    return 'the service does not accept these credentials: check the Secret, or the identity of the pod';
+  return undefined;
+}
+
+function adviceOn(code: StoreErrorCode, { spec: { bucket }, locks }: Attempt<GcsSpec>): string {
+  switch (code) {
+    case 'STORE_BUCKET_MISSING':
+      return `create the bucket "${bucket}", or name another one in spec.gcs.bucket`;
+    case 'STORE_KEY_MISSING':
+      return 'there is no such object: check the key';
+    case 'STORE_UNREACHABLE':
+      return 'the service cannot answer now: try again later';
+    case 'STORE_ACCESS_DENIED':
+      return locks
+        ? `the credentials do not allow this: lockDays asks for the role Storage Object Admin on the bucket "${bucket}", or for one with storage.objects.setRetention`
+        : `the credentials do not allow this: give the account the role Storage Object User on the bucket "${bucket}"`;
+    default:
+      return '';
+  }
+}

@@ -1,0 +1,262 @@
+import type { Readable } from 'node:stream';
+import { type AsWritten, fillDefaults } from '../../../api/schema.ts';
+import { places, type S3Spec } from '../../../api/store.ts';
+import { checkPrefix } from '../archive-key.ts';
+import type { Probes } from '../credential-rights.ts';
+import { type Found, type Headers, RemoteStore, stoppedOr, type UploadOptions } from '../remote-store.ts';
+import { startIn } from '../resume-reading.ts';
+import { type ClientOptions, listable, openClient } from './s3-client.ts';
+import { isBroken, isLocked, serverOf, translateS3 } from './s3-errors.ts';
+import { type Patience, patience } from './s3-exchange.ts';
+import { endOfLock, isLeftOpen, isWithoutLock, lockFor } from './s3-lock.ts';
+import {
+  type Ask,
+  beginAndEnd,
+  type Connection,
+  endUploads,
+  mark,
+  ofUpload,
+  type S3Object,
+  said,
+  uploadParts,
+} from './s3-upload.ts';
+import { type S3Credentials, type StoreCallOptions, type StoredObject, StoreError } from '../store.ts';
+import { type Attempt, notLockable, type Operation, stopped } from '../store-operation.ts';
+import { readArchive } from '../store-transfer.ts';
+
+/** Bytes of one part, and how many are sent at once: together the memory that an upload takes. */
+const partSize = 8 * 1024 * 1024;
+const partsUnderWay = 2;
+/** S3's own limit of parts, with some room for a size estimate that was too low. */
+const partLimit = 9000;
+
+export interface S3Options {
+  /** Without them, the SDK looks for credentials itself: in the environment, a web identity, the instance. */
+  readonly credentials?: S3Credentials;
+  /** Only archives of this namespace are read. */
+  readonly namespace?: string;
+  readonly authorities?: ClientOptions['authorities'];
+  readonly patience?: Patience;
+}
+
+/**
+ * A store in a bucket of S3 or of a server that speaks its protocol. The client is made at the first call. Each part's SHA-256
+ * is in its signature, so that the server refuses a part that was changed on its way.
+ */
+export class S3Store extends RemoteStore {
+  protected readonly rights: Probes['rights'];
+  protected readonly lockCure = 'turn on Object Lock for the bucket, which needs versions, or create one with it';
+  readonly #spec: S3Spec;
+  readonly #options: S3Options;
+  readonly #patience: Patience;
+  #opened: Promise<Connection> | undefined;
+
+  constructor(spec: AsWritten<S3Spec>, options: S3Options = {}) {
+    const whole = fillDefaults(places.s3, spec) as S3Spec;
+    super({
+      location: `s3://${whole.bucket}`,
+      prefix: whole.prefix,
+      field: 'spec.s3.endpoint',
+      namespace: options.namespace,
+      awayMs: options.patience?.awayMs,
+      isNewPod: options.patience?.isNewPod,
+    });
+    this.#spec = whole;
+    this.#options = options;
+    this.rights = {
+      list: 's3:ListBucket',
+      write: 's3:PutObject',
+      read: 's3:GetObject',
+      unlessWrites:
+        whole.encryption === undefined
+          ? '. If they have that right, set spec.s3.encryption: the policy of the bucket may demand it'
+          : undefined,
+    };
+    this.#patience = options.patience ?? patience;
+  }
+
+  protected async upload(
+    key: string,
+    source: AsyncIterable<Uint8Array>,
+    { type, id, signal, lockUntil, isNew, sizeHint = 0 }: UploadOptions,
+  ): Promise<StoredObject> {
+    const object = this.#object({ key });
+    const ask: Ask = (action, how) => this.#ask({ verb: 'write', key, locks: lockUntil !== undefined, ...how }, action);
+    try {
+      const sent = await uploadParts(ask, object, source, {
+        id,
+        isNew,
+        headers: {
+          ContentType: type,
+          ...this.#encryption,
+          ...lockFor(lockUntil),
+        },
+        partSize: Math.max(partSize, Math.ceil(sizeHint / partLimit)),
+        underWay: partsUnderWay,
+        signal,
+        server: serverOf(this.#spec),
+      });
+      if (lockUntil) await this.confirmLock(key, { signal });
+      return { key, ...sent };
+    } catch (error) {
+      const refusal = error instanceof StoreError && error.code !== 'STORE_NOT_LOCKABLE' ? error.cause : undefined;
+      const asked = { abortSignal: signal };
+      if (!lockUntil || !refusal || !(await isWithoutLock(await this.#open(), object, refusal, asked)))
+        throw stoppedOr({ key, signal }, error);
+      // Some servers refuse the lock only after they have stored the archive.
+      if (await ofUpload(ask, object, id, signal)) throw await this.withoutLock(key, signal, refusal);
+      throw notLockable(this.location, this.lockCure, { cause: refusal });
+    }
+  }
+
+  async *list(prefix: string, { signal }: StoreCallOptions = {}): AsyncGenerator<StoredObject> {
+    checkPrefix(prefix);
+    let token: string | undefined;
+    do {
+      const Prefix = listable(this.#spec.bucket, `${this.root}${prefix}`);
+      const asked = { Bucket: this.#spec.bucket, Prefix, ContinuationToken: token };
+      const page = await this.#ask({ verb: 'list', key: prefix, signal }, ({ sdk, client }, options) =>
+        client.send(new sdk.ListObjectsV2Command(asked), options),
+      );
+      for (const { Key, Size, ETag, LastModified } of page.Contents ?? []) {
+        if (Key === undefined || Key.endsWith('/') || !Key.startsWith(`${this.root}${prefix}`)) continue;
+        yield { key: Key.slice(this.root.length), sizeBytes: Size ?? 0, etag: ETag, modifiedAt: LastModified };
+      }
+      token = page.IsTruncated === true ? page.NextContinuationToken : undefined;
+    } while (token !== undefined);
+  }
+
+  close(): void {
+    const opened = this.#opened;
+    this.#opened = undefined;
+    opened?.then(({ client }) => client.destroy()).catch(() => {});
+  }
+
+  protected async read(operation: Operation, headers: Headers) {
+    const found = await this.#ask(operation, ({ sdk, client }, options) =>
+      client.send(new sdk.GetObjectCommand({ ...this.#object(operation), Range: headers['range'] }), options),
+    );
+    const { Body, ContentLength: sizeBytes, ETag: etag, ContentRange } = found;
+    const chunks = this.#chunks(operation, Body as unknown as Readable, sizeBytes);
+    return { sizeBytes, etag, start: startIn(ContentRange), chunks };
+  }
+
+  async *#chunks(operation: Operation, stream: Readable, sizeBytes: number | undefined): AsyncGenerator<Uint8Array> {
+    const { key, signal } = operation;
+    const abort = () => stream.destroy(stopped(key, signal?.reason));
+    signal?.addEventListener('abort', abort, { once: true });
+    try {
+      yield* readArchive(stream, { sizeBytes, idleMs: this.#patience.idleMs, what: `"${key}" in ${this.location}` });
+    } catch (error) {
+      throw translateS3(error, this.#attemptAt(operation));
+    } finally {
+      signal?.removeEventListener('abort', abort);
+    }
+  }
+
+  protected async look(operation: Operation): Promise<Found> {
+    try {
+      const {
+        ContentLength: sizeBytes = 0,
+        ETag,
+        Metadata,
+      } = await this.#ask(operation, ({ sdk, client }, options) =>
+        client.send(new sdk.HeadObjectCommand(this.#object(operation)), options),
+      );
+      return { sizeBytes, etag: said(ETag, 'ETag', serverOf(this.#spec)), upload: Metadata?.[mark] };
+    } catch (error) {
+      // An answer to HEAD has no body that says what is missing.
+      throw await this.objectOrBucket(operation, error);
+    }
+  }
+
+  protected async remove(operation: Operation): Promise<void> {
+    const object = this.#object(operation);
+    await this.#ask(operation, async ({ sdk, client }, options) => {
+      try {
+        await client.send(new sdk.DeleteObjectCommand(object), options);
+      } catch (error) {
+        const attempt = this.#attemptAt(operation);
+        if (!isLocked(error, attempt)) throw error;
+        throw translateS3(error, attempt, await endOfLock({ sdk, client }, object, options));
+      }
+    });
+    await endUploads((action) => this.#ask({ ...operation, now: true }, action), object);
+  }
+
+  protected async isHeld(operation: Operation): Promise<boolean> {
+    return !(await isLeftOpen(await this.#open(), this.#object(operation), { abortSignal: operation.signal }));
+  }
+
+  protected async lookInto(operation: Operation, prefix: string): Promise<void> {
+    await this.#ask(operation, (connection, { abortSignal }) => this.#peek(connection, prefix, abortSignal));
+  }
+
+  #peek({ sdk, client }: Connection, prefix: string, abortSignal: AbortSignal | undefined): Promise<unknown> {
+    const { bucket } = this.#spec;
+    const asked = { Bucket: bucket, MaxKeys: 1, Prefix: listable(bucket, `${this.root}${prefix}`) || undefined };
+    return client.send(new sdk.ListObjectsV2Command(asked), { abortSignal });
+  }
+
+  /** Sends a part for an upload that does not exist. S3 first checks the right to write, and then looks for the upload. */
+  protected async beginNothing(operation: Operation): Promise<void> {
+    const object = this.#object(operation);
+    const part = { ...object, UploadId: 'none', PartNumber: 1, Body: Buffer.alloc(0) };
+    const ask: Ask = (action) => this.#ask(operation, action);
+    await ask(({ sdk, client }, options) => client.send(new sdk.UploadPartCommand(part), options)).catch((error) => {
+      // A part has no header for encryption, and a policy may refuse it for that.
+      if (!(error as StoreError).lacksRight || this.#spec.encryption === undefined) throw error;
+      return beginAndEnd(ask, { ...object, ...this.#encryption });
+    });
+  }
+
+  /** Encryption headers for requests that begin an upload. */
+  get #encryption() {
+    const { algorithm, kmsKeyId, bucketKey } = this.#spec.encryption ?? {};
+    return { ServerSideEncryption: algorithm, SSEKMSKeyId: kmsKeyId, BucketKeyEnabled: bucketKey };
+  }
+
+  #object({ key }: Pick<Operation, 'key'>): S3Object {
+    return { Bucket: this.#spec.bucket, Key: this.nameOf(key) };
+  }
+
+  #attemptAt(operation: Operation): Attempt<S3Spec> {
+    return { ...operation, location: this.location, spec: this.#spec };
+  }
+
+  #ask<T>(
+    operation: Operation,
+    ask: (connection: Connection, options: { readonly abortSignal: AbortSignal | undefined }) => Promise<T>,
+  ): Promise<T> {
+    return this.attempt(operation, async () => {
+      const connection = await this.#open();
+      try {
+        return await ask(connection, { abortSignal: operation.signal });
+      } catch (error) {
+        const attempt = this.#attemptAt(operation);
+        const refusal =
+          operation.verb === 'write' && isBroken(error, attempt) ? await this.#refusal(connection, attempt) : undefined;
+        throw refusal ?? translateS3(error, attempt);
+      }
+    });
+  }
+
+  /**
+   * A server that refuses the credentials may close the connection while a part is being sent, and its answer is lost. A request without a
+   * body gets that answer.
+   */
+  async #refusal(connection: Connection, attempt: Attempt<S3Spec>): Promise<StoreError | undefined> {
+    try {
+      await this.#peek(connection, '', attempt.signal);
+      return undefined;
+    } catch (error) {
+      const said = translateS3(error, attempt);
+      return said.code === 'STORE_ACCESS_DENIED' && !said.lacksRight ? said : undefined;
+    }
+  }
+
+  #open(): Promise<Connection> {
+    this.#opened ??= openClient(this.#spec, { ...this.#options, patience: this.#patience });
+    return this.#opened;
+  }
+}

@@ -1,0 +1,179 @@
+/**
+ * A snapshot's bytes:
+ *
+ *     magic "RAFTSMAN"   8
+ *     format version     1    = 1, or 2 where there are sections
+ *     length of all      8    little-endian, header and trailer included
+ *     length of header   4    little-endian
+ *     header                  JSON
+ *     records                 every change kept, in the order of revisions (encoding.ts)
+ *     sections                what is kept beside the keys: marker, length and name, length and bytes
+ *     trailer            13   marker, number of records, CRC-32C of everything before
+ */
+import { crc32c } from '../../base/crc/crc32c.ts';
+import {
+  recordOverhead,
+  sectionMarker,
+  trailerBytes,
+  trailerMarker,
+  varintSize,
+  writeKey,
+  writeRecordHead,
+  writeVarint,
+} from './encoding.ts';
+import { fillBucket } from './etcd-records.ts';
+import { changesOf, type HistoryView } from './history.ts';
+import { SlabReader } from './slabs.ts';
+import { MvccError, type Snapshot, type SnapshotHeader } from './types.ts';
+
+export const magic = new Uint8Array([0x52, 0x41, 0x46, 0x54, 0x53, 0x4d, 0x41, 0x4e]);
+/** A snapshot without sections has the first format, so that versions that know no other can read it. */
+export const formatVersions = { plain: 1, withSections: 2 } as const;
+export const preambleBytes = 21;
+/** Longest header that a restore accepts. */
+export const maxHeaderBytes = 1_048_576;
+const sliceBytes = 65_536;
+
+export interface SnapshotOptions {
+  /** Log index and term of the last entry in the state. */
+  readonly index: number;
+  readonly term: number;
+  /** JSON to keep beside the keys, at most 512 KiB. */
+  readonly attachment: unknown;
+  /** Further parts of the state, by name. */
+  readonly sections?: Readonly<Record<string, Uint8Array | undefined>>;
+}
+
+export function takeSnapshot(
+  state: { readonly revision: number; readonly compactRevision: number; readonly keys: number },
+  view: HistoryView,
+  options: SnapshotOptions,
+): Snapshot {
+  const { index, term, attachment } = options;
+  const described = { index, term, ...state, records: view.count, attachment };
+  const json = new TextEncoder().encode(JSON.stringify(described));
+  const sections = Object.entries(options.sections ?? {}).flatMap(([name, bytes]) =>
+    bytes === undefined ? [] : [sectionHead(name, bytes.length), bytes],
+  );
+  const beside = sections.reduce((sum, { length }) => sum + length, 0);
+  const sizeBytes = preambleBytes + json.length + view.bytes + beside + trailerBytes;
+  const header: SnapshotHeader = { ...described, sizeBytes };
+  let kept: HistoryView | undefined = view;
+  const held = (): HistoryView => {
+    if (kept === undefined) throw new MvccError('MVCC_SNAPSHOT_RELEASED', `the snapshot at ${index} was released`);
+    return kept;
+  };
+  return {
+    header,
+    slices: (inPlace = false) => slices(header, json, held(), sections, inPlace),
+    fill: (bucket, hasContent) => fillBucket(bucket, held(), state.compactRevision, hasContent),
+    release: () => {
+      held();
+      kept = undefined;
+    },
+  };
+}
+
+export function sectionHead(name: string, length: number): Uint8Array {
+  const bytes = new Uint8Array(1 + varintSize(name.length) + name.length + varintSize(length));
+  bytes[0] = sectionMarker;
+  writeVarint(bytes, writeKey(bytes, writeVarint(bytes, 1, name.length), name), length);
+  return bytes;
+}
+
+/**
+ * The header of the snapshot that begins with these bytes, unchecked. Undefined if it is no snapshot, or if its header is longer than
+ * `head`.
+ */
+export function headerIn(head: Uint8Array): Omit<SnapshotHeader, 'sizeBytes'> | undefined {
+  if (head.length < preambleBytes || !magic.every((byte, at) => head[at] === byte)) return undefined;
+  const length = new DataView(head.buffer, head.byteOffset).getUint32(17, true);
+  if (preambleBytes + length > head.length) return undefined;
+  const json = new TextDecoder().decode(head.subarray(preambleBytes, preambleBytes + length));
+  return JSON.parse(json) as Omit<SnapshotHeader, 'sizeBytes'>;
+}
+
+/** Everything before the records; `json` is the header. */
+export function headOf(json: Uint8Array, sizeBytes: number, format: number): Uint8Array {
+  const head = new Uint8Array(preambleBytes + json.length);
+  head.set(magic);
+  const fields = new DataView(head.buffer);
+  fields.setUint8(8, format);
+  fields.setBigUint64(9, BigInt(sizeBytes), true);
+  fields.setUint32(17, json.length, true);
+  head.set(json, preambleBytes);
+  return head;
+}
+
+/** `seal` gets the trailer's own bytes, and returns the checksum of everything up to their end. */
+export function trailerOf(records: number, seal: (covered: Uint8Array) => number): Uint8Array {
+  const trailer = new Uint8Array(trailerBytes);
+  const fields = new DataView(trailer.buffer);
+  fields.setUint8(0, trailerMarker);
+  fields.setBigUint64(1, BigInt(records), true);
+  fields.setUint32(9, seal(trailer.subarray(0, 9)), true);
+  return trailer;
+}
+
+function* slices(
+  header: SnapshotHeader,
+  json: Uint8Array,
+  view: HistoryView,
+  sections: readonly Uint8Array[],
+  inPlace: boolean,
+): Generator<Uint8Array> {
+  let slice = new Uint8Array(sliceBytes);
+  let used = 0;
+  let crc = 0;
+  const reader = new SlabReader();
+
+  /** Returns the filled part of the slice. The next slice gets new memory, unless this one may be used again. */
+  const seal = (): Uint8Array => {
+    const full = slice.subarray(0, used);
+    crc = crc32c(crc, full);
+    if (!inPlace) slice = new Uint8Array(sliceBytes);
+    used = 0;
+    return full;
+  };
+
+  /** Copies bytes of any length, into as many slices as it takes. */
+  function* copy(bytes: Uint8Array): Generator<Uint8Array> {
+    for (let at = 0; at < bytes.length; ) {
+      if (used === sliceBytes) yield seal();
+      const length = Math.min(sliceBytes - used, bytes.length - at);
+      slice.set(bytes.subarray(at, at + length), used);
+      used += length;
+      at += length;
+    }
+  }
+
+  const format = sections.length > 0 ? formatVersions.withSections : formatVersions.plain;
+  yield* copy(headOf(json, header.sizeBytes, format));
+
+  for (const change of changesOf(view)) {
+    const room = recordOverhead + change.key.length;
+    if (room + change.size <= sliceBytes) {
+      if (used + room + change.size > sliceBytes) yield seal();
+      used = writeRecordHead(slice, used, change);
+      if (change.size > 0) {
+        slice.set(reader.bytesOf(change.slab).subarray(change.at, change.at + change.size), used);
+        used += change.size;
+      }
+    } else {
+      const head = new Uint8Array(room);
+      yield* copy(head.subarray(0, writeRecordHead(head, 0, change)));
+      yield* copy(change.value);
+    }
+  }
+
+  for (const bytes of sections) yield* copy(bytes);
+
+  if (used + trailerBytes > sliceBytes) yield seal();
+  crc = crc32c(crc, slice, 0, used);
+  slice.set(
+    trailerOf(header.records, (covered) => crc32c(crc, covered)),
+    used,
+  );
+  used += trailerBytes;
+  yield slice.subarray(0, used);
+}

@@ -1,0 +1,159 @@
+/**
+ * The greeting between two members. The one that dials says who it is and whom it expects. The other agrees, or says why not. Members of
+ * different clusters never exchange more than this.
+ */
+import { isId } from '../raft/membership.ts';
+import { asMemberId, type MemberId } from '../raft/types.ts';
+import { version } from '../../base/version.ts';
+import type { Certificates } from './member-certificates.ts';
+import { genesisFrom, type MemberIdentity, peerUrlsFrom } from './member-ids.ts';
+import { levelFrom } from './member-level.ts';
+import { Channel, controlOf } from './peer-channel.ts';
+import { FrameError } from './peer-frames.ts';
+import { dialUrl, type Seen } from './tls-connections.ts';
+
+/** 2: configuration changes, leadership transfer, joining. */
+export const protocolVersion = 2;
+
+/**
+ * `messages`: Raft messages from the dialer. `snapshot`: one snapshot from the dialer. `leases`: questions about leases, and their
+ * answers. `probe`: nothing more.
+ */
+export type Purpose = 'messages' | 'snapshot' | 'leases' | 'probe';
+const purposes: readonly Purpose[] = ['messages', 'snapshot', 'leases', 'probe'];
+
+export interface Meeting {
+  readonly purpose: Purpose;
+  readonly clusterId: string;
+  readonly from: MemberId;
+  readonly to: MemberId;
+  /** The dialer's addresses, for a member that does not know it yet. */
+  readonly peerUrls: readonly string[];
+}
+
+/** A member without data asks for its id. */
+export interface JoinRequest {
+  readonly purpose: 'join';
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+}
+
+export type Hello = { readonly protocol: number; readonly version: string } & (Meeting | JoinRequest);
+
+/**
+ * Why a member was refused, if that matters to it. `removed`: it was removed from the cluster. `unknown`: no member has these addresses.
+ * `started`: the member with these addresses has taken part already.
+ */
+export type Refusal = 'removed' | 'unknown' | 'started';
+const refusals: readonly Refusal[] = ['removed', 'unknown', 'started'];
+
+export interface Welcome {
+  /** The replicated member list shows that the dialer has taken part before. */
+  readonly knowsYou: boolean;
+  /** The level of the answering member: see member-level.ts. */
+  readonly level: number;
+}
+
+export type No = { readonly ok: false; readonly reason: string; readonly why?: Refusal };
+export type Answer = ({ readonly ok: true } & Welcome) | No;
+export type JoinAnswer = ({ readonly ok: true } & MemberIdentity) | No;
+
+/** The other member answered, and refused this one. */
+export class RefusedError extends Error {
+  override readonly name = 'RefusedError';
+  readonly code = 'PEER_REFUSED';
+  readonly why: Refusal | undefined;
+
+  constructor(reason: string, why?: Refusal) {
+    super(reason);
+    this.why = why;
+  }
+}
+
+const nobody = 'the connection does not begin with a greeting';
+
+export function parseHello(control: Record<string, unknown> | undefined): Hello {
+  const { protocol, version: theirs, purpose, clusterId, from, to, name } = control ?? {};
+  const known = purpose === 'join' ? purpose : purposes.find((one) => one === purpose);
+  if (!Number.isSafeInteger(protocol) || known === undefined || typeof theirs !== 'string' || theirs.length > 100)
+    throw new FrameError(nobody);
+  const base = { protocol: protocol as number, version: theirs };
+  const peerUrls = peerUrlsFrom(control?.['peerUrls']);
+  if (known === 'join') {
+    if (typeof name !== 'string' || name.length > 300 || !peerUrls) throw new FrameError(nobody);
+    return { ...base, purpose: known, name, peerUrls };
+  }
+  if (!isId(clusterId) || !isId(from) || !isId(to)) throw new FrameError(nobody);
+  // A member with an earlier protocol sends no addresses. It gets an answer that says so, and is not just cut off.
+  return {
+    ...base,
+    purpose: known,
+    clusterId,
+    from: asMemberId(from),
+    to: asMemberId(to),
+    peerUrls: peerUrls ?? [],
+  };
+}
+
+/** Connects and greets. Rejects with a RefusedError, an InsecureError, or with the connection's error. */
+export async function dial(
+  url: string,
+  meeting: Meeting,
+  timeoutMs: number,
+  certificates?: Certificates,
+  seen?: Seen,
+  givenUp?: AbortSignal,
+): Promise<{ channel: Channel; welcome: Welcome }> {
+  const { channel, answer } = await greet(url, meeting, timeoutMs, certificates, seen, givenUp);
+  return { channel, welcome: { knowsYou: answer['knowsYou'] === true, level: levelFrom(answer['level']) } };
+}
+
+/** Asks a member of the cluster for this member's id. Rejects as `dial` does. */
+export async function askToJoin(
+  url: string,
+  request: JoinRequest,
+  timeoutMs: number,
+  certificates?: Certificates,
+): Promise<MemberIdentity> {
+  const { channel, answer } = await greet(url, request, timeoutMs, certificates);
+  channel.close();
+  const { clusterId, memberId } = answer;
+  const genesis = genesisFrom(answer['genesis']);
+  if (!isId(clusterId) || !isId(memberId) || !genesis) throw new FrameError('the answer makes no sense');
+  return { clusterId, memberId: asMemberId(memberId), genesis };
+}
+
+function greet(
+  url: string,
+  greeting: Meeting | JoinRequest,
+  timeoutMs: number,
+  certificates: Certificates | undefined,
+  seen?: Seen,
+  givenUp?: AbortSignal,
+): Promise<{ channel: Channel; answer: Record<string, unknown> }> {
+  return new Promise((resolve, reject) => {
+    const { socket, onReady, explain } = dialUrl(url, certificates, seen);
+    const timer = setTimeout(() => channel.close(new Error(`no answer within ${timeoutMs} ms`)), timeoutMs);
+    const channel = new Channel(socket, {
+      onPayload: (payload) => {
+        clearTimeout(timer);
+        const answer = controlOf(payload);
+        if (answer?.['ok'] === true) {
+          channel.handOver({ onPayload: () => {}, onClose: () => {} });
+          resolve({ channel, answer });
+        } else {
+          const why = refusals.find((one) => one === answer?.['why']);
+          channel.close(new RefusedError(String(answer?.['reason'] ?? 'without a reason'), why));
+        }
+      },
+      onClose: (error) => {
+        clearTimeout(timer);
+        const closed = { code: 'ECONNRESET', message: 'the connection was closed before it was answered' };
+        reject(explain(error ?? Object.assign(new Error(), closed)));
+      },
+    });
+    givenUp?.addEventListener('abort', () => channel.close());
+    const hello: Hello = { protocol: protocolVersion, version, ...greeting };
+    onReady(() => channel.sendControl(hello));
+  });
+}

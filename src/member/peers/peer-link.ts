@@ -1,0 +1,147 @@
+/**
+ * The connection on which this member sends to one other. It is redialled for as long as the member exists; while it is
+ * down, messages are dropped (Raft expects loss), so a dead peer costs no memory.
+ */
+import type { Log } from '../../base/log.ts';
+import { dial, type Meeting, RefusedError, type Welcome } from './hello.ts';
+import type { Certificates } from './member-certificates.ts';
+import type { Channel } from './peer-channel.ts';
+import { InsecureError, type Seen } from './tls-connections.ts';
+
+/** Short, so that this member soon learns whether a leader's process has ended: until then, no other member takes its place. */
+const firstPauseMs = 10;
+const longestPauseMs = 1000;
+const answerWithinMs = 2000;
+/** More than this waits only if the peer does not read. */
+const maxWaitingBytes = 32 << 20;
+
+export interface LinkOptions {
+  readonly meeting: Meeting;
+  readonly urls: readonly string[];
+  readonly certificates: Certificates | undefined;
+  readonly log: Log;
+  /** The address from which the peer last connected. */
+  readonly seen: Seen;
+  readonly onUp: (welcome: Welcome) => void;
+  readonly onDown: () => void;
+  /** The machines of all its URLs refuse connections: no process listens there. */
+  readonly onEnded: () => void;
+  /** The peer answered, and refuses this member. */
+  readonly onRefused: (error: RefusedError) => void;
+}
+
+export class Link {
+  readonly #options: LinkOptions;
+  #channel: Channel | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  /** Gives up an attempt to connect. If the peer's machine is silent, that would keep the process from ending. */
+  #dialling: AbortController | undefined;
+  #attempts = 0;
+  /** Attempts in a row that the peer's machine refused, because no process listens there. */
+  #nobodyListens = 0;
+  #closed = false;
+  #lastComplaint = '';
+
+  constructor(options: LinkOptions) {
+    this.#options = options;
+    void this.#dial();
+  }
+
+  /** Whether what is sent now has a chance to arrive. */
+  get takes(): boolean {
+    return this.#channel !== undefined && this.#channel.waitingBytes <= maxWaitingBytes;
+  }
+
+  send(frame: Uint8Array): void {
+    this.#channel?.send(frame);
+  }
+
+  flush(): void {
+    this.#channel?.flush();
+  }
+
+  close(): void {
+    this.#closed = true;
+    clearTimeout(this.#timer);
+    this.#dialling?.abort();
+    this.#channel?.close();
+  }
+
+  /** Sends this as the last message, and closes. */
+  closeWith(words: object): void {
+    this.#channel?.sendControl(words);
+    this.#channel?.end();
+    this.#channel = undefined;
+    this.close();
+  }
+
+  async #dial(): Promise<void> {
+    const { meeting, urls, certificates, seen, onRefused } = this.#options;
+    try {
+      const url = urls[this.#attempts % urls.length]!;
+      this.#dialling = new AbortController();
+      const { channel, welcome } = await dial(url, meeting, answerWithinMs, certificates, seen, this.#dialling.signal);
+      this.#dialling = undefined;
+      if (this.#closed) {
+        channel.close();
+        return;
+      }
+      this.#up(channel, welcome);
+    } catch (error) {
+      this.#complain(error as Error);
+      this.#nobodyListens = nobodyListens(error) ? this.#nobodyListens + 1 : 0;
+      if (this.#nobodyListens >= urls.length && !this.#closed) this.#options.onEnded();
+      if (error instanceof RefusedError && !this.#closed) onRefused(error);
+      this.#again();
+    }
+  }
+
+  #up(channel: Channel, welcome: Welcome): void {
+    const { log, onUp, onDown } = this.#options;
+    const peer = this.#options.meeting.to;
+    const since = performance.now();
+    channel.handOver({
+      onPayload: () => {},
+      onClose: (error) => {
+        this.#channel = undefined;
+        if (this.#closed) return;
+        log.info('lost the connection to a member', { peer, error });
+        onDown();
+        // If the peer closes each connection at once, the pauses must stay long.
+        if (performance.now() - since > longestPauseMs) this.#attempts = 0;
+        this.#again();
+      },
+    });
+    this.#channel = channel;
+    this.#nobodyListens = 0;
+    this.#lastComplaint = '';
+    log.info('connected to a member', { peer });
+    onUp(welcome);
+  }
+
+  #again(): void {
+    if (this.#closed) return;
+    const pause = Math.min(firstPauseMs * 1.5 ** this.#attempts, longestPauseMs);
+    this.#attempts++;
+    this.#timer = setTimeout(() => void this.#dial(), pause);
+  }
+
+  /** Logs a reason only when it is new: peers that cannot be reached yet are normal while a cluster starts. */
+  #complain(error: Error): void {
+    const { log, urls } = this.#options;
+    const peer = this.#options.meeting.to;
+    const isInsecure = error instanceof InsecureError;
+    const complaint = isInsecure ? error.message : String((error as NodeJS.ErrnoException).code ?? error.message);
+    if (complaint === this.#lastComplaint || this.#closed) return;
+    this.#lastComplaint = complaint;
+    if (error instanceof RefusedError) log.error('a member refuses the connection', { peer, urls, error });
+    else if (isInsecure) log.warn('no secure connection to a member', { peer, urls, error });
+    else log.info('cannot reach a member yet', { peer, urls, error });
+  }
+}
+
+/** Whether the machine refused the connection; for a name with several addresses, whether all machines did. */
+function nobodyListens(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.length > 0 && error.errors.every(nobodyListens);
+  return (error as NodeJS.ErrnoException).code === 'ECONNREFUSED';
+}

@@ -1,0 +1,73 @@
+/** Listens for clients, with TLS as the flags say. */
+import { readFile } from 'node:fs/promises';
+import type { Registry } from 'prom-client';
+import type { Calls } from '../../etcd/call-counts.ts';
+import type { Route } from '../../etcd/routes.ts';
+import { type EtcdServer, serveEtcd } from '../../etcd/server.ts';
+import type { Log } from '../../base/log.ts';
+import { NodeError } from '../flags/node-error.ts';
+import type { NodeOptions } from '../flags/node-options.ts';
+import type { Certificates } from '../peers/member-certificates.ts';
+import { OnceLog } from '../peers/once-log.ts';
+import { secureServer } from '../peers/tls-connections.ts';
+import { clientPages } from './client-pages.ts';
+import type { HealthSource } from './health.ts';
+
+export interface ClientCounters {
+  refusedConnections: number;
+}
+
+export interface ClientOptions {
+  readonly routes: readonly Route[];
+  readonly listenUrls: readonly string[];
+  /** Needed for https URLs. */
+  readonly certificates: Certificates | undefined;
+  readonly counters: ClientCounters;
+  readonly log: Log;
+  readonly calls: Calls;
+  /** For etcd's pages: /health, /livez and /readyz, beside /version. */
+  readonly health: HealthSource;
+  /** Undefined: the port has no /metrics. */
+  readonly metrics: Registry | undefined;
+  readonly options: Pick<NodeOptions, 'limits' | 'keepalive' | 'jsonGateway'>;
+}
+
+/** Of the files that this process may have open, how many are kept for its disk, other members and requests for metrics. */
+const keptFiles = 150;
+
+/** As many connections as there can be open files, as in etcd. No limit if the system does not tell that as Linux does. */
+async function maxConnections(): Promise<number> {
+  const limits = await readFile('/proc/self/limits', 'utf8').catch(() => '');
+  const files = /^Max open files\s+(\d+)/m.exec(limits)?.[1];
+  return files === undefined ? Number.POSITIVE_INFINITY : Math.max(1, Number(files) - keptFiles);
+}
+
+/** Rejects with NODE_LISTEN_FAILED. */
+export async function serveClients(options: ClientOptions): Promise<EtcdServer> {
+  const { routes, listenUrls, certificates, counters, log, calls, health, metrics } = options;
+  const { limits, keepalive, jsonGateway } = options.options;
+  const complaints = new OnceLog(log);
+  const onRefused = (address: string, reason: string): void => {
+    counters.refusedConnections++;
+    complaints.warn('refused a client', { address, reason });
+  };
+  const protocols = ['h2', 'http/1.1'];
+  try {
+    return await serveEtcd({
+      routes,
+      calls,
+      pages: clientPages({ health, metrics }),
+      listen: listenUrls,
+      limits,
+      maxStreams: limits.streams,
+      keepalive,
+      speaksJson: jsonGateway,
+      maxConnections: await maxConnections(),
+      secureServer:
+        certificates && ((onConnection) => secureServer({ certificates, onConnection, onRefused, protocols })),
+    });
+  } catch (error) {
+    const why = `cannot listen for clients on ${listenUrls.join(', ')}: ${(error as Error).message}`;
+    throw new NodeError('NODE_LISTEN_FAILED', why, 1, error);
+  }
+}

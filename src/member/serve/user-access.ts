@@ -1,0 +1,63 @@
+/** Checks permissions by this member's state. While authentication is disabled, every client may do everything. */
+import { etcdError } from '../../etcd/errors.ts';
+import type { Caller } from '../../etcd/routes.ts';
+import type { Key, KeyRange, Operation } from '../mvcc/types.ts';
+import type { KeyValues } from '../state/kv.ts';
+import type { Identity } from '../state/users/user-identity.ts';
+
+export type { Identity };
+
+/** All but `identify` throw an `EtcdError` if the user has no permission. `identify` throws one if the token is not valid. */
+export interface Access {
+  /** Undefined while authentication is disabled, and for a client that names no user. */
+  identify(caller: Caller): Identity | undefined;
+  expectRead(identity: Identity | undefined, range: KeyRange): void;
+  expectWrite(identity: Identity | undefined, range: KeyRange): void;
+  /** Any user may do it. */
+  expectUser(identity: Identity | undefined): void;
+  /** For requests about members, maintenance and users. */
+  expectRoot(identity: Identity | undefined): void;
+  /** For requests that concern every key of a lease. */
+  expectLease(identity: Identity | undefined, keys: Iterable<Key>, right: 'read' | 'write'): void;
+  /** For everything that a request does, or may do. */
+  expectOperation(identity: Identity | undefined, operation: Operation): void;
+}
+
+/** Tells which user a token belongs to, and as of which revision of the users. */
+export interface Tokens {
+  identityOf(token: string): Identity | undefined;
+}
+
+export interface AccessOptions {
+  readonly keyValues: Pick<KeyValues, 'users' | 'store'>;
+  readonly tokens: Tokens;
+  /** Clients need a certificate, so that its common name can be trusted. */
+  readonly byCertificate: boolean;
+}
+
+export function accessOf({ keyValues, tokens, byCertificate }: AccessOptions): Access {
+  return {
+    identify(caller) {
+      const { users } = keyValues;
+      if (!users.isEnabled) return undefined;
+      const { token } = caller;
+      if (token !== undefined) {
+        const identity = tokens.identityOf(bare(token));
+        if (identity === undefined) throw etcdError('ETCD_AUTH_TOKEN');
+        return identity;
+      }
+      const user = byCertificate ? caller.commonName : undefined;
+      return user === undefined ? undefined : { user, revision: users.revision };
+    },
+    expectRead: (identity, range) => keyValues.users.expectRead(identity, range),
+    expectWrite: (identity, range) => keyValues.users.expectWrite(identity, range),
+    expectUser: (identity) => keyValues.users.expectUser(identity),
+    expectRoot: (identity) => keyValues.users.expectRoot(identity),
+    expectLease: (identity, keys, right) => keyValues.users.expectLease(identity, keys, right),
+    expectOperation: (identity, operation) =>
+      keyValues.users.expectOperation(identity, operation, keyValues.store.leases),
+  };
+}
+
+/** Removes the word that HTTP puts before a token, and that clients of the JSON gateway send. */
+export const bare = (token: string): string => token.replace(/^Bearer /, '');

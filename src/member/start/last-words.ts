@@ -1,0 +1,90 @@
+/** What a member says of its data when it ends at its start, because its cluster is being recovered or has other data now. Nothing changes. */
+import { renewStore } from '../mvcc/restore.ts';
+import type { DataPaths } from '../storage/data-dir.ts';
+import { realDisk } from '../storage/disk.ts';
+import { readLog } from '../storage/replay.ts';
+import { damagedLog } from '../storage/settle-data.ts';
+import { FolderSnapshotStore } from '../storage/snapshots.ts';
+import { StorageError, WalCorruptError } from '../storage/storage-errors.ts';
+import type { WalContents } from '../storage/storage-types.ts';
+import { NodeError } from '../flags/node-error.ts';
+import { decodeEntry, type EntryKind } from '../state/kv-entries.ts';
+import { piecesHere } from '../state/state-pieces.ts';
+import { holds } from './bootstrap.ts';
+
+/** Entries that may change keys. */
+const writing: readonly EntryKind[] = ['put', 'deleteRange', 'txn', 'leaseRevoke', 'leaseExpire'];
+
+/** With the error's code, by which the operator distinguishes a lost disk from a bad flag: this line is all that a pod leaves. */
+export function lastLineOf(error: unknown): string {
+  const known = error instanceof NodeError || error instanceof StorageError;
+  const text = known
+    ? `${error.code}: ${error.message}`
+    : error instanceof Error
+      ? (error.stack ?? error.message)
+      : String(error);
+  return `raftsman node: ${text.replaceAll(/\s*\n\s*/g, ' | ')}\n`;
+}
+
+export async function readLogEnd(paths: DataPaths): Promise<{ readonly term: number; readonly index: number }> {
+  try {
+    if (await holds(realDisk, paths.removed)) throw new NodeError('NODE_DATA_UNUSABLE', 'its member was removed');
+    const { contents, position } = await readLog(realDisk, paths.wal);
+    await readSnapshot(paths, contents);
+    const { lastIndex: index } = position;
+    const term = [...contents.snapshots, ...contents.entries].findLast((each) => each.index === index)?.term ?? 0;
+    return { term, index };
+  } catch (error) {
+    throw damagedData(paths, error);
+  }
+}
+
+/** Throws any other error than damage. */
+export function damagedData({ member }: DataPaths, error: unknown): StorageError {
+  if (error instanceof WalCorruptError) return damagedLog({ file: error.file, at: error.offset, why: error.what });
+  const isDamage =
+    (error instanceof StorageError && /^(WAL_MISSING|SNAPSHOT_)/.test(error.code)) ||
+    (error instanceof NodeError && error.code === 'NODE_DATA_UNUSABLE');
+  if (!isDamage) throw error;
+  return damagedLog({ file: member, at: 0, why: error.message });
+}
+
+/** The newest snapshot that the log goes on from, read to its end. Undefined if the log begins at its beginning. */
+async function readSnapshot(paths: DataPaths, contents: WalContents): Promise<void> {
+  const snapshot = await newestSnapshot(paths, contents);
+  for await (const _ of snapshot?.read() ?? []);
+}
+
+async function newestSnapshot({ snapshots: folder }: DataPaths, { snapshots }: WalContents) {
+  // It removes nothing.
+  const store = new FolderSnapshotStore({ folder, retain: Number.POSITIVE_INFINITY, now: Date.now });
+  const newest = (await store.all()).find((one) =>
+    snapshots.some(({ index, term }) => index === one.index && term === one.term),
+  );
+  if (newest !== undefined) return store.openUnchecked(newest.id);
+  if (snapshots.some(({ index }) => index > 0))
+    throw new StorageError('SNAPSHOT_MISSING', `${folder} has no snapshot that the log goes on from`);
+  return undefined;
+}
+
+/** The last revision that the data may have reached: each entry that can write counts as one. */
+export async function readLastRevision(paths: DataPaths): Promise<number> {
+  const { contents } = await readLog(realDisk, paths.wal);
+  const snapshot = await newestSnapshot(paths, contents);
+  let [index, revision] = [0, 1];
+  if (snapshot !== undefined) {
+    const pieces = piecesHere({ path: snapshot.path, size: snapshot.meta.size, form: 'snapshot' });
+    const reading = renewStore(pieces, (header) => {
+      ({ index, revision } = header);
+      return header;
+    });
+    // Its header is in the first piece.
+    await reading.next();
+    await reading.return(undefined as never);
+  }
+  const writes = contents.entries.filter(
+    (entry) =>
+      entry.index > index && entry.kind === 'normal' && writing.includes(decodeEntry(entry.index, entry.data).kind),
+  );
+  return revision + writes.length;
+}

@@ -1,0 +1,40 @@
+/** Reads the data of a member that does not run on them, such as those of an earlier lineage. It changes no file. */
+import { dirname } from 'node:path';
+import type { Entry } from '../raft/types.ts';
+import { dataPaths } from '../storage/data-dir.ts';
+import { type Disk, realDisk } from '../storage/disk.ts';
+import { recoverSnapshot } from '../storage/recover.ts';
+import { readLog } from '../storage/replay.ts';
+import { FolderSnapshotStore } from '../storage/snapshots.ts';
+import { genesisFrom } from '../peers/member-ids.ts';
+import { KeyValues } from '../state/kv.ts';
+import { piecesOfStored } from '../state/state-pieces.ts';
+import { holds } from './bootstrap.ts';
+
+const refuse = () => Promise.reject(new Error('data that are kept aside are only read'));
+const readOnlyDisk: Disk = {
+  ...realDisk,
+  ...{ makeFolder: refuse, create: refuse, writeNew: refuse, rename: refuse },
+  ...{ remove: refuse, syncFolder: refuse, openAppend: refuse },
+};
+
+/** The state in a member's folder with all that was committed, in the form of a snapshot. The whole state is in memory meanwhile. */
+export async function readCommittedState(folder: string): Promise<Iterable<Uint8Array>> {
+  const paths = dataPaths(dirname(folder), folder);
+  const { contents } = await readLog(readOnlyDisk, paths.wal);
+  // Members of the first release wrote no such file. Keys do not depend on the list of members.
+  const written = (await holds(readOnlyDisk, paths.genesis)) ? await readOnlyDisk.read(paths.genesis) : '{}';
+  const { members = [], level = 0 } = genesisFrom(JSON.parse(written.toString()).genesis) ?? {};
+  const keyValues = new KeyValues({ genesis: members, level });
+  const retain = Number.POSITIVE_INFINITY;
+  const store = new FolderSnapshotStore({ folder: paths.snapshots, retain, now: Date.now, disk: readOnlyDisk });
+  await recoverSnapshot(store, contents, {
+    load: (snapshot) => keyValues.restore(piecesOfStored(snapshot), { isAlone: true }),
+    warn: () => {},
+  });
+  const commit = contents.hardState?.commit ?? 0;
+  for (const { index, term, data, kind } of contents.entries as readonly Entry[])
+    if (index > keyValues.appliedIndex && index <= commit) keyValues.apply(index, term, data, kind);
+  await keyValues.swept();
+  return keyValues.snapshot().slices(true);
+}

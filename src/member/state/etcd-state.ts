@@ -1,0 +1,133 @@
+/** Reads the state of an etcd from its database file, for a new cluster that begins with an archive of it. */
+import { open } from 'node:fs/promises';
+import { BinaryReader } from '@bufbuild/protobuf/wire';
+import { historyIn } from '../../archives/format/etcd/backend-facts.ts';
+import { Bolt, type Bucket, mostLeasePages } from '../../archives/format/etcd/bolt.ts';
+import { RecordView } from '../../archives/format/etcd/record-view.ts';
+import { type Pages, readRecords } from '../../archives/format/etcd/records.ts';
+import { readAt } from '../../archives/format/file.ts';
+import { Permission, Permission_Type } from '../../etcd/gen/permission.ts';
+import { Leases } from '../mvcc/leases.ts';
+import { MvccStore } from '../mvcc/store.ts';
+
+export interface EtcdState {
+  readonly store: MvccStore;
+  /** In the form that our snapshots have. */
+  readonly sections: ReadonlyMap<string, Uint8Array>;
+}
+
+/** `revision`: the newest one of the state. */
+export async function readEtcdState(path: string, revision: number): Promise<EtcdState> {
+  const file = await open(path);
+  try {
+    const read = (position: number, length: number) => readAt(file, position, length);
+    const { oldest } = await historyIn(read);
+    const bolt = await Bolt.open(read);
+    const { size: sizeBytes } = await file.stat();
+    const pages = { fd: file.fd, pageSize: bolt.pageSize, sizeBytes, isCopy: false };
+    const store = new MvccStore();
+    const keys = await bolt.bucket('key');
+    if (keys) readKeys(pages, keys, store);
+    store.restoreRevisions(revision, oldest === 1 ? -1 : oldest);
+    const leases = await leasesIn(await bolt.bucket('lease'));
+    if (leases) store.restoreLeases(leases);
+    const users = await usersIn(bolt);
+    return { store, sections: new Map(users ? [['users', users]] : []) };
+  } finally {
+    await file.close();
+  }
+}
+
+function readKeys(pages: Pages, { root }: Bucket, store: MvccStore): void {
+  const record = new RecordView();
+  const reading = readRecords(pages, root, ({ page, from, length, revision, sub }) => {
+    // A restore by etcdutl leaves empty records, which only mark a revision.
+    if (length === 0) return;
+    record.read(page, from, length);
+    const key = page.toString('latin1', record.keyAt, record.keyEnd);
+    const value = page.subarray(record.valueAt, record.valueEnd);
+    store.restoreChange(key, revision, sub, record.createRevision, record.version, String(record.lease), value);
+  });
+  for (const _ of reading);
+}
+
+async function leasesIn(bucket: Bucket | undefined): Promise<Uint8Array | undefined> {
+  const leases = new Leases();
+  for (const value of await valuesOf(bucket, mostLeasePages)) {
+    const { 1: id, 2: ttl } = numbersOf(value);
+    leases.add(String(id), Number(ttl));
+  }
+  return leases.encode();
+}
+
+async function valuesOf(bucket: Bucket | undefined, mostPages?: number): Promise<Uint8Array[]> {
+  const values: Uint8Array[] = [];
+  if (bucket) for await (const [, value] of bucket.entries(mostPages)) values.push(value);
+  return values;
+}
+
+/** The fields of a message that has only signed numbers. */
+function numbersOf(bytes: Uint8Array): Readonly<Record<number, bigint | string>> {
+  const reader = new BinaryReader(bytes);
+  const numbers: Record<number, bigint | string> = {};
+  while (reader.pos < reader.len) {
+    const [field] = reader.tag();
+    numbers[field] = reader.int64();
+  }
+  return numbers;
+}
+
+const kinds = {
+  [Permission_Type.READ]: 'read',
+  [Permission_Type.WRITE]: 'write',
+  [Permission_Type.READWRITE]: 'readWrite',
+} as const;
+
+/** As `Users.encode` writes them. */
+async function usersIn(bolt: Bolt): Promise<Uint8Array | undefined> {
+  const [auth, users, roles] = [
+    await bolt.bucket('auth'),
+    await bolt.bucket('authUsers'),
+    await bolt.bucket('authRoles'),
+  ];
+  const revision = await auth?.get('authRevision');
+  if (!auth || revision?.length !== 8) return undefined;
+  const state = {
+    enabled: (await auth.get('authEnabled'))?.[0] === 1,
+    revision: Number(Buffer.from(revision).readBigUInt64BE()),
+    users: (await valuesOf(users)).map(userOf),
+    roles: (await valuesOf(roles)).map(roleOf),
+  };
+  return state.revision <= 1 ? undefined : Buffer.from(JSON.stringify(state));
+}
+
+function userOf(bytes: Uint8Array) {
+  const { 1: [name] = [], 2: [password] = [], 3: roles = [] } = partsOf(bytes);
+  return { name: text(name), password: password?.length ? text(password) : undefined, roles: roles.map(text) };
+}
+
+function roleOf(bytes: Uint8Array) {
+  const { 1: [name] = [], 2: permissions = [] } = partsOf(bytes);
+  return {
+    name: text(name),
+    permissions: permissions.map((permission) => {
+      const { permType, key, rangeEnd } = Permission.decode(permission);
+      return { kind: kinds[permType], key: latin1(key), end: latin1(rangeEnd) };
+    }),
+  };
+}
+
+/** The fields of a message that are texts or messages themselves, in their order. */
+function partsOf(bytes: Uint8Array): Readonly<Record<number, readonly Uint8Array[]>> {
+  const reader = new BinaryReader(bytes);
+  const parts: Record<number, readonly Uint8Array[]> = {};
+  while (reader.pos < reader.len) {
+    const [field, type] = reader.tag();
+    if (type === 2) parts[field] = [...(parts[field] ?? []), reader.bytes()];
+    else reader.skip(type, field);
+  }
+  return parts;
+}
+
+const text = (bytes: Uint8Array = new Uint8Array(0)): string => Buffer.from(bytes).toString();
+const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');

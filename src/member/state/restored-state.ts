@@ -1,0 +1,204 @@
+/**
+ * Reads the state in an archive, and writes it as a new member's snapshot while the archive is being verified. So the archive is read once,
+ * and nothing counts before all of it has been verified.
+ *
+ * Clients of the old cluster may know later revisions than the archive has. In the new cluster, those would mean something else. So the
+ * revision rises above them all, and everything before it counts as compacted: a client that resumes its watch is told that it has missed
+ * changes. Keys stay as they are. Leases have their whole time again, so that their holders can find the new cluster.
+ */
+import { createReadStream } from 'node:fs';
+import { open, rm } from 'node:fs/promises';
+import { blockBytes } from '../../archives/format/blocks.ts';
+import { expectEngine } from '../../archives/format/check.ts';
+import { readBytes, readMeta, verifyArchiveFile, withPlace } from '../../archives/format/file.ts';
+import { expectRevision, unknownLeaseSeconds } from '../../archives/format/moment.ts';
+import { restoredRevision } from '../../archives/format/restored-revision.ts';
+import type { ArchiveMeta, TakenFacts } from '../../archives/format/types.ts';
+import { writeAll } from '../../base/durable-files.ts';
+import { isSealed } from '../../etcd/maintenance-stream.ts';
+import { type Restored, renewStore, restoreStore } from '../mvcc/restore.ts';
+import type { Snapshot, SnapshotHeader } from '../mvcc/types.ts';
+import type { EndLeases } from './end-leases.ts';
+import { savedMetaOf, verifySeal } from './saved-state.ts';
+import { piecesOf, type StatePiece } from './state-pieces.ts';
+
+export interface Taking {
+  /** Path of the archive, or of a file that `etcdctl snapshot save` wrote. */
+  readonly archive: string;
+  /** Path for a temporary file. */
+  readonly aside: string;
+  /** What the new snapshot says about the members. */
+  readonly attachment: unknown;
+  /** The revision that the state is taken back to. Absent: it stays as it is. */
+  readonly until?: number | undefined;
+  /** The revision that it is raised to. Default: as for a new cluster. */
+  readonly revision?: number | undefined;
+  /** Absent: all leases stay. */
+  readonly endLeases?: EndLeases | undefined;
+  /**
+   * Gets the snapshot's bytes, one piece after the other, and the CRC-64 of some pieces. A piece may be used again when this has resolved.
+   */
+  readonly write: (piece: Uint8Array, crc64?: bigint) => Promise<void>;
+}
+
+/** `meta`: what the archive says about its state. The file may have been replaced since it was read, so the state is checked against it. */
+export async function takeState(meta: SaidMeta, taking: Taking): Promise<Restored> {
+  const facts = expectEngine(meta, 'Embedded');
+  return facts.engine === 'Etcd' ? takeEtcd(meta, facts, taking) : takeOurs(meta, facts, taking);
+}
+
+/** `isSaved`: the file is not an archive, but what `etcdctl snapshot save` wrote. */
+export interface SaidMeta extends ArchiveMeta {
+  readonly isSaved?: boolean;
+}
+
+/** The archive's own description, which comes before its state. */
+export async function metaOf(archive: string): Promise<SaidMeta> {
+  const saved = await savedMetaOf(archive);
+  if (saved !== undefined) return { ...saved, isSaved: true };
+  const meta = await readMeta(bytesOf(archive));
+  if (meta === undefined) throw new Error('its meta.json comes after its state: Raftsman writes no such archive');
+  return meta;
+}
+
+const bytesOf = (archive: string) => createReadStream(archive, { highWaterMark: readBytes });
+
+async function takeOurs(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
+  const { archive, attachment, until, revision, write } = taking;
+  const form = meta.isSaved !== true ? 'archive' : isSealed(meta.size) ? 'stream' : 'snapshot';
+  const pieces = piecesOf({ path: archive, size: meta.size, form });
+  if (until !== undefined || taking.endLeases !== undefined) {
+    const state = await restoreStore(pieces, { isAlone: true });
+    expectSaid(state.header, meta, facts);
+    return begin(state, lastOf(meta), taking);
+  }
+  let archived: SnapshotHeader | undefined;
+  const renewing = renewStore(pieces, (header) => {
+    archived = header;
+    return { revision: revision ?? restoredRevision(header.revision), attachment };
+  });
+  const restored = await writeBehind(renewing, write);
+  expectSaid(archived!, meta, facts);
+  return restored;
+}
+
+function expectSaid({ index, term, revision, keys }: SnapshotHeader, meta: SaidMeta, facts: TakenFacts): void {
+  if (BigInt(index) !== meta.index || BigInt(term) !== meta.term)
+    throw new Error(`its meta.json is of index ${meta.index}, its state of index ${index}`);
+  if (revision !== facts.revision || keys !== facts.keys) throw otherThanSaid(revision, keys);
+}
+
+/**
+ * Writes pieces to the disk while the keys of later ones are being read: they stay in memory anyway. No write is under way any more
+ * afterwards.
+ */
+async function writeBehind<T>(pieces: AsyncGenerator<Uint8Array | StatePiece, T>, write: Taking['write']): Promise<T> {
+  let writing = Promise.resolve();
+  let isOver = false;
+  const writeOne = async (piece: Uint8Array | StatePiece): Promise<void> => {
+    if (!isOver) await (piece instanceof Uint8Array ? write(piece) : write(piece.bytes, piece.crc64));
+  };
+  try {
+    for (;;) {
+      const { done, value } = await pieces.next();
+      if (done === true || isOver) await writing;
+      if (done === true) return value;
+      writing = writing.then(() => writeOne(value));
+      writing.catch(() => {
+        isOver = true;
+      });
+    }
+  } finally {
+    isOver = true;
+    await writing.catch(() => {});
+    await pieces.return(undefined as never);
+  }
+}
+
+/** The pages of an etcd database refer to each other, so the database has to be in a file. */
+async function takeEtcd(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
+  const { archive, aside } = taking;
+  if (meta.isSaved === true) {
+    await verifySeal(archive);
+    return takeDatabase(archive, meta, facts, taking);
+  }
+  const file = await open(aside, 'w', 0o600);
+  try {
+    const onState = (chunk: Uint8Array) =>
+      writeAll(file, chunk).catch((error: unknown) => {
+        throw withPlace(error, aside);
+      });
+    await verifyArchiveFile(archive, { onState });
+    return await takeDatabase(aside, meta, facts, taking);
+  } finally {
+    await file.close();
+    await rm(aside, { force: true });
+  }
+}
+
+async function takeDatabase(path: string, meta: SaidMeta, facts: TakenFacts, taking: Taking) {
+  const { readEtcdState } = await import('./etcd-state.ts');
+  const state = await readEtcdState(path, facts.revision);
+  const { keys } = state.store;
+  // Only an archive says how many keys there are.
+  if (meta.isSaved !== true && keys !== facts.keys) throw otherThanSaid(facts.revision, keys);
+  return begin(state, lastOf(meta), taking);
+}
+
+/** Writes the state that a new cluster begins with. `last`: the entry after which its log goes on. */
+export async function begin(
+  { store, sections }: Pick<Restored, 'store' | 'sections'>,
+  last: Pick<SnapshotHeader, 'index' | 'term'>,
+  { attachment, until, revision: raised, endLeases, write }: Omit<Taking, 'archive' | 'aside'>,
+): Promise<Restored> {
+  if (until !== undefined) {
+    const oldest = Math.max(1, store.compactRevision);
+    expectRevision(until, { oldest, newest: Math.max(oldest, store.revision) });
+    if (until < store.revision) store.rewind(until, unknownLeaseSeconds);
+  }
+  endLeases?.(store);
+  const revision = raised ?? restoredRevision(store.revision);
+  store.restoreRevisions(revision, revision);
+  while (store.sweep());
+  for (const { id } of store.leases.values()) store.checkpointLease(id, 0);
+  const snapshot = store.snapshot({ ...last, attachment, sections: Object.fromEntries(sections) });
+  let writing = Promise.resolve();
+  try {
+    for (const block of blocksOf(snapshot)) {
+      await writing;
+      writing = write(block);
+      writing.catch(() => {});
+    }
+  } finally {
+    await writing;
+  }
+  // The member goes on with this store, which would never free what an open snapshot may still show.
+  snapshot.release();
+  return { store, header: snapshot.header, sections };
+}
+
+/**
+ * A snapshot in large blocks: each write costs a turn of a thread, and slices are small, for members that serve clients meanwhile. One block
+ * can be written while the next is made, in the memory of the one before it.
+ */
+function* blocksOf({ header, slices }: Snapshot): Generator<Uint8Array> {
+  const size = Math.min(blockBytes, header.sizeBytes);
+  let [block, next] = [new Uint8Array(size), new Uint8Array(size)];
+  let filled = 0;
+  for (const slice of slices(true)) {
+    if (filled + slice.length > size) {
+      yield block.subarray(0, filled);
+      [block, next] = [next, block];
+      filled = 0;
+    }
+    block.set(slice, filled);
+    filled += slice.length;
+  }
+  yield block.subarray(0, filled);
+}
+
+/** The last entry of an archive. Files of etcd 3.4 have no term, but an entry needs one. */
+export const lastOf = ({ index, term }: ArchiveMeta) => ({ index: Number(index), term: Math.max(1, Number(term)) });
+
+const otherThanSaid = (revision: number, keys: number): Error =>
+  new Error(`its state has revision ${revision} and ${keys} keys, its meta.json says otherwise`);

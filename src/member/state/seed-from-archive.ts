@@ -1,0 +1,117 @@
+/** A new cluster from an archive (`--restore-archive`): every member begins with the archive's state, and nothing else. */
+import { join } from 'node:path';
+import { expectEngine } from '../../archives/format/check.ts';
+import { verifyArchiveFile } from '../../archives/format/file.ts';
+import type { Log } from '../../base/log.ts';
+import type { Restored } from '../mvcc/restore.ts';
+import { asIndex, asTerm, type Configuration, type RestoredState } from '../raft/types.ts';
+import { openSnapshotFolder } from '../storage/snapshots.ts';
+import { NodeError } from '../flags/node-error.ts';
+import type { Genesis } from '../peers/member-ids.ts';
+import type { EndLeases } from './end-leases.ts';
+import { KeyValues } from './kv.ts';
+import { lastOf, metaOf, type Taking, takeState } from './restored-state.ts';
+import { isSavedState } from './saved-state.ts';
+
+/** What is the same for every member of the cluster that begins. */
+export interface Beginning {
+  readonly configuration: Configuration;
+  readonly genesis: Genesis;
+  /** The revision that its state is taken back to. */
+  readonly until?: number | undefined;
+  /** The revision at which its data begin. Default: as for a new cluster. */
+  readonly revision?: number | undefined;
+  /** Clients are kept out until the operator lets them in. */
+  readonly isShut?: boolean;
+  /** Absent: all leases stay. */
+  readonly endLeases?: EndLeases | undefined;
+}
+
+export interface SeedOptions extends Beginning {
+  /** The archive's path. */
+  readonly archive: string;
+  /** The new data directory, until it is complete. */
+  readonly aside: string;
+  readonly snapshots: string;
+  readonly log: Log;
+}
+
+/** `state`: what the snapshot holds. */
+export interface Seed extends RestoredState {
+  readonly state: Restored;
+}
+
+/** Has `fill` write the first snapshot of a new data directory. `last`: the entry after which its log goes on. */
+export async function seed(
+  snapshots: string,
+  { configuration, genesis, isShut }: Beginning,
+  last: Readonly<Record<'index' | 'term', number>>,
+  fill: (writing: Pick<Taking, 'attachment' | 'write'>) => Promise<Restored>,
+): Promise<Seed> {
+  // The new cluster does not need the old members. They could make it look like one that lost its data.
+  const { members, level } = genesis;
+  const { attachment } = new KeyValues({ genesis: members, level, isShut }).snapshot().header;
+  const folder = await openSnapshotFolder({ folder: snapshots, retain: 1, now: Date.now });
+  const [index, term] = [asIndex(last.index), asTerm(last.term)];
+  const meta = { index, term, configuration, configurationIndex: asIndex(0) };
+  const sink = await folder.create({ version: 1, ...meta });
+  try {
+    const state = await fill({ attachment, write: (piece, crc64) => sink.write(piece, crc64) });
+    await sink.close();
+    return { hardState: { term, vote: null, commit: index }, snapshot: meta, entries: [], state };
+  } finally {
+    await sink.cancel();
+  }
+}
+
+/**
+ * Writes the archive's state as the first snapshot of the new data directory, the same for every member. It counts only once the whole
+ * archive has been verified. Index and term are kept; the members are the new cluster's. Rejects with NODE_ARCHIVE_UNUSABLE, saying why.
+ */
+export async function seedFromArchive(options: SeedOptions): Promise<Seed> {
+  const { archive, aside, snapshots, log, until, revision, endLeases } = options;
+  let diskFailure: unknown;
+  const attempt = <T>(reading: Promise<T>): Promise<T> =>
+    reading.catch(async (error: unknown) => {
+      throw diskFailure ?? (await unusable(archive, error));
+    });
+  const said = await attempt(metaOf(archive));
+  const begun = await seed(snapshots, options, lastOf(said), ({ attachment, write }) => {
+    const noting: Taking['write'] = (piece, crc64) =>
+      write(piece, crc64).catch((error: unknown) => {
+        diskFailure = error;
+        throw error;
+      });
+    const taking = {
+      archive,
+      aside: join(aside, 'restored.bin'),
+      attachment,
+      until,
+      revision,
+      endLeases,
+      write: noting,
+    };
+    return attempt(takeState(said, taking));
+  });
+  const { revision: raised, keys } = begun.state.store;
+  log.info('restored the state from an archive', { archive, index: begun.snapshot.index, revision: raised, keys });
+  return begun;
+}
+
+async function unusable(archive: string, error: unknown): Promise<NodeError> {
+  const reason = (await betterReason(archive).catch((better: unknown) => better)) ?? error;
+  const { message } = reason as Error;
+  return new NodeError(
+    'NODE_ARCHIVE_UNUSABLE',
+    `cannot restore from ${archive}: ${message}. Nothing was changed`,
+    1,
+    reason as Error,
+  );
+}
+
+/** Most files that cannot be read are damaged archives, or archives of other programs. Verifying the file gives the error that says so. */
+async function betterReason(archive: string): Promise<undefined> {
+  if (await isSavedState(archive)) return;
+  const { meta } = await verifyArchiveFile(archive);
+  expectEngine(meta, 'Embedded');
+}

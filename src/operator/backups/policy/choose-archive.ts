@@ -1,0 +1,105 @@
+/** Chooses which archive of a policy is verified next: one at a time, the newest that is due. Pure. */
+import { findCondition, timestamp } from '../../../api/conditions.ts';
+import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { PolicyProofs } from '../../../api/verification.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { isAhead, latestDue, nextAfter, nthAfter, parseSchedule, ScheduleError } from '../../schedule/index.ts';
+import { hasArchive, VERIFIED, wanted } from '../proof/proof-status.ts';
+import type { PolicyObserved, Step } from './policy-types.ts';
+
+type Observed = Pick<PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>, 'policy' | 'runs'>;
+
+/** Marks the snapshot whose archive is due, and says in the policy's status when one was last proven good. */
+export function chooseArchive({ policy, runs }: Observed, now: Date): Step {
+  const { spec, status } = policy;
+  if (!spec.verification && !status?.verification) return {};
+  const due = dueOf(policy, now);
+  const chosen = spec.verification && due.now ? nextOf(policy, runs) : undefined;
+  const lastTime = lastProof(policy, runs, now);
+  const verification: PolicyProofs = {
+    ...(lastTime === undefined ? {} : { lastTime }),
+    ...(due.followed === undefined ? {} : { lastScheduleTime: due.followed }),
+  };
+  return {
+    first: chosen
+      ? [{ kind: 'prove', run: chosen, status: wanted(chosen, spec.verification?.mode ?? 'Checksum', now) }]
+      : [],
+    status: { verification: Object.keys(verification).length === 0 ? undefined : verification },
+    again: due.next,
+  };
+}
+
+interface Due {
+  readonly now: boolean;
+  /** The time of the schedule up to which nothing more is due. */
+  readonly followed?: string;
+  readonly next?: Date | undefined;
+}
+
+function dueOf({ spec, status }: Live<RaftSnapshotPolicy>, now: Date): Due {
+  const schedule = spec.verification?.schedule;
+  if (schedule === undefined) return { now: true };
+  const last = status?.verification?.lastScheduleTime;
+  // Nothing was due before there was a schedule.
+  if (last === undefined || isAhead(new Date(last), now)) return { now: false, followed: timestamp(now), next: now };
+  try {
+    const parsed = parseSchedule(schedule, spec.timeZone);
+    const since = new Date(last);
+    const due = latestDue(parsed, since, now);
+    const next = nextAfter(parsed, new Date(Math.max(since.getTime(), now.getTime())));
+    return { now: due !== undefined, followed: due === undefined ? last : timestamp(due), next };
+  } catch (error) {
+    if (!(error instanceof ScheduleError)) throw error;
+    return { now: false, followed: last };
+  }
+}
+
+function nextOf(policy: Live<RaftSnapshotPolicy>, all: readonly Live<RaftSnapshot>[]): Live<RaftSnapshot> | undefined {
+  const { spec } = policy;
+  const here = all
+    .filter((one) => one.spec.clusterName === spec.clusterName && one.spec.storeName === spec.storeName)
+    .filter(hasArchive)
+    .sort(newestFirst);
+  const verdict = ({ status }: Live<RaftSnapshot>) => findCondition(status?.conditions, VERIFIED)?.status;
+  if (here.some((one) => verdict(one) === 'Unknown')) return undefined;
+  // Another proof of an archive that is known to be bad would tell nothing new.
+  if (spec.verification?.schedule !== undefined) return here.find((one) => verdict(one) !== 'False');
+  const since = here.findIndex((one) => verdict(one) !== undefined);
+  if (since < 0 || since >= (spec.verification?.every ?? 1)) return here[0];
+  const [last, newest] = [here[since], here[0]].map((one) => new Date(one?.status?.completionTime ?? 0));
+  return since > 0 && dueByNumber(policy, last!, newest!) ? here[0] : undefined;
+}
+
+/**
+ * When the next proof is due by the number of archives since `last` (`every`), if that was before `until`. Retention may have
+ * deleted some of these archives, so the scheduled times are counted.
+ */
+export function dueByNumber({ spec }: RaftSnapshotPolicy, last: Date, until: Date): Date | undefined {
+  try {
+    return nthAfter(parseSchedule(spec.schedule, spec.timeZone), last, spec.verification?.every ?? 1, until);
+  } catch (error) {
+    if (!(error instanceof ScheduleError)) throw error;
+    return undefined;
+  }
+}
+
+function newestFirst(one: Live<RaftSnapshot>, other: Live<RaftSnapshot>): number {
+  const [a, b] = [one, other].map(({ status }) => status?.completionTime ?? '') as [string, string];
+  return a < b ? 1 : a > b ? -1 : 0;
+}
+
+/** When an archive of the policy's cluster was last proven good. The policy keeps this time after the snapshot is deleted. */
+function lastProof(
+  { spec, status }: Live<RaftSnapshotPolicy>,
+  all: readonly Live<RaftSnapshot>[],
+  now: Date,
+): string | undefined {
+  return all
+    .filter((one) => one.spec.clusterName === spec.clusterName)
+    .flatMap((one) => one.status?.verification?.time ?? [])
+    .concat(status?.verification?.lastTime ?? [])
+    .filter((time) => !isAhead(new Date(time), now))
+    .sort()
+    .at(-1);
+}

@@ -1,0 +1,172 @@
+/** Plans a policy that selects clusters: one policy for each of them, and a status that sums these up. Pure. */
+import { createHash } from 'node:crypto';
+import type { AnyCluster } from '../../../api/cluster.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import { apiVersion } from '../../../api/meta.ts';
+import type { FleetPolicy, RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../../api/policy.ts';
+import { maxPolicyName } from '../../../api/scheduled.ts';
+import { selects } from '../../../api/selector.ts';
+import { troubleOf } from '../../clusters/cluster/cluster-backups.ts';
+import { CLUSTER, FLEET, MANAGED_BY, PROOF, SKIP_SNAPSHOTS } from '../../resources/labels.ts';
+import { counted } from '../../resources/units.ts';
+import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
+import { same } from '../../runtime/manifests.ts';
+import { hasSlept, no, policyStatus, type Trouble, type Verdict, yes } from './policy-status.ts';
+
+export interface FleetObserved {
+  readonly policy: Live<FleetPolicy>;
+  /** The clusters of the policy's namespace. */
+  readonly clusters: readonly Live<AnyCluster>[];
+  /** The policies that it has made. */
+  readonly parts: readonly Live<RaftSnapshotPolicy>[];
+  /** Whether a part was compared before, and is as the policy wants it. */
+  readonly isAsWanted?: (part: Live<RaftSnapshotPolicy>) => boolean;
+}
+
+export type FleetAction =
+  /** `part`: the policy as it should be. `there`: the policy as it is. */
+  | { readonly kind: 'part'; readonly part: Manifest; readonly there: Live<RaftSnapshotPolicy> | undefined }
+  | { readonly kind: 'delete'; readonly name: string; readonly uid: string }
+  | { readonly kind: 'status'; readonly status: RaftSnapshotPolicyStatus };
+
+/** As many as the schema allows. */
+const MOST_NAMED = 20;
+const HASH_LENGTH = 10;
+
+export function planFleet({ policy, clusters, parts, isAsWanted }: FleetObserved, now: Date): readonly FleetAction[] {
+  if (policy.metadata.deletionTimestamp !== undefined) return [];
+  const selected = clusters.filter((cluster) => isSelected(policy, cluster)).map(({ metadata }) => metadata.name);
+  const names = new Map(selected.map((cluster) => [partName(policy.metadata.name, cluster), cluster]));
+  const known = new Map(parts.map((part) => [part.metadata.name, part]));
+  const actions: FleetAction[] = [...names].flatMap(([name, cluster]) => {
+    const there = known.get(name);
+    // Fields that this operator does not know would be removed from the existing policies.
+    const stays = there && (policy.metadata.beyond !== undefined || isAsWanted?.(there));
+    return stays ? [] : [{ kind: 'part', part: partOf(policy, name, cluster), there }];
+  });
+  actions.push(...deletions(parts.filter(({ metadata }) => !names.has(metadata.name))));
+  const status = fleetStatus(
+    policy,
+    selected.length,
+    parts.filter(({ metadata }) => names.has(metadata.name)),
+    now,
+  );
+  if (!same(status, policy.status)) actions.push({ kind: 'status', status });
+  return actions;
+}
+
+/** Their snapshots stay, as with any policy that is deleted. */
+export function deletions(parts: readonly Live<RaftSnapshotPolicy>[]): readonly FleetAction[] {
+  return parts
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .map(({ metadata: { name, uid } }) => ({ kind: 'delete', name, uid }));
+}
+
+function isSelected({ spec }: FleetPolicy, { metadata }: Live<AnyCluster>): boolean {
+  const { labels, annotations, deletionTimestamp } = metadata;
+  // Clusters that a proof starts are deleted within minutes.
+  if (deletionTimestamp !== undefined || labels?.[PROOF] !== undefined) return false;
+  const skip = annotations?.[SKIP_SNAPSHOTS];
+  return (skip === undefined || skip === 'false') && selects(spec.clusterSelector, labels);
+}
+
+/**
+ * The name of the policy that is made for one cluster. It contains a hash of both names, since each may have hyphens, and
+ * names that are too long are cut.
+ */
+export function partName(policy: string, cluster: string): string {
+  const hash = createHash('sha256').update(`${policy}/${cluster}`).digest('hex').slice(0, HASH_LENGTH);
+  const kept = `${policy}-${cluster}`.slice(0, maxPolicyName - HASH_LENGTH - 1).replace(/-+$/, '');
+  return `${kept}-${hash}`;
+}
+
+function partOf(policy: Live<FleetPolicy>, name: string, clusterName: string): Manifest {
+  const { clusterSelector: _, maxConcurrent: __, ...spec } = policy.spec;
+  return {
+    apiVersion,
+    kind: 'RaftSnapshotPolicy',
+    metadata: {
+      name,
+      namespace: policy.metadata.namespace ?? 'default',
+      labels: { [MANAGED_BY]: 'raftsman', [FLEET]: policy.metadata.name, [CLUSTER]: clusterName },
+      ownerReferences: [ownedBy(policy)],
+    },
+    spec: {
+      ...spec,
+      ...(policy.metadata.beyond === undefined ? {} : { retention: { ...spec.retention, dryRun: true } }),
+      clusterName,
+    },
+  };
+}
+
+function fleetStatus(
+  policy: Live<FleetPolicy>,
+  matching: number,
+  parts: readonly Live<RaftSnapshotPolicy>[],
+  now: Date,
+): RaftSnapshotPolicyStatus {
+  const troubled = parts
+    .flatMap((part) => {
+      const trouble = troubleOf(part);
+      return trouble ? [{ name: part.spec.clusterName, reason: trouble.reason, message: trouble.message }] : [];
+    })
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+  const times = (of: (status: RaftSnapshotPolicyStatus) => string | undefined, some = parts) =>
+    some.flatMap(({ status }) => (status && of(status)) ?? []).sort();
+  const [next] = times(({ nextScheduleTime }) => nextScheduleTime);
+  const clusters = {
+    matching,
+    backedUp: parts.length - troubled.length,
+    troubled: troubled.slice(0, MOST_NAMED).map(({ name, reason }) => ({ name, reason })),
+  };
+  return policyStatus({
+    policy: policy as never,
+    verdict: verdictOf(policy, matching, parts),
+    next: next === undefined ? undefined : new Date(next),
+    active: [],
+    runs: [],
+    failures: {
+      inARow: Math.max(0, ...parts.map(({ status }) => status?.consecutiveFailures ?? 0)),
+      lastTime: times(({ lastFailedTime }) => lastFailedTime).at(-1),
+    },
+    trouble: troubleOfAll(troubled.filter(({ reason }) => reason === 'RunsFail')),
+    // The time of the cluster whose last snapshot is the oldest. Clusters that hibernate are left out, since no snapshot is
+    // expected of them.
+    more: {
+      clusters,
+      retention: undefined,
+      lastSuccessfulTime: times(
+        ({ lastSuccessfulTime }) => lastSuccessfulTime,
+        parts.filter((part) => !hasSlept(part)),
+      )[0],
+    },
+    now,
+  });
+}
+
+function verdictOf({ spec }: FleetPolicy, matching: number, parts: readonly Live<RaftSnapshotPolicy>[]): Verdict {
+  if (matching === 0)
+    return no(
+      'ClusterNotFound',
+      'spec.clusterSelector selects no RaftCluster in this namespace: snapshots begin once it does',
+    );
+  if (spec.suspend) return yes('Suspended', 'spec.suspend is true: no new snapshots start');
+  const said = parts.map(({ status }) => findCondition(status?.conditions, 'Ready'));
+  const invalid = said.find((ready) => ready?.reason === 'InvalidSchedule');
+  // An obstacle that all parts have, such as a store that does not exist, is not the fault of single clusters.
+  const stopped = said.every((ready) => ready?.status === 'False') ? said[0] : undefined;
+  const obstacle = invalid ?? stopped;
+  if (obstacle) return no(obstacle.reason, obstacle.message);
+  return yes('Scheduled', `it takes snapshots of ${counted(matching, 'cluster')}`);
+}
+
+function troubleOfAll(failing: readonly { readonly name: string; readonly message: string }[]): Trouble | undefined {
+  const [first] = failing;
+  if (!first) return undefined;
+  const names = failing.slice(0, MOST_NAMED).map(({ name }) => name);
+  const more = failing.length > MOST_NAMED ? ` and ${failing.length - MOST_NAMED} more` : '';
+  return {
+    reason: 'RunsFail',
+    message: `snapshots of ${names.join(', ')}${more} fail. RaftCluster "${first.name}": ${first.message}`,
+  };
+}

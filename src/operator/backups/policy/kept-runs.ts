@@ -1,0 +1,66 @@
+/** Converts specs and runs for retention (operator/schedule/retention.ts). Pure. */
+import { findCondition } from '../../../api/conditions.ts';
+import type { RetentionSpec } from '../../../api/retention.ts';
+import type { ScheduledRun } from '../../../api/scheduled.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { SCHEDULED_AT } from '../../resources/labels.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { quantity } from '../../../kube/quantity.ts';
+import { isAhead, type Kept, periodRules, type Retention, zoneOf } from '../../schedule/index.ts';
+import { timeOf } from '../../../archives/stores/parse-answers.ts';
+import { ended, good } from './policy-failures.ts';
+
+/** `failed`: how many failed runs to keep. Throws `ScheduleError` if there are periods and the time zone is unknown. */
+export function rulesOf(spec: RetentionSpec, timeZone: string, failed: number): Retention {
+  const { last, hourly, daily, weekly, monthly, yearly, maxAgeDays, maxTotalSize } = spec;
+  return {
+    last,
+    failed,
+    periods: periodRules.some((rule) => (spec[rule] ?? 0) > 0)
+      ? { zone: zoneOf(timeZone), hourly, daily, weekly, monthly, yearly }
+      : undefined,
+    maxAgeDays,
+    maxTotalBytes: quantity(maxTotalSize),
+  };
+}
+
+export function keptRun(run: Live<ScheduledRun>): Kept {
+  const { metadata, status } = run;
+  return {
+    name: metadata.name,
+    outcome: good(run) ? 'succeeded' : ended(run) ? 'ended' : 'active',
+    at: new Date(status?.completionTime ?? metadata.creationTimestamp),
+    deleting: metadata.deletionTimestamp !== undefined,
+  };
+}
+
+export function keptOf(snapshot: Live<RaftSnapshot>): Kept {
+  const { metadata, status } = snapshot;
+  const run = keptRun(snapshot);
+  const { lockedUntil } = (status ?? {}) as { readonly lockedUntil?: string };
+  const proof = findCondition(status?.conditions, 'Verified')?.status;
+  const due = timeOf(metadata.annotations?.[SCHEDULED_AT]);
+  const at = believed(run.at, due, new Date(metadata.creationTimestamp));
+  return {
+    ...run,
+    at,
+    outcome: run.outcome === 'succeeded' && proof === 'False' ? 'spoilt' : run.outcome,
+    due: due && isAhead(due, at) ? undefined : due,
+    sizeBytes: status?.sizeBytes,
+    of: status?.clusterId,
+    proven: proof === 'True',
+    // The archive is being proven.
+    inUse: proof === 'Unknown',
+    lockedUntil: lockedUntil === undefined ? undefined : new Date(lockedUntil),
+  };
+}
+
+/**
+ * No snapshot is complete before it is due and created. If its status says otherwise, the clock that wrote it was behind, and
+ * today's archive would pass for an old one.
+ */
+function believed(complete: Date, due: Date | undefined, created: Date): Date {
+  if (due === undefined) return complete;
+  const begun = due < created ? due : created;
+  return isAhead(begun, complete) ? begun : complete;
+}

@@ -1,0 +1,279 @@
+/** What a RaftSnapshotPolicy adds to a policy: it takes snapshots, copies them into other stores, and has archives verified. */
+import type { AnyCluster } from '../../../api/cluster.ts';
+import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
+import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
+import { apiVersion } from '../../../api/meta.ts';
+import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
+import { storeNameIn } from '../../../api/restore.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { allClusters, anyCluster, byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
+import { CLUSTER, COPIED_BY, FLEET, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
+import { MADE_AT } from '../../resources/outcome.ts';
+import { isFull, readySince, storeFor } from '../../resources/store-readiness.ts';
+import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
+import { type ControllerDefinition, type Watch, watch } from '../../runtime/runtime-types.ts';
+import { copiedBy, isBeingRestored } from '../snapshot/archive-readers.ts';
+import { failedWith } from '../snapshot/snapshot-status.ts';
+import { holdForArchive } from '../store/archive-ownership.ts';
+import { chooseArchive } from './choose-archive.ts';
+import { planCopies } from './copies-plan.ts';
+import { FleetQueues, waitOf, wokenBy } from './fleet-queue.ts';
+import { keptOf, rulesOf } from './kept-runs.ts';
+import { clusterObstacle, clusterWatch, policyController } from './policy-controller.ts';
+import { no, type Trouble, type Verdict } from './policy-status.ts';
+import type { ExtraRun, ObservedCopies, PolicyObserved, RunKind } from './policy-types.ts';
+
+export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
+  run: 'snapshot',
+  scheduledReason: 'SnapshotScheduled',
+  lastName: 'lastSnapshotName',
+  retention: ({ spec }) => rulesOf(spec.retention, spec.timeZone, spec.failedHistoryLimit),
+  /** The message of a rejected snapshot has the keys of archives with its name. No other object has them any more. */
+  stays: ({ status }) => findCondition(status?.conditions, 'Complete')?.reason === 'Rejected',
+  kept: keptOf,
+  shown: {
+    // Retention rules that this operator does not know may keep snapshots that the others would delete.
+    isDryRun: ({ metadata, spec }) => spec.retention.dryRun === true || metadata.beyond !== undefined,
+    keptFor: ({ status }) => status?.keptFor,
+  },
+  extra: snapshotAfterRestore,
+  steps: (observed, expired, now) => [
+    planCopies(observed, expired, now),
+    chooseArchive(observed, now),
+    // The policy may have selected several clusters before.
+    { status: { clusters: undefined } },
+  ],
+  /** Without an owner: a user who deletes a policy does not mean to delete its backups. */
+  make: ({ metadata, spec }, name, scheduled, now) => ({
+    apiVersion,
+    kind: 'RaftSnapshot',
+    metadata: {
+      name,
+      namespace: metadata.namespace ?? 'default',
+      labels: {
+        [MANAGED_BY]: 'raftsman',
+        [POLICY]: metadata.name,
+        [CLUSTER]: spec.clusterName,
+        ...(metadata.labels?.[FLEET] === undefined ? {} : { [FLEET]: metadata.labels[FLEET] }),
+      },
+      annotations: { [SCHEDULED_AT]: timestamp(scheduled), [MADE_AT]: timestamp(now) },
+    },
+    spec: {
+      clusterName: spec.clusterName,
+      storeName: spec.storeName,
+      deletionPolicy: spec.deletionPolicy,
+      ...(spec.lockDays === undefined ? {} : { lockDays: spec.lockDays }),
+    },
+  }),
+};
+
+export function snapshotObstacle(
+  policy: RaftSnapshotPolicy,
+  cluster: Live<AnyCluster> | undefined,
+  store: Live<RaftSnapshotStore> | undefined,
+  others?: readonly KubeObject[],
+): Verdict | undefined {
+  const missing = clusterObstacle(policy, cluster, 'snapshots', others);
+  if (missing) return missing;
+  const found = storeFor('write', store, { ...policy.metadata, name: policy.spec.storeName }, others);
+  if (found.reason === 'StoreNotFound')
+    return no(found.reason, `spec.storeName: ${found.message}: snapshots continue once it exists`);
+  return found.reason && no(found.reason, found.message);
+}
+
+/** On the snapshot that a policy takes after a restore or a recovery: the ID that this gave the cluster. */
+const RESTORED_ID = 'raftsman.dev/restored-cluster-id';
+
+/** Until it is taken, no archive has the data that the cluster has now. */
+function snapshotAfterRestore(observed: PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>): ExtraRun | undefined {
+  const { policy, runs, restoredClusterId } = observed;
+  if (restoredClusterId === undefined || restoredClusterId === policy.status?.restoredClusterId) return undefined;
+  const isTaken = runs.some(({ metadata, status }) =>
+    [metadata.annotations?.[RESTORED_ID], status?.clusterId].includes(restoredClusterId),
+  );
+  return {
+    // A new policy begins at its first scheduled time, as for any other cluster.
+    isDue: policy.status !== undefined && !isTaken,
+    why: 'a restore or a recovery has replaced the data of the cluster',
+    annotations: { [RESTORED_ID]: restoredClusterId },
+    status: { restoredClusterId },
+  };
+}
+
+function restoredIdOf(cluster: Live<AnyCluster> | undefined): string | undefined {
+  const { lineage, operation, conditions, clusterId } = cluster?.status ?? {};
+  return lineage !== undefined && operation === undefined && isTrue(conditions, 'Available') ? clusterId : undefined;
+}
+
+/** Whether the last snapshot found no room. A store with a little room left is ready all the same. */
+export function lacksRoom(made: readonly Live<RaftSnapshot>[]): boolean {
+  const last = made
+    .filter(({ status }) => status?.completionTime !== undefined)
+    .reduce<Live<RaftSnapshot> | undefined>(
+      (newest, one) => ((one.status?.completionTime ?? '') > (newest?.status?.completionTime ?? '') ? one : newest),
+      undefined,
+    );
+  return last !== undefined && failedWith(last, 'STORE_FULL');
+}
+
+/** Whether the next snapshot finds no room, and deleting an earlier one makes some. */
+export function wantsRoom(
+  { spec }: RaftSnapshotPolicy,
+  store: Live<RaftSnapshotStore> | undefined,
+  made: readonly Live<RaftSnapshot>[],
+  obstacle: Verdict | undefined,
+): boolean {
+  if (spec.deletionPolicy !== 'Delete' || !store) return false;
+  // With any other obstacle, no new snapshot comes that would replace an old one.
+  return obstacle === undefined ? lacksRoom(made) : obstacle.reason === 'StoreNotReady' && isFull(store);
+}
+
+/** Why a store of `spec.copies` accepts no copies at present. */
+function copiesObstacle(
+  { metadata }: Live<RaftSnapshotPolicy>,
+  name: string,
+  store: Live<RaftSnapshotStore> | undefined,
+  others: readonly KubeObject[],
+): Trouble | undefined {
+  const found = storeFor('write', store, { ...metadata, name }, others);
+  if (found.reason === 'StoreNotFound')
+    return { reason: found.reason, message: `spec.copies: ${found.message}: copies continue once it exists` };
+  // A new store has not been checked yet.
+  const isChecked = findCondition(store?.status?.conditions, 'Ready')?.status === 'False';
+  return found.reason && isChecked ? found : undefined;
+}
+
+function stageOfCopy({ metadata, status }: Live<RaftSnapshot>): string {
+  const reason = findCondition(status?.conditions, 'Complete')?.reason;
+  return [metadata.deletionTimestamp, status?.completionTime, reason].join(' ');
+}
+
+export function snapshotPolicyController(deps: Dependencies): ControllerDefinition<RaftSnapshotPolicy> {
+  const { views } = deps;
+  const { own } = selections(deps.namespace);
+  const queues = new FleetQueues();
+
+  /**
+   * Whether a snapshot or a copy must not be deleted: a restore or a copy still reads it, or a field that this operator does not
+   * know may protect it. A restore of a snapshot may also read its copies.
+   */
+  function isNeeded(snapshot: Live<RaftSnapshot>): boolean {
+    const { copyOf } = snapshot.spec;
+    const key = keyOf(snapshot);
+    return (
+      snapshot.metadata.beyond !== undefined ||
+      isBeingRestored(views, key) ||
+      (copyOf !== undefined && isBeingRestored(views, keyBeside(snapshot, copyOf))) ||
+      copiedBy(views, key).length > 0
+    );
+  }
+
+  function copiesOf(policy: Live<RaftSnapshotPolicy>): ObservedCopies<RaftSnapshot> {
+    const stores = (policy.spec.copies ?? []).map(
+      ({ storeName }) => [storeName, views.stores.get(keyBeside(policy, storeName))] as const,
+    );
+    return {
+      made: views.snapshots.byIndex('copiedBy', keyOf(policy)),
+      obstacles: new Map(
+        stores.flatMap(([name, store]) => {
+          const obstacle = copiesObstacle(policy, name, store, views.stores.cache.list());
+          return obstacle ? [[name, obstacle]] : [];
+        }),
+      ),
+      readySince: new Map(
+        stores.flatMap(([name, store]) => {
+          const since = readySince(store);
+          return since === undefined ? [] : [[name, since]];
+        }),
+      ),
+    };
+  }
+
+  /** The policies that take snapshots into this store, or copies. */
+  const ofStore = (store: Live): readonly Key[] => [
+    ...views.policies.cache.byIndex('store', keyOf(store)).map(keyOf),
+    ...views.policies.cache
+      .list()
+      .filter(({ metadata }) => metadata.namespace === store.metadata.namespace)
+      .filter(({ spec }) => spec.copies?.some(({ storeName }) => storeName === store.metadata.name))
+      .map(keyOf),
+  ];
+
+  const watches: Watch[] = [
+    clusterWatch(raftCluster, own, views.policies),
+    watch({
+      kind: raftCluster,
+      selector: own,
+      keys: (cluster) => views.policies.cache.byIndex('cluster', keyOf(cluster)).map(keyOf),
+      changed: (before, after) => restoredIdOf(before) !== restoredIdOf(after),
+    }),
+    watch({
+      kind: raftSnapshotStore,
+      selector: own,
+      keys: ofStore,
+      changed: (before, after) =>
+        findCondition(before.status?.conditions, 'Ready')?.reason !==
+        findCondition(after.status?.conditions, 'Ready')?.reason,
+    }),
+    watch({
+      kind: raftSnapshot,
+      selector: own,
+      keys: byLabel(COPIED_BY),
+      changed: (before, after) => stageOfCopy(before) !== stageOfCopy(after),
+    }),
+    watch({
+      // A snapshot has ended: the next in the queue begins at once.
+      kind: raftSnapshot,
+      selector: own,
+      keys: (snapshot) => wokenBy(deps, queues, snapshot),
+      changed: (before, after) =>
+        before.status?.completionTime !== after.status?.completionTime ||
+        before.metadata.deletionTimestamp !== after.metadata.deletionTimestamp,
+    }),
+    watch({
+      // Snapshots that a restore was reading may be deleted once it has ended.
+      kind: raftRestore,
+      selector: own,
+      keys: (restore) => {
+        const { snapshotName } = restore.spec.source;
+        const snapshot = snapshotName === undefined ? undefined : views.snapshots.get(keyBeside(restore, snapshotName));
+        const storeName = storeNameIn(restore.spec.source);
+        if (storeName !== undefined)
+          return views.policies.cache.byIndex('store', keyBeside(restore, storeName)).map(keyOf);
+        return snapshot ? byLabel(POLICY)(snapshot) : [];
+      },
+      changed: (before, after) => before.status?.completionTime !== after.status?.completionTime,
+    }),
+  ];
+  return policyController(deps, {
+    name: 'policy',
+    runs: snapshotRuns,
+    policyType: raftSnapshotPolicy,
+    policies: views.policies,
+    runType: raftSnapshot,
+    made: views.snapshots,
+    look: (policy, made) => {
+      const store = views.stores.get(keyBeside(policy, policy.spec.storeName));
+      const cluster = anyCluster(views, keyBeside(policy, policy.spec.clusterName));
+      // Existing objects of the kind that is missing. A missing cluster is reported first.
+      const others = cluster ? (store ? undefined : views.stores.cache.list()) : allClusters(views);
+      const obstacle = snapshotObstacle(policy, cluster, store, others);
+      const copies = copiesOf(policy);
+      const needed = [...made, ...copies.made].filter(isNeeded);
+      return {
+        obstacle,
+        copies,
+        needed: new Set(needed.map(({ metadata }) => metadata.name)),
+        full: wantsRoom(policy, store, made, obstacle),
+        restoredClusterId: restoredIdOf(cluster),
+      };
+    },
+    hold: (snapshot) => holdForArchive(deps.client, snapshot),
+    queue: {
+      wait: (policy, run, scheduled) => waitOf(deps, queues, policy, run, scheduled),
+      leave: (policy) => queues.leave(policy),
+    },
+    watches,
+  });
+}

@@ -1,0 +1,152 @@
+/**
+ * Proves an archive by a restore: a RaftRestore starts a cluster of one member from it and compares the data. The restore is
+ * then deleted, whatever its result, and the cluster with it. Pure.
+ */
+import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { PROVING } from '../../resources/dependencies.ts';
+import { PROOF } from '../../resources/labels.ts';
+import { readySince } from '../../resources/store-readiness.ts';
+import { counted } from '../../resources/units.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { MOST_MS, retryDelay } from '../../runtime/retry.ts';
+import { heldUp, isBad, isGood, lacksKeys, says } from './proof-conditions.ts';
+import { notingJob, ownRestore, proofRestore, withoutJobs, withoutRestore } from './proof-jobs.ts';
+import { differences, verdictOf } from './proof-outcome.ts';
+import type { Running } from './proof-status.ts';
+import type { ProofObserved, ProofPlan } from './proof-types.ts';
+
+const DEFAULT_MINUTES = 60;
+
+export function restoring(
+  observed: ProofObserved,
+  store: Live<RaftSnapshotStore>,
+  running: Running,
+  now: Date,
+): ProofPlan {
+  const restore = ownRestore(observed);
+  if (!restore) return starting(observed, store, running, now);
+  if (restore.metadata.deletionTimestamp !== undefined) return { actions: [] };
+  // This is the restore of an earlier try.
+  if (running.tried === undefined || running.next !== undefined) return { actions: withoutRestore(observed) };
+  const minutes = observed.policy?.spec.verification?.timeoutMinutes ?? DEFAULT_MINUTES;
+  const leftMs = beganAt(restore, running.tried, now) + minutes * 60_000 - now.getTime();
+  const said = findCondition(restore.status?.conditions, 'Complete');
+  const message = asOrdered(observed, said?.message ?? 'the restore begins');
+  if (isTrue(restore.status?.conditions, 'Complete')) {
+    const plan = restored(observed, store, restore, now);
+    if (plan) return plan;
+  } else if (restore.status?.completionTime !== undefined) return failed(observed, restore, running, message, now);
+  if (leftMs <= 0) {
+    const why = `it was not finished within ${counted(minutes, 'minute')}: ${observed.counts?.error ?? message}`;
+    return triesAgain(observed, running, why, now);
+  }
+  const text = `a cluster is being started from the archive: ${message}`;
+  return { actions: says(observed, running, PROVING, text, now), requeueAfterMs: leftMs };
+}
+
+/**
+ * When the restore began, by the operator's clock, which may differ from the API server's. The creation time counts if it is
+ * later, since Kubernetes may have refused the restore for a while. It also counts if the operator's clock was set back
+ * since.
+ */
+function beganAt({ metadata }: Live<RaftRestore>, tried: string, now: Date): number {
+  const [made, wanted] = [Date.parse(metadata.creationTimestamp), Date.parse(tried)];
+  return wanted > now.getTime() ? made : Math.max(made, wanted);
+}
+
+/** Messages of the restore name fields of its own spec. Here they name the fields of the policy and of the cluster instead. */
+function asOrdered({ snapshot }: ProofObserved, message: string): string {
+  return message
+    .replaceAll('spec.target.newCluster.spec.storage.', 'spec.verification.storage.')
+    .replace(
+      /\bspec\.target\.newCluster\.(?:spec\.)*(engine\.\w+)/g,
+      `spec.$1 of RaftCluster "${snapshot.spec.clusterName}"`,
+    );
+}
+
+function starting(observed: ProofObserved, store: Live<RaftSnapshotStore>, running: Running, now: Date): ProofPlan {
+  const { target, refused } = observed;
+  const { next, ...order } = running;
+  if (next !== undefined && (readySince(store) ?? '') <= (running.tried ?? '')) {
+    const waitMs = Date.parse(next) - now.getTime();
+    // No wait is longer than this, unless the clock was set back.
+    if (waitMs > 0 && waitMs <= MOST_MS) return { actions: [], requeueAfterMs: waitMs };
+  }
+  const held = heldUp(observed, store, running, now);
+  if (held) return held;
+  const earlier = withoutJobs(observed);
+  if (earlier.length > 0) return { actions: earlier };
+  // The cluster of an earlier try is still being deleted.
+  if (target?.metadata.labels?.[PROOF] !== undefined) {
+    const text = `waiting until RaftCluster "${target.metadata.name}" of an earlier try is deleted`;
+    return { actions: says(observed, running, 'Waiting', text, now) };
+  }
+  const [reason, message] =
+    refused === undefined
+      ? [PROVING, 'a cluster is being started from the archive']
+      : ['ProofRefused', `the RaftRestore for it cannot be created, and the operator tries again: ${refused}`];
+  const tried = refused === undefined ? timestamp(now) : (running.tried ?? timestamp(now));
+  return {
+    actions: [
+      ...says(observed, { ...order, tried }, reason, message, now),
+      { kind: 'createRestore', restore: proofRestore(observed) },
+    ],
+  };
+}
+
+/** The data are restored and compared. Undefined while the expected keys are being counted. */
+function restored(
+  observed: ProofObserved,
+  store: Live<RaftSnapshotStore>,
+  { status }: Live<RaftRestore>,
+  now: Date,
+): ProofPlan | undefined {
+  const { snapshot, policy, counts } = observed;
+  const where = `archive "${snapshot.status?.key}" in RaftSnapshotStore "${snapshot.spec.storeName}"`;
+  const different = differences(snapshot.status ?? {}, status?.archive ?? {});
+  if (different.length > 0) {
+    const message = `${where} is not the one that was written: ${different.join('; ')}`;
+    return cleaned(observed, isBad(observed, 'ArchiveChanged', message, now));
+  }
+  const expected = policy?.spec.verification?.expect ?? [];
+  if (expected.length > 0 && counts?.value === undefined) return undefined;
+  const lacking = lacksKeys(observed, where, counts?.value ?? [], now);
+  if (lacking) return cleaned(observed, lacking);
+  const { revision = 0, keys = 0, hash = '' } = status?.archive ?? {};
+  const message = `a cluster was started from ${where}, and held its ${counted(keys, 'key')} of revision ${revision}, hash ${hash}`;
+  const good = isGood(observed, 'Restored', message, now);
+  const noting = { kind: 'createJob', job: notingJob(observed, store, timestamp(now)) } as const;
+  // The Job comes first, since it would not be created after the verdict is written. But if Kubernetes refuses the Job, the
+  // verdict does not wait for it.
+  const actions = observed.refused === undefined ? [noting, ...good.actions] : [...good.actions, noting];
+  return cleaned(observed, { ...good, actions });
+}
+
+function failed(
+  observed: ProofObserved,
+  { status }: Live<RaftRestore>,
+  running: Running,
+  message: string,
+  now: Date,
+): ProofPlan {
+  const code = status?.failureCode ?? '';
+  const verdict = code === 'DATA_DIFFER' ? 'DataDiffer' : verdictOf(code);
+  return verdict
+    ? cleaned(observed, isBad(observed, verdict, `the archive cannot be restored: ${message}`, now))
+    : triesAgain(observed, running, message, now);
+}
+
+/** The failure says nothing about the archive. The cluster is deleted until the next try. */
+function triesAgain(observed: ProofObserved, running: Running, why: string, now: Date): ProofPlan {
+  const waitMs = retryDelay(now.getTime() - Date.parse(running.since));
+  const next = timestamp(new Date(now.getTime() + waitMs));
+  const message = `no cluster could be started from the archive. This does not mean that the archive is bad: the operator tries again at ${next}. Cause: ${why}`;
+  const actions = says(observed, { ...running, next }, 'NotRestored', message, now);
+  return cleaned(observed, { actions, requeueAfterMs: waitMs });
+}
+
+function cleaned(observed: ProofObserved, plan: ProofPlan): ProofPlan {
+  return { ...plan, actions: [...plan.actions, ...withoutRestore(observed)] };
+}

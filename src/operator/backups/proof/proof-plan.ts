@@ -1,0 +1,74 @@
+/** Plans the next step in the proof of a RaftSnapshot's archive. Pure. */
+
+import { isProduct } from '../../../api/external.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { ProofMode } from '../../../api/verification.ts';
+import { expiries } from '../../resources/job-state.ts';
+import { VERIFY } from '../../resources/labels.ts';
+import { storeFor } from '../../resources/store-readiness.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { warning } from '../../runtime/event-words.ts';
+import { reading } from './proof-by-reading.ts';
+import { restoring } from './proof-by-restore.ts';
+import { withoutJobs, withoutRestore } from './proof-jobs.ts';
+import { abandoned, hasArchive, wanted } from './proof-status.ts';
+import type { ProofAction, ProofObserved, ProofPlan } from './proof-types.ts';
+
+/** The ways to prove an archive that a user can ask for. */
+const modes: readonly ProofMode[] = ['Checksum', 'Restore'];
+const knownModes = modes.join(' or ');
+
+export function planProof(observed: ProofObserved, now: Date): ProofPlan {
+  const { snapshot, store } = observed;
+  const { storeName } = snapshot.spec;
+  const running = snapshot.status?.verification?.running;
+  if (!hasArchive(snapshot)) return { actions: removals(observed) };
+  if (!running) return begins(observed, now);
+  const found = storeFor('read', store, { ...snapshot.metadata, name: storeName });
+  if (found.reason === 'StoreNotFound') {
+    const why = found.message;
+    const event = warning('ProofAbandoned', 'Prove', `the archive cannot be verified: ${why}`);
+    const status = { kind: 'status', status: abandoned(snapshot, why, now) } as const;
+    return { actions: [status, { kind: 'event', event }, ...removals(observed)] };
+  }
+  // The Job itself starts a server of Vault, Nomad or Consul.
+  const needsCluster = running.mode === 'Restore' && !isProduct(snapshot.status?.engine);
+  return (needsCluster ? restoring : reading)(observed, found.store, running, now);
+}
+
+/** No proof is running: starts one if a user has asked for it. */
+function begins(observed: ProofObserved, now: Date): ProofPlan {
+  const { snapshot, jobs } = observed;
+  const request = requestOf(snapshot);
+  // An operator that was stopped right after the verdict has left the restored cluster.
+  if (!request) return { actions: [...expiries(jobs, now), ...withoutRestore(observed)] };
+  if (request.mode) return { actions: [{ kind: 'status', status: wanted(snapshot, request.mode, now, request.text) }] };
+  const { status } = snapshot;
+  const verification = { ...status?.verification, request: request.text };
+  const text = `the annotation raftsman.dev/verify must begin with ${knownModes}, not with "${request.text}"`;
+  return {
+    actions: [
+      { kind: 'status', status: { ...status, verification } },
+      { kind: 'event', event: warning('UnknownProof', 'Prove', text) },
+    ],
+  };
+}
+
+function removals(observed: ProofObserved): ProofAction[] {
+  return [...withoutJobs(observed), ...withoutRestore(observed)];
+}
+
+interface Request {
+  /** As it was written, cut to what the status can hold. */
+  readonly text: string;
+  /** Undefined: its first word is no known mode. */
+  readonly mode: ProofMode | undefined;
+}
+
+/** The proof that a user asks for by an annotation, unless it was already made. Each new value of the annotation is a new request. */
+function requestOf({ metadata, status }: Live<RaftSnapshot>): Request | undefined {
+  const text = metadata.annotations?.[VERIFY]?.trim().slice(0, 253);
+  if (!text || text === status?.verification?.request) return undefined;
+  const [word = ''] = text.toLowerCase().split(/[^a-z]/);
+  return { text, mode: modes.find((mode) => mode.toLowerCase() === word) };
+}

@@ -1,0 +1,87 @@
+/** The status of a RaftSnapshot, as far as it is about proofs. Pure. */
+import { isTrue, type Observation, setCondition, timestamp } from '../../../api/conditions.ts';
+import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
+import type { ProofMode, SnapshotProofs } from '../../../api/verification.ts';
+import type { Live } from '../../../kube/objects.ts';
+
+export const VERIFIED = 'Verified';
+
+export type Running = NonNullable<SnapshotProofs['running']>;
+
+/** Whether the snapshot has an archive that can be proven. */
+export function hasArchive({ metadata, status }: Live<RaftSnapshot>): boolean {
+  return (
+    metadata.deletionTimestamp === undefined && isTrue(status?.conditions, 'Complete') && status?.key !== undefined
+  );
+}
+
+type Said = Omit<Observation, 'type' | 'observedGeneration'>;
+
+function withProofs(
+  { metadata, status }: Live<RaftSnapshot>,
+  said: Said,
+  verification: SnapshotProofs,
+  now: Date,
+): RaftSnapshotStatus {
+  const observed = { ...said, type: VERIFIED, observedGeneration: metadata.generation };
+  const conditions = [...setCondition(status?.conditions, observed, now)];
+  return { ...status, conditions, verification };
+}
+
+/** The archive is being proven, or about to be. Its snapshot is not deleted meanwhile. */
+export function underProof(
+  snapshot: Live<RaftSnapshot>,
+  running: Running,
+  reason: string,
+  message: string,
+  now: Date,
+): RaftSnapshotStatus {
+  const proofs = { ...snapshot.status?.verification, running };
+  return withProofs(snapshot, { status: 'Unknown', reason, message }, proofs, now);
+}
+
+/** The status of a snapshot whose proof is wanted from now on. `request`: the annotation that asks for it, if one does. */
+export function wanted(snapshot: Live<RaftSnapshot>, mode: ProofMode, now: Date, request?: string): RaftSnapshotStatus {
+  const status = underProof(
+    snapshot,
+    { mode, since: timestamp(now) },
+    'Waiting',
+    'the archive is about to be verified',
+    now,
+  );
+  return request === undefined ? status : { ...status, verification: { ...status.verification, request } };
+}
+
+export function provenGood(
+  snapshot: Live<RaftSnapshot>,
+  reason: string,
+  message: string,
+  now: Date,
+): RaftSnapshotStatus {
+  const { running, ...proofs } = snapshot.status?.verification ?? {};
+  const good = { ...proofs, ...(running ? { mode: running.mode } : {}), time: timestamp(now) };
+  return withProofs(snapshot, { status: 'True', reason, message }, good, now);
+}
+
+export function provenBad(
+  snapshot: Live<RaftSnapshot>,
+  reason: string,
+  message: string,
+  now: Date,
+): RaftSnapshotStatus {
+  const { running: _, ...proofs } = snapshot.status?.verification ?? {};
+  return withProofs(snapshot, { status: 'False', reason, message }, proofs, now);
+}
+
+/** The proof can never have a result, so the previous result counts again. */
+export function abandoned(snapshot: Live<RaftSnapshot>, why: string, now: Date): RaftSnapshotStatus {
+  const { status } = snapshot;
+  const { running: _, ...proofs } = status?.verification ?? {};
+  if (proofs.time !== undefined) {
+    const reason = proofs.mode === 'Checksum' ? 'ChecksumRight' : 'Restored';
+    const message = `the archive was good at ${proofs.time}; a later verification had no result: ${why}`;
+    return withProofs(snapshot, { status: 'True', reason, message }, proofs, now);
+  }
+  const conditions = status?.conditions?.filter(({ type }) => type !== VERIFIED);
+  return { ...status, conditions, verification: proofs };
+}

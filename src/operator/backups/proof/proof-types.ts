@@ -1,0 +1,40 @@
+/** The input and the output of a proof's plan. */
+import type { AnyCluster, RaftCluster } from '../../../api/cluster.ts';
+import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
+import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
+import type { JobsObserved } from '../../resources/job-state.ts';
+import type { OwnerAction } from '../../resources/owned-jobs.ts';
+import type { Live, Manifest } from '../../../kube/objects.ts';
+import type { Plan } from '../../runtime/carry-out.ts';
+
+export interface ProofObserved extends JobsObserved {
+  readonly snapshot: Live<RaftSnapshot>;
+  /** The policy of the snapshot, while it exists. It says which resources a proof may use. */
+  readonly policy?: Live<RaftSnapshotPolicy>;
+  /** The cluster that the data come from, while it exists. */
+  readonly cluster?: Live<AnyCluster>;
+  readonly store?: Live<RaftSnapshotStore>;
+  /** The RaftRestore of the proof. */
+  readonly restore?: Live<RaftRestore>;
+  /** The RaftCluster with the name of the cluster that is started for the proof. */
+  readonly target?: Live<RaftCluster>;
+  /** How many keys the restored cluster has of each kind that the policy expects. */
+  readonly counts?: Counts;
+  /** Whether as many other proofs run as are allowed at the same time. */
+  readonly full: boolean;
+}
+
+export interface Counts {
+  readonly value?: readonly number[];
+  readonly error?: string;
+}
+
+export type ProofAction =
+  | OwnerAction
+  | { readonly kind: 'status'; readonly status: RaftSnapshotStatus }
+  | { readonly kind: 'createRestore'; readonly restore: Manifest }
+  | { readonly kind: 'deleteRestore'; readonly name: string; readonly uid: string };
+
+export type ProofPlan = Plan<ProofAction>;

@@ -1,0 +1,45 @@
+/** What reads the archive of a RaftSnapshot: restores, and copies that are being made. The archive is not deleted meanwhile. */
+import { isTrue } from '../../../api/conditions.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { Views } from '../../resources/dependencies.ts';
+import { isReading } from '../../resources/outcome.ts';
+import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
+
+/** Whether a restore reads the snapshot's archive, or is about to. */
+export function isBeingRestored({ restores, snapshots }: Views, key: Key): boolean {
+  const isUnderWay = ({ metadata, status }: Live<RaftRestore>) =>
+    status?.completionTime === undefined && !metadata.deletionTimestamp;
+  if (restores.byIndex('snapshot', key).some(isUnderWay)) return true;
+  const snapshot = snapshots.get(key);
+  if (!snapshot) return false;
+  const store = keyOf({ namespace: snapshot.metadata.namespace ?? '', name: snapshot.spec.storeName });
+  return restores.byIndex('store', store).some((restore) => isUnderWay(restore) && reads(restore, snapshot));
+}
+
+/** Whether a restore from this snapshot's store may read its archive. The restore is assumed to be running. */
+function reads(restore: Live<RaftRestore>, { spec, status: taken }: RaftSnapshot): boolean {
+  const { source } = restore.spec;
+  const key = restore.status?.archive?.key ?? source.archive?.key;
+  // Users may name an archive as their bucket lists it, with the prefix that the store puts before all keys.
+  if (key !== undefined) return taken?.key !== undefined && `/${key}`.endsWith(`/${taken.key}`);
+  // The restore's Job looks for an archive, and names it only when it has ended.
+  const { clusterName } = source.newest ?? source.moment ?? {};
+  return clusterName === spec.clusterName && isReading(restore);
+}
+
+/** Names of the snapshots that are being copied from this one. */
+export function copiedBy({ snapshots }: Views, first: Key): readonly string[] {
+  return snapshots
+    .byIndex('copyOf', first)
+    .filter(isReading)
+    .map(({ metadata }) => metadata.name);
+}
+
+/** The good copies of a snapshot, the newest first. The snapshot itself may be deleted. */
+export function goodCopies({ snapshots }: Views, first: Key): readonly Live<RaftSnapshot>[] {
+  return snapshots
+    .byIndex('copyOf', first)
+    .filter(({ metadata, status }) => isTrue(status?.conditions, 'Complete') && !metadata.deletionTimestamp)
+    .sort((a, b) => (a.status!.completionTime! < b.status!.completionTime! ? 1 : -1));
+}

@@ -1,0 +1,155 @@
+/** The Jobs of a RaftSnapshot, and the key of its archive. */
+import { engineOf, isExternal, productOf } from '../../../api/cluster.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { RaftSnapshotStore, RaftSnapshotStoreSpec } from '../../../api/store.ts';
+import { clientUrls } from '../../resources/client-urls.ts';
+import { jobManifest } from '../../resources/job-manifest.ts';
+import { SNAPSHOT } from '../../resources/labels.ts';
+import { archiveKey, jobNames } from '../../resources/names.ts';
+import { isAsMade } from '../../resources/outcome.ts';
+import { keyFlag, timesFlag } from '../../../engines/member-containers.ts';
+import type { Job } from '../../../kube/kinds.ts';
+import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../../kube/objects.ts';
+import { factsText, parseFacts } from '../../../archives/stores/archive-facts.ts';
+import { keyOfArchive } from '../store/archive-ownership.ts';
+import type { CopySource } from './snapshot-obstacles.ts';
+import type { SnapshotObserved } from './snapshot-types.ts';
+
+function urlsOf({ cluster, urls = [] }: SnapshotObserved): readonly string[] {
+  return cluster === undefined || isExternal(cluster) ? urls : clientUrls(cluster);
+}
+
+/** The common prefix of the archives of all snapshots that ever had this name. */
+function prefixOfArchives({ metadata, spec }: Live<RaftSnapshot>): string {
+  const { namespace = 'default', name } = metadata;
+  return archiveKey({ namespace, cluster: spec.clusterName, name, uid: '' }).slice(0, -'.snap'.length);
+}
+
+const DAY_MS = 86_400_000;
+
+/** Until when the archive that the snapshot writes now is locked, as far as the operator knows; undefined if it is not. */
+export function lockOf({ spec, status }: Live<RaftSnapshot>, now: Date): Date | undefined {
+  if (spec.lockDays === undefined) return undefined;
+  return new Date(status?.lockedUntil ?? now.getTime() + spec.lockDays * DAY_MS);
+}
+
+function lockArguments({ spec: { lockDays } }: Live<RaftSnapshot>): string[] {
+  return lockDays === undefined ? [] : [`--lock-days=${lockDays}`];
+}
+
+export function saveJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>): Manifest {
+  const { snapshot, cluster } = observed;
+  const { clusterName } = snapshot.spec;
+  return job(observed, store, jobNames.save(snapshot.metadata.name), 'save', [
+    `--endpoints=${urlsOf(observed).join(',')}`,
+    `--engine=${cluster === undefined ? 'Embedded' : engineOf(cluster)}`,
+    `--cluster=${clusterName}`,
+    `--key=${keyOfArchive(snapshot)}`,
+    '--once',
+    ...timesFlag(observed.revisions),
+    ...lockArguments(snapshot),
+    // A snapshot that its policy has just made is certainly new, even if two Kubernetes clusters share a store and have the same schedules.
+    ...(isAsMade(snapshot) ? [] : [`--refuse-others=${prefixOfArchives(snapshot)}`]),
+  ]);
+}
+
+/** Copies the archive of `first`, as its status tells it. */
+export function copyJob(
+  observed: SnapshotObserved,
+  store: Live<RaftSnapshotStore>,
+  { first, source }: CopySource,
+): Manifest {
+  const { snapshot } = observed;
+  const { key, checksum, sizeBytes } = first.status ?? {};
+  const args = [
+    `--from=${key}`,
+    `--key=${keyOfArchive(snapshot)}`,
+    ...(checksum === undefined ? [] : [`--checksum=${checksum}`]),
+    ...(sizeBytes === undefined ? [] : [`--size=${sizeBytes}`]),
+    ...lockArguments(snapshot),
+  ];
+  return job(observed, store, jobNames.save(snapshot.metadata.name), 'copy', args, { source: source.spec });
+}
+
+/**
+ * Reads the archive that `saved` wrote, because the Job's result was lost. The Job succeeded, so the archive exists. To save
+ * again would overwrite it with today's data, and those may be damaged by now.
+ */
+export function readAgainJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>, saved: Live<Job>): Manifest {
+  const { snapshot } = observed;
+  const engine = argumentsOf(saved).filter((argument) => argument.startsWith('--engine='));
+  const name = jobNames.saveAgain(snapshot.metadata.name);
+  return job(observed, store, name, 'verify', [`--key=${keyOfArchive(snapshot)}`, ...engine]);
+}
+
+/**
+ * Looks for the snapshot's archive, and verifies it whole. A snapshot that has begun knows its key: other archives of its
+ * name may come from another Kubernetes cluster that shares the store.
+ */
+export function findJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>): Manifest {
+  const { snapshot } = observed;
+  const name = jobNames.find(snapshot.metadata.name);
+  const product = productOf(observed.cluster);
+  const engine = product === undefined ? [] : [`--engine=${product}`];
+  return snapshot.status?.startTime === undefined
+    ? job(observed, store, name, 'find', [`--prefix=${prefixOfArchives(snapshot)}`])
+    : job(observed, store, name, 'verify', [`--key=${snapshot.status.key ?? keyOfArchive(snapshot)}`, ...engine]);
+}
+
+/** Writes beside the archive which restore has given it up, or that none does any more. */
+export function noteJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>, givenUpBy = ''): Manifest {
+  const { metadata, status: { key = '', sizeBytes = 0, verification: _, ...known } = {} } = observed.snapshot;
+  const facts = factsText({ ...known, sizeBytes, givenUpBy }).trimEnd();
+  return job(observed, store, jobNames.note(metadata.name), 'note', [keyFlag(key), `--facts=${facts}`]);
+}
+
+/** What a Job of `noteJob` writes. */
+export function givenUpIn(noting: Live<Job>): string | undefined {
+  const facts = argumentsOf(noting).find((argument) => argument.startsWith('--facts='));
+  return parseFacts(facts?.slice('--facts='.length) ?? '')?.givenUpBy || undefined;
+}
+
+function argumentsOf({ spec }: Live<Job>): readonly string[] {
+  const { containers = [] } = (spec['template'] as { spec?: { containers?: { args?: string[] }[] } })?.spec ?? {};
+  return containers[0]?.args ?? [];
+}
+
+/** `owner`: the snapshot, unless that is deleted. */
+export function deleteJob(
+  observed: SnapshotObserved,
+  store: Live<RaftSnapshotStore>,
+  owner: OwnerReference = ownedBy(observed.snapshot),
+): Manifest {
+  const { snapshot } = observed;
+  const args = [`--key=${snapshot.status?.key ?? keyOfArchive(snapshot)}`];
+  return job(observed, store, jobNames.remove(snapshot.metadata.name), 'delete', args, { owner });
+}
+
+function job(
+  { snapshot, cluster, settings }: SnapshotObserved,
+  store: Live<RaftSnapshotStore>,
+  name: string,
+  verb: 'save' | 'copy' | 'verify' | 'find' | 'note' | 'delete',
+  args: readonly string[],
+  {
+    owner = ownedBy(snapshot),
+    source,
+  }: { readonly owner?: OwnerReference; readonly source?: RaftSnapshotStoreSpec } = {},
+): Manifest {
+  return jobManifest({
+    name,
+    namespace: snapshot.metadata.namespace ?? 'default',
+    owner,
+    cluster: snapshot.spec.clusterName,
+    component: 'snapshot',
+    labels: { [SNAPSHOT]: snapshot.metadata.name },
+    verb,
+    args,
+    store: store.spec,
+    storeName: store.metadata.name,
+    source,
+    worksFor: cluster?.spec,
+    speaksWith: verb === 'save' ? cluster : undefined,
+    settings,
+  });
+}

@@ -1,0 +1,209 @@
+/** Plans what to do for a RaftSnapshot, and in which order. Pure. */
+import { findCondition, isTrue } from '../../../api/conditions.ts';
+import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
+import { cureOf, currentJob, expiries, remedy } from '../../resources/job-state.ts';
+import { TAKEN_AT } from '../../resources/labels.ts';
+import { jobNames } from '../../resources/names.ts';
+import { type Past, pastOf } from '../../resources/outcome.ts';
+import { readySince } from '../../resources/store-readiness.ts';
+import { givenUpBy, restoresOf } from '../../../base/given-up.ts';
+import { isArchiveResult } from '../../../archives/job-result.ts';
+import { hasFinalizer } from '../../../kube/finalizers.ts';
+import type { Job } from '../../../kube/kinds.ts';
+import type { Live, Manifest } from '../../../kube/objects.ts';
+import { note, warning } from '../../runtime/event-words.ts';
+import { nextTry } from '../../runtime/retry.ts';
+import { timeOf } from '../../../archives/stores/parse-answers.ts';
+import { ARCHIVE_FINALIZER, FOUND_BY, isHeldBack, keyOfArchive } from '../store/archive-ownership.ts';
+import { planEarlier } from './recovery-record.ts';
+import { planDeletion } from './snapshot-deletion.ts';
+import { copyJob, givenUpIn, noteJob, readAgainJob, saveJob } from './snapshot-jobs.ts';
+import { clusterObstacle, copySource, type Missing, storeOf } from './snapshot-obstacles.ts';
+import { fail, reject, says, succeed, succeedUnread } from './snapshot-outcome.ts';
+import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
+
+const RECHECK_MS = 1_000;
+
+export function planSnapshot(observed: SnapshotObserved, now: Date): SnapshotPlan {
+  const { snapshot, progress } = observed;
+  if (snapshot.metadata.deletionTimestamp !== undefined) return planDeletion(observed, now);
+  const past = pastOf(snapshot);
+  if (past) return over(observed, past, now);
+  const { name } = snapshot.metadata;
+  const [job, state] = currentJob(observed, [jobNames.saveAgain(name), jobNames.save(name)], now);
+  if (!job || !state) return planEarlier(observed, now) ?? start(observed, now);
+  switch (state.kind) {
+    case 'starting':
+      return says(
+        observed,
+        state.failedBefore ? 'Retrying' : 'JobStarting',
+        state.obstacle ?? 'the Job is starting',
+        now,
+        { actions: remedy(job, state, jobToday(observed, job, now)) },
+      );
+    case 'running': {
+      const before = findCondition(snapshot.status?.conditions, 'Complete');
+      // An operator that has just started has not asked the Job yet: the message of the previous operator stays.
+      const known = before?.reason === 'Running' ? before.message : 'the Job runs';
+      const said = progress ? `${progress.phase}: ${progress.bytes} bytes` : known;
+      return says(observed, 'Running', said, now, progress ? { progress } : {});
+    }
+    case 'ending':
+      return { ...says(observed, 'Running', 'the Job is ending', now), requeueAfterMs: RECHECK_MS };
+    case 'succeeded': {
+      if (!isArchiveResult(state.result)) return fail(observed, 'the Job left the result of another task', now);
+      return succeed(observed, state.result, endOfSaving(observed, job, now), now);
+    }
+    case 'failed':
+      // The store has an archive of this name: it was taken before the object was deleted and created again.
+      if (state.code === 'JOB_TAKEN_BEFORE') return reject(observed, state.message, now);
+      if (state.code === 'STORE_ACCESS_DENIED' && job.metadata.name === jobNames.saveAgain(name))
+        return succeedUnread(observed, state.message, endOfSaving(observed, job, now), now);
+      return fail(observed, `${state.message} (${state.code})`, now, { code: state.code });
+    case 'lost': {
+      if (job.metadata.name === jobNames.saveAgain(name) || !observed.store)
+        return fail(observed, 'the Job ended, but its pod was removed before its result was read', now);
+      return says(observed, 'JobStarting', 'the result of the Job was lost: the operator reads the archive', now, {
+        actions: [{ kind: 'createJob', job: readAgainJob(observed, observed.store, job) }],
+      });
+    }
+  }
+}
+
+/** The Job as it would be made now, unless something is missing for it. */
+function jobToday(observed: SnapshotObserved, job: Live<Job>, now: Date): Manifest | undefined {
+  const { snapshot, store, jobs } = observed;
+  const { name } = snapshot.metadata;
+  if (job.metadata.name === jobNames.saveAgain(name)) {
+    const saved = jobs.find(({ metadata }) => metadata.name === jobNames.save(name));
+    return store && saved && readAgainJob(observed, store, saved);
+  }
+  const work = workOf(observed, now);
+  return 'job' in work ? work.job : undefined;
+}
+
+/** When the archive was saved. If the result of that Job was lost, `job` is a later one that has read the archive. */
+function endOfSaving({ snapshot, jobs }: SnapshotObserved, job: Live<Job>, now: Date): Date {
+  const first = jobNames.save(snapshot.metadata.name);
+  const saved = jobs.find(({ metadata }) => metadata.name === first) ?? job;
+  return timeOf(saved.status?.completionTime) ?? now;
+}
+
+/** The snapshot was taken by this object, or by an earlier one of its name. The status is completed, and nothing is taken. */
+function over(observed: SnapshotObserved, past: Past<RaftSnapshotStatus>, now: Date): SnapshotPlan {
+  const { snapshot, settings } = observed;
+  const jobs = observed.jobs.filter(({ metadata }) => metadata.name !== jobNames.note(snapshot.metadata.name));
+  const actions: SnapshotAction[] = past.write ? [{ kind: 'status', status: past.write }] : [];
+  // Released versions add the finalizer to all snapshots.
+  if (past.write && hasFinalizer(snapshot, ARCHIVE_FINALIZER) && !isHeldBack(snapshot, settings))
+    actions.push({ kind: 'removeFinalizer' });
+  const isFound = snapshot.metadata.annotations?.[FOUND_BY] !== undefined;
+  if (past.kind === 'returned' && past.write.key !== keyOfArchive(snapshot) && !isFound) {
+    const stays =
+      snapshot.spec.deletionPolicy === 'Delete'
+        ? ', and its archive, if it still exists, stays when this object is deleted'
+        : '';
+    const text = `this snapshot was taken before the object was deleted and created again. It has its status back, and nothing is taken${stays}. For a new snapshot, create a RaftSnapshot with another name`;
+    actions.push({ kind: 'event', event: note('SnapshotReturned', 'TakeSnapshot', text) });
+  }
+  const noting = past.write ? { actions: [] } : noteGivenUp(observed, now);
+  return { ...noting, actions: [...actions, ...expiries(jobs, now), ...noting.actions] };
+}
+
+/**
+ * A restore has given up the state in the archive, or an undo has made it good again. A Job writes that beside the archive, since the store
+ * may be all that is left one day. The status follows, and so says what the store has.
+ */
+function noteGivenUp(observed: SnapshotObserved, now: Date): SnapshotPlan {
+  const { snapshot, cluster } = observed;
+  const { metadata, status = {} } = snapshot;
+  const { revision, givenUpBy: noted } = status;
+  const wanted = givenUpBy(restoresOf(cluster), { revision, createdAt: takenAt(observed), givenUpBy: noted });
+  const [job, state] = currentJob(observed, [jobNames.note(metadata.name)], now);
+  if (!job && (wanted === noted || !isTrue(status.conditions, 'Complete'))) return { actions: [] };
+  const found = storeOf(observed);
+  const start = found.reason ? undefined : noteJob(observed, found.store, wanted);
+  if (!job || !state) return { actions: start ? [{ kind: 'createJob', job: start }] : [] };
+  if (job.metadata.deletionTimestamp !== undefined || state.kind === 'running') return { actions: [] };
+  if (state.kind === 'starting') return { actions: remedy(job, state, start) };
+  if (state.kind === 'ending') return { actions: [], requeueAfterMs: RECHECK_MS };
+  const removal = { kind: 'deleteJob', name: job.metadata.name, uid: job.metadata.uid } as const;
+  const written = givenUpIn(job);
+  if (state.kind !== 'failed') {
+    const record = { kind: 'status', status: { ...status, givenUpBy: written } } as const;
+    return { actions: written === noted ? [removal] : [record], requeueAfterMs: RECHECK_MS };
+  }
+  const since = cluster?.status?.pastRestores?.at(-1)?.time ?? metadata.creationTimestamp;
+  const waitMs = nextTry(since, job, readySince(observed.store), now).getTime() - now.getTime();
+  if (waitMs > 0 && written === wanted) return { actions: [], requeueAfterMs: waitMs };
+  const text = `the store cannot record whether a restore gave up this archive, and the operator tries again: ${state.message} (${state.code})`;
+  return { actions: [removal, { kind: 'event', event: warning('FactsNotWritten', 'NoteArchive', text) }] };
+}
+
+/** The status of a copy has the time of copying, and its data are older. */
+function takenAt({ snapshot, first }: SnapshotObserved): string | undefined {
+  if (snapshot.spec.copyOf === undefined) return snapshot.status?.startTime;
+  return first?.status?.startTime ?? snapshot.metadata.annotations?.[TAKEN_AT];
+}
+
+/** No Job exists yet: creates it, or says what the snapshot waits for. */
+function start(observed: SnapshotObserved, now: Date): SnapshotPlan {
+  const { snapshot, refused } = observed;
+  const work = workOf(observed, now);
+  if ('failure' in work) return fail(observed, work.failure, now);
+  if ('reason' in work) {
+    const { lookAgainMs } = work;
+    const plan = says(observed, work.reason, work.message, now);
+    return lookAgainMs === undefined ? plan : { ...plan, requeueAfterMs: lookAgainMs };
+  }
+  const [reason, message] =
+    refused === undefined
+      ? ['JobStarting', 'the Job is starting']
+      : [
+          'JobRefused',
+          `the Job cannot be created, and the operator tries again: ${refused}${cureOf(snapshot.spec.storeName)}`,
+        ];
+  const isHeld = !isHeldBack(snapshot, observed.settings) || hasFinalizer(snapshot, ARCHIVE_FINALIZER);
+  return says(observed, reason, message, now, {
+    started: true,
+    // From the Job's first byte on there may be an archive to delete. The status names its key by then.
+    actions: [...(isHeld ? [] : [{ kind: 'addFinalizer' } as const]), { kind: 'createJob', job: work.job }],
+  });
+}
+
+type Work = Missing | { readonly failure: string } | { readonly job: Manifest };
+
+function workOf(observed: SnapshotObserved, now: Date): Work {
+  return observed.snapshot.spec.copyOf === undefined ? taking(observed) : copying(observed, now);
+}
+
+function taking(observed: SnapshotObserved): Work {
+  const found = storeOf(observed);
+  return (
+    lockFault(observed) ?? clusterObstacle(observed) ?? (found.reason ? found : { job: saveJob(observed, found.store) })
+  );
+}
+
+function copying(observed: SnapshotObserved, now: Date): Work {
+  const source = copySource(observed, now);
+  if (!('first' in source)) return source;
+  const found = storeOf(observed);
+  // A person who has only the credentials of the bucket must not be able to read the archive.
+  if (!found.reason && source.source.spec.encryption && !found.store.spec.encryption) {
+    const [near, away] = [source.source.metadata.name, found.store.metadata.name];
+    return {
+      failure: `archives in RaftSnapshotStore "${near}" are encrypted, but RaftSnapshotStore "${away}" does not encrypt: set its spec.encryption`,
+    };
+  }
+  return lockFault(observed) ?? (found.reason ? found : { job: copyJob(observed, found.store, source) });
+}
+
+/** Checked before anything is read. Only the bucket's answer to the first archive tells whether it has Object Lock. */
+function lockFault({ snapshot, store }: SnapshotObserved): { readonly failure: string } | undefined {
+  const { lockDays, storeName } = snapshot.spec;
+  if (lockDays === undefined || store?.spec.volume === undefined) return undefined;
+  const cure = 'name a store with a bucket that has object lock, or leave out lockDays';
+  return {
+    failure: `spec.lockDays: RaftSnapshotStore "${storeName}" is a volume, which cannot lock archives: ${cure}`,
+  };
+}

@@ -1,0 +1,84 @@
+/** What a RaftSnapshot's status says. Pure. */
+import { type ConditionStatus, findCondition, setRun, timestamp } from '../../../api/conditions.ts';
+import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
+import type { ArchiveResult, Progress } from '../../../archives/job-result.ts';
+import type { Live } from '../../../kube/objects.ts';
+
+export interface SnapshotFacts {
+  readonly startedAt?: Date;
+  readonly completedAt?: Date;
+  readonly key?: string;
+  readonly progress?: Progress;
+  /** Undefined: the archive is not locked, or not known to be. */
+  readonly lockedUntil?: Date | undefined;
+  readonly result?: ArchiveResult;
+  /** The ID of the cluster, if no result tells it. */
+  readonly clusterId?: string | undefined;
+  /** What its Job failed with. */
+  readonly failureCode?: string | undefined;
+}
+
+export function snapshotStatus(
+  snapshot: Live<RaftSnapshot>,
+  condition: { readonly status: ConditionStatus; readonly reason: string; readonly message: string },
+  now: Date,
+  facts: SnapshotFacts = {},
+): RaftSnapshotStatus {
+  const { status: old, metadata } = snapshot;
+  const { startedAt, completedAt, key, progress, result, clusterId, failureCode, lockedUntil } = facts;
+  return {
+    ...old,
+    observedGeneration: metadata.generation,
+    conditions: setRun(
+      old?.conditions,
+      { ...condition, observedGeneration: metadata.generation },
+      completedAt !== undefined,
+      now,
+    ) as NonNullable<RaftSnapshotStatus['conditions']>,
+    ...(startedAt ? { startTime: timestamp(startedAt) } : {}),
+    ...(completedAt ? { completionTime: timestamp(completedAt) } : {}),
+    ...(key === undefined ? {} : { key }),
+    ...(progress ? { progress: progressStatus(progress, old?.progress) } : {}),
+    ...('lockedUntil' in facts ? { lockedUntil: lockedUntil && timestamp(lockedUntil) } : {}),
+    ...(clusterId === undefined ? {} : { clusterId }),
+    ...(failureCode === undefined ? {} : { failureCode }),
+    ...(result ? { key: result.key, sizeBytes: result.sizeBytes, ...archiveFacts(result) } : {}),
+  };
+}
+
+/** Percent never goes back, although a Job that is run again starts over. */
+export function progressStatus(
+  { bytes, totalBytes, percent }: Progress,
+  before?: RaftSnapshotStatus['progress'],
+): NonNullable<RaftSnapshotStatus['progress']> {
+  const known = Math.min(100, Math.max(percent ?? 0, before?.percent ?? 0));
+  return { percent: known, bytes, totalBytes };
+}
+
+/** What an archive holds, in the fields that snapshots and restores share. */
+export function archiveFacts(result: ArchiveResult) {
+  const { index, term, revision, keys, hash, engine, engineVersion, clusterId, kinds } = result;
+  return {
+    index,
+    term,
+    checksum: result.checksum,
+    revision,
+    keys,
+    hash,
+    engine,
+    engineVersion,
+    clusterId,
+    kinds,
+  };
+}
+
+/** The end of the message of a failed snapshot. */
+export const again = 'To try again, create another RaftSnapshot';
+
+/** Whether the snapshot's Job failed with this code. */
+export function failedWith({ status }: RaftSnapshot, code: string): boolean {
+  if (status?.failureCode !== undefined) return status.failureCode === code;
+  // Older versions wrote the code into the message only, and older CRDs have no field for it. Users cannot write text at that place.
+  const said = findCondition(status?.conditions, 'Complete');
+  return said?.reason === 'Failed' && said.message.endsWith(` (${code}). ${again}`);
+}

@@ -1,0 +1,46 @@
+/** Checks whether the Secret with a store's encryption keys has one for new archives. */
+import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { isKey, newKeyIn } from '../../../engines/archive-keys.ts';
+import type { KubeClient } from '../../../kube/contract.ts';
+import { secrets } from '../../../kube/kinds.ts';
+import type { Live } from '../../../kube/objects.ts';
+import type { Reference } from './secret-references.ts';
+import type { StoreFinding } from './store-plan.ts';
+
+export function keysReferences({ metadata: { namespace = '' }, spec }: Live<RaftSnapshotStore>): readonly Reference[] {
+  return spec.encryption ? [{ kind: 'Secret', namespace, name: spec.encryption.secretName }] : [];
+}
+
+/** Undefined if there is a key for new archives. */
+export async function lackingKey(
+  client: KubeClient,
+  { metadata: { namespace = '' }, spec: { encryption } }: Live<RaftSnapshotStore>,
+  signal: AbortSignal,
+): Promise<StoreFinding | undefined> {
+  if (!encryption) return undefined;
+  const { secretName: name, keyId } = encryption;
+  const secret = await client.find(secrets, { namespace, name }, { signal });
+  const ids = Object.keys(secret?.data ?? {});
+  const said = (message: string) => ({ kind: 'refused', code: 'STORE_KEY_ABSENT', message }) as const;
+  const make = (id: string) => newKeyIn(`${name} --namespace ${namespace}`, id, secret !== undefined);
+  const fresh = keyId ?? 'first';
+  if (!secret)
+    return said(
+      `spec.encryption.secretName: Secret "${name}" does not exist. If archives are encrypted with its keys, put it back. If not, create it: ${make(fresh)}`,
+    );
+  if (ids.length === 0)
+    return said(`spec.encryption.secretName: Secret "${name}" has no key in it. Add one: ${make(fresh)}`);
+  if (keyId !== undefined && !ids.includes(keyId))
+    return said(
+      `spec.encryption.keyId: Secret "${name}" has no key ${keyId}: add it, or name one of ${ids.slice(0, 5).join(', ')}`,
+    );
+  const [id = '', another] = keyId === undefined ? ids : [keyId];
+  if (another !== undefined)
+    return said(
+      `spec.encryption.keyId: Secret "${name}" has several keys, ${ids.slice(0, 5).join(', ')}: name the one for new archives`,
+    );
+  if (await isKey(Buffer.from(secret.data?.[id] ?? '', 'base64'))) return undefined;
+  return said(
+    `spec.encryption: "${id}" in Secret "${name}" is not a key: a key has 32 bytes, as they are or in Base64 or hex. To replace it with a new one: ${make(id)}`,
+  );
+}

@@ -1,0 +1,126 @@
+/**
+ * Creates RaftSnapshots for archives that were in a store before this Kubernetes cluster knew it. A user who has nothing left
+ * but the store finds them with `kubectl get raftsnapshots`. They are like objects that come back from a backup
+ * (`outcome.ts`): no snapshot is taken for them.
+ */
+import { setRun, timestamp } from '../../../api/conditions.ts';
+import { raftSnapshot } from '../../../api/kinds.ts';
+import { apiVersion } from '../../../api/meta.ts';
+import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
+import { MADE_AT, OUTCOME, outcomeOf, provenOutcome } from '../../resources/outcome.ts';
+import { counted } from '../../resources/units.ts';
+import { isAlreadyExists, isInvalid } from '../../../kube/errors.ts';
+import type { Live } from '../../../kube/objects.ts';
+import type { Log } from '../../../base/log.ts';
+import { runName } from '../../schedule/index.ts';
+import type { ArchiveFacts } from '../../../archives/stores/archive-facts.ts';
+import { dueAt, type Known } from '../../../archives/stores/survey-archives.ts';
+import { ARCHIVE_FINALIZER, FOUND_BY, isHeldBack } from './archive-ownership.ts';
+
+/** Whether no operator has checked the store yet: the API server fills in generation 0. */
+export function isNew(status: RaftSnapshotStore['status']): boolean {
+  return status?.conditions === undefined && (status?.observedGeneration ?? 0) === 0;
+}
+
+/** Archives from before this time get their RaftSnapshots; undefined if none do. */
+export function awaitedSince({ metadata, spec, status }: Live<RaftSnapshotStore>): Date | undefined {
+  const awaits = isNew(status) || status?.earlierArchives === 'Awaited';
+  return awaits && spec.earlierArchives !== 'Ignored' ? new Date(metadata.creationTimestamp) : undefined;
+}
+
+const atOnce = 8;
+
+/** Resolves to the number of RaftSnapshots that were created. An existing object of the same name stays as it is. */
+export async function returnRecords(
+  { client, views, settings }: Dependencies,
+  store: Live<RaftSnapshotStore>,
+  earlier: readonly Known[],
+  log: Log,
+): Promise<number> {
+  const { namespace = '' } = store.metadata;
+  const policies = views.policies.cache
+    .list()
+    .filter(({ metadata }) => metadata.namespace === namespace)
+    .map(({ metadata }) => metadata.name);
+  let made = 0;
+  // The newest first: they matter most to a user who is already looking.
+  const left = earlier.toReversed();
+  while (left.length > 0)
+    await Promise.all(
+      left.splice(0, atOnce).map(async (known) => {
+        const record = recordOf(store, known, policies);
+        const { metadata } = record;
+        const held = isHeldBack(record, settings) ? { ...metadata, finalizers: [ARCHIVE_FINALIZER] } : metadata;
+        try {
+          views.snapshots.wrote(await client.create<RaftSnapshot>(raftSnapshot, { ...record, metadata: held }));
+          made += 1;
+        } catch (error) {
+          if (isAlreadyExists(error)) return;
+          // No RaftSnapshot can have this name: other programs may write files with keys like those of Raftsman's archives.
+          if (!isInvalid(error)) throw error;
+          log.warn('cannot create a RaftSnapshot for an archive', { key: known.held.key, error });
+        }
+      }),
+    );
+  return made;
+}
+
+/** `policies`: the names of the existing ones. A long name is cut in the names of its snapshots. */
+export function recordOf(
+  store: Live<RaftSnapshotStore>,
+  { held, facts }: Known,
+  policies: readonly string[],
+): Live<RaftSnapshot> {
+  const { cluster, snapshot: name, takenAt } = held;
+  const due = dueAt(name);
+  const policy = due && (policies.find((one) => runName(one, due) === name) ?? name.slice(0, name.lastIndexOf('-')));
+  const scheduled = due && timestamp(due);
+  const bare = {
+    apiVersion,
+    kind: 'RaftSnapshot',
+    metadata: {
+      name,
+      namespace: store.metadata.namespace ?? 'default',
+      ...(policy ? { labels: { [POLICY]: policy } } : {}),
+      annotations: {
+        [FOUND_BY]: store.metadata.uid,
+        ...(scheduled ? { [SCHEDULED_AT]: scheduled, [MADE_AT]: scheduled } : {}),
+      },
+    },
+    // The store decides whether the archive is deleted with this object, at the time of the deletion.
+    spec: { clusterName: cluster, storeName: store.metadata.name, deletionPolicy: 'Delete' },
+  } as unknown as Live<RaftSnapshot>;
+  const known = withOutcome(bare, statusOf(store, held, facts));
+  // Facts that fit into no status were written by another program.
+  return provenOutcome(known) ? known : withOutcome(bare, statusOf(store, held, undefined));
+
+  function withOutcome(record: Live<RaftSnapshot>, status: RaftSnapshotStatus): Live<RaftSnapshot> {
+    const annotations = { ...record.metadata.annotations, [OUTCOME]: outcomeOf(record, status) };
+    return { ...record, metadata: { ...record.metadata, annotations } };
+  }
+
+  function statusOf(
+    { metadata }: Live<RaftSnapshotStore>,
+    { key, sizeBytes }: Known['held'],
+    said: ArchiveFacts | undefined,
+  ): RaftSnapshotStatus {
+    // Earlier proofs are not taken over: a user who wants one gets a proof of this very archive.
+    const { cluster: _, createdAt: _createdAt, stateBytes: _stateBytes, verification: _proof, ...ours } = said ?? {};
+    const revision = said?.revision === undefined ? '' : ` at revision ${said.revision}`;
+    const keys = said?.keys === undefined ? '' : ` with ${counted(said.keys, 'key')}`;
+    const message = `${cluster}${revision}${keys} is stored in RaftSnapshotStore "${metadata.name}" as ${key}. It was taken at ${timestamp(takenAt)}, before this Kubernetes cluster knew the store`;
+    const complete = { status: 'True', reason: 'Succeeded', message } as const;
+    return {
+      ...ours,
+      conditions: setRun(undefined, complete, true, takenAt) as NonNullable<RaftSnapshotStatus['conditions']>,
+      startTime: timestamp(takenAt),
+      completionTime: timestamp(takenAt),
+      progress: { percent: 100, bytes: sizeBytes, totalBytes: sizeBytes },
+      key,
+      sizeBytes,
+    };
+  }
+}

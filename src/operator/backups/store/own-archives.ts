@@ -1,0 +1,102 @@
+/**
+ * What a store holds now: the result of the last count, corrected by the RaftSnapshots that were completed and deleted since.
+ * So it is right at once, without a request to the store.
+ */
+import { findCondition, isTrue } from '../../../api/conditions.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
+import type { Views } from '../../resources/dependencies.ts';
+import type { Key, Live } from '../../../kube/objects.ts';
+import { keyOfArchive, ownsArchive } from './archive-ownership.ts';
+import type { Sums } from './store-plan.ts';
+
+/** The archive of a RaftSnapshot in this Kubernetes cluster. */
+interface Own {
+  /** This very object has written the archive. Other objects describe archives that existed before them. */
+  readonly isNew: boolean;
+  readonly sizeBytes: number;
+  readonly takenAt: number;
+  /** The archive stays in the store when its RaftSnapshot is deleted. */
+  readonly stays: boolean;
+}
+
+/** By the UIDs of their RaftSnapshots. */
+export type OwnArchives = Readonly<Record<string, Own>>;
+
+export interface Counted {
+  readonly sums: Sums;
+  /** The archives of RaftSnapshots that existed then. */
+  readonly own: OwnArchives;
+}
+
+/** `snapshots`: those of this store. */
+export function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]): OwnArchives {
+  return Object.fromEntries(
+    snapshots.flatMap((snapshot): [string, Own][] => {
+      const { metadata, spec, status = {} } = snapshot;
+      if (!isTrue(status.conditions, 'Complete') || status.key === undefined) return [];
+      const stays = spec.deletionPolicy !== 'Delete' || !ownsArchive(snapshot, store);
+      // The archive is about to be deleted, unless a condition says what holds it up.
+      if (metadata.deletionTimestamp && !stays && !findCondition(status.conditions, 'Deleting')) return [];
+      const takenAt = Date.parse(status.completionTime ?? metadata.creationTimestamp);
+      const isNew = status.key === keyOfArchive(snapshot);
+      return [[metadata.uid, { isNew, sizeBytes: status.sizeBytes ?? 0, takenAt, stays }]];
+    }),
+  );
+}
+
+/** What the store holds now. `own`: the archives of today's RaftSnapshots. */
+export function heldNow({ sums, own: before }: Counted, own: OwnArchives): Sums {
+  const came = Object.entries(own).filter(([uid, { isNew }]) => isNew && !Object.hasOwn(before, uid));
+  const went = Object.entries(before).filter(([uid, { stays }]) => !stays && !Object.hasOwn(own, uid));
+  const total = (some: readonly [string, Own][]) => some.reduce((sum, [, { sizeBytes }]) => sum + sizeBytes, 0);
+  const count = Math.max(0, sums.count + came.length - went.length);
+  if (count === 0) return { count, bytes: 0 };
+  const isGone = went.some(([, { takenAt }]) => takenAt >= (sums.newest?.getTime() ?? 0));
+  const newest = Math.max(
+    ...Object.values(own).map(({ takenAt }) => takenAt),
+    // If the newest archive was deleted, the newest RaftSnapshot counts. The next count finds out whether another archive is newer.
+    isGone && Object.keys(own).length > 0 ? 0 : (sums.newest?.getTime() ?? 0),
+  );
+  return {
+    count,
+    bytes: Math.max(0, sums.bytes + total(came) - total(went)),
+    ...(newest > 0 ? { newest: new Date(newest) } : {}),
+  };
+}
+
+export class Held {
+  readonly #views: Views;
+  /** What each store held at the last look, and the count that this is based on. */
+  readonly #last = new Map<Key, Counted & { readonly from?: Counted | undefined }>();
+
+  constructor(views: Views) {
+    this.#views = views;
+  }
+
+  own(key: Key, store: Live<RaftSnapshotStore>): OwnArchives {
+    return ownArchives(store, this.#views.snapshots.byIndex('store', key));
+  }
+
+  /** `counted`: the result of the last count, if there was one since the operator started. */
+  now(key: Key, store: Live<RaftSnapshotStore>, counted?: Counted): Sums | undefined {
+    const own = this.own(key, store);
+    const last = this.#last.get(key) ?? told(store, own);
+    const before = counted && counted !== this.#last.get(key)?.from ? counted : last;
+    if (!before) return undefined;
+    const sums = heldNow(before, own);
+    this.#last.set(key, { sums, own, from: counted ?? this.#last.get(key)?.from });
+    return sums;
+  }
+
+  forget(key: Key): void {
+    this.#last.delete(key);
+  }
+}
+
+/** What an earlier operator has written into the status. */
+function told({ status }: Live<RaftSnapshotStore>, own: OwnArchives): Counted | undefined {
+  if (!status?.archives) return undefined;
+  const { newestTime, ...sums } = status.archives;
+  return { sums: { ...sums, ...(newestTime === undefined ? {} : { newest: new Date(newestTime) }) }, own };
+}

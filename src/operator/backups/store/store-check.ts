@@ -1,0 +1,95 @@
+/**
+ * Stores that a Job checks. A store without credentials is used with the identity of its Jobs' pods, which the operator does
+ * not have and must not lend. Volumes are checked by a Job because the operator cannot mount them. Pure.
+ */
+import { createHash } from 'node:crypto';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { jobManifest } from '../../resources/job-manifest.ts';
+import type { JobState } from '../../resources/job-state.ts';
+import type { PodSettings } from '../../resources/restricted.ts';
+import type { Job } from '../../../kube/kinds.ts';
+import {
+  controllerOf,
+  type Key,
+  type KubeObject,
+  keyOf,
+  type Live,
+  type Manifest,
+  ownedBy,
+} from '../../../kube/objects.ts';
+import { unpacked } from '../../../archives/stores/packed-archives.ts';
+import { awaitedSince } from './existing-archives.ts';
+import type { StoreFinding } from './store-plan.ts';
+
+/** Time to pull the image, to find a node, and for the store to answer. */
+const DEADLINE_SECONDS = 600;
+/** The operator deletes the Job once it has read the result. This is for a Job whose result is never read. */
+const KEEP_SECONDS = 3600;
+
+/** Another spec is checked by another Job, and so are other certificates. `trust`: their version. */
+export function checkName({ metadata, spec }: Live<RaftSnapshotStore>, trust: string): string {
+  const of = createHash('sha256')
+    .update(`${metadata.uid} ${JSON.stringify(spec)}${trust}`)
+    .digest('hex')
+    .slice(0, 16);
+  return `store-check-${of}`;
+}
+
+export function checkJob(store: Live<RaftSnapshotStore>, name: string, settings: PodSettings): Manifest {
+  const before = awaitedSince(store);
+  const manifest = jobManifest({
+    name,
+    namespace: store.metadata.namespace ?? 'default',
+    owner: ownedBy(store),
+    cluster: '',
+    component: 'snapshot',
+    labels: {},
+    verb: 'check',
+    args: [`--prefix=${store.metadata.namespace}/`, ...(before ? [`--earlier-than=${before.toISOString()}`] : [])],
+    store: store.spec,
+    storeName: store.metadata.name,
+    settings,
+  });
+  const limits = { backoffLimit: 0, activeDeadlineSeconds: DEADLINE_SECONDS, ttlSecondsAfterFinished: KEEP_SECONDS };
+  return { ...manifest, spec: { ...(manifest['spec'] as object), ...limits } };
+}
+
+/** The store that a Job checks. */
+export function checkedStore(job: Live<KubeObject>): readonly Key[] {
+  const owner = controllerOf(job);
+  return owner?.kind === 'RaftSnapshotStore'
+    ? [keyOf({ namespace: job.metadata.namespace ?? '', name: owner.name })]
+    : [];
+}
+
+/** What the Job has found or, while it runs, what it waits for. */
+export function readCheck({ metadata }: Live<Job>, state: JobState, location: string): StoreFinding {
+  const name = `Job "${metadata.name}"`;
+  switch (state.kind) {
+    case 'succeeded':
+      return {
+        kind: 'ready',
+        location,
+        notes: state.result.notes ?? [],
+        contents: 'contents' in state.result ? unpacked(state.result.contents) : undefined,
+      };
+    case 'lost':
+      return { kind: 'ready', location, notes: [] };
+    case 'failed':
+      if (!state.code.startsWith('STORE_'))
+        return { kind: 'unseen', message: `${name} could not check ${location}: ${state.message}` };
+      return {
+        kind: 'refused',
+        code: state.code,
+        message: `${state.message} (found by ${name}, which has the identity of this namespace's pods)`,
+      };
+    case 'starting':
+      return {
+        kind: 'checking',
+        message: `${name} is about to check ${location}: ${state.obstacle ?? 'its pod starts'}`,
+        stuck: state.obstacle !== undefined,
+      };
+    default:
+      return { kind: 'checking', message: `${name} is checking ${location}` };
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * Counts the archives in buckets whose credentials the operator may use. It runs beside the checks. The more a bucket holds,
+ * the less often it is counted.
+ */
+import type { RaftSnapshotStore } from '../../../api/store.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
+import { Polls } from '../../runtime/polls.ts';
+import { type Contents, contentsOf } from '../../../archives/stores/namespace-contents.ts';
+import type { Store } from '../../../archives/stores/store.ts';
+import { type Held as HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
+import { keyOfArchive } from './archive-ownership.ts';
+import { awaitedSince } from './existing-archives.ts';
+import type { Counted, Held, OwnArchives } from './own-archives.ts';
+import type { StoreSecrets } from './store-credentials.ts';
+import { openBucket } from './store-look.ts';
+
+/** How many buckets are counted at the same time. */
+const CONCURRENCY = 4;
+const TIMEOUT_MS = 600_000;
+const LEAST_MS = 300_000;
+/** For each page of a thousand: no store is asked for more than 2,400 pages a day. */
+const PER_PAGE_MS = 36_000;
+const RETRY_MS = 1_200_000;
+
+/** How far a store is searched for other namespaces: one page of a list, and no more names than people read. */
+const MOST_SEEN = 1000;
+const MOST_NAMED = 5;
+
+export interface Count extends Counted {
+  readonly contents: Contents & { readonly elsewhere?: readonly string[] };
+}
+
+export class ContentsPolls {
+  readonly #deps: Dependencies;
+  readonly #secrets: StoreSecrets;
+  readonly #held: Held;
+  readonly #polls: Polls<Count | undefined>;
+
+  constructor(deps: Dependencies, secrets: StoreSecrets, held: Held, wake: (key: Key) => void) {
+    this.#deps = deps;
+    this.#secrets = secrets;
+    this.#held = held;
+    this.#polls = new Polls({
+      clock: deps.clock,
+      everyMs: ({ value, failures }) =>
+        failures > 0 ? RETRY_MS : Math.max(LEAST_MS, (value?.contents.pages ?? 0) * PER_PAGE_MS),
+      timeoutMs: TIMEOUT_MS,
+      concurrency: CONCURRENCY,
+      wake,
+    });
+  }
+
+  /** The archives of a store as last counted. `version`: that of its Secret. */
+  of(key: Key, store: Live<RaftSnapshotStore>, version: string): Count | undefined {
+    const { uid, generation } = store.metadata;
+    const before = awaitedSince(store);
+    this.#polls.ask(key, [
+      {
+        id: 'contents',
+        of: `${uid} ${generation} ${before !== undefined}`,
+        again: version,
+        ask: (signal) => this.#count(key, store, before, signal),
+      },
+    ]);
+    return this.#polls.answers(key).get('contents')?.value;
+  }
+
+  async #count(
+    key: Key,
+    store: Live<RaftSnapshotStore>,
+    before: Date | undefined,
+    signal: AbortSignal,
+  ): Promise<Count | undefined> {
+    const opened = await openBucket(this.#deps, store, this.#secrets, signal);
+    if (!opened) return undefined;
+    try {
+      const own = this.#held.own(key, store);
+      const only = (archive: HeldArchive) => !this.#isUnsettled(archive, store, own);
+      const sums = await contentsOf(opened, store.metadata.namespace ?? '', { before, only, signal });
+      const isEmpty = before !== undefined && sums.count === 0;
+      const elsewhere = isEmpty ? await otherNamespaces(store, opened, signal) : [];
+      return { contents: { ...sums, elsewhere }, sums, own };
+    } finally {
+      opened.close();
+    }
+  }
+
+  /** Whether an archive is just being written or deleted. Its RaftSnapshot will tell when that is done. */
+  #isUnsettled({ key, namespace, snapshot }: HeldArchive, store: Live<RaftSnapshotStore>, own: OwnArchives): boolean {
+    const record = this.#deps.views.snapshots.get(keyOf({ namespace, name: snapshot }));
+    if (record?.spec.storeName !== store.metadata.name || Object.hasOwn(own, record.metadata.uid)) return false;
+    return keyOfArchive(record) === key;
+  }
+
+  forget(key: Key): void {
+    this.#polls.ask(key, []);
+  }
+
+  close(): void {
+    this.#polls.close();
+  }
+}
+
+/** The namespaces with archives in a store, for users who look for archives in the wrong one. */
+async function otherNamespaces(
+  { spec }: RaftSnapshotStore,
+  store: Store,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const found = new Set<string>();
+  if (spec.archives === 'OwnNamespace') return [];
+  let seen = 0;
+  try {
+    for await (const object of store.list('', { signal })) {
+      const held = heldAs(object);
+      if (held) found.add(held.namespace);
+      seen += 1;
+      if (seen === MOST_SEEN || found.size === MOST_NAMED) break;
+    }
+  } catch {
+    // The store's credentials may only be allowed to list the archives of their own namespace.
+    return [];
+  }
+  return [...found];
+}

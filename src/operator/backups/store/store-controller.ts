@@ -1,0 +1,256 @@
+/** Reconciles RaftSnapshotStores: checks whether each can be used, and reports it. */
+
+import { raftRestore, raftSnapshot, raftSnapshotStore } from '../../../api/kinds.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { locationOf, type RaftSnapshotStore, type RaftSnapshotStoreStatus } from '../../../api/store.ts';
+import { type Dependencies, selections } from '../../resources/dependencies.ts';
+import { accessOf, trustOf } from '../../resources/store-access.ts';
+import { isUsable } from '../../resources/store-readiness.ts';
+import { counted } from '../../resources/units.ts';
+import { jobs } from '../../../kube/kinds.ts';
+import { type Key, type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
+import { messageOf, note } from '../../runtime/event-words.ts';
+import { same } from '../../runtime/manifests.ts';
+import { Polls } from '../../runtime/polls.ts';
+import {
+  type ControllerDefinition,
+  type ReconcileContext,
+  type ReconcileResult,
+  type Watch,
+  watch,
+} from '../../runtime/runtime-types.ts';
+import { writeStatus } from '../../runtime/writes.ts';
+import { secretOf } from '../../../archives/stores/store-secret.ts';
+import { keysReferences } from './encryption-keys.ts';
+import { awaitedSince, returnRecords } from './existing-archives.ts';
+import { type Counted, Held } from './own-archives.ts';
+import { type Reference, References } from './secret-references.ts';
+import { checkedStore } from './store-check.ts';
+import { ContentsPolls } from './store-contents.ts';
+import type { StoreSecrets } from './store-credentials.ts';
+import { lookAt } from './store-look.ts';
+import { type Found, type Looked, LooksByJob, type Report } from './store-look-by-job.ts';
+import { archivesOf, nextLookMs, ownPace, planStore, type StoreFinding } from './store-plan.ts';
+import { Awaited } from './waiting-for-store.ts';
+
+export const STORE_CONTROLLER = 'store';
+/** How many stores are checked at the same time. A store that never answers occupies its slot for ten seconds. */
+const CONCURRENCY = 32;
+/** Longer than the check of a bucket may take, in case another call hangs. */
+const LOOK_TIMEOUT_MS = 30_000;
+/** If the API server did not answer, nothing is known, and the last result stands. */
+const UNKNOWN_RETRY_MS = 5_000;
+/** Each archive that is written or deleted changes what a store holds, and all archives are summed up again. */
+const SUMS_WAIT_MS = 1_000;
+
+export interface StoreControllerOptions {
+  /** Default: `Any`. */
+  readonly secrets?: StoreSecrets;
+}
+
+export interface StoreController {
+  readonly definition: ControllerDefinition<RaftSnapshotStore>;
+  /** Checks the stores of a snapshot now, because it has had trouble with one of them. */
+  recheck(snapshot: Live<RaftSnapshot>): void;
+  close(): void;
+}
+
+export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreControllerOptions = {}): StoreController {
+  const { client, views, clock } = deps;
+  const { own, managed } = selections(deps.namespace);
+  const wake = (key: Key) => deps.manager.enqueue(STORE_CONTROLLER, key);
+  const references = new References(client, clock, wake);
+  const looks = new Polls<Looked>({
+    clock,
+    everyMs: ({ value, failures }) => (failures > 0 ? UNKNOWN_RETRY_MS : value?.afterMs),
+    timeoutMs: LOOK_TIMEOUT_MS,
+    concurrency: CONCURRENCY,
+    wake,
+  });
+  const awaited = new Awaited(views);
+  const held = new Held(views);
+  const contents = new ContentsPolls(deps, secrets, held, wake);
+  const byJob = new LooksByJob(deps, STORE_CONTROLLER, awaited, reportJob);
+  /** The version of each store, and of the objects that it names, at the last check. After a change, earlier results do not count. */
+  const lookedAt = new Map<Key, string>();
+  const countedByJob = new WeakMap<object, Counted>();
+  /** Stores that a snapshot has had trouble with since their last check. */
+  const doubted = new Set<Key>();
+
+  async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
+    const store = views.stores.get(key);
+    if (!store || store.metadata.deletionTimestamp !== undefined) {
+      forget(key);
+      return {};
+    }
+    const reference = referenceOf(store);
+    const version = references.follow(
+      key,
+      [...(reference ? [reference] : []), ...trustReferences(store), ...keysReferences(store)],
+      context.log,
+    );
+    if (version === undefined) return {};
+    if (!reference) {
+      looks.ask(key, []);
+      return lookByJob(key, store, context, { trust: version });
+    }
+    const { uid, generation } = store.metadata;
+    looks.ask(key, [
+      { id: 'look', of: `${uid} ${generation}`, again: version, ask: (signal) => look(key, store, version, signal) },
+    ]);
+    const answer = looks.answers(key).get('look');
+    if (!answer?.value) {
+      if (answer?.error === undefined) return {};
+      const message = `${locationOf(store)} cannot be checked: ${messageOf(answer.error)}`;
+      await report(store, { kind: 'checking', message }, { afterMs: 0, nextAt: context.now }, context);
+      return {};
+    }
+    const looked = answer.value;
+    // That the claim exists says nothing about the volume.
+    if (looked.finding.kind === 'ready' && reference.kind === 'PersistentVolumeClaim')
+      return lookByJob(key, store, context, { volume: looked.finding.volume });
+    byJob.leave(key);
+    if (looked.finding.kind === 'ready') {
+      const counted = contents.of(key, store, version);
+      const sums = held.now(key, store, counted);
+      const finding = { ...looked.finding, contents: sums && { ...counted?.contents, ...sums } };
+      await report(store, finding, looked, context);
+      return {};
+    }
+    if (awaited.isNewly(key)) looks.refresh(key);
+    await report(store, looked.finding, looked, context);
+    return {};
+  }
+
+  /** Between two checks, the RaftSnapshots tell which archives were written and deleted. */
+  async function lookByJob(
+    key: Key,
+    store: Live<RaftSnapshotStore>,
+    context: ReconcileContext,
+    found: Found,
+  ): Promise<ReconcileResult> {
+    const result = await byJob.reconcile(key, store, context, found);
+    const now = views.stores.get(key);
+    const sums = now && held.now(key, now);
+    const status: RaftSnapshotStoreStatus | undefined = sums && { ...now?.status, archives: archivesOf(sums) };
+    if (now && status && !same(status, now.status))
+      await writeStatus(client, raftSnapshotStore, views.stores, now, status);
+    return result;
+  }
+
+  async function look(key: Key, store: Live<RaftSnapshotStore>, version: string, signal: AbortSignal): Promise<Looked> {
+    const at = `${store.metadata.uid} ${store.metadata.generation} ${version}`;
+    const last = lookedAt.get(key) === at ? looks.answers(key).get('look')?.value : undefined;
+    const finding = await lookAt(deps, store, secrets, signal, doubted.delete(key) ? undefined : last?.finding);
+    const before = last?.failures ?? 0;
+    const failures = finding.kind === 'ready' ? 0 : before + 1;
+    lookedAt.set(key, at);
+    const afterMs = nextLookMs(ownPace, failures, awaited.by(key) !== '');
+    return { finding, failures, afterMs, nextAt: clock.now() + afterMs };
+  }
+
+  async function report(
+    store: Live<RaftSnapshotStore>,
+    finding: StoreFinding,
+    { afterMs, nextAt }: Pick<Looked, 'afterMs' | 'nextAt'>,
+    { now, log }: ReconcileContext,
+  ): Promise<void> {
+    let written = store;
+    for (const action of planStore(store, finding, { at: new Date(nextAt), afterMs }, new Date(now))) {
+      if (action.kind === 'status')
+        written = await writeStatus(client, raftSnapshotStore, views.stores, written, action.status);
+      else deps.events.record(written, action.event);
+    }
+    const { earlier, elsewhere = [] } = (finding.kind === 'ready' && finding.contents) || {};
+    if (!earlier || awaitedSince(written) === undefined) return;
+    const made = await returnRecords(deps, written, earlier, log);
+    if (made > 0) {
+      const text = `found ${counted(made, 'archive')} from before this store was created: kubectl get raftsnapshots lists them. spec.earlierArchives says what becomes of them`;
+      deps.events.record(written, note('ArchivesFound', 'ReturnRecords', text));
+    }
+    if (elsewhere.length > 0) {
+      const text = `there are no archives of namespace "${store.metadata.namespace}", but there are some of ${elsewhere.join(', ')}: to get those back, create the store there`;
+      deps.events.record(written, note('ArchivesElsewhere', 'ReturnRecords', text));
+    }
+    const status: RaftSnapshotStoreStatus = { ...written.status, earlierArchives: 'Returned' };
+    await writeStatus(client, raftSnapshotStore, views.stores, written, status);
+  }
+
+  async function reportJob(...[store, finding, next, context]: Parameters<Report>): Promise<void> {
+    const found = finding.kind === 'ready' ? finding.contents : undefined;
+    if (!found) return report(store, finding, next, context);
+    const key = keyOf(store);
+    // The result of a Job is reported more than once, but counted only at the first time.
+    const count = countedByJob.get(found) ?? { sums: found, own: held.own(key, store) };
+    countedByJob.set(found, count);
+    const sums = held.now(key, store, count);
+    return report(store, { ...finding, contents: { ...found, ...sums } } as StoreFinding, next, context);
+  }
+
+  function forget(key: Key): void {
+    references.forget(key);
+    looks.ask(key, []);
+    for (const memory of [byJob, awaited, contents, held]) memory.forget(key);
+    for (const memory of [lookedAt, doubted]) memory.delete(key);
+  }
+
+  // A new object that needs a faulty store has it checked at once.
+  const comings = <T extends KubeObject>(kind: ResourceType<T>, keys: (object: Live<T>) => readonly Key[]) =>
+    watch({ kind, selector: own, keys, changed: () => false });
+  const isUsableNow = (key: Key): boolean => {
+    const store = views.stores.get(key);
+    return store !== undefined && isUsable(store);
+  };
+  const archived = ({ metadata, status }: Live<RaftSnapshot>) =>
+    `${status?.completionTime} ${metadata.deletionTimestamp}`;
+  const watches: Watch[] = [
+    { kind: jobs, selector: managed, keys: checkedStore },
+    comings(raftSnapshot, (snapshot) => awaited.storesOf(snapshot).filter((key) => !isUsableNow(key))),
+    watch({
+      kind: raftSnapshot,
+      selector: own,
+      keys: (snapshot) => awaited.storesOf(snapshot),
+      changed: (before, after) => archived(before) !== archived(after),
+      waitMs: SUMS_WAIT_MS,
+    }),
+    comings(raftRestore, (restore) => awaited.storeOf(restore)),
+  ];
+  return {
+    definition: {
+      name: STORE_CONTROLLER,
+      kind: raftSnapshotStore,
+      selector: own,
+      watches,
+      workers: deps.workers,
+      reconcile,
+    },
+    recheck(snapshot) {
+      for (const key of awaited.storesOf(snapshot)) {
+        byJob.doubt(key);
+        doubted.add(key);
+        looks.refresh(key);
+        wake(key);
+      }
+    },
+    close() {
+      references.close();
+      looks.close();
+      contents.close();
+      byJob.close();
+    },
+  };
+}
+
+function trustReferences({ metadata: { namespace = '' }, spec }: Live<RaftSnapshotStore>): readonly Reference[] {
+  const source = trustOf(spec);
+  return source ? [{ kind: source.kind, namespace, name: source.name }] : [];
+}
+
+/** The object with the store's credentials or volume. A store without one relies on the identity of its pods. */
+function referenceOf({ metadata, spec }: Live<RaftSnapshotStore>): Reference | undefined {
+  const namespace = metadata.namespace ?? '';
+  const { claim } = accessOf(spec);
+  const secret = secretOf(spec);
+  if (claim !== undefined) return { kind: 'PersistentVolumeClaim', namespace, name: claim };
+  return secret && { kind: 'Secret', namespace, name: secret.name };
+}

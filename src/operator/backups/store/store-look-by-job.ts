@@ -1,0 +1,181 @@
+/** Checks stores that only pods can check, by Jobs: one when the store or an object that it names changes, and then seldom. */
+
+import { findCondition, isTrue } from '../../../api/conditions.ts';
+import { locationOf, type RaftSnapshotStore } from '../../../api/store.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { cureOf, readJob, remedy } from '../../resources/job-state.ts';
+import { actForOwner } from '../../resources/owned-jobs.ts';
+import { PodRefusals, withoutPods } from '../../resources/refused-pods.ts';
+import { jobs } from '../../../kube/kinds.ts';
+import { controllerOf, type Key, keyOf, type Live, refOf } from '../../../kube/objects.ts';
+import { messageOf } from '../../runtime/event-words.ts';
+import { isRefusal } from '../../runtime/refusals.ts';
+import type { ReconcileContext, ReconcileResult } from '../../runtime/runtime-types.ts';
+import { createOnce, deleteCascading } from '../../runtime/writes.ts';
+import { checkJob, checkName, readCheck } from './store-check.ts';
+import { notesOn } from './store-look.ts';
+import { jobPace, nextLookMs, type StoreFinding, type Volume } from './store-plan.ts';
+import type { Awaited } from './waiting-for-store.ts';
+
+/** How often to look while a Job runs: its pods have no watch here. */
+const JOB_POLL_MS = 2_000;
+
+/** The outcome of a check, and when the next one is due. */
+export interface Looked {
+  readonly finding: StoreFinding;
+  /** How many checks in a row found the store faulty. */
+  readonly failures: number;
+  readonly afterMs: number;
+  /** On the wall clock, for messages. */
+  readonly nextAt: number;
+}
+
+interface LookedByJob extends Looked {
+  /** The name of the Job. It depends on what the Job has checked. */
+  readonly of: string;
+  /** The volume at that time, if it is known. */
+  readonly volume?: Volume;
+  /** On the monotonic clock. */
+  readonly dueAt: number;
+  /** A snapshot has had trouble with the store since. */
+  readonly doubted?: boolean;
+}
+
+export type Report = (
+  store: Live<RaftSnapshotStore>,
+  finding: StoreFinding,
+  next: Pick<Looked, 'afterMs' | 'nextAt'>,
+  context: ReconcileContext,
+) => Promise<void>;
+
+/** The volume and the certificates that a Job would use now. If they change, the store is checked again. */
+export interface Found {
+  readonly volume?: Volume;
+  readonly trust?: string;
+}
+
+export class LooksByJob {
+  readonly #deps: Dependencies;
+  readonly #awaited: Awaited;
+  readonly #report: Report;
+  readonly #refusedPods: PodRefusals;
+  readonly #looked = new Map<Key, LookedByJob>();
+
+  constructor(deps: Dependencies, controller: string, awaited: Awaited, report: Report) {
+    this.#deps = deps;
+    this.#awaited = awaited;
+    this.#report = report;
+    this.#refusedPods = new PodRefusals(deps, controller);
+  }
+
+  async reconcile(
+    key: Key,
+    store: Live<RaftSnapshotStore>,
+    context: ReconcileContext,
+    { volume, trust = '' }: Found,
+  ): Promise<ReconcileResult> {
+    const { client, views, clock, settings } = this.#deps;
+    const of = checkName(store, trust);
+    const ref = { namespace: refOf(key).namespace ?? '', name: of };
+    const before = this.#looked.get(key) ?? this.#remembered(store, of);
+    if (before) this.#looked.set(key, before);
+    const known = before?.of === of ? before : undefined;
+    const conclude = async (finding: StoreFinding): Promise<ReconcileResult> => {
+      const failures = finding.kind === 'ready' ? 0 : (known?.failures ?? 0) + 1;
+      const afterMs = nextLookMs(jobPace, failures, this.#awaited.by(key) !== '');
+      const looked = { finding, failures, afterMs, nextAt: clock.now() + afterMs };
+      this.#looked.set(key, { ...looked, of, volume, dueAt: clock.monotonic() + afterMs });
+      await this.#report(store, finding, looked, context);
+      return { requeueAfterMs: afterMs };
+    };
+    const job = views.jobs.get(keyOf(ref));
+    if (!job) {
+      this.#refusedPods.of(key, []);
+      const waitMs = this.#waitMs(key, known, volume);
+      const awaited = known && known.finding.kind !== 'ready' && this.#awaited.isNewly(key);
+      if (known && waitMs > 0 && !awaited) {
+        // The report on a working store also depends on which fields of its spec this operator knows.
+        if (known.finding.kind === 'ready') await this.#report(store, known.finding, known, context);
+        return { requeueAfterMs: waitMs };
+      }
+      try {
+        await createOnce(client, jobs, views.jobs, store, checkJob(store, of, settings));
+      } catch (error) {
+        if (!isRefusal(error)) throw error;
+        const message = `Kubernetes refuses the Job that would check ${locationOf(store)}: ${messageOf(error)}${cureOf(store.metadata.name)}`;
+        return conclude({ kind: 'unseen', message });
+      }
+      return { requeueAfterMs: JOB_POLL_MS };
+    }
+    const pods = views.pods.list().filter((pod) => controllerOf(pod)?.uid === job.metadata.uid);
+    const refused = this.#refusedPods.of(key, withoutPods([job], pods));
+    const state = readJob(job, pods, new Date(context.now), refused);
+    const found = readCheck(job, state, locationOf(store));
+    if (found.kind === 'checking') {
+      for (const action of remedy(job, state, checkJob(store, of, settings)))
+        await actForOwner(this.#deps, store, action, context.signal);
+      // The last result stands until there is a new one.
+      if (!known) await this.#report(store, found, { afterMs: 0, nextAt: context.now }, context);
+      return { requeueAfterMs: JOB_POLL_MS };
+    }
+    const result = await conclude(
+      found.kind === 'ready' ? { ...found, notes: [...found.notes, ...notesOn(store)] } : found,
+    );
+    await deleteCascading(client, jobs, ref, job.metadata.uid);
+    views.jobs.gone(keyOf(ref));
+    return result;
+  }
+
+  /** A snapshot has had trouble with the store: the next check is due at once. */
+  doubt(key: Key): void {
+    const known = this.#looked.get(key);
+    if (known) this.#looked.set(key, { ...known, doubted: true, dueAt: 0 });
+  }
+
+  /** Forgets the results for a store that needs no Job, or not now. */
+  leave(key: Key): void {
+    this.#looked.delete(key);
+  }
+
+  forget(key: Key): void {
+    this.leave(key);
+    this.#refusedPods.of(key, []);
+  }
+
+  close(): void {
+    this.#refusedPods.close();
+  }
+
+  /** Milliseconds until the next check is due. */
+  #waitMs(key: Key, known: LookedByJob | undefined, volume: Volume | undefined): number {
+    if (known?.volume && volume && isAnother(known.volume, volume, known.finding.kind === 'ready')) return 0;
+    const due = (known?.dueAt ?? 0) - this.#deps.clock.monotonic();
+    return known?.doubted ? due : Math.max(due, this.#provenMs(key, known?.finding));
+  }
+
+  /** After a restart, the status tells what was found last, so that not all working stores are checked again at once. */
+  #remembered(store: Live<RaftSnapshotStore>, of: string): LookedByJob | undefined {
+    const ready = findCondition(store.status?.conditions, 'Ready');
+    if (ready?.status !== 'True' || ready.observedGeneration !== store.metadata.generation) return undefined;
+    const { clock } = this.#deps;
+    const finding = { kind: 'ready', location: locationOf(store), notes: notesOn(store) } as const;
+    const afterMs = jobPace.working;
+    return { finding, failures: 0, afterMs, nextAt: clock.now() + afterMs, of, dueAt: clock.monotonic() + afterMs };
+  }
+
+  /** How long a working store needs no Job, because an archive was saved to it lately. */
+  #provenMs(key: Key, finding?: StoreFinding): number {
+    if (finding?.kind !== 'ready') return 0;
+    const { views, clock } = this.#deps;
+    const saved = views.snapshots.cache
+      .byIndex('store', key)
+      .filter(({ status }) => isTrue(status?.conditions, 'Complete'))
+      .map(({ status }) => Date.parse(status?.completionTime ?? ''));
+    return Math.max(0, ...saved.filter((at) => !Number.isNaN(at))) + jobPace.working - clock.now();
+  }
+}
+
+/** Another volume is checked at once, and so is a volume that did not work and has grown. */
+function isAnother(before: Volume, after: Volume, worked: boolean): boolean {
+  return before.uid !== after.uid || (!worked && before.size !== after.size);
+}

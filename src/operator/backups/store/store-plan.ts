@@ -1,0 +1,218 @@
+/** Turns the result of a check into the condition of a RaftSnapshotStore, and says when to check again. Pure. */
+import { type ConditionStatus, findCondition, setCondition, setUnfinished, timestamp } from '../../../api/conditions.ts';
+import { placeOf, type RaftSnapshotStore, type RaftSnapshotStoreStatus } from '../../../api/store.ts';
+import { SPEC_NOT_KNOWN, whyUnprotected } from '../../resources/store-readiness.ts';
+import type { EventInput } from '../../../kube/contract.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { inShort, note, warning } from '../../runtime/event-words.ts';
+import { same } from '../../runtime/manifests.ts';
+import type { Contents } from '../../../archives/stores/namespace-contents.ts';
+import { isNew } from './existing-archives.ts';
+import type { SecretVerdict } from './store-credentials.ts';
+
+/** Distinguishes a volume from another one, and from itself before it grew. */
+export interface Volume {
+  readonly uid: string;
+  readonly size: string | undefined;
+}
+
+/** What a store holds. */
+export type Sums = Pick<Contents, 'count' | 'bytes' | 'newest'>;
+
+/** The result of a check. */
+export type StoreFinding =
+  /** `notes`: warnings for the owner of a store that works. */
+  | {
+      readonly kind: 'ready';
+      readonly location: string;
+      readonly notes: readonly string[];
+      readonly volume?: Volume;
+      /** What the store holds, if it has been counted. */
+      readonly contents?: Omit<Contents, 'pages'> & {
+        /** Other namespaces with archives in the store, if this one has none. */
+        readonly elsewhere?: readonly string[];
+      };
+    }
+  | { readonly kind: 'claimMissing'; readonly claim: string }
+  | { readonly kind: 'claimLost'; readonly claim: string }
+  | { readonly kind: 'memberDisk'; readonly claim: string; readonly cluster: string }
+  | { readonly kind: 'secretMissing'; readonly secret: string }
+  | Extract<SecretVerdict, { readonly kind: 'secretKeyMissing' }>
+  /** `remedy`: the command that allows the use of the Secret, if there is one. */
+  | { readonly kind: 'secretRefused'; readonly secret: string; readonly why: string; readonly remedy?: string }
+  /** The Job has no result yet. `stuck`: something keeps it from checking. */
+  | { readonly kind: 'checking'; readonly message: string; readonly stuck?: boolean }
+  /** The Job could not check the store, so nothing is known of it. */
+  | { readonly kind: 'unseen'; readonly message: string }
+  /** The store itself refuses. `code`: that of a StoreError. */
+  | { readonly kind: 'refused'; readonly code: string; readonly message: string };
+
+export type StoreAction =
+  | { readonly kind: 'status'; readonly status: RaftSnapshotStoreStatus }
+  | { readonly kind: 'event'; readonly event: EventInput };
+
+/** How often a store is checked, in milliseconds. A store that does not work is checked less and less often, down to `slowest`. */
+export interface Pace {
+  readonly working: number;
+  readonly first: number;
+  readonly slowest: number;
+  /** The longest interval while a snapshot or a restore waits for the store. */
+  readonly awaited: number;
+}
+
+/** For checks by the operator itself. */
+export const ownPace: Pace = { working: 300_000, first: 1_000, slowest: 1_200_000, awaited: 120_000 };
+/** For checks by a Job, each of which needs a pod. */
+export const jobPace: Pace = { working: 21_600_000, first: 60_000, slowest: 3_600_000, awaited: 600_000 };
+
+/** When to check again. `failures`: how many checks in a row found the store faulty, this one included. */
+export function nextLookMs(pace: Pace, failures: number, awaited: boolean): number {
+  if (failures === 0) return pace.working;
+  return Math.min(awaited ? pace.awaited : pace.slowest, pace.first * 2 ** Math.min(failures - 1, 30));
+}
+
+/** If the next check is at least this far away, the message says when it is. */
+const WORTH_TELLING_MS = 60_000;
+
+export function planStore(
+  store: Live<RaftSnapshotStore>,
+  finding: StoreFinding,
+  /** The time of the next check, and the interval before it. */
+  next: { readonly at: Date; readonly afterMs: number },
+  now: Date,
+): readonly StoreAction[] {
+  const unprotected = finding.kind === 'ready' ? whyUnprotected(store) : undefined;
+  const found = unprotected ? no(SPEC_NOT_KNOWN, unprotected) : verdict(finding, `spec.${placeOf(store.spec)}`);
+  const { status, reason } = found;
+  const message =
+    status === 'False' && next.afterMs >= WORTH_TELLING_MS
+      ? `${found.message}. The next check is at ${timestamp(next.at)}, or as soon as the store or what it names changes`
+      : found.message;
+  const before = findCondition(store.status?.conditions, 'Ready');
+  const generation = store.metadata.generation;
+  const said = { reason, message: inShort(message) };
+  const ready = { type: 'Ready', status, ...said, observedGeneration: generation };
+  const type = unprotected || isRefused(finding) ? 'Stalled' : 'Reconciling';
+  const contents = finding.kind === 'ready' ? finding.contents : undefined;
+  const wanted: RaftSnapshotStoreStatus = {
+    // A store that was never checked is new here: its archives may be all that is left of a cluster.
+    ...(isNew(store.status) ? { earlierArchives: 'Awaited' } : {}),
+    ...store.status,
+    ...(contents ? { archives: archivesOf(contents) } : {}),
+    observedGeneration: generation,
+    conditions: setUnfinished(
+      setCondition(store.status?.conditions, ready, now),
+      status === 'True' ? undefined : { type, ...said },
+      generation,
+      now,
+    ) as NonNullable<RaftSnapshotStoreStatus['conditions']>,
+  };
+  const actions: StoreAction[] = [];
+  if (!same(store.status, wanted)) actions.push({ kind: 'status', status: wanted });
+  if (status !== 'Unknown' && (before?.status !== status || before.reason !== reason)) {
+    const event =
+      status === 'True'
+        ? note('StoreReady', 'CheckStore', found.message)
+        : warning('StoreUnavailable', 'CheckStore', found.message);
+    actions.push({ kind: 'event', event });
+  }
+  return actions;
+}
+
+export function archivesOf({ count, bytes, newest }: Sums): RaftSnapshotStoreStatus['archives'] {
+  return { count, bytes, ...(newest ? { newestTime: timestamp(newest) } : {}) };
+}
+
+const reasons: Readonly<Record<string, string>> = {
+  STORE_BUCKET_MISSING: 'BucketNotFound',
+  STORE_FOLDER_MISSING: 'FolderNotFound',
+  STORE_FOLDER_TAKEN: 'FolderTaken',
+  STORE_NOT_WRITABLE: 'NotWritable',
+  STORE_ACCESS_DENIED: 'AccessDenied',
+  STORE_UNREACHABLE: 'Unreachable',
+  STORE_FULL: 'Full',
+  STORE_ANSWER_INVALID: 'WrongServer',
+  STORE_REDIRECTED: 'Redirected',
+  STORE_SPEC_INVALID: 'InvalidSpec',
+  STORE_KEY_ABSENT: 'EncryptionKeyNotFound',
+};
+
+/** Faults that can pass: a server may come back, retention makes room, and a Secret may still be created. */
+const passing: ReadonlySet<string> = new Set(['STORE_UNREACHABLE', 'STORE_FULL', 'STORE_KEY_ABSENT']);
+
+/** Whether a user must change something. A missing object may still be created. */
+function isRefused(finding: StoreFinding): boolean {
+  switch (finding.kind) {
+    case 'ready':
+    case 'checking':
+    case 'unseen':
+    case 'claimMissing':
+    case 'secretMissing':
+    case 'secretKeyMissing':
+      return false;
+    case 'refused':
+      return finding.code in reasons && !passing.has(finding.code);
+    default:
+      return true;
+  }
+}
+
+/** `field`: the field of the spec that describes the place of the store. */
+function verdict(finding: StoreFinding, field: string): { status: ConditionStatus; reason: string; message: string } {
+  switch (finding.kind) {
+    case 'ready':
+      return {
+        status: 'True',
+        reason: 'Reachable',
+        message: [`${finding.location} can be used`, ...finding.notes].join('. '),
+      };
+    case 'checking':
+      return { status: 'Unknown', reason: finding.stuck ? 'NotChecked' : 'Checking', message: finding.message };
+    case 'unseen':
+      return no('NotChecked', `${finding.message}. Snapshots and restores try it anyway`);
+    case 'memberDisk':
+      return no(
+        'DiskOfMember',
+        `spec.volume.claimName: PersistentVolumeClaim "${finding.claim}" is the disk of a member of RaftCluster "${finding.cluster}", which archives would fill: name a claim of the store's own`,
+      );
+    case 'secretRefused':
+      return no(
+        'SecretRefused',
+        `${field}.credentialsSecret: the keys of Secret "${finding.secret}" are not sent to the store: ${finding.why}. ${
+          finding.remedy === undefined
+            ? 'Put the credentials of the store into a Secret of their own'
+            : `If they are the credentials of the store: ${finding.remedy}`
+        }`,
+      );
+    case 'claimMissing':
+      return no(
+        'ClaimNotFound',
+        `spec.volume.claimName: PersistentVolumeClaim "${finding.claim}" does not exist: create it, and the store becomes ready by itself`,
+      );
+    case 'claimLost':
+      return no(
+        'ClaimLost',
+        `spec.volume.claimName: PersistentVolumeClaim "${finding.claim}" has lost its volume: restore the volume or name another claim`,
+      );
+    case 'secretMissing':
+      return no(
+        'SecretNotFound',
+        `${field}.credentialsSecret.name: Secret "${finding.secret}" does not exist: create it, and the store becomes ready by itself`,
+      );
+    case 'secretKeyMissing':
+      return no(
+        'SecretKeyNotFound',
+        `${field}.credentialsSecret: Secret "${finding.secret}" ${
+          finding.field !== undefined
+            ? `has no key ${finding.keys[0]}: add it, or name the one that it has in ${field}.credentialsSecret.${finding.field}`
+            : `has none of the keys ${finding.keys.join(', ')}: add one of them`
+        }`,
+      );
+    case 'refused':
+      return no(reasons[finding.code] ?? 'CheckFailed', finding.message);
+  }
+}
+
+function no(reason: string, message: string) {
+  return { status: 'False' as const, reason, message };
+}

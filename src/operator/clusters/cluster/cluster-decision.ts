@@ -1,0 +1,241 @@
+/** Decides what the operator does to a cluster now: one thing at a time, and nothing if the cluster is blocked. Pure. */
+
+import type { QuorumLoss, RaftCluster } from '../../../api/cluster.ts';
+import { LEADER, TEMPLATE } from '../../resources/labels.ts';
+import { foreignLock } from '../../resources/lock.ts';
+import { diskOf } from '../../resources/names.ts';
+import type { UsersReport } from '../../resources/users-state.ts';
+import { knowsLeader } from '../../../engines/engine.ts';
+import { profileOf } from '../../../engines/register.ts';
+import { type ClusterFacts, objectsInput } from './cluster-facts.ts';
+import { recordIn, withoutOldMarks } from './cluster-lineage.ts';
+import type { MemberObserved } from './members/cluster-members.ts';
+import type { ClusterObserved } from './cluster-observe.ts';
+import { foreignDisk } from './objects/cluster-ownership.ts';
+import type { Blocked, Work } from './cluster-step.ts';
+import { planUpdate, type UpdatePlan } from './updates/cluster-update.ts';
+import { planDisks } from './objects/disks.ts';
+import { wantedOf } from './objects/member-template.ts';
+import { type MembershipPlan, newcomersOf, planMembership } from './members/membership.ts';
+import { isFrozen, proofOfQuorum, quorumLoss, unfit } from './members/quorum.ts';
+import { templateAnnotations } from './updates/template-revision.ts';
+
+/** How often to look again at something that no watch reports. */
+export const RECHECK_MS = 10_000;
+
+export interface Decision {
+  readonly membership: MembershipPlan;
+  readonly update: UpdatePlan;
+  /** Why the cluster cannot be made or changed at all. */
+  readonly blocked?: Blocked;
+  /** Whether objects are applied and steps taken: the cluster is neither blocked nor paused by spec. */
+  readonly acts: boolean;
+  /** The operation that is underway, its next step, or what it waits for. */
+  readonly work: Work;
+  /** A majority does not answer. */
+  readonly loss?: QuorumLoss | undefined;
+}
+
+export function decide(observed: ClusterObserved, facts: ClusterFacts, now: Date): Decision {
+  const { cluster, disks } = observed;
+  const { members, list, clusterId, size, formed } = facts;
+  const { maxLearners } = profileOf(cluster.spec.engine.type);
+  const membership = planMembership({
+    cluster,
+    members,
+    list,
+    clusterId,
+    disks: withoutOldMarks(disks, facts.lineage),
+    size,
+    formed,
+    maxLearners,
+    now,
+  });
+  const loss = lossOf(observed, facts, membership, now);
+  const update = updateOf(observed, facts, isFrozen(loss) || membership.isApart === true, now);
+  const blocked = blockedBy(observed, facts, update);
+  const acts = blocked === undefined && !cluster.spec.paused;
+  return {
+    membership,
+    update,
+    blocked,
+    acts,
+    work: acts ? workOf(observed, facts, membership, update, now) : {},
+    loss,
+  };
+}
+
+/** While the data are replaced, members come and go. What was known before stays. */
+function lossOf(
+  { cluster, replacement, lastHeard = () => new Map() }: ClusterObserved,
+  { members, formed }: ClusterFacts,
+  { voters }: MembershipPlan,
+  now: Date,
+): QuorumLoss | undefined {
+  if (cluster.spec.replicas === 0) return undefined;
+  if (replacement?.lineage && proofOfQuorum(members) !== 'serves') return cluster.status?.quorumLoss;
+  return quorumLoss({ cluster, members, formed, voters, heard: lastHeard, now });
+}
+
+function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: boolean, now: Date): UpdatePlan {
+  const { cluster, children, policies, settings, snapshots } = observed;
+  const { members, leader, formed } = facts;
+  const profile = profileOf(cluster.spec.engine.type);
+  const plan = planUpdate({
+    cluster,
+    members,
+    statefulSet: children.statefulSet,
+    wanted: wantedOf(objectsInput(observed, facts), templateAnnotations(children.statefulSet)),
+    profile,
+    image: profile.image(cluster.spec.engine, settings),
+    leader,
+    formed,
+    isFrozen,
+    snapshots,
+    policies,
+    pace: observed.pace,
+    replacesData: observed.replacement?.lineage !== undefined,
+    now,
+  });
+  // A restore gives all members new pods at once. A change that does not work would stop all of them, so it waits.
+  return observed.replacement?.isRestore && hasPendingChange(observed, facts) ? { ...plan, keepsTemplate: true } : plan;
+}
+
+/** Whether spec asks for another template than the StatefulSet has, apart from the lineage. */
+function hasPendingChange(observed: ClusterObserved, facts: ClusterFacts): boolean {
+  const { statefulSet } = observed.children;
+  if (statefulSet === undefined) return false;
+  const { annotations } = wantedOf({ ...objectsInput(observed, facts), lineage: recordIn(statefulSet) });
+  return annotations[TEMPLATE] !== templateAnnotations(statefulSet)[TEMPLATE];
+}
+
+function blockedBy({ children, tls }: ClusterObserved, facts: ClusterFacts, update: UpdatePlan): Blocked | undefined {
+  return (
+    facts.ownership.blocked ??
+    facts.start.blocked ??
+    // It is not known yet which CAs members have to trust.
+    (tls && tls.trust === undefined ? tls.report : undefined) ??
+    (children.statefulSet === undefined ? update.refused : undefined)
+  );
+}
+
+function workOf(observed: ClusterObserved, facts: ClusterFacts, membership: Work, update: UpdatePlan, now: Date): Work {
+  const { cluster, children, disks, foreignDisks, mayGrow = new Map(), users } = observed;
+  const { members, size, formed } = facts;
+  const sight = planSight(cluster, members, users);
+  // An operator that cannot see the members does not act.
+  if (sight.waiting ?? sight.recheckMs) return sight;
+  const reopening = planReopening(observed, facts);
+  if (reopening) return reopening;
+  const renewable = !update.keepsTemplate && update.refused === undefined;
+  const growth = planDisks({ cluster, disks, size, formed, statefulSet: children.statefulSet, renewable, mayGrow });
+  return firstWork(observed, members, onOwnDisks(membership, foreignDisks), [
+    update,
+    growth,
+    planLeader(cluster, facts, now),
+  ]);
+}
+
+/** A restore or recovery has ended while no majority could let clients in. The lock keeps the next one from shutting them out meanwhile. */
+function planReopening({ cluster, holderEnded }: ClusterObserved, { members, formed }: ClusterFacts): Work | undefined {
+  const isShut = members.some(
+    ({ status }) => knowsLeader(status) && status!.alarms.some(({ type }) => type === 'Shut'),
+  );
+  if (!formed || !isShut || foreignLock(cluster, holderEnded)) return undefined;
+  const operation = { type: 'Restore', message: 'clients are let in again' } as const;
+  return { operation, step: { kind: 'letClientsIn' }, recheckMs: 1_000 };
+}
+
+/** Hands the lead to the member that a user has named. While a member is away, an election that fails could cost the majority. */
+function planLeader(cluster: ClusterObserved['cluster'], { members, leader, formed }: ClusterFacts, now: Date): Work {
+  const wanted = members.find(({ name }) => name === cluster.metadata.annotations?.[LEADER]);
+  if (wanted?.status === undefined || leader === undefined || wanted.name === leader) return {};
+  if (members.some((member) => unfit(member, { cluster, members, leader, formed, now }))) return {};
+  return { step: { kind: 'moveLeader', from: leader, to: wanted.name, toId: wanted.status.memberId } };
+}
+
+/** Adds no member whose disk exists already and is not this cluster's: the member would start on that disk. */
+export function onOwnDisks(membership: Work, foreignDisks: readonly string[] = []): Work {
+  const { step } = membership;
+  const isForeign = (member: string) => foreignDisks.includes(diskOf(member));
+  if (!newcomersOf(step).some(isForeign)) return membership;
+  switch (step?.kind) {
+    case 'addMember': {
+      const { next: _, ...alone } = step;
+      if (!isForeign(step.member)) return { ...membership, step: alone };
+      const { step: __, operation: ___, ...rest } = membership;
+      return { ...rest, waiting: foreignDisk([diskOf(step.member)]), recheckMs: RECHECK_MS };
+    }
+    case 'promoteMember': {
+      const { next: _, ...alone } = step;
+      return { ...membership, step: alone };
+    }
+    default:
+      return membership;
+  }
+}
+
+/**
+ * Picks the first work that is underway. Later work waits for it, with one exception: while the membership only waits, a member that cannot
+ * start because of what it runs is replaced by one as spec says now. Work that is blocked does not hold up later work, because that may fix
+ * what it waits for. No step is taken while another object holds the cluster's lock.
+ */
+export function firstWork(
+  { cluster, holderEnded }: Pick<ClusterObserved, 'cluster' | 'holderEnded'>,
+  members: readonly Pick<MemberObserved, 'name' | 'ready'>[],
+  membership: Work,
+  others: readonly Work[],
+): Work {
+  const all = [membership, ...others];
+  const underway = all.find(({ operation, step }) => operation ?? step);
+  const away = (pod: string) => members.some(({ name, ready }) => name === pod && !ready);
+  const mended = others.find(({ step }) => step?.kind === 'replaceMember' && away(step.pod));
+  const onlyWaits = membership.step === undefined || membership.step.kind === 'wakeLearner';
+  const first: Work =
+    underway === membership && onlyWaits && mended?.step !== undefined
+      ? { ...membership, step: mended.step }
+      : (underway ?? all.find(({ waiting }) => waiting) ?? {});
+  const lock = foreignLock(cluster, holderEnded);
+  if (lock === undefined || first.step === undefined) return first;
+  const { step: _, operation: __, ...waits } = first;
+  return { ...waits, waiting: { reason: 'Locked', message: `waits for ${lock.holder} (${lock.type})` } };
+}
+
+/** Kubernetes finds a dead pod ready for some seconds more, and for a minute if its node has died. Until then this is no blindness. */
+export const UNSEEN_AFTER_MS = 60_000;
+
+/**
+ * Detects that the operator cannot see a cluster's members although they run. It then leaves them alone, and says what would let it see them
+ * again.
+ */
+export function planSight(cluster: RaftCluster, members: readonly MemberObserved[], users?: UsersReport): Work {
+  const named = (some: readonly MemberObserved[]) => some.map(({ name }) => name).join(', ');
+  const refusing = members.filter(({ refusal }) => refusal !== undefined);
+  const [first] = refusing;
+  if (first?.refusedCertificate)
+    return waiting(
+      'CertificateRefused',
+      `the operator's certificate is not accepted by ${named(refusing)} (${first.refusal}), so the operator changes nothing there. Check the CAs in the Secrets of this cluster`,
+    );
+  if (first) {
+    const reason = 'AuthenticationRequired';
+    // The controller of users knows the command that fixes this.
+    if (users?.reason === reason) return waiting(reason, users.message);
+    return waiting(
+      reason,
+      `the operator is rejected by ${named(refusing)} (${first.refusal}), so it changes nothing there`,
+    );
+  }
+  const unseen = members.filter(({ state }) => state === 'Unseen');
+  const longestMs = Math.max(0, ...unseen.map(({ unseenMs = 0 }) => unseenMs));
+  if (unseen.length === 0) return {};
+  if (longestMs < UNSEEN_AFTER_MS) return { recheckMs: UNSEEN_AFTER_MS - longestMs };
+  return waiting(
+    'MembersUnseen',
+    `Kubernetes finds ${named(unseen)} ready, but the operator cannot ask them (${unseen[0]!.message}), so it changes nothing there. Let the operator reach port ${profileOf(cluster.spec.engine.type).ports.client} of the pods of RaftCluster "${cluster.metadata.name}": check NetworkPolicies and certificates`,
+  );
+}
+
+function waiting(reason: string, message: string): Work {
+  return { waiting: { reason, message } };
+}

@@ -1,0 +1,62 @@
+import { lineageOn, MEMBER } from '../../resources/labels.ts';
+import type { WantedData } from '../../resources/lock.ts';
+import type { Json } from '../../../engines/profile.ts';
+import { profileOf } from '../../../engines/register.ts';
+import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kinds.ts';
+import type { KubeObject, Live } from '../../../kube/objects.ts';
+import { type Lineage, lineageFrom, lineageVariable } from '../../../base/lineage.ts';
+import type { ClusterObserved } from './cluster-observe.ts';
+
+type LineageInput = Pick<ClusterObserved, 'cluster' | 'children' | 'disks' | 'replacement'>;
+
+/**
+ * The highest that any record has. The ConfigMap may have come out of a backup, and version 0.2 writes it without the lineage: then the
+ * members' template or their disks know better. Absent: the data were never replaced.
+ */
+export function lineageOf({ cluster, children, disks, replacement }: LineageInput): Lineage | undefined {
+  const config = profileOf(cluster.spec.engine.type).readConfig(children.config?.data ?? {});
+  const template = children.statefulSet && recordIn(children.statefulSet);
+  const marked = Math.max(1, ...disks.map(({ metadata }) => lineageOn(metadata)));
+  const known = [wantedBy(replacement), config.lineage, template, marked > 1 ? { number: marked } : undefined];
+  return known.reduce((best, one) => (one && one.number > (best?.number ?? 1) ? one : best), undefined);
+}
+
+const wantedBy = (replacement: WantedData | undefined) =>
+  replacement?.lineage && lineageFrom(JSON.stringify(replacement.lineage));
+
+/** The record that the members' template gives them. */
+export function recordIn({ spec }: Live<StatefulSet>): Lineage | undefined {
+  const { spec: pod = {} } = (spec['template'] ?? {}) as { readonly spec?: Json };
+  const containers = [pod['initContainers'], pod['containers']].flat() as readonly (Json | undefined)[];
+  const variables = containers.flatMap((one) => (one?.['env'] ?? []) as readonly Json[]);
+  const record = variables.find(({ name }) => name === lineageVariable)?.['value'];
+  return typeof record === 'string' ? lineageFrom(record) : undefined;
+}
+
+/** Pods whose data are of an earlier lineage. What they answer does not count any more. */
+export function superseded(pods: readonly Live<Pod>[], lineage: Lineage | undefined): readonly Live<Pod>[] {
+  return lineage === undefined ? [] : pods.filter(({ metadata }) => lineageOn(metadata) < lineage.number);
+}
+
+/**
+ * The disks, without marks from earlier lineages. A member puts older data aside when it starts, so they keep no member from joining, and
+ * no disk has to be deleted for them.
+ */
+export function withoutOldMarks(
+  disks: readonly Live<PersistentVolumeClaim>[],
+  lineage: Lineage | undefined,
+): readonly Live<PersistentVolumeClaim>[] {
+  if (lineage === undefined) return disks;
+  return disks.map((disk) => {
+    if (lineageOn(disk.metadata) >= lineage.number) return disk;
+    const { [MEMBER]: _, ...annotations } = disk.metadata.annotations ?? {};
+    return { ...disk, metadata: { ...disk.metadata, annotations } };
+  });
+}
+
+/** Whether the StatefulSet makes pods of this lineage from now on. */
+export function makes({ metadata, spec, status }: Live<StatefulSet>, { number }: Lineage): boolean {
+  const { metadata: pod = {} } = (spec['template'] ?? {}) as { readonly metadata?: Partial<KubeObject['metadata']> };
+  const isSeen = (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
+  return isSeen && lineageOn(pod) >= number;
+}

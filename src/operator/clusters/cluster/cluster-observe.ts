@@ -1,0 +1,284 @@
+/**
+ * What a cluster's plan is made from, and how it is observed: the caches are read, the members are asked and, where no cache can tell, the
+ * API server.
+ */
+
+import type { RaftCluster } from '../../../api/cluster.ts';
+import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
+import type { Dependencies, Views } from '../../resources/dependencies.ts';
+import type { Replacers } from '../../resources/kept-aside.ts';
+import { replacersOf } from '../../resources/kept-aside.ts';
+import { CLUSTER, isMember } from '../../resources/labels.ts';
+import { holderEnded, replacementOf, type WantedData } from '../../resources/lock.ts';
+import { clusterNames, diskNames } from '../../resources/names.ts';
+import type { RefusedPods } from '../../resources/refused-pods.ts';
+import { findRelated } from '../../resources/related.ts';
+import type { PodSettings } from '../../resources/restricted.ts';
+import type { TlsState } from '../../resources/tls-state.ts';
+import type { UsersReport } from '../../resources/users-state.ts';
+import {
+  type ConfigMap,
+  configMaps,
+  networkPolicies,
+  type PersistentVolumeClaim,
+  type Pod,
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  type StatefulSet,
+  services,
+  statefulSets,
+  storageClasses,
+} from '../../../kube/kinds.ts';
+import { type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
+import type { Related } from '../../overview/health.ts';
+import type { Latest } from '../../runtime/latest.ts';
+import { SILENT_AFTER } from '../../runtime/polls.ts';
+import { isRefusal } from '../../runtime/refusals.ts';
+import type { LastHeard, MemberPolls, Postponed } from './members/ask-members.ts';
+import type { MemberView, MemberViews } from './members/cluster-members.ts';
+import type { ClusterObjects } from './objects/cluster-objects.ts';
+import { classesToGrow, isUnbound } from './objects/disks.ts';
+import { STEP_RETRY_MS } from './members/membership.ts';
+import type { Pace } from './updates/operator-update.ts';
+
+export type Part = keyof ClusterObjects;
+
+export const PARTS: readonly Part[] = ['config', 'peers', 'client', 'disruptionBudget', 'networkPolicy', 'statefulSet'];
+
+export interface ClusterObserved {
+  readonly cluster: Live<RaftCluster>;
+  readonly children: { readonly [P in Part]?: Live<KubeObject> } & {
+    readonly config?: Live<ConfigMap>;
+    readonly statefulSet?: Live<StatefulSet>;
+  };
+  readonly pods: readonly Live<Pod>[];
+  /** Why Kubernetes refuses pods that are missing. */
+  readonly refusedPods?: RefusedPods;
+  readonly disks: readonly Live<PersistentVolumeClaim>[];
+  /** By StorageClass: whether its volumes may grow. */
+  readonly mayGrow?: ReadonlyMap<string, boolean>;
+  /** StorageClasses that disks wait for, and that do not exist. */
+  readonly missingClasses?: ReadonlySet<string>;
+  /** Names of disks that a new member would use, and that are not the operator's. */
+  readonly foreignDisks?: readonly string[];
+  /** The store of the archive that members start from. */
+  readonly store?: Live<RaftSnapshotStore>;
+  readonly views: MemberViews;
+  readonly snapshots: readonly Live<RaftSnapshot>[];
+  readonly policies: readonly Live<RaftSnapshotPolicy>[];
+  /** All its runs and policies, for `status.health`. */
+  readonly related?: Related;
+  readonly settings: PodSettings;
+  /** When the revision in the status was last written, in milliseconds since 1970. */
+  readonly revisionWrittenAt?: number;
+  /** Why the API server refused the cluster's objects at the last try. */
+  readonly refused?: string;
+  /** Why the last step must wait, once it has been refused several times. */
+  readonly waitsFor?: string;
+  /** The state of the members' certificates; absent if they have none and speak plain text. */
+  readonly tls?: Extract<TlsState, { kind: 'on' }>;
+  /** The state of the members' users, if there is something to report. */
+  readonly users?: UsersReport;
+  /** How far other clusters are with an update of the operator; absent if there are none. A function, because few plans need it. */
+  readonly pace?: () => Pace;
+  /** What is known of members that may not answer any more. A function, because it is needed only without a majority. */
+  readonly lastHeard?: () => ReadonlyMap<string, LastHeard>;
+  /** The other object that holds `status.operation` is gone or has ended. */
+  readonly holderEnded?: boolean;
+  /** What the RaftRestore or RaftRecovery that holds it does to the members' data. */
+  readonly replacement?: WantedData;
+  readonly replacers?: Replacers;
+  /** By how much the operator's clock is ahead of the API server's. */
+  readonly clockAheadMs?: number;
+}
+
+/** After this many refusals in a row the status says that the step waits: most wait only for a moment. */
+const TRIES_UNTIL_SAID = 10;
+const SLOW_RETRY_MS = 1_000;
+
+/** What the controller remembers of a cluster between reconciles. A new operator starts without it. */
+export class ClusterMemory {
+  /** Whether its members have been asked once. Until then the status stays as it is, and nothing is concluded. */
+  asked = false;
+  /** When the revision in the status was last written, in milliseconds since 1970. */
+  revisionWrittenAt: number | undefined;
+  /** The ID of the last member whose removal the members have confirmed. */
+  removed: string | undefined;
+  #waitsFor: string | undefined;
+  #tries = 0;
+
+  /** Why the last step must wait, once it has been refused several times. */
+  get waitsFor(): string | undefined {
+    return this.#tries < TRIES_UNTIL_SAID ? undefined : this.#waitsFor;
+  }
+
+  /** When to look again. `wait`: when the plan asks for it. A step that keeps being refused is tried less often. */
+  retryMs(postponed: Postponed | undefined, wait: number | undefined): number | undefined {
+    this.#waitsFor = postponed?.waitsFor;
+    this.#tries = postponed === undefined ? 0 : this.#tries + 1;
+    if (postponed === undefined) return wait;
+    const retry = this.#tries < TRIES_UNTIL_SAID ? STEP_RETRY_MS : SLOW_RETRY_MS;
+    return wait === undefined || wait <= STEP_RETRY_MS ? retry : Math.min(wait, retry);
+  }
+}
+
+/** Undefined while it is too early: certificates are unknown, or members have not been asked yet. The controller is woken later. */
+export async function observe(
+  deps: Dependencies,
+  polls: Pick<MemberPolls, 'ask'>,
+  memory: ClusterMemory,
+  cluster: Live<RaftCluster>,
+  signal: AbortSignal,
+): Promise<ClusterObserved | undefined> {
+  const { views } = deps;
+  const key = keyOf(cluster);
+  const tls = deps.certificates.of(cluster);
+  if (tls === undefined) return undefined;
+  const pods = views.pods.byIndex('cluster', key).filter(isMember);
+  const answers = polls.ask(cluster, pods);
+  memory.asked ||= cluster.status?.conditions === undefined || allHeard(answers);
+  if (!memory.asked) return undefined;
+  const { namespace = '' } = cluster.metadata;
+  const replacement = replacementOf(cluster, views);
+  const storeName = (replacement?.lineage?.origin?.archive ?? cluster.spec.bootstrap?.restore)?.storeName;
+  const children = await childrenOf(deps, cluster, signal);
+  const cached = views.disks.byIndex('cluster', key);
+  const begins = children.statefulSet === undefined && !cluster.status?.formed;
+  const disks = begins ? await readAgain(deps, cached, signal) : cached;
+  return {
+    cluster,
+    children,
+    pods,
+    disks,
+    foreignDisks: await foreignDisks(deps, cluster, children.statefulSet?.spec.replicas ?? 0, signal),
+    ...(await classesOf(deps, cluster, disks, signal)),
+    store: storeName === undefined ? undefined : views.stores.get(keyOf({ namespace, name: storeName })),
+    tls: tls.kind === 'on' ? tls : undefined,
+    users: deps.users.of(cluster, replacement?.lineage?.number),
+    views: withoutMember(answers, memory.removed),
+    snapshots: views.snapshots.cache.byIndex('cluster', key),
+    policies: views.policies.cache.byIndex('cluster', key),
+    related: findRelated(views, key),
+    settings: deps.settings,
+    revisionWrittenAt: memory.revisionWrittenAt,
+    waitsFor: memory.waitsFor,
+    holderEnded: holderEnded(cluster, views),
+    replacement,
+    replacers: replacersOf(views, cluster),
+    clockAheadMs: deps.client.aheadMs,
+  };
+}
+
+/** A cluster begins on the disks of an earlier one only if they are still there. Otherwise its empty disks would count as lost members. */
+async function readAgain(
+  { client }: Dependencies,
+  disks: readonly Live<PersistentVolumeClaim>[],
+  signal: AbortSignal,
+): Promise<Live<PersistentVolumeClaim>[]> {
+  const found = await Promise.all(
+    disks.map(({ metadata: { namespace, name } }) =>
+      client.find(persistentVolumeClaims, { namespace, name }, { signal }),
+    ),
+  );
+  return found.filter((disk) => disk !== undefined);
+}
+
+/**
+ * A removed member ends at once, and answers from before its removal still list it. With them, a cluster that shrinks from two members to one
+ * would seem to have lost its majority.
+ */
+function withoutMember(answers: MemberViews, removed: string | undefined): MemberViews {
+  if (removed === undefined) return answers;
+  return new Map(
+    [...answers].map(([name, view]) => {
+      const status = view.status && { ...view.status, members: view.status.members.filter(({ id }) => id !== removed) };
+      return [name, { ...view, status }];
+    }),
+  );
+}
+
+/** Whether every member has answered, or has been silent for long enough. */
+function allHeard(answers: MemberViews): boolean {
+  const heard = ({ status, failures, refusal }: MemberView) =>
+    status !== undefined || refusal !== undefined || failures >= SILENT_AFTER;
+  return [...answers.values()].every(heard);
+}
+
+/** The kind of each of a cluster's objects, and the cache that has it. */
+export function partsOf(views: Views): { readonly [P in Part]: ReturnType<typeof part> } {
+  return {
+    config: part(configMaps, views.configMaps),
+    peers: part(services, views.services),
+    client: part(services, views.services),
+    disruptionBudget: part(podDisruptionBudgets, views.disruptionBudgets),
+    networkPolicy: part(networkPolicies, views.networkPolicies),
+    statefulSet: part(statefulSets, views.statefulSets),
+  };
+}
+
+function part<T extends KubeObject>(type: ResourceType<T>, latest: Latest<T>) {
+  return { type: type as ResourceType, latest: latest as unknown as Latest<KubeObject> };
+}
+
+/** The caches show only objects with the operator's labels. Others of the same name may exist, and the operator must not touch them. */
+async function childrenOf(
+  { client, views }: Dependencies,
+  cluster: Live<RaftCluster>,
+  signal: AbortSignal,
+): Promise<ClusterObserved['children']> {
+  const { namespace = '', name } = cluster.metadata;
+  const names = clusterNames(name);
+  const parts = partsOf(views);
+  const found = await Promise.all(
+    PARTS.map(async (part) => {
+      const { type, latest } = parts[part];
+      const ref = { namespace, name: names[part] };
+      // An object that spec does not want is looked for in the cache alone.
+      const wanted = part !== 'networkPolicy' || cluster.spec.networkPolicy.enabled;
+      return [part, latest.get(keyOf(ref)) ?? (wanted ? await client.find(type, ref, { signal }) : undefined)] as const;
+    }),
+  );
+  return Object.fromEntries(found.filter(([, object]) => object !== undefined)) as ClusterObserved['children'];
+}
+
+/** Disks of others under the names that new members' disks would get. The caches show only the operator's own. */
+async function foreignDisks(
+  { client, views }: Dependencies,
+  cluster: Live<RaftCluster>,
+  present: number,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const { namespace = '', name } = cluster.metadata;
+  const missing = diskNames(name, cluster.spec.replicas)
+    .slice(present)
+    .map((disk) => ({ namespace, name: disk }))
+    .filter((ref) => views.disks.get(keyOf(ref)) === undefined);
+  const found = await Promise.all(missing.map((ref) => client.find(persistentVolumeClaims, ref, { signal })));
+  return found.flatMap((disk) => (disk && disk.metadata.labels?.[CLUSTER] !== name ? [disk.metadata.name] : []));
+}
+
+/** A StorageClass that the operator may not read, as when it is limited to one namespace, is left to the API server. */
+async function classesOf(
+  { client }: Dependencies,
+  cluster: Live<RaftCluster>,
+  disks: readonly Live<PersistentVolumeClaim>[],
+  signal: AbortSignal,
+): Promise<Pick<ClusterObserved, 'mayGrow' | 'missingClasses'>> {
+  const small = classesToGrow({ cluster, disks, size: cluster.status?.size ?? cluster.spec.replicas });
+  const waitedFor = disks.filter(isUnbound).flatMap(({ spec }) => spec.storageClassName || []);
+  const mayGrow = new Map<string, boolean>();
+  const missingClasses = new Set<string>();
+  const looks = [...new Set([...small, ...waitedFor])].map(async (name) => {
+    try {
+      const type = await client.find(storageClasses, { name }, { signal });
+      if (type === undefined) missingClasses.add(name);
+      else mayGrow.set(name, type.allowVolumeExpansion === true);
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+    }
+  });
+  await Promise.all(looks);
+  return { mayGrow, missingClasses };
+}

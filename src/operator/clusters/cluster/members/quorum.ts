@@ -1,0 +1,205 @@
+/**
+ * Whether members are fit (ready, voting and up to date), and whether enough of them are to write. If not, why; and what each one has, if a
+ * majority does not come back. Pure.
+ */
+import type { Operation, QuorumLoss, RaftCluster } from '../../../../api/cluster.ts';
+import { findCondition, timestamp } from '../../../../api/conditions.ts';
+import { obstacleOf, podReady } from '../../../resources/pods.ts';
+import { knowsLeader, NEAR_ENTRIES, quorumOf } from '../../../../engines/engine.ts';
+import type { Pod } from '../../../../kube/kinds.ts';
+import type { Live } from '../../../../kube/objects.ts';
+import type { LastHeard } from './ask-members.ts';
+import { type MemberObserved, STEADY_MS } from './cluster-members.ts';
+import { defined } from '../shared-status.ts';
+
+export interface Fitness {
+  readonly cluster: Live<RaftCluster>;
+  readonly members: readonly MemberObserved[];
+  readonly leader?: string;
+  readonly formed: boolean;
+  /** The data of some members may be the only copy of what was acknowledged last: no member that may start is touched. */
+  readonly isFrozen?: boolean;
+  readonly now: Date;
+}
+
+/** How long the quorum must have been lost before the operator replaces members that still run in order to restore it. */
+export const LOST_AFTER_MS = 15_000;
+
+/** Why a member is not fit. */
+export interface Trouble {
+  readonly member: MemberObserved;
+  /** away: its pod does not exist, or is being deleted. broken: it cannot start. slow: it runs, but is not ready or not up to date yet. */
+  readonly kind: 'away' | 'broken' | 'slow';
+  readonly why: string;
+}
+
+/** To be ready is not enough: the member must know the leader, vote, and have applied nearly all that the leader has. */
+export function unfit(member: MemberObserved, { members, leader, now }: Fitness): Trouble | undefined {
+  const { pod, ready, status, message } = member;
+  const trouble = (kind: Trouble['kind'], why: string): Trouble => ({ member, kind, why });
+  if (pod === undefined || pod.metadata.deletionTimestamp !== undefined)
+    return trouble('away', message ?? 'its pod is not there yet');
+  if (!ready) return trouble(cannotStart(pod, now) ? 'broken' : 'slow', message ?? 'it is not ready yet');
+  if (status === undefined) return trouble('slow', 'it has not answered yet');
+  if (status.isLearner) return trouble('slow', 'it is a learner');
+  const leads = members.find(({ name }) => name === leader)?.status;
+  if (status.leaderId === undefined || leads === undefined) return trouble('slow', 'it knows no leader');
+  const behind = leads.appliedIndex - status.appliedIndex;
+  return behind > NEAR_ENTRIES ? trouble('slow', `it is ${behind} entries behind the leader`) : undefined;
+}
+
+/**
+ * A process that cannot start is restarted again and again, and runs for a moment each time. So a short run after a restart proves nothing.
+ */
+function cannotStart(pod: Live<Pod>, now: Date): boolean {
+  const restless = pod.status?.containerStatuses?.some(({ restartCount = 0, state }) => {
+    const since = Date.parse(state?.running?.startedAt ?? '');
+    return restartCount > 0 && !(now.getTime() - since >= STEADY_MS);
+  });
+  return obstacleOf(pod) !== undefined || restless === true;
+}
+
+/** Whether the pod will not start without a change. A single restart may be chance. */
+export function isHopeless(pod: Live<Pod>): boolean {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const ends = Math.max(
+    0,
+    ...[...initContainerStatuses, ...containerStatuses].map(({ restartCount = 0 }) => restartCount),
+  );
+  return !podReady(pod) && obstacleOf(pod) !== undefined && ends !== 1;
+}
+
+/** Whether the member may be serving, or about to serve: to replace it could then do harm. */
+export function isAlive({ pod, status }: MemberObserved): boolean {
+  return status !== undefined || (pod !== undefined && podReady(pod));
+}
+
+/**
+ * Whether it is proven that no client can write, for a longer time than an election takes. Before a cluster has formed, no client ever
+ * could, so there is nothing to wait for.
+ */
+export function quorumLost({ cluster, members, formed, now }: Fitness): boolean {
+  if (proofOfQuorum(members) !== 'lost') return false;
+  if (!formed) return true;
+  const available = findCondition(cluster.status?.conditions, 'Available');
+  return available?.status === 'False' && now.getTime() - Date.parse(available.lastTransitionTime) >= LOST_AFTER_MS;
+}
+
+/**
+ * Whether members can write, as far as that is proven.
+ *
+ * serves: a voter knows a leader, and a leader that reaches no quorum steps down. lost: no member that answers knows a leader, and the
+ * others that Kubernetes finds ready are too few. unknown: the members that Kubernetes finds ready, and that the operator cannot ask, may
+ * be a quorum.
+ */
+export type QuorumProof = 'serves' | 'lost' | 'unknown';
+
+export function proofOfQuorum(members: readonly MemberObserved[]): QuorumProof {
+  if (members.some(({ status }) => knowsLeader(status))) return 'serves';
+  const unseen = members.filter(({ pod, status }) => status === undefined && pod !== undefined && podReady(pod));
+  return unseen.length >= quorumOf(members.length) ? 'unknown' : 'lost';
+}
+
+/**
+ * How long a pod may exist after its deletion time, and how long a member may take to listen after its pod was created. A kubelet that is
+ * done with a pod removes it at once, however much time the pod was given.
+ */
+const GRACE_MS = 30_000;
+
+/** Whether a pod exists for longer than it was given: its node does not answer. */
+export function isStuck({ metadata: { deletionTimestamp } }: Live<Pod>, now: Date): boolean {
+  return deletionTimestamp !== undefined && now.getTime() - Date.parse(deletionTimestamp) > GRACE_MS;
+}
+
+/** Whether the update is replacing this member, and nothing that is known keeps it from coming back. */
+export function isBeingReplaced(
+  { name, pod, state }: MemberObserved,
+  operation: Operation | undefined,
+  now: Date,
+): boolean {
+  if (operation?.type !== 'Update' || operation.member !== name) return false;
+  if (pod === undefined) return true;
+  if (pod.metadata.deletionTimestamp !== undefined) return !isStuck(pod, now);
+  const isLate = now.getTime() - Date.parse(pod.metadata.creationTimestamp) > GRACE_MS;
+  return ['Serving', 'Starting', 'Slow'].includes(state) || (obstacleOf(pod) === undefined && !isLate);
+}
+
+/** How long the members of a cluster that did not serve before, such as one that wakes from hibernation, may take to do so. */
+export const WAKES_MS = 60_000;
+
+export interface LossInput extends Pick<Fitness, 'cluster' | 'members' | 'formed' | 'now'> {
+  /** The names of the voting members, as far as a member tells them. */
+  readonly voters: readonly string[] | undefined;
+  readonly heard: () => ReadonlyMap<string, LastHeard>;
+}
+
+/** Set while a majority does not answer, and no step of the operator explains that. */
+export function quorumLoss({ cluster, members, formed, voters: names, heard, now }: LossInput): QuorumLoss | undefined {
+  const { quorumLoss: before, conditions, operation } = cluster.status ?? {};
+  const voters = members.filter(({ name }) => names?.includes(name) ?? true);
+  const silent = voters.filter(({ status }) => status === undefined);
+  const proof = proofOfQuorum(members);
+  if (!formed || proof === 'serves' || voters.length - silent.length >= quorumOf(voters.length)) return undefined;
+  // If no member answers while Kubernetes finds them ready, it is the operator that cannot see them.
+  if (proof === 'unknown' && silent.length === voters.length) return undefined;
+  // The update itself says why a member that it has replaced does not come back.
+  const isUpdated = ({ name, pod }: MemberObserved) =>
+    operation?.type === 'Update' && operation.member === name && !(pod && isStuck(pod, now));
+  if (silent.every(isUpdated)) return undefined;
+  const known = heard();
+  const hasServed =
+    before !== undefined ||
+    known.size >= quorumOf(voters.length) ||
+    findCondition(conditions, 'Available')?.status === 'True';
+  const degraded = findCondition(conditions, 'Degraded');
+  const isLate = degraded?.status === 'True' && now.getTime() - Date.parse(degraded.lastTransitionTime) >= WAKES_MS;
+  return hasServed || isLate ? lossOf(cluster, voters, known, now) : undefined;
+}
+
+/** What was recorded of a member stays until that one answers otherwise: this operator may have started since, and know less. */
+function lossOf(
+  { metadata, status }: Live<RaftCluster>,
+  voters: readonly MemberObserved[],
+  heard: ReadonlyMap<string, LastHeard>,
+  now: Date,
+): QuorumLoss {
+  const before = status?.quorumLoss;
+  const ago = (milliseconds: number) => timestamp(new Date(now.getTime() - milliseconds));
+  const members = voters.map(({ name, status: said, state }): QuorumLoss['members'][number] => {
+    const answers = said !== undefined;
+    if (state === 'Lost') return { name, answers };
+    const known = before?.members.find((one) => one.name === name);
+    const { seenMs, index = known?.index, hasAllMs } = heard.get(name) ?? {};
+    if (known?.answers === answers && known.index === index) return known;
+    const isAsFar = index !== undefined && index >= (known?.index ?? Number.POSITIVE_INFINITY);
+    return defined<QuorumLoss['members'][number]>({
+      name,
+      answers,
+      lastSeen: answers ? undefined : seenMs === undefined ? known?.lastSeen : ago(seenMs),
+      index,
+      hasAllUntil: hasAllMs !== undefined ? ago(hasAllMs) : isAsFar ? known?.hasAllUntil : undefined,
+    });
+  });
+  const wasSeen = heard.size >= quorumOf(voters.length);
+  // Rounded up: the last write may have been acknowledged a moment ago.
+  const since = before ? before.since : wasSeen ? ago(-999) : undefined;
+  const hasData = voters.some(({ state }) => state !== 'Lost');
+  return defined<QuorumLoss>({ since, message: waysOut(metadata.name, members, hasData, since), members });
+}
+
+function waysOut(
+  cluster: string,
+  members: QuorumLoss['members'],
+  hasData: boolean,
+  since = 'before the operator started',
+): string {
+  const silent = members.filter(({ answers }) => !answers).map(({ name }) => name);
+  const what = `no majority since ${since}: ${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not answer`;
+  const snapshot = 'restore a snapshot (kubectl get raftsnapshots)';
+  if (!hasData) return `${what}, and their data are lost: ${snapshot}`;
+  return `${what}. Bring them back. If that is impossible, create a RaftRecovery with spec: {clusterName: ${cluster}}, or ${snapshot}`;
+}
+
+/** Whether members that have served may now have the only copy of what was acknowledged last. The operator then leaves them as they are. */
+export const isFrozen = (loss: QuorumLoss | undefined): boolean =>
+  loss?.members.some(({ index }) => index !== undefined) ?? false;

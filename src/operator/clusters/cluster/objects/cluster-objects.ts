@@ -1,0 +1,303 @@
+/** The Kubernetes objects of a RaftCluster, as pure functions of it. */
+
+import type { RaftCluster } from '../../../../api/cluster.ts';
+import type { NetworkPolicySettings } from '../../../../api/network.ts';
+import {
+  CLUSTER,
+  COMPONENT,
+  KEPT,
+  type Labels,
+  memberSelector,
+  objectLabels,
+  ownerlessLabels,
+  ownSelector,
+  PROOF,
+  RESTARTED_AT,
+  TOKEN,
+} from '../../../resources/labels.ts';
+import {
+  clusterNames,
+  DISK,
+  identityOf,
+  memberHost,
+  memberNames,
+  ordinalOf,
+  schemeOf,
+} from '../../../resources/names.ts';
+import { type Member, quorumOf } from '../../../../engines/engine.ts';
+import type { ClusterConfig, EngineProfile } from '../../../../engines/profile.ts';
+import { profileOf } from '../../../../engines/register.ts';
+import type { Manifest, OwnerReference } from '../../../../kube/objects.ts';
+import type { Born } from './disks.ts';
+import { recordOf } from '../updates/first-version.ts';
+import { memberTemplate, type TemplateInput, withLineageOf } from './member-template.ts';
+
+type Json = Readonly<Record<string, unknown>>;
+
+export interface ClusterInput extends TemplateInput {
+  readonly owner: OwnerReference;
+  /** Every member has been ready once. From then on an empty disk means a lost member. */
+  readonly formed: boolean;
+  /** How many pods there are. Differs from `spec.replicas` while members are added or removed. */
+  readonly size: number;
+  /** Pods of removed members still have to go. */
+  readonly shrinks?: boolean;
+  /** The member list, while a member reports it. */
+  readonly list?: readonly Member[];
+  /** The names of the members that a new one finds in its configuration, once the cluster has formed. */
+  readonly names?: readonly string[];
+  /** The members that may start on an empty disk although the cluster has formed. */
+  readonly joining?: readonly string[];
+  /** Fields of the StatefulSet that cannot change while it exists. */
+  readonly born?: Born;
+  /** The StatefulSet's present template, while members must not get the one that spec asks for. */
+  readonly keptTemplate?: Json;
+  /** All members run what spec asks for. */
+  readonly isMet?: boolean;
+  /** Which data of earlier lineages the members keep. */
+  readonly keeping?: Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'>;
+}
+
+export interface ClusterObjects {
+  readonly config: Manifest;
+  readonly peers: Manifest;
+  readonly client: Manifest;
+  readonly disruptionBudget: Manifest;
+  /** Absent where the spec wants none. */
+  readonly networkPolicy?: Manifest;
+  readonly statefulSet: Manifest;
+}
+
+export function clusterObjects(input: ClusterInput): ClusterObjects {
+  const { keptTemplate } = input;
+  const template = memberTemplate(input);
+  return {
+    config: config(input, template.metadata.annotations),
+    peers: peers(input),
+    client: client(input),
+    disruptionBudget: disruptionBudget(input),
+    networkPolicy: input.cluster.spec.networkPolicy.enabled ? networkPolicy(input) : undefined,
+    statefulSet: statefulSet(
+      input,
+      keptTemplate === undefined ? template : withLineageOf(template, withoutRestart(keptTemplate)),
+    ),
+  };
+}
+
+function head(input: ClusterInput, apiVersion: string, kind: string, name: string, annotations?: Json) {
+  const { metadata } = input.cluster;
+  return {
+    apiVersion,
+    kind,
+    metadata: {
+      name,
+      namespace: metadata.namespace ?? 'default',
+      labels: objectLabels(metadata.name, 'member'),
+      ...(annotations === undefined ? {} : { annotations: annotations as Record<string, string> }),
+      ownerReferences: [input.owner],
+    },
+  };
+}
+
+/** Settings that change while members run, such as that the cluster has formed. `wanted`: annotations of the template for members. */
+function config(input: ClusterInput, wanted: Labels): Manifest {
+  const { cluster, token, formed, names, size, joining = [] } = input;
+  const { metadata } = cluster;
+  const ordinal = (member: string) => ordinalOf(metadata.name, member) ?? 0;
+  const members = names?.toSorted((a, b) => ordinal(a) - ordinal(b)) ?? memberNames(metadata.name, size);
+  const before = recordOf(input.before, wanted, input.isMet === true);
+  return {
+    ...head(input, 'v1', 'ConfigMap', clusterNames(metadata.name).config, { [TOKEN]: token, ...before }),
+    data: profileOf(cluster.spec.engine.type).writeConfig({
+      formed,
+      members: members.map((name) => ({
+        name,
+        host: memberHost(metadata.name, metadata.namespace ?? 'default', name),
+      })),
+      joining,
+      secured: schemeOf(cluster) === 'https',
+      lineage: input.lineage,
+      ...input.keeping,
+    }),
+  };
+}
+
+/** This Service also lists members that are not ready: they get ready only once they have found each other. */
+function peers(input: ClusterInput): Manifest {
+  const name = input.cluster.metadata.name;
+  return {
+    ...head(input, 'v1', 'Service', clusterNames(name).peers),
+    spec: {
+      clusterIP: 'None',
+      publishNotReadyAddresses: true,
+      selector: memberSelector(name),
+      ports: (['client', 'peer', 'metrics'] as const).map((each) => port(input, each)),
+    },
+  };
+}
+
+function client(input: ClusterInput): Manifest {
+  const name = input.cluster.metadata.name;
+  return {
+    ...head(input, 'v1', 'Service', clusterNames(name).client),
+    spec: { type: 'ClusterIP', selector: memberSelector(name), ports: [port(input, 'client')] },
+  };
+}
+
+const portsOf = ({ spec }: RaftCluster) => profileOf(spec.engine.type).ports;
+
+function port({ cluster }: ClusterInput, name: keyof EngineProfile['ports']) {
+  return { name, port: portsOf(cluster)[name], targetPort: name, protocol: 'TCP' };
+}
+
+function disruptionBudget(input: ClusterInput): Manifest {
+  const { cluster, list, size } = input;
+  const { name } = cluster.metadata;
+  const voters = list?.filter(({ isLearner }) => !isLearner);
+  const strangers = voters?.filter((member) => identityOf(cluster, member) === undefined);
+  return {
+    ...head(input, 'policy/v1', 'PodDisruptionBudget', clusterNames(name).disruptionBudget),
+    spec: disruptionBudgetSpec(name, voters?.length ?? size, cluster.spec.replicas, strangers?.length),
+  };
+}
+
+function networkPolicy(input: ClusterInput): Manifest {
+  const { metadata, spec } = input.cluster;
+  return {
+    ...head(input, 'networking.k8s.io/v1', 'NetworkPolicy', clusterNames(metadata.name).networkPolicy),
+    spec: networkPolicySpec(
+      metadata.name,
+      spec.networkPolicy.clients,
+      input.settings.operatorNamespace,
+      portsOf(input.cluster),
+    ),
+  };
+}
+
+function statefulSet(input: ClusterInput, template: Json): Manifest {
+  const { metadata, spec } = input.cluster;
+  const { storage } = spec;
+  const proof = metadata.labels?.[PROOF];
+  const born: Born = input.born ?? {
+    selector: ownSelector(metadata.name),
+    // The label marks the disks of a proof, which hold no user's data, even if only the disks are left.
+    labels: { ...ownerlessLabels(metadata.name), ...(proof === undefined ? {} : { [PROOF]: proof }) },
+    // Stays on the disk when the cluster is deleted: a new cluster that takes the disk over knows whose data it is.
+    annotations: { [TOKEN]: input.token, ...KEPT },
+    size: String(storage.size),
+    storageClassName: storage.storageClassName,
+  };
+  const hibernated = spec.replicas === 0;
+  return {
+    ...head(input, 'apps/v1', 'StatefulSet', clusterNames(metadata.name).statefulSet),
+    spec: {
+      replicas: hibernated ? 0 : input.size,
+      serviceName: clusterNames(metadata.name).peers,
+      // All at once: members wait for each other, not for Kubernetes' order.
+      podManagementPolicy: 'Parallel',
+      // Raftsman replaces outdated members itself: followers first, the leader last, one at a time.
+      updateStrategy: { type: 'OnDelete' },
+      // Kubernetes deletes a disk only with the pod of a removed member: not when a user scales or deletes the StatefulSet by hand, and not
+      // for hibernation, which scales it to 0. A disk that is deleted with the cluster is owned by the cluster (cluster-plan.ts).
+      persistentVolumeClaimRetentionPolicy: {
+        whenScaled: input.shrinks === true && !hibernated ? storage.retention.whenScaled : 'Retain',
+        whenDeleted: 'Retain',
+      },
+      revisionHistoryLimit: 3,
+      selector: { matchLabels: born.selector },
+      template,
+      volumeClaimTemplates: [
+        {
+          apiVersion: 'v1',
+          kind: 'PersistentVolumeClaim',
+          metadata: {
+            name: DISK,
+            labels: born.labels,
+            annotations: born.annotations,
+          },
+          spec: {
+            accessModes: ['ReadWriteOnce'],
+            storageClassName: born.storageClassName,
+            resources: { requests: { storage: born.size } },
+          },
+        },
+      ],
+    },
+  };
+}
+
+/** Leaves out the mark of `kubectl rollout restart`: applied by the operator, an old one would replace the next that a user orders. */
+function withoutRestart(template: Json): Json {
+  const { annotations, ...metadata } = (template['metadata'] ?? {}) as { readonly annotations?: Labels };
+  const { [RESTARTED_AT]: _, ...others } = annotations ?? {};
+  return { ...template, metadata: { ...metadata, annotations: others } };
+}
+
+/** How many of this many voters may be away while the others can still write. */
+export function spare(voters: number): number {
+  return Math.max(0, voters - quorumOf(voters));
+}
+
+/**
+ * How many pods of a cluster may be evicted at once. The budget covers the pods of all members, learners too, but is counted in voters: an
+ * evicted learner takes from it, so that fewer voters can be evicted. (A budget for the voters alone needs a label on their pods. If the
+ * label comes late, as after a restart, a voter has no budget.)
+ *
+ * While the number of voters changes, the lower of the budgets for the present and the next number counts: the budget shrinks before a
+ * voter leaves. At rest one pod may be evicted even if none can be spared: otherwise no node with a cluster of one or two members could
+ * ever be drained, and a short outage is the lesser evil.
+ *
+ * `strangers`: voters without a pod of this cluster. The operator cannot tell whether they run, so none of them can stand in for a member.
+ */
+export function mayBeEvicted(voters: number, asked: number, strangers = 0): number {
+  if (strangers > 0) return Math.max(0, spare(voters) - strangers);
+  if (asked === 0 || voters === asked) return Math.max(1, spare(voters));
+  return Math.min(spare(voters), spare(voters + Math.sign(asked - voters)));
+}
+
+/** Allows as many evictions as mayBeEvicted says. A pod that is not ready may always be evicted. */
+export function disruptionBudgetSpec(cluster: string, voters: number, asked: number, strangers = 0): Json {
+  return {
+    maxUnavailable: mayBeEvicted(voters, asked, strangers),
+    unhealthyPodEvictionPolicy: 'AlwaysAllow',
+    selector: { matchLabels: memberSelector(cluster) },
+  };
+}
+
+/**
+ * Who may connect to the members. Peers: members of this very cluster. Clients: the operator, this cluster's pods (its Jobs and members),
+ * and those that spec names, or else the namespace. Metrics: no limit, because a scraper may run anywhere. Policies only ever add up, so
+ * this one opens no more than a cluster needs: it would undo a user's own restrictions.
+ */
+export function networkPolicySpec(
+  cluster: string,
+  clients: NetworkPolicySettings['clients'],
+  operatorNamespace: string | undefined,
+  ports: EngineProfile['ports'],
+): Json {
+  const operator = {
+    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': operatorNamespace } },
+    podSelector: { matchLabels: { 'app.kubernetes.io/name': 'raftsman', [COMPONENT]: 'operator' } },
+  };
+  return {
+    podSelector: { matchLabels: memberSelector(cluster) },
+    policyTypes: ['Ingress'],
+    ingress: [
+      { from: [{ podSelector: { matchLabels: memberSelector(cluster) } }], ports: [tcp(ports.peer)] },
+      {
+        from: [
+          { podSelector: { matchLabels: { [CLUSTER]: cluster } } },
+          // An operator outside of Kubernetes has no pod: spec.networkPolicy.clients has to name its address.
+          ...(operatorNamespace === undefined ? [] : [operator]),
+          ...(clients ?? [{ podSelector: {} }]),
+        ],
+        ports: [tcp(ports.client)],
+      },
+      { ports: [tcp(ports.metrics)] },
+    ],
+  };
+}
+
+function tcp(port: number): Json {
+  return { protocol: 'TCP', port };
+}

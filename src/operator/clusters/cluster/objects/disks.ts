@@ -1,0 +1,169 @@
+/**
+ * Grows disks one after another while the members run, if their StorageClass allows it. A disk without a volume holds no data: it is
+ * replaced by one as spec says now. Pure.
+ */
+import type { RaftCluster } from '../../../../api/cluster.ts';
+import { upTo } from '../../../../api/conditions.ts';
+import type { Labels } from '../../../resources/labels.ts';
+import { DISK, ordinalOf } from '../../../resources/names.ts';
+import type { PersistentVolumeClaim, StatefulSet } from '../../../../kube/kinds.ts';
+import type { Live } from '../../../../kube/objects.ts';
+import { quantity } from '../../../../kube/quantity.ts';
+import type { Waiting, Work } from '../cluster-step.ts';
+
+export interface DisksInput {
+  readonly cluster: Live<RaftCluster>;
+  readonly disks: readonly Live<PersistentVolumeClaim>[];
+  /** How many ordinals have members. Disks that removed members left behind grow once a member uses them again. */
+  readonly size: number;
+  readonly statefulSet?: Live<StatefulSet>;
+  readonly formed: boolean;
+  /** Whether the StatefulSet, created again, would equal this one: not while this one has a template that spec no longer asks for. */
+  readonly renewable: boolean;
+  /** Whether volumes of a StorageClass may grow. A class that could not be read is absent: the API server then decides. */
+  readonly mayGrow: ReadonlyMap<string, boolean>;
+}
+
+/** StorageClasses are not watched, so the operator reads them again this often. */
+const RECHECK_MS = 30_000;
+
+/**
+ * Fields that a StatefulSet keeps from its creation. The API server refuses to change them, even if the operator would write others today.
+ */
+export interface Born {
+  readonly selector: Labels;
+  /** From the template for disks of new members, like the fields below. */
+  readonly labels: Labels;
+  readonly annotations: Labels;
+  readonly size: string;
+  readonly storageClassName: string | undefined;
+}
+
+export function bornWith(statefulSet: Live<StatefulSet> | undefined): Born | undefined {
+  const { selector, volumeClaimTemplates } = (statefulSet?.spec ?? {}) as {
+    readonly selector?: { readonly matchLabels?: Labels };
+    readonly volumeClaimTemplates?: readonly Pick<PersistentVolumeClaim, 'metadata' | 'spec'>[];
+  };
+  const [template] = volumeClaimTemplates ?? [];
+  const size = template && requestOf(template);
+  if (!template || size === undefined) return undefined;
+  const { labels = {}, annotations = {} } = template.metadata;
+  const { storageClassName } = template.spec;
+  return { selector: selector?.matchLabels ?? {}, labels, annotations, size, storageClassName };
+}
+
+/** The claim has never had a volume, so it holds no data. */
+export const isUnbound = ({ metadata, spec, status }: Live<PersistentVolumeClaim>): boolean =>
+  status?.phase === 'Pending' && spec.volumeName === undefined && metadata.deletionTimestamp === undefined;
+
+/** The capacity of the largest of the members' volumes. */
+export function largestDisk(
+  cluster: Live<RaftCluster>,
+  disks: readonly Live<PersistentVolumeClaim>[],
+): string | undefined {
+  return disks
+    .filter(({ metadata }) => ordinalOf(cluster.metadata.name, metadata.name, `${DISK}-`) !== undefined)
+    .flatMap((disk) => capacityOf(disk) ?? [])
+    .sort((a, b) => (quantity(b) ?? 0) - (quantity(a) ?? 0))[0];
+}
+
+/** StorageClasses of the disks that are smaller than spec says. The caller looks up whether their volumes may grow. */
+export function classesToGrow(input: Disks): string[] {
+  return [...new Set(behind(input).flatMap(({ spec }) => spec.storageClassName ?? []))];
+}
+
+export function planDisks(input: DisksInput): Work {
+  const { cluster, statefulSet, mayGrow } = input;
+  const size = String(cluster.spec.storage.size);
+  const wanted = quantity(size) ?? 0;
+  const mounted = cluster.spec.replicas > 0;
+  const born = bornWith(statefulSet);
+  const renews = (message: string): Work => {
+    const { uid, deletionTimestamp } = statefulSet!.metadata;
+    const step = deletionTimestamp === undefined ? ({ kind: 'renewStatefulSet', uid } as const) : undefined;
+    return { operation: { type: 'GrowDisk', message }, step };
+  };
+  // Before the cluster has formed, only disks without a volume depend on the template.
+  const { storageClassName } = cluster.spec.storage;
+  const isOther = born && (quantity(born.size) !== wanted || born.storageClassName !== storageClassName);
+  if (!input.formed && isOther)
+    return renews('disks that have no volume yet are created again, as spec.storage says now');
+  const growing = own(input).find(
+    (disk) =>
+      (quantity(requestOf(disk)) ?? 0) === wanted &&
+      (quantity(capacityOf(disk)) ?? wanted) < wanted &&
+      // Without a pod the disk cannot finish growing: its file system grows when it is mounted.
+      (mounted || !disk.status?.conditions?.some(({ type }) => type === 'FileSystemResizePending')),
+  );
+  if (growing) return { operation: { type: 'GrowDisk', ...underway(growing, size) } };
+  const small = behind(input);
+  const waiting = small.map((disk) => obstacle(disk, mayGrow, size)).find((found) => found !== undefined);
+  if (waiting) return { waiting, recheckMs: RECHECK_MS };
+  const [next] = small;
+  if (next) {
+    const { name, uid, resourceVersion } = next.metadata;
+    const step = { kind: 'growDisk', disk: name, uid, resourceVersion, size } as const;
+    return { step, operation: { type: 'GrowDisk', ...underway(next, size) } };
+  }
+  if (!input.renewable || born === undefined || (quantity(born.size) ?? wanted) >= wanted) return {};
+  return renews(`new members get disks of ${size}. For this the operator creates the StatefulSet again; its pods stay`);
+}
+
+type Disks = Pick<DisksInput, 'cluster' | 'disks' | 'size'>;
+
+/** The members' disks that have volumes, sorted by ordinal. */
+function own({ cluster: { metadata }, disks, size }: Disks) {
+  return disks
+    .map((disk) => ({ disk, ordinal: ordinalOf(metadata.name, disk.metadata.name, `${DISK}-`) }))
+    .filter(({ disk, ordinal }) => (ordinal ?? size) < size && disk.metadata.deletionTimestamp === undefined)
+    .filter(({ disk }) => !isUnbound(disk))
+    .sort((a, b) => a.ordinal! - b.ordinal!)
+    .map(({ disk }) => disk);
+}
+
+function behind(input: Disks) {
+  const wanted = quantity(input.cluster.spec.storage.size) ?? 0;
+  return own(input).filter((disk) => {
+    const asked = quantity(requestOf(disk)) ?? wanted;
+    // Spec once asked for more than the volume has, and has taken that back: Kubernetes lets such a claim ask for less again.
+    return asked < wanted || (asked > wanted && (quantity(capacityOf(disk)) ?? wanted) < wanted);
+  });
+}
+
+function obstacle(
+  { metadata, spec }: Live<PersistentVolumeClaim>,
+  mayGrow: ReadonlyMap<string, boolean>,
+  size: string,
+): Waiting | undefined {
+  const type = spec.storageClassName;
+  if (type && mayGrow.get(type) !== false) return undefined;
+  const why = type
+    ? `StorageClass "${type}" does not let volumes grow (allowVolumeExpansion)`
+    : `PersistentVolumeClaim "${metadata.name}" has no StorageClass that could let it grow`;
+  return {
+    reason: 'DiskCannotGrow',
+    message: `spec.storage.size is ${size}, but ${why}. The disks stay as they are. Set allowVolumeExpansion: true in the StorageClass if its driver can grow volumes, or restore a snapshot into a new cluster with larger disks`,
+  };
+}
+
+/** What the kubelet and the storage driver report about a disk that grows. */
+function underway(disk: Live<PersistentVolumeClaim>, size: string) {
+  const { name } = disk.metadata;
+  const said = disk.status?.conditions?.find(({ status, message }) => status === 'True' && message);
+  const infeasible = Object.values(disk.status?.allocatedResourceStatuses ?? {}).find((state) =>
+    state.endsWith('Infeasible'),
+  );
+  const detail = [...(infeasible ? [infeasible] : []), ...(said ? [`${said.type}: ${said.message}`] : [])];
+  return {
+    member: name.slice(`${DISK}-`.length),
+    message: upTo(1024, `${name} grows to ${size}${detail.length === 0 ? '' : ` (${detail.join('; ')})`}`),
+  };
+}
+
+function requestOf({ spec }: Pick<PersistentVolumeClaim, 'spec'>): string | undefined {
+  return spec.resources?.requests?.['storage'];
+}
+
+function capacityOf({ status }: PersistentVolumeClaim): string | undefined {
+  return status?.capacity?.['storage'];
+}

@@ -1,0 +1,278 @@
+/** The template of members' pods, where these run, and what running pods are compared with. Pure. */
+
+import type { RaftCluster } from '../../../../api/cluster.ts';
+import type { PodTemplate } from '../../../../api/pod.ts';
+import type { RaftSnapshotStoreSpec } from '../../../../api/store.ts';
+import { certificatesMount, certificatesVolume, memberTls } from '../../../resources/certificates.ts';
+import {
+  ASKED,
+  type Labels,
+  LINEAGE,
+  memberSelector,
+  podLabels,
+  RESTART,
+  RESTARTED_AT,
+  RESTORE_TEMPLATE,
+  TEMPLATE,
+  TRUST,
+} from '../../../resources/labels.ts';
+import { clusterNames, DISK, memberHost, schemeOf } from '../../../resources/names.ts';
+import { furnished, furnitureOf, podFields } from '../../../resources/pod-fields.ts';
+import { initResources } from '../../../resources/pod-resources.ts';
+import { memberPods } from '../../../resources/pod-template-merge.ts';
+import { containerSecurityContext, type PodSettings } from '../../../resources/restricted.ts';
+import { storeEnvironment, storeMounts, storeVolumes } from '../../../resources/store-access.ts';
+import type { MemberArchive } from '../../../../engines/profile.ts';
+import { profileOf } from '../../../../engines/register.ts';
+import type { Lineage } from '../../../../base/lineage.ts';
+import { keepAsideListVariable, keepAsideVariable, lineageVariable } from '../../../../base/lineage.ts';
+import { hashOf, same } from '../../../runtime/manifests.ts';
+import { askedHash, type Before, runsHash, type Wanted } from '../updates/template-revision.ts';
+
+type Json = Readonly<Record<string, unknown>>;
+
+/** The archive that members start from, until the cluster has formed. */
+export interface Bootstrap {
+  readonly store: RaftSnapshotStoreSpec;
+  readonly key: string;
+  /** SHA-256 in hex. */
+  readonly checksum?: string;
+  /** The revision that its data are taken back to. */
+  readonly until?: number;
+}
+
+export interface TemplateInput {
+  readonly cluster: RaftCluster;
+  readonly settings: PodSettings;
+  /** The initial-cluster token under which the members' data was or will be written. */
+  readonly token: string;
+  /** Absent for a cluster that starts empty, and once it has formed. */
+  readonly bootstrap?: Bootstrap;
+  /** A hash of the CAs that members trust, where they have certificates. */
+  readonly trust?: string;
+  readonly before?: Before;
+  /** Which data the members hold. Absent: those that the cluster began with. */
+  readonly lineage?: Lineage | undefined;
+  /** See `MemberInput`. */
+  readonly onlyApplies?: boolean;
+}
+
+/** What pods are compared with. `has`: the annotations of the StatefulSet's template, into which `kubectl rollout restart` writes. */
+export function wantedOf(input: TemplateInput, has: Labels = {}): Wanted {
+  const restartedAt = has[RESTARTED_AT];
+  const isNew = restartedAt !== undefined && restartedAt !== input.before?.restartedAt;
+  const { annotations } = memberTemplate(input).metadata;
+  return {
+    annotations: isNew ? { ...annotations, [RESTARTED_AT]: restartedAt } : annotations,
+    before: input.before,
+    crash: profileOf(input.cluster.spec.engine.type).crash,
+  };
+}
+
+/**
+ * The pod template. Its annotations have a hash of what members always run, and one of what they restore from. The latter is dropped once
+ * the cluster has formed, and no member restarts for that.
+ */
+export function memberTemplate(input: TemplateInput) {
+  const { cluster } = input;
+  const { pod, parts, reloadsTrust, pods } = memberPod(input);
+  const template = pods.metadata;
+  const { initContainers, restore } = parts;
+  // Applied from spec, this annotation would undo the next restart that a user orders. A change of it in spec still counts.
+  const { [RESTARTED_AT]: _, ...annotations } = template?.annotations ?? {};
+  const secured = schemeOf(cluster) === 'https';
+  const container = secured ? withMount(parts.container) : parts.container;
+  const restart = cluster.metadata.annotations?.[RESTART];
+  const hashes: Labels = {
+    // Members that read the CAs they trust only at their start are replaced when these change.
+    ...(input.trust === undefined || reloadsTrust ? {} : { [TRUST]: input.trust }),
+    ...(restart === undefined ? {} : { [RESTART]: restart }),
+    [TEMPLATE]: runsHash(pods, parts.container),
+    [ASKED]: askedHash(cluster),
+    ...(restore ? { [RESTORE_TEMPLATE]: hashOf(restore) } : {}),
+    ...(input.lineage ? { [LINEAGE]: String(input.lineage.number) } : {}),
+  };
+  const args = [...container.args, ...parts.late.args, ...(restore?.args ?? [])];
+  const own = (container['env'] ?? []) as readonly Json[];
+  const late = (parts.late.env ?? []).filter(({ name }) => !own.some((variable) => variable['name'] === name));
+  const env = [...own, ...late, ...(restore?.env ?? [])];
+  const whole: typeof container = { ...container, args, ...(env.length > 0 ? { env } : {}) };
+  // These resources follow from the member's own, which the hash covers: to count them as well would replace members for nothing.
+  const resources = initResources(pods);
+  const init = (restore?.initContainers ?? initContainers).map((one) =>
+    resources === undefined ? one : { ...one, resources },
+  );
+  const volumes = [
+    ...(secured ? [certificatesVolume(cluster, ['server', 'peer'])] : []),
+    ...(restore?.volumes ?? []),
+    ...(pod.volumes ?? []),
+  ];
+  return {
+    metadata: {
+      labels: { ...template?.labels, ...podLabels(cluster.metadata.name, 'member') },
+      annotations: { ...annotations, ...hashes },
+    },
+    spec: {
+      ...pod,
+      ...(init.length > 0 ? { initContainers: init } : {}),
+      containers: [whole],
+      ...(volumes.length > 0 ? { volumes } : {}),
+    },
+  };
+}
+
+function withMount<C extends Json>(container: C): C {
+  const mounts = (container['volumeMounts'] ?? []) as readonly Json[];
+  return { ...container, volumeMounts: [...mounts, certificatesMount] };
+}
+
+function memberPod({ cluster, settings, token, bootstrap, lineage, onlyApplies }: TemplateInput) {
+  const { metadata } = cluster;
+  const name = metadata.name;
+  const template = memberPods(settings, cluster.spec);
+  const { volumes } = template;
+  const pod = {
+    ...podFields(settings, template),
+    terminationGracePeriodSeconds: 20,
+    ...placement(name, template),
+    ...(volumes === undefined ? {} : { volumes }),
+  };
+  const spec = { ...cluster.spec, podTemplate: template };
+  const profile = profileOf(spec.engine.type);
+  const { container, initContainers, restore, ...rest } = profile.member({
+    spec,
+    settings,
+    host: memberHost(name, metadata.namespace ?? 'default', '$(POD_NAME)'),
+    token,
+    config: clusterNames(name).config,
+    disk: DISK,
+    containerSecurityContext,
+    tls: memberTls(cluster),
+    archive: bootstrap && archiveOf(bootstrap, volumes),
+    lineage,
+    onlyApplies,
+  });
+  const furnish = <C extends Json>(one: C) => furnished(one, template);
+  const parts = {
+    ...rest,
+    container: furnish(container),
+    initContainers: initContainers.map(furnish),
+    restore: restore && { ...restore, initContainers: restore.initContainers.map(furnish) },
+  };
+  return { pod, parts, reloadsTrust: profile.reloadsTrust, pods: template };
+}
+
+function archiveOf({ store, key, checksum, until }: Bootstrap, taken: PodTemplate['volumes']): MemberArchive {
+  const { env, volumeMounts, volumes } = furnitureOf(store.podTemplate, taken);
+  return {
+    key,
+    checksum,
+    until,
+    env: [...storeEnvironment(store, true), ...env],
+    volumeMounts: [...storeMounts(store, true), ...volumeMounts],
+    volumes: [...storeVolumes(store), ...volumes],
+  };
+}
+
+const ZONE = 'topology.kubernetes.io/zone';
+const NODE = 'kubernetes.io/hostname';
+
+/**
+ * Members prefer different nodes, and spread evenly over zones. Neither is a must: a cluster that has to move to fewer nodes than it has
+ * members is better off crowded than short of a member. Anti-affinity and spread constraints in spec replace these defaults, even if they
+ * are empty.
+ */
+export function placement(cluster: string, template: PodTemplate | undefined): Json {
+  const here = { labelSelector: { matchLabels: memberSelector(cluster) } };
+  const apart = {
+    preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: { topologyKey: NODE, ...here } }],
+  };
+  const spread = template?.topologySpreadConstraints ?? [
+    // Nodes whose taints keep members away do not count: they would be the emptiest for ever.
+    { maxSkew: 1, topologyKey: ZONE, whenUnsatisfiable: 'ScheduleAnyway' as const, nodeTaintsPolicy: 'Honor' as const },
+  ];
+  return {
+    affinity: { podAntiAffinity: apart, ...template?.affinity },
+    topologySpreadConstraints: spread.map((constraint) => ({ ...here, ...constraint })),
+  };
+}
+
+interface Container extends Json {
+  readonly args?: readonly string[];
+  readonly env?: readonly Json[];
+  readonly volumeMounts?: readonly Json[];
+}
+
+interface Template extends Json {
+  readonly metadata: { readonly annotations?: Labels };
+  readonly spec: {
+    readonly containers: readonly Container[];
+    readonly initContainers?: readonly Container[];
+    readonly volumes?: readonly Json[];
+  };
+}
+
+/**
+ * A template that is held back, with the lineage and the archive of the template that spec asks for. So a restore or recovery goes through,
+ * and the change of spec goes on waiting.
+ */
+export function withLineageOf(asked: Json, held: Json): Json {
+  const [wanted, kept] = [asked as Template, held as Template];
+  const { [LINEAGE]: lineage, [RESTORE_TEMPLATE]: archive } = wanted.metadata.annotations ?? {};
+  const { [LINEAGE]: keptLineage, [RESTORE_TEMPLATE]: keptArchive, ...annotations } = kept.metadata.annotations ?? {};
+  if (lineage === undefined || (lineage === keptLineage && archive === keptArchive)) return held;
+  const [[next = {}], [present = {}]] = [wanted.spec.containers, kept.spec.containers];
+  const member = {
+    ...present,
+    args: swapping(present.args, next.args, isLineageFlag),
+    env: swapping(present.env, next.env, isLineageVariable),
+  };
+  const initContainers = (wanted.spec.initContainers ?? []).map((one) => furnishedLike(member, next, one));
+  const mounted = [member, ...initContainers].flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name));
+  const isOfMember = ({ name }: Json) => present.volumeMounts?.some((mount) => mount['name'] === name) ?? false;
+  const isOfInit = (volume: Json) => mounted.includes(volume['name']) && !isOfMember(volume);
+  const volumes = [...(kept.spec.volumes ?? []).filter(isOfMember), ...(wanted.spec.volumes ?? []).filter(isOfInit)];
+  const { initContainers: _, volumes: __, ...pod } = kept.spec;
+  return {
+    ...kept,
+    metadata: {
+      ...kept.metadata,
+      annotations: { ...annotations, [LINEAGE]: lineage, ...(archive && { [RESTORE_TEMPLATE]: archive }) },
+    },
+    spec: {
+      ...pod,
+      ...(initContainers.length > 0 && { initContainers }),
+      containers: [member],
+      ...(volumes.length > 0 && { volumes }),
+    },
+  };
+}
+
+/** `present`, with those items of `next` in place of its own that `counts` picks. */
+const swapping = <T>(present: readonly T[] = [], next: readonly T[] = [], counts: (item: T) => boolean): T[] => [
+  ...present.filter((item) => !counts(item)),
+  ...next.filter(counts),
+];
+
+const isLineageFlag = (flag: string) => /^--(initial-cluster-token|restore-archive|restore-until)=/.test(flag);
+
+const isLineageVariable = ({ name }: Json) =>
+  [lineageVariable, keepAsideVariable, keepAsideListVariable, 'RAFTSMAN_RESTORE_ARCHIVE_ONCE'].includes(name as string);
+
+/** An init container gets the variables and mounts of spec.podTemplate, as the member does. Those that are held back may be why. */
+function furnishedLike(member: Container, asked: Container, init: Container): Container {
+  const inForce = (field: 'env' | 'volumeMounts') =>
+    (init[field] ?? []).flatMap((item) => {
+      if (!asked[field]?.some((one) => same(one, item))) return [item];
+      const key = field === 'env' ? 'name' : 'mountPath';
+      return member[field]?.filter((one) => one[key] === item[key]) ?? [];
+    });
+  const { envFrom: _, ...own } = init;
+  const { envFrom } = member;
+  return {
+    ...own,
+    env: inForce('env'),
+    volumeMounts: inForce('volumeMounts'),
+    ...(envFrom !== undefined && { envFrom }),
+  };
+}

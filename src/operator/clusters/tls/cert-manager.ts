@@ -1,0 +1,65 @@
+/** The Certificates through which cert-manager fills the operator's Secrets. Pure. */
+import { isIP } from 'node:net';
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import type { Role } from '../../resources/certificates.ts';
+import { secretNames } from '../../resources/certificates.ts';
+import { KEPT, objectLabels, ownerlessLabels } from '../../resources/labels.ts';
+import type { Condition } from '../../../kube/kinds.ts';
+import type { KubeObject, Live, Manifest, ResourceType } from '../../../kube/objects.ts';
+import { ownedBy } from '../../../kube/objects.ts';
+import { leafOf } from './certificate-names.ts';
+
+interface Certificate extends KubeObject {
+  readonly status?: { readonly conditions?: readonly Condition[] };
+}
+
+export const certificates: ResourceType<Certificate> = {
+  group: 'cert-manager.io',
+  version: 'v1',
+  kind: 'Certificate',
+  plural: 'certificates',
+  namespaced: true,
+};
+
+const usageNames = { server: 'server auth', client: 'client auth' } as const;
+
+export function certificateOf(role: Role, cluster: Live<RaftCluster>, clusterDomain?: string): Manifest {
+  const { name, namespace = 'default' } = cluster.metadata;
+  const { issuerRef, certificateDays, renewBeforeDays } = cluster.spec.tls.certManager!;
+  const { extraNames, clientWithoutName } = cluster.spec.tls;
+  const { commonName, hosts, usages } = leafOf(role, name, namespace, { extraNames, clientWithoutName, clusterDomain });
+  const dnsNames = hosts.filter((host) => !isIP(host));
+  const ipAddresses = hosts.filter((host) => isIP(host));
+  const secretName = secretNames[role](name);
+  return {
+    apiVersion: 'cert-manager.io/v1',
+    kind: 'Certificate',
+    metadata: {
+      name: secretName,
+      namespace,
+      labels: objectLabels(name, 'member'),
+      ownerReferences: [ownedBy(cluster)],
+    },
+    spec: {
+      secretName,
+      // The operator finds the Secret by these labels. It has no owner, unless cert-manager is configured to set one.
+      secretTemplate: { labels: ownerlessLabels(name), annotations: KEPT },
+      // cert-manager issues no certificate without any name. etcd reads no URI.
+      ...(commonName === undefined ? { uris: [`urn:raftsman:${namespace}:${secretName}`] } : { commonName }),
+      ...(dnsNames.length === 0 ? {} : { dnsNames }),
+      ...(ipAddresses.length === 0 ? {} : { ipAddresses }),
+      usages: ['digital signature', ...usages.map((usage) => usageNames[usage])],
+      duration: `${certificateDays * 24}h0m0s`,
+      renewBefore: `${renewBeforeDays * 24}h0m0s`,
+      privateKey: { algorithm: 'ECDSA', size: 256, encoding: 'PKCS8', rotationPolicy: 'Always' },
+      issuerRef: { ...issuerRef },
+    },
+  };
+}
+
+/** Why cert-manager has not filled the Secret yet, in its own words. */
+export function whyNotIssued(certificate: Live<Certificate> | undefined, name: string): string {
+  const said = findCondition(certificate?.status?.conditions, 'Ready')?.message;
+  return `cert-manager has not issued Certificate "${name}" yet${said ? `: ${said}` : ': check that it runs, and that the issuer in spec.tls.certManager.issuerRef exists'}`;
+}

@@ -1,0 +1,241 @@
+/** Changes the Secrets of mode Managed as the plan says. */
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { type Role, roles, secretNames } from '../../resources/certificates.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { objectLabels } from '../../resources/labels.ts';
+import type { Credentials } from '../../resources/tls-state.ts';
+import { isAlreadyExists } from '../../../kube/errors.ts';
+import { type Secret, secrets } from '../../../kube/kinds.ts';
+import { controllerOf, type Key, keyOf, type Live, ownedBy, refOf } from '../../../kube/objects.ts';
+import { note } from '../../runtime/event-words.ts';
+import { NameTakenError } from '../../runtime/writes.ts';
+import {
+  type AuthorityState,
+  type AuthorityStep,
+  after,
+  encode,
+  endOf,
+  lifetimeOf,
+  readAuthority,
+  writeAuthority,
+} from './authority.ts';
+import { leafOf } from './certificate-names.ts';
+import type { ProofPolls } from './certificate-proofs.ts';
+import { stamp, textAt } from './inspect-secret.ts';
+import { type LeafWrite, type ManagedPlan, planManaged } from './managed-certificates.ts';
+import type { Pair } from './x509.ts';
+
+/** Loaded when a certificate is to be issued: the libraries behind it take 2 MB, and an operator may run for months without that. */
+const x509 = () => import('./x509.ts');
+
+export type OwnSecrets = { readonly [S in Role | 'authority']?: Live<Secret> };
+
+/** One round for a CA, one for its certificates, one to see that nothing is left. More mean that another client undoes the changes. */
+const MOST_ROUNDS = 6;
+
+export interface Issued {
+  readonly plan: ManagedPlan;
+  readonly secrets: OwnSecrets;
+}
+
+export interface Issuer {
+  /** Acts until nothing is left to do now. Returns the last plan, and the Secrets by which it was made. Changes nothing in a paused cluster. */
+  issue(cluster: Live<RaftCluster>, now: Date, signal: AbortSignal): Promise<Issued>;
+  forget(key: Key): void;
+}
+
+/** The cache drops the data of Secrets in which nothing is left to do (tls-controller.ts). Here they are read again. */
+export async function withData(
+  { client }: Pick<Dependencies, 'client'>,
+  secret: Live<Secret> | undefined,
+  signal: AbortSignal,
+): Promise<Live<Secret> | undefined> {
+  if (secret === undefined || secret.data !== undefined) return secret;
+  return client.find(secrets, refOf(keyOf(secret)), { signal });
+}
+
+export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
+  const { client, views } = deps;
+  /** Certificates that the operator only uses to ask members for proof, and never stores, with the CA that issued them. */
+  const probes = new Map<Key, { readonly ca: string; readonly pair: Pair }>();
+
+  async function ownSecrets(cluster: Live<RaftCluster>, signal: AbortSignal): Promise<OwnSecrets> {
+    const { name, namespace = '' } = cluster.metadata;
+    const found = (['authority', ...roles] as const).map(async (what) => {
+      const secret = views.secrets.get(keyOf({ namespace, name: secretNames[what](name) }));
+      if (secret && controllerOf(secret)?.uid !== cluster.metadata.uid) throw new NameTakenError(secret);
+      return [what, await withData(deps, secret, signal)] as const;
+    });
+    return Object.fromEntries((await Promise.all(found)).filter(([, secret]) => secret !== undefined)) as OwnSecrets;
+  }
+
+  async function issue(cluster: Live<RaftCluster>, now: Date, signal: AbortSignal): Promise<Issued> {
+    const { name, namespace = 'default' } = cluster.metadata;
+    const { extraNames, clientWithoutName } = cluster.spec.tls;
+    for (let round = 0; ; round++) {
+      const own = await ownSecrets(cluster, signal);
+      const plan = planManaged({
+        cluster: { name, namespace, extraNames, clientWithoutName, clusterDomain: deps.settings.clusterDomain },
+        spec: cluster.spec.tls.managed,
+        secrets: own,
+        unproven: proofs.unproven(keyOf(cluster), cluster, await toProve(cluster, own, now)),
+        now,
+      });
+      const done = plan.kind === 'fault' || (plan.kind === 'leaves' && plan.writes.length === 0);
+      if (done || cluster.spec.paused || round === MOST_ROUNDS) return { plan, secrets: own };
+      if (plan.kind === 'authority') await takeStep(cluster, plan.state, plan.step, own.authority, now);
+      else await writeLeaves(cluster, plan.writes, own, signal);
+    }
+  }
+
+  /** The credentials by which members prove that they have what the last step gave them. Undefined while there is nothing to prove. */
+  async function toProve(cluster: Live<RaftCluster>, own: OwnSecrets, now: Date): Promise<Credentials | undefined> {
+    const state = own.authority && readable(own.authority);
+    if (!state) return undefined;
+    const { current, next, previous } = state;
+    if (previous) {
+      const [cert, key] = ['tls.crt', 'tls.key'].map((item) => own.operator && textAt(own.operator, item));
+      return cert && key ? { ca: current.client.certificate, cert, key } : undefined;
+    }
+    if (!next) return undefined;
+    const { certificate, key } = await probeOf(cluster, next.client, now);
+    return { ca: `${current.client.certificate}${next.client.certificate}`, cert: certificate, key };
+  }
+
+  async function probeOf(cluster: Live<RaftCluster>, authority: Pair, now: Date): Promise<Pair> {
+    const { name, namespace = 'default' } = cluster.metadata;
+    const known = probes.get(keyOf(cluster));
+    if (known?.ca === authority.certificate) return known.pair;
+    const lifetime = lifetimeOf(cluster.spec.tls.managed.caDays, now.getTime());
+    const { issueLeaf } = await x509();
+    const pair = issueLeaf(authority, leafOf('operator', name, namespace), lifetime);
+    probes.set(keyOf(cluster), { ca: authority.certificate, pair });
+    return pair;
+  }
+
+  async function takeStep(
+    cluster: Live<RaftCluster>,
+    state: AuthorityState | undefined,
+    step: AuthorityStep,
+    there: Live<Secret> | undefined,
+    now: Date,
+  ): Promise<void> {
+    const { name } = cluster.metadata;
+    const lifetime = lifetimeOf(cluster.spec.tls.managed.caDays, now.getTime());
+    const { newAuthority } = await x509();
+    const made = {
+      client: newAuthority(`raftsman ${name}`, lifetime),
+      peer: newAuthority(`raftsman ${name} peers`, lifetime),
+    };
+    await write(cluster, authoritySecret(cluster, after(state, step, made, now.getTime())), there);
+    const text = {
+      create: `the operator creates a CA for this cluster${step.kind === 'create' && step.orphans ? ' beside the one whose key is lost' : ''}`,
+      introduce: 'the operator creates a new CA, which is trusted beside the old one',
+      activate: 'the new CA issues certificates from now on',
+      retire: 'the old CA is no longer trusted',
+    }[step.kind];
+    const until = state && step.kind === 'introduce' ? `, which ends at ${stamp(new Date(endOf(state.current)))}` : '';
+    deps.events.record(cluster, note('CertificateAuthority', 'RotateCA', text + until));
+  }
+
+  async function writeLeaves(
+    cluster: Live<RaftCluster>,
+    writes: readonly LeafWrite[],
+    own: OwnSecrets,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { issueLeaf } = await x509();
+    const secretOf = ({ role, bundle, issue }: LeafWrite): Secret => {
+      const live = own[role];
+      const pair = issue
+        ? issueLeaf(issue.authority, issue.leaf, issue.lifetime)
+        : { certificate: textAt(live!, 'tls.crt')!, key: textAt(live!, 'tls.key')! };
+      return leafSecret(cluster, role, pair, bundle);
+    };
+    // A new cluster waits for its Secrets, so all are written at once. Later they are written one by one, in the plan's order.
+    if (writes.every(({ role }) => own[role] === undefined))
+      await Promise.all(writes.map((each) => write(cluster, secretOf(each), undefined)));
+    else for (const each of writes) await write(cluster, secretOf(each), own[each.role]);
+    signal.throwIfAborted();
+    const renewed = writes.filter(({ role, issue }) => issue && own[role] !== undefined);
+    if (renewed.length > 0) {
+      const names = renewed.map(({ role }) => secretNames[role](cluster.metadata.name)).join(', ');
+      deps.events.record(cluster, note('CertificatesRenewed', 'RenewCertificates', `new certificates in ${names}`));
+    }
+  }
+
+  /** The API server refuses this (409) if another client has written since: two operators never mix their CAs and certificates. */
+  async function write(cluster: Live<RaftCluster>, wanted: Secret, there: Live<Secret> | undefined): Promise<void> {
+    if (there) {
+      const { annotations, labels, ...rest } = there.metadata;
+      const metadata = {
+        ...rest,
+        annotations: { ...annotations, ...wanted.metadata.annotations },
+        labels: { ...labels, ...wanted.metadata.labels },
+      };
+      views.secrets.wrote(await client.replace<Secret>(secrets, { ...there, ...wanted, metadata }));
+      return;
+    }
+    try {
+      views.secrets.wrote(await client.create<Secret>(secrets, wanted));
+    } catch (error) {
+      if (!isAlreadyExists(error)) throw error;
+      const found = await client.find<Secret>(secrets, refOf(keyOf(wanted)));
+      // Deleted between the two requests: the next round creates it.
+      if (!found) return;
+      if (controllerOf(found)?.uid !== cluster.metadata.uid) throw new NameTakenError(found);
+      // Another operator created it, or it has lost its label. Its content counts, and the next round looks at it.
+      const { labels } = wanted.metadata;
+      views.secrets.wrote(await client.patch<Secret>(secrets, refOf(keyOf(found)), { metadata: { labels } }));
+    }
+  }
+
+  return { issue, forget: (key) => void probes.delete(key) };
+}
+
+function readable(secret: Secret): AuthorityState | undefined {
+  try {
+    return readAuthority(secret);
+  } catch {
+    // The plan says what is wrong with it.
+    return undefined;
+  }
+}
+
+type Json = Readonly<Record<string, unknown>>;
+
+function secret(
+  cluster: Live<RaftCluster>,
+  name: string,
+  type: string,
+  data: Readonly<Record<string, string>>,
+  annotations: Readonly<Record<string, string>> = {},
+): Secret & Json {
+  const { metadata } = cluster;
+  return {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: {
+      name,
+      namespace: metadata.namespace ?? 'default',
+      labels: objectLabels(metadata.name, 'member'),
+      annotations,
+      ownerReferences: [ownedBy(cluster)],
+    },
+    type,
+    data,
+  };
+}
+
+export function authoritySecret(cluster: Live<RaftCluster>, state: AuthorityState): Secret & Json {
+  const { data, annotations } = writeAuthority(state);
+  return secret(cluster, secretNames.authority(cluster.metadata.name), 'Opaque', data, annotations);
+}
+
+export function leafSecret(cluster: Live<RaftCluster>, role: Role, pair: Pair, bundle: string): Secret & Json {
+  return secret(cluster, secretNames[role](cluster.metadata.name), 'kubernetes.io/tls', {
+    'tls.crt': encode(pair.certificate),
+    'tls.key': encode(pair.key),
+    'ca.crt': encode(bundle),
+  });
+}

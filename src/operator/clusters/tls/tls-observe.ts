@@ -1,0 +1,253 @@
+/** Observes a cluster's certificates, and obtains them in the way that spec.tls.mode names. */
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { type Role, roles, secretNames, secretsOf } from '../../resources/certificates.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { memberHost, memberNames } from '../../resources/names.ts';
+import { isNotFound } from '../../../kube/errors.ts';
+import { type Secret, secrets } from '../../../kube/kinds.ts';
+import { controllerOf, type Key, keyOf, type Live, type ObjectRef } from '../../../kube/objects.ts';
+import { messageOf } from '../../runtime/event-words.ts';
+import { isRefusal } from '../../runtime/refusals.ts';
+import type { Cache } from '../../runtime/runtime-types.ts';
+import { NameTakenError } from '../../runtime/writes.ts';
+import { DAY_MS } from './authority.ts';
+import { certificateOf, certificates, whyNotIssued } from './cert-manager.ts';
+import { type Finding, inspect } from './inspect-secret.ts';
+import { type Issuer, type OwnSecrets, withData } from './issue-certificates.ts';
+import { renewMsOf } from './managed-certificates.ts';
+import { CALM_MS, FAULT_MS, type Found, recheckMsOf } from './tls-report.ts';
+
+/** How soon to look again while a watch has not begun. */
+const SYNC_MS = 1_000;
+
+const noCertManager =
+  'spec.tls.mode is CertManager, but Kubernetes does not know the kind Certificate of cert-manager.io/v1: install cert-manager';
+
+export interface Outcome {
+  readonly found: Found;
+  readonly recheckMs: number;
+  /** Set if all that the operator's own CA has issued is in place. `dueAt`: when it has to do something next, in milliseconds since 1970. */
+  readonly calm?: { readonly secrets: OwnSecrets; readonly dueAt: number };
+}
+
+/** The result of the last look at cert-manager's Certificates. */
+interface Applied {
+  readonly uid: string;
+  readonly generation: number | undefined;
+  /** On the monotonic clock. */
+  readonly at: number;
+  readonly holdsMs: number;
+  readonly fault?: { readonly reason: string; readonly message: string };
+}
+
+/** What is kept between reconciles. */
+export interface TlsMemory {
+  readonly issuer: Issuer;
+  readonly applied: Map<Key, Applied>;
+  readonly followed: FollowedSecrets;
+}
+
+export async function observe(
+  deps: Dependencies,
+  memory: TlsMemory,
+  cluster: Live<RaftCluster>,
+  now: Date,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  switch (cluster.spec.tls.mode) {
+    case 'Disabled':
+    case 'Managed':
+      return fromOwnAuthority(deps, memory.issuer, cluster, now, signal);
+    case 'Secrets':
+      return fromOthers(deps, memory.followed, cluster, now, signal);
+    case 'CertManager':
+      return fromCertManager(deps, memory.applied, cluster, now, signal);
+  }
+}
+
+async function fromOwnAuthority(
+  deps: Dependencies,
+  { issue }: Issuer,
+  cluster: Live<RaftCluster>,
+  now: Date,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const names = secretsOf(cluster);
+  const failed = async (reason: string, message: string): Promise<Outcome> => {
+    const held = await heldSecrets(deps, cluster, signal);
+    return { found: { names, secrets: findings(cluster, held, now), fault: { reason, message } }, recheckMs: FAULT_MS };
+  };
+  try {
+    const { plan, secrets } = await issue(cluster, now, signal);
+    const seen = findings(cluster, secrets, now);
+    if (plan.kind === 'fault') return failed(plan.reason, plan.message);
+    if (plan.kind === 'authority') return { found: { names, secrets: seen }, recheckMs: FAULT_MS };
+    const { dueAt, expiresAt, waiting, state, writes } = plan;
+    const goesOn = state.next ? 'a new CA is trusted beside the old one' : 'the old CA is still trusted';
+    return {
+      found: {
+        names,
+        secrets: seen,
+        expiresAt,
+        renewMs: renewMsOf(cluster.spec.tls.managed),
+        extraNames: { names: cluster.spec.tls.extraNames, cure: 'it is renewed when spec.paused is false' },
+        aside: waiting && `${goesOn}, and the next step waits ${waiting}`,
+      },
+      // A timer cannot wait for longer than some weeks, and clocks get set.
+      recheckMs: Math.min(CALM_MS, Math.max(1_000, dueAt - now.getTime())),
+      ...(waiting === undefined && writes.length === 0 ? { calm: { secrets, dueAt } } : {}),
+    };
+  } catch (error) {
+    if (error instanceof NameTakenError) return failed('NameTaken', messageOf(error));
+    if (isRefusal(error))
+      return failed('Refused', `Kubernetes refuses a Secret, and the operator tries again: ${messageOf(error)}`);
+    throw error;
+  }
+}
+
+/** Those with the operator's labels, whoever fills them. */
+async function heldSecrets(
+  deps: Dependencies,
+  cluster: Live<RaftCluster>,
+  signal: AbortSignal,
+): Promise<{ readonly [R in Role]?: Secret | undefined }> {
+  const { name, namespace = '' } = cluster.metadata;
+  const held = roles.map(async (role) => {
+    const secret = deps.views.secrets.get(keyOf({ namespace, name: secretNames[role](name) }));
+    return [role, await withData(deps, secret, signal)] as const;
+  });
+  return Object.fromEntries(await Promise.all(held));
+}
+
+/** The Secrets have the operator's labels, so that a watch reports them. The Certificates themselves are checked now and then. */
+async function fromCertManager(
+  deps: Dependencies,
+  applied: Map<Key, Applied>,
+  cluster: Live<RaftCluster>,
+  now: Date,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const { clock } = deps;
+  const key = keyOf(cluster);
+  const { uid, generation } = cluster.metadata;
+  const known = applied.get(key);
+  const leftMs = (known?.at ?? 0) + (known?.holdsMs ?? 0) - clock.monotonic();
+  const fresh = known?.uid === uid && known.generation === generation && leftMs > 0;
+  const { fault, holdsMs } = fresh ? known : await applyCertificates(deps, cluster, signal);
+  if (!fresh) applied.set(key, { uid, generation, at: clock.monotonic(), holdsMs, fault });
+  const names = secretsOf(cluster);
+  const held = await heldSecrets(deps, cluster, signal);
+  // Certificates that have been issued count, whatever becomes of the next ones. Without one of its own the operator uses the clients'.
+  const whole = roles.every((role) => held[role] !== undefined || role === 'operator');
+  const found = {
+    names,
+    secrets: findings(cluster, held, now),
+    renewMs: cluster.spec.tls.certManager!.renewBeforeDays * DAY_MS,
+    extraNames: {
+      names: cluster.spec.tls.extraNames,
+      cure: `cert-manager has not issued a new one yet: kubectl describe certificate ${names.server} says why`,
+    },
+    fault: whole ? undefined : fault,
+  };
+  return { found, recheckMs: Math.min(fresh ? leftMs : holdsMs, recheckMsOf(found)) };
+}
+
+async function applyCertificates(
+  deps: Dependencies,
+  cluster: Live<RaftCluster>,
+  signal: AbortSignal,
+): Promise<{ readonly fault?: Applied['fault']; readonly holdsMs: number }> {
+  const { namespace = '' } = cluster.metadata;
+  const names = secretsOf(cluster);
+  const held = await heldSecrets(deps, cluster, signal);
+  const failed = (reason: string, message: string) => ({ fault: { reason, message }, holdsMs: FAULT_MS });
+  let pending: string | undefined;
+  try {
+    for (const role of roles) {
+      const there = await deps.client.find(certificates, { namespace, name: names[role] }, { signal });
+      if (there && controllerOf(there)?.uid !== cluster.metadata.uid) throw new NameTakenError(there);
+      if (!cluster.spec.paused) {
+        const wanted = certificateOf(role, cluster, deps.settings.clusterDomain);
+        await deps.applier.apply(certificates, wanted, there);
+      }
+      if (held[role] === undefined) pending ??= whyNotIssued(there, names[role]);
+    }
+  } catch (error) {
+    if (error instanceof NameTakenError) return failed('NameTaken', messageOf(error));
+    if (isNotFound(error)) return failed('CertManagerNotFound', noCertManager);
+    if (isRefusal(error)) return failed('Refused', `Kubernetes refuses a Certificate: ${messageOf(error)}`);
+    throw error;
+  }
+  return pending === undefined ? { holdsMs: CALM_MS } : failed('CertificatePending', pending);
+}
+
+async function fromOthers(
+  { client }: Dependencies,
+  followed: FollowedSecrets,
+  cluster: Live<RaftCluster>,
+  now: Date,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const { namespace = '' } = cluster.metadata;
+  const names = secretsOf(cluster);
+  const read = roles.map(async (role) => {
+    const ref = { namespace, name: names[role] };
+    const cache = followed.cacheOf(ref);
+    return [role, cache.synced ? cache.get(keyOf(ref)) : await client.find(secrets, ref, { signal })] as const;
+  });
+  const found = {
+    names,
+    secrets: findings(cluster, Object.fromEntries(await Promise.all(read)), now),
+    extraNames: {
+      names: cluster.spec.tls.extraNames,
+      cure: 'issue one that has them among its alternative names',
+    },
+  };
+  const synced = roles.every((role) => followed.cacheOf({ namespace, name: names[role] }).synced);
+  return { found, recheckMs: synced ? recheckMsOf(found) : SYNC_MS };
+}
+
+function findings(
+  cluster: RaftCluster,
+  held: { readonly [R in Role]?: Secret | undefined },
+  now: Date,
+): Readonly<Record<Role, Finding>> {
+  const { name, namespace = 'default' } = cluster.metadata;
+  const names = secretsOf(cluster);
+  const members = memberNames(name, Math.max(1, cluster.spec.replicas, cluster.status?.size ?? 0));
+  const hosts = members.map((member) => memberHost(name, namespace, member));
+  const of = (role: Role) =>
+    inspect(role, names[role], held[role], role === 'server' || role === 'peer' ? hosts : [], now);
+  const client = of('client');
+  // A cluster may be older than the operator's own certificate. Until that has been issued, the operator uses the clients'.
+  const isClient = cluster.spec.tls.mode !== 'Secrets' && held.operator === undefined;
+  return { server: of('server'), peer: of('peer'), client, operator: isClient ? client : of('operator') };
+}
+
+/** The Secrets that users fill, each with a watch of its own: the operator sees nothing of other Secrets. */
+export class FollowedSecrets {
+  readonly #deps: Dependencies;
+  readonly #wake: (cluster: Key) => void;
+  readonly #caches = new Map<Key, Cache<Secret>>();
+
+  /** `wake` is called with each cluster that names a Secret which has changed. */
+  constructor(deps: Dependencies, wake: (cluster: Key) => void) {
+    this.#deps = deps;
+    this.#wake = wake;
+  }
+
+  cacheOf(ref: ObjectRef): Cache<Secret> {
+    const known = this.#caches.get(keyOf(ref));
+    if (known) return known;
+    const { manager, views } = this.#deps;
+    const { namespace = '', name } = ref;
+    const cache = manager.cache<Secret>(secrets, { namespace, fieldSelector: `metadata.name=${name}` });
+    this.#caches.set(keyOf(ref), cache);
+    cache.subscribe(() => {
+      for (const { metadata, spec } of views.clusters.cache.list())
+        if (metadata.namespace === namespace && Object.values(spec.tls.secrets ?? {}).includes(name))
+          this.#wake(keyOf({ namespace, name: metadata.name }));
+    });
+    return cache;
+  }
+}

@@ -1,0 +1,271 @@
+/** Turns the users of a cluster of etcd on and off, and makes the operator one of them. */
+import { randomBytes } from 'node:crypto';
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { rootSecretName, secretNames, secretsOf } from '../../resources/certificates.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { isMember, KEPT, ownerlessLabels } from '../../resources/labels.ts';
+import { endpointOf } from '../../resources/tls-state.ts';
+import type { UsersReport } from '../../resources/users-state.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { textOf } from '../../../engines/connection-credentials.ts';
+import type { CallOptions, Endpoint, EngineUsers, NewUser } from '../../../engines/engine.ts';
+import { isAlreadyExists } from '../../../kube/errors.ts';
+import { type Secret, secrets } from '../../../kube/kinds.ts';
+import { keyOf, type Live } from '../../../kube/objects.ts';
+import { note } from '../../runtime/event-words.ts';
+import { encode, lifetimeOf, readAuthority } from '../tls/authority.ts';
+import { textAt } from '../tls/inspect-secret.ts';
+import type { Pair } from '../tls/x509.ts';
+import { asTheyAre, OLD_PASSWORD, shutOut, turnedOff } from './users-messages.ts';
+
+type Options = Required<CallOptions>;
+
+/** Ten minutes: the certificate is used at once, and kept nowhere. */
+const ROOT_DAYS = 1 / 144;
+
+/** The cluster whose users are asked for or changed, and the members to ask. */
+export interface Asked {
+  readonly cluster: Live<RaftCluster>;
+  readonly users: EngineUsers;
+  readonly endpoints: readonly Endpoint[];
+  readonly options: Options;
+  /** A restore has replaced the data, and the operator has not brought their users to what spec says yet. */
+  readonly isRenewed: boolean;
+}
+
+/** Whether the Secret of root has root's password. */
+export type RootSecret = 'holds' | 'missing' | 'wrong';
+
+/**
+ * Makes the operator an etcd user. There are three ways: root's password, if a user has put it into the Secret; the clients' certificate,
+ * if it has all rights (the operator used it before it had one of its own, so people may have given rights to that name); and a certificate
+ * for root, in a cluster that was restored.
+ */
+export async function askRoot(
+  deps: Dependencies,
+  { cluster, users, endpoints, options, isRenewed }: Asked,
+  name: string,
+  words: string,
+): Promise<UsersReport> {
+  const secretName = rootSecretName(cluster.metadata.name);
+  const rootPassword = passwordIn(await findSecret(deps, cluster, secretName, options.signal));
+  if (cluster.spec.paused) return shutOut(name, words, secretName, false);
+  const letIn = async (by: string, as: readonly Endpoint[], given: NewUser): Promise<boolean> => {
+    if (!(await isLetIn(users, as, given, options))) return false;
+    deps.events.record(cluster, note('UserAdded', 'LetIn', `${name} is an etcd user now. The operator used ${by}`));
+    return true;
+  };
+  if (
+    rootPassword !== undefined &&
+    (await letIn(`the password of root in Secret "${secretName}"`, endpoints, { name, rootPassword }))
+  )
+    return asTheyAre;
+  if (cluster.spec.tls.mode !== 'Secrets') {
+    const { client: clients } = secretsOf(cluster);
+    const asClient = endpointsBy(pairIn(await findSecret(deps, cluster, clients, options.signal)), endpoints);
+    if (asClient && (await letIn(`the rights of the certificate in Secret "${clients}"`, asClient, { name })))
+      return asTheyAre;
+  }
+  const isRestored = isRenewed || (cluster.spec.bootstrap?.restore ?? cluster.status?.restoredFrom) !== undefined;
+  const byRoot = isRestored && endpointsBy(await rootOfArchive(deps, cluster, options.signal), endpoints);
+  if (byRoot && (await letIn('a certificate for root, a user from the archive', byRoot, { name }))) return asTheyAre;
+  return shutOut(name, words, secretName, rootPassword !== undefined);
+}
+
+/**
+ * The password for root when users are turned on. It is stored before it is used: an operator that starts after an interruption finds it.
+ * Undefined: root exists, as after a restore, and the operator does not know its password.
+ */
+export async function chooseRootPassword(deps: Dependencies, asked: Asked): Promise<string | undefined> {
+  const { cluster, users, endpoints, options } = asked;
+  const given = await readRootSecret(deps, asked);
+  if (given !== undefined || (await users.has(endpoints, 'root', options))) return given;
+  return passwordIn(await keepPassword(deps, cluster, rootSecretName(cluster.metadata.name), options.signal));
+}
+
+/** `name`: the operator's user, which gets its rights first. Without one, the operator signs in as root. */
+export async function turnOn(
+  deps: Dependencies,
+  asked: Asked,
+  name: string | undefined,
+  rootPassword = newPassword(),
+): Promise<void> {
+  const { cluster, users, endpoints, options } = asked;
+  await users.turnOn(endpoints, { name, rootPassword }, options);
+  deps.events.record(
+    cluster,
+    note('UsersEnabled', 'TurnUsersOn', 'users are enabled: clients must be etcd users from now on'),
+  );
+}
+
+/** Users must be on. Changes nothing. */
+export async function checkRootSecret(deps: Dependencies, asked: Asked): Promise<RootSecret> {
+  const password = await readRootSecret(deps, asked);
+  if (password === undefined) return 'missing';
+  return (await asked.users.isRootPassword(asked.endpoints, password, asked.options)) ? 'holds' : 'wrong';
+}
+
+/** Gives root the password in the Secret, after a restore has brought back another one. */
+export async function fitRootToSecret(deps: Dependencies, asked: Asked): Promise<RootSecret> {
+  const { cluster, users, endpoints, options } = asked;
+  const password = await readRootSecret(deps, asked);
+  if (password === undefined) return 'missing';
+  await users.setRootPassword(endpoints, password, options);
+  if (!(await users.isRootPassword(endpoints, password, options))) return 'wrong';
+  const words = `root had another password in the restored data, and now has the one in Secret "${rootSecretName(cluster.metadata.name)}"`;
+  deps.events.record(cluster, note('RootPasswordSet', 'SetRootPassword', words));
+  return 'holds';
+}
+
+async function readRootSecret(deps: Dependencies, { cluster, options }: Asked): Promise<string | undefined> {
+  return (await readRootPasswords(deps, cluster, options.signal)).present;
+}
+
+export async function readRootPasswords(deps: Dependencies, cluster: Live<RaftCluster>, signal: AbortSignal) {
+  const secret = await findSecret(deps, cluster, rootSecretName(cluster.metadata.name), signal);
+  return { present: passwordIn(secret), old: passwordIn(secret, OLD_PASSWORD) };
+}
+
+/** Without TLS, members know users only by passwords. From now on, every call to the cluster's members signs in with this one, or with none. */
+export function useRootPassword(deps: Dependencies, cluster: Live<RaftCluster>, password: string | undefined): void {
+  const otherUrls = () =>
+    deps.views.pods
+      .byIndex('cluster', keyOf(cluster))
+      .filter(isMember)
+      .flatMap((pod) => endpointOf(cluster, pod)?.url ?? []);
+  deps.certificates.setRoot(cluster, password === undefined ? undefined : { name: 'root', password, otherUrls });
+}
+
+/** The same members, to be asked as the operator signs in now. */
+export function asRoot(deps: Dependencies, asked: Asked): Asked {
+  const user = deps.certificates.rootOf(asked.cluster);
+  return { ...asked, endpoints: asked.endpoints.map(({ url }): Endpoint => ({ url, user })) };
+}
+
+/** `missing`: the Secret has no password. */
+export type SignIn = 'accepted' | 'missing' | 'refused';
+
+/**
+ * Finds the password that the members accept, and uses it. Restored data may have an earlier password: `known` are those that the members
+ * have accepted before.
+ */
+export async function findRootPassword(deps: Dependencies, asked: Asked, known: readonly string[]): Promise<SignIn> {
+  const { cluster, users, endpoints, options } = asked;
+  const { present, old } = await readRootPasswords(deps, cluster, options.signal);
+  const nameless = endpoints.map(({ url }) => ({ url }));
+  for (const password of new Set([present, ...(asked.isRenewed ? [old, ...known] : [])])) {
+    if (password === undefined || !(await users.isRootPassword(nameless, password, options))) continue;
+    useRootPassword(deps, cluster, password);
+    return 'accepted';
+  }
+  // Each try of a wrong password costs a member some 100 ms of processor time, and polls are frequent.
+  useRootPassword(deps, cluster, undefined);
+  return present === undefined ? 'missing' : 'refused';
+}
+
+/** After a restore: gives root the password in the Secret, if the operator has signed in with an earlier one. Jobs know only that. */
+export async function renewRootPassword(deps: Dependencies, asked: Asked): Promise<void> {
+  const { cluster, users, endpoints, options } = asked;
+  const used = deps.certificates.rootOf(cluster)?.password;
+  const present = used && (await readRootPasswords(deps, cluster, options.signal)).present;
+  if (!present || present === used) return;
+  if (await users.areOn(endpoints, options)) await fitRootToSecret(deps, asked);
+  useRootPassword(deps, cluster, present);
+}
+
+export async function turnOff(deps: Dependencies, { cluster, users, endpoints, options }: Asked): Promise<UsersReport> {
+  if (await users.areOn(endpoints, options)) {
+    await users.turnOff(endpoints, options);
+    deps.events.record(
+      cluster,
+      note('UsersDisabled', 'TurnUsersOff', 'users are disabled: clients no longer have to be etcd users'),
+    );
+  }
+  return turnedOff;
+}
+
+async function isLetIn(
+  users: EngineUsers,
+  endpoints: readonly Endpoint[],
+  given: NewUser,
+  options: Options,
+): Promise<boolean> {
+  try {
+    await users.letIn(endpoints, given, options);
+    return true;
+  } catch (error) {
+    if (!(error instanceof EngineError) || error.code !== 'ENGINE_FORBIDDEN') throw error;
+    return false;
+  }
+}
+
+/** The same members, to be reached with this certificate. */
+function endpointsBy(pair: Pair | undefined, endpoints: readonly Endpoint[]): readonly Endpoint[] | undefined {
+  if (!pair) return undefined;
+  const own = { cert: Buffer.from(pair.certificate), key: Buffer.from(pair.key) };
+  return endpoints.map((endpoint) => ({ ...endpoint, tls: { ...endpoint.tls!, ...own } }));
+}
+
+function pairIn(secret: Secret | undefined): Pair | undefined {
+  const [certificate, key] = ['tls.crt', 'tls.key'].map((item) => secret && textAt(secret, item));
+  return certificate && key ? { certificate, key } : undefined;
+}
+
+/**
+ * A certificate for root in a restored cluster. The users came with the archive, and their root may have no password, or one that the
+ * operator does not know. But members trust the operator's CA to say who a client is.
+ */
+async function rootOfArchive(
+  deps: Dependencies,
+  cluster: Live<RaftCluster>,
+  signal: AbortSignal,
+): Promise<Pair | undefined> {
+  if (cluster.spec.tls.mode !== 'Managed') return undefined;
+  const secret = await findSecret(deps, cluster, secretNames.authority(cluster.metadata.name), signal);
+  const authority = secret && readAuthority(secret).current.client;
+  if (authority?.key === undefined) return undefined;
+  const leaf = { commonName: 'root', hosts: [], usages: ['client'] } as const;
+  const { issueLeaf } = await import('../tls/x509.ts');
+  return issueLeaf({ ...authority, key: authority.key }, leaf, lifetimeOf(ROOT_DAYS, deps.clock.now()));
+}
+
+function findSecret(
+  { client }: Dependencies,
+  { metadata }: Live<RaftCluster>,
+  name: string,
+  signal: AbortSignal,
+): Promise<Live<Secret> | undefined> {
+  const ref = { namespace: metadata.namespace ?? '', name };
+  // A user may have created it without the operator's labels, so it is in no cache.
+  return client.find<Secret>(secrets, ref, { signal });
+}
+
+/**
+ * Creates the Secret with root's password. It has no owner, and outlives the cluster as the disks do: a new cluster of the same name takes
+ * over the disks, and root's password with them.
+ */
+async function keepPassword(
+  deps: Dependencies,
+  cluster: Live<RaftCluster>,
+  name: string,
+  signal: AbortSignal,
+): Promise<Live<Secret> | undefined> {
+  const { namespace = 'default' } = cluster.metadata;
+  const wanted: Secret = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name, namespace, labels: ownerlessLabels(cluster.metadata.name), annotations: KEPT },
+    type: 'kubernetes.io/basic-auth',
+    data: { username: encode('root'), password: encode(newPassword()) },
+  } as Secret;
+  try {
+    return await deps.client.create<Secret>(secrets, wanted);
+  } catch (error) {
+    if (!isAlreadyExists(error)) throw error;
+    return findSecret(deps, cluster, name, signal);
+  }
+}
+
+const passwordIn = (secret: Secret | undefined, key = 'password'): string | undefined =>
+  textOf(Buffer.from(secret?.data?.[key] ?? '', 'base64')) || undefined;
+const newPassword = (): string => randomBytes(24).toString('base64url');

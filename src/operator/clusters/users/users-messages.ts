@@ -1,0 +1,95 @@
+/** Messages about users: how things are, and the command that corrects what is wrong. Pure. */
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { upTo } from '../../../api/conditions.ts';
+import { rootSecretName } from '../../resources/certificates.ts';
+import type { UsersReport } from '../../resources/users-state.ts';
+import { lettingIn } from '../../../engines/missing-rights.ts';
+
+/** The key of root's Secret for the password that root has in an older archive. */
+export const OLD_PASSWORD = 'old-password';
+
+const no = (reason: string, message: string): UsersReport => ({ status: 'False', reason, message });
+const yes = (reason: string, message: string): UsersReport => ({ status: 'True', reason, message });
+
+/** `words`: the member's own. `secret`: may hold root's password. `isWrong`: the members did not accept the password in it. */
+export function shutOut(user: string, words: string, secret: string, isWrong: boolean): UsersReport {
+  const password = isWrong
+    ? `; the password in Secret "${secret}" is not root's`
+    : `, or put root's password into Secret "${secret}" (username root, password)`;
+  return no(
+    'AuthenticationRequired',
+    `clients must be etcd users, and the operator is not one with all rights (${words}): no snapshot is taken and no member is changed until it is. As root run: ${lettingIn(user)}${password}`,
+  );
+}
+
+function formatCreateSecret({ metadata: { name, namespace = 'default' } }: RaftCluster): string {
+  return `kubectl create secret generic ${rootSecretName(name)} --namespace ${namespace} --from-literal=password=PASSWORD`;
+}
+
+/** Without TLS, members know a user only by a password. `isRenewed`: other data have replaced the cluster's. */
+export function shutOutInPlainText(cluster: RaftCluster, hasPassword: boolean, isRenewed: boolean): UsersReport {
+  const secret = `Secret "${rootSecretName(cluster.metadata.name)}"`;
+  const cure = !hasPassword
+    ? `Give it root's password: ${formatCreateSecret(cluster)}`
+    : isRenewed
+      ? `Root has another password in the restored data than in ${secret}: add that password to the Secret under the key ${OLD_PASSWORD}`
+      : `The password in ${secret} is not root's: correct it`;
+  return no(
+    'AuthenticationRequired',
+    `clients must be etcd users, and with spec.tls.mode Disabled the operator signs in as root. Until it can, it takes no snapshot and changes no member. ${cure}`,
+  );
+}
+
+/** Operators up to 0.3 refused `users.enabled` without TLS, by the second reason. */
+export const AWAITING_SECRET: readonly string[] = ['RootSecretRequired', 'CertificatesRequired'];
+
+export const rootSecretRequired = (cluster: RaftCluster): UsersReport =>
+  no(
+    'RootSecretRequired',
+    `users.enabled is true, and users are still off. Give your clients users and passwords, and then choose root's password: ${formatCreateSecret(cluster)}`,
+  );
+
+export const nameless = (secret: string): UsersReport =>
+  no(
+    'CertificateNameless',
+    `the certificate in Secret "${secret}" has no common name, by which etcd knows its users: issue one that has`,
+  );
+
+export function turnedOn(secret: string, holds: 'holds' | 'missing' | 'wrong'): UsersReport {
+  const where = {
+    holds: `the password of root is in Secret "${secret}"`,
+    missing: `root has the password that it had before, and no Secret "${secret}" holds it`,
+    wrong: `root has the password that it had before, which is not the one in Secret "${secret}"`,
+  }[holds];
+  return yes('Enabled', `clients must be etcd users; ${where}`);
+}
+
+export const turnedOff = yes('Disabled', 'every client that can connect may read and write everything');
+export const asTheyAre = yes('LeftAsTheyAre', 'the operator has the rights that it needs');
+
+/** Whether users are on, and their names. */
+export interface Roster {
+  readonly areOn: boolean;
+  readonly names: readonly string[];
+}
+
+/** A message names at most this many users, each with at most this many characters. */
+const [MOST_NAMED, LONGEST_NAME] = [10, 64];
+
+/** What a restore has done to the users, as phrases in which "it" is the restore. */
+export function describeChanges(before: Roster, after: Roster): string[] {
+  const [had, has] = [new Set(before.names), new Set(after.names)];
+  const [back, gone] = [after.names.filter((name) => !had.has(name)), before.names.filter((name) => !has.has(name))];
+  return [
+    ...(before.areOn === after.areOn ? [] : [`it turns authentication ${after.areOn ? 'on' : 'off'}`]),
+    ...(back.length === 0 ? [] : [`it brings back ${nameUsers(back)}`]),
+    ...(gone.length === 0 ? [] : [`it takes away ${nameUsers(gone)}`]),
+  ];
+}
+
+function nameUsers(names: readonly string[]): string {
+  const named = names.toSorted().slice(0, MOST_NAMED);
+  const rest = names.length > named.length ? ` and ${names.length - named.length} more` : '';
+  const quoted = named.map((name) => JSON.stringify(upTo(LONGEST_NAME, name)));
+  return `${names.length === 1 ? 'user' : 'users'} ${quoted.join(', ')}${rest}`;
+}

@@ -1,0 +1,113 @@
+/** Observes a compaction: reads the caches, and asks the members if they decide what is next. */
+import { type AnyCluster, type ExternalCluster, engineTypeOf, isExternal } from '../../api/cluster.ts';
+import type { RaftCompaction } from '../../api/compaction.ts';
+import { anyCluster, type Dependencies } from '../resources/dependencies.ts';
+import { isReading } from '../resources/outcome.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { whoIsRefused } from '../../engines/missing-rights.ts';
+import { profileOf } from '../../engines/register.ts';
+import { type Key, keyOf, type Live } from '../../kube/objects.ts';
+import { askMembers, type Maintained } from '../clusters/cluster/members/ask-members.ts';
+import { askExternal } from '../clusters/external/ask-external.ts';
+import { twinOf } from '../clusters/external/twin.ts';
+import { type RunMemory, refusalOf, wordsOf } from './compaction-memory.ts';
+import { type CompactionObserved, type Unable, wantsMembers } from './compaction-plan.ts';
+import { weighsFreeSpace } from './compaction-work.ts';
+import { merge, past, type RevisionMemory, runSamples, type Samples } from './revision-history.ts';
+
+/** Includes the access to members that steps need. */
+export interface CompactionSeen extends CompactionObserved {
+  readonly live?: Maintained | Unable;
+}
+
+export async function observe(
+  deps: Dependencies,
+  memory: RunMemory,
+  revisions: RevisionMemory,
+  compaction: Live<RaftCompaction>,
+  signal: AbortSignal,
+): Promise<CompactionSeen> {
+  const { clock, views } = deps;
+  const clusterKey = keyOf({ namespace: compaction.metadata.namespace ?? '', name: compaction.spec.clusterName });
+  const cluster = anyCluster(views, clusterKey);
+  const type = engineTypeOf(cluster);
+  const known: Omit<CompactionSeen, 'live'> = {
+    compaction,
+    cluster,
+    readers: readersOf(deps, clusterKey),
+    quotaBounds: type ? profileOf(type).quotaBounds : 'sizeBytes',
+    samples: samplesOf(deps, revisions, compaction, cluster),
+    failure: memory.failure(clock.monotonic()),
+  };
+  if (!cluster || !wantsMembers(known)) return known;
+  const live = await askListed(deps, cluster, weighsFreeSpace(compaction), signal);
+  if ('waitsFor' in live) return { ...known, live };
+  return { ...known, live, inUseBefore: memory.inUseBefore(live.present, clock.monotonic()) };
+}
+
+/** Snapshots and restores that run, by kind and name. */
+function readersOf({ views }: Dependencies, cluster: Key): readonly string[] {
+  const snapshots = views.snapshots.byIndex('cluster', cluster).filter(({ spec }) => spec.copyOf === undefined);
+  // Once a restore has compared its data, they may be compacted. It may even wait for that.
+  const restores = views.restores.cache.byIndex('target', cluster).filter(({ status }) => !status?.restored);
+  return [...snapshots, ...restores].filter(isReading).map(({ kind, metadata }) => `${kind} "${metadata.name}"`);
+}
+
+function samplesOf(
+  { clock, views }: Dependencies,
+  revisions: RevisionMemory,
+  { spec, status }: Live<RaftCompaction>,
+  cluster: Live<AnyCluster> | undefined,
+): Samples {
+  const id = cluster?.status?.clusterId;
+  if (spec.keepSeconds === undefined || !cluster || id === undefined) return [];
+  const policies = views.compactionPolicies.cache
+    .byIndex('cluster', keyOf(cluster))
+    .flatMap((policy) => (policy.status?.clusterId === id ? [policy.status.revisions ?? []] : []));
+  return merge(past([revisions.of(cluster), ...policies, runSamples(status, id)].flat(), new Date(clock.now())));
+}
+
+/**
+ * The members on the cluster's list: a removed one may still run. `countsFreed`: members first count their free space, which decides next.
+ */
+async function askListed(
+  deps: Dependencies,
+  cluster: Live<AnyCluster>,
+  countsFreed: boolean,
+  signal: AbortSignal,
+): Promise<Maintained | Unable> {
+  try {
+    const live = isExternal(cluster) ? await askTheirs(deps, cluster, signal) : await askMembers(deps, cluster, signal);
+    if ('waitsFor' in live) return live;
+    if (countsFreed) await live.engine.countFreed?.(live.endpoints, { signal });
+    const listed = new Set(live.list.map(({ id }) => id));
+    return { ...live, present: live.present.filter(({ status }) => listed.has(status.memberId)) };
+  } catch (thrown) {
+    const error = isExternal(cluster) ? whoIsRefused(thrown, 'compact', deps.external.access(cluster)) : thrown;
+    if (error instanceof EngineError) return { waitsFor: wordsOf(error), refusal: refusalOf(error) };
+    throw error;
+  }
+}
+
+/**
+ * Asks an external cluster. If two RaftClusters have the same members, only the first may compact them, because each has a lock of its own.
+ */
+async function askTheirs(
+  deps: Dependencies,
+  cluster: Live<ExternalCluster>,
+  signal: AbortSignal,
+): Promise<Maintained | Unable> {
+  const { engine, external } = deps;
+  const twin = twinOf(deps, cluster, cluster.status?.clusterId);
+  if (twin?.isCertain)
+    return {
+      waitsFor: `RaftCluster "${twin.name}" has the same members`,
+      cure: 'compact that one instead. This compaction waits as long as both exist',
+    };
+  if (twin)
+    return {
+      waitsFor: `RaftCluster "${twin.name}" has the same cluster id`,
+      cure: 'the operator finds out within 15 seconds whether it has the same members',
+    };
+  return askExternal(engine(engineTypeOf(cluster)!), external, cluster, signal);
+}

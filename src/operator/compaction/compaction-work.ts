@@ -1,0 +1,253 @@
+/** Decides what a compaction still has to do to its cluster, one step at a time. Pure: no request, no clock. */
+import type {
+  CompactedMember,
+  RaftCompaction,
+  RaftCompactionSpec,
+  RaftCompactionStatus,
+} from '../../api/compaction.ts';
+import { timestamp } from '../../api/conditions.ts';
+import { counted, inUnits } from '../resources/units.ts';
+import { type Alarm, type Member, type MemberStatus, NEAR_ENTRIES, quorumOf } from '../../engines/engine.ts';
+import { currentBefore, type Samples } from './revision-history.ts';
+
+export interface PresentMember {
+  readonly name: string;
+  readonly status: MemberStatus;
+}
+
+/** The members as they answered a moment ago. */
+export interface LiveView {
+  readonly present: readonly PresentMember[];
+  /** Absent where only the other members can reach it. */
+  readonly leader?: PresentMember;
+  /** The list that the leader and a quorum have. */
+  readonly list: readonly Member[];
+  /** By ID: why a request may reach another member than this one. Nothing is done to such a member alone, and it need not answer. */
+  readonly elusive?: ReadonlyMap<string, string>;
+}
+
+/** The member with the newest data. */
+export function foremost({ leader, present }: LiveView): PresentMember {
+  return leader ?? present.reduce((one, other) => (other.status.appliedIndex > one.status.appliedIndex ? other : one));
+}
+
+export interface WorkInput {
+  readonly spec: RaftCompactionSpec;
+  /** How far the run is. It lists the members from the beginning. */
+  readonly status: RaftCompactionStatus;
+  readonly live: LiveView;
+  readonly samples: Samples;
+  /** Bytes in use by member at the previous look, if there was one. While they fall, space is still being freed. */
+  readonly inUseBefore?: ReadonlyMap<string, number>;
+  readonly quota: Quota;
+  readonly now: Date;
+}
+
+export interface Quota {
+  /** In bytes, for members that do not report their own. */
+  readonly bytes: number;
+  /** Which of a member's sizes it bounds. */
+  readonly bounds: 'sizeBytes' | 'sizeInUseBytes';
+  /** How people raise it. */
+  readonly raise: string;
+}
+
+export type Work =
+  /** `revision` absent: the history stays as it is. `said`: why no more and no less is removed. */
+  | { readonly kind: 'compact'; readonly revision?: number; readonly said: string }
+  /** Records why these members are not defragmented, and does nothing else to them. */
+  | { readonly kind: 'skip'; readonly members: readonly CompactedMember[] }
+  | { readonly kind: 'moveLeader'; readonly from: string; readonly to: string; readonly toId: string }
+  | { readonly kind: 'defragment'; readonly member: string; readonly why: string }
+  | { readonly kind: 'disarm'; readonly alarms: readonly Alarm[] }
+  /** Something has to settle by itself, in seconds rather than minutes. */
+  | { readonly kind: 'wait'; readonly reason: WaitReason; readonly message: string; readonly waitMs: number }
+  | { readonly kind: 'done'; readonly said: readonly string[] };
+
+/** A change to the cluster. Its outcome is recorded in the run's status before anything else is done. */
+export type CompactionStep = Exclude<Work, { kind: 'skip' | 'wait' | 'done' }>;
+
+export type WaitReason = 'WaitingForHistory' | 'MembersNotReady' | 'Settling';
+
+/** A revision that will be known this soon is worth waiting for. */
+const WAIT_FOR_HISTORY_MS = 60_000;
+const LOOK_AGAIN_MS = 1_000;
+/** If more than this share of the quota is used, a disarmed alarm would be back at once. */
+const DISARM_BELOW_PERCENT = 90;
+
+export function nextWork(input: WorkInput): Work {
+  const { spec, status, live } = input;
+  if (wantsHistory(spec) && status.compactedAt === undefined) return compaction(input);
+  const falling = stillFalling(input);
+  if (falling !== undefined) return settling(`space is still being freed in ${falling}`);
+  if (spec.defragment) {
+    const next = defragmentation(input, spec.defragment);
+    if (next) return next;
+  }
+  const alarms = noSpaceAlarms(live);
+  if (spec.disarm && alarms.length > 0 && status.disarmed === undefined) {
+    const why = nearQuota(live, input.quota) ?? unrest(live);
+    if (why === undefined) return { kind: 'disarm', alarms };
+    return { kind: 'done', said: [`the alarm NoSpace stays active: ${why}`] };
+  }
+  return { kind: 'done', said: [] };
+}
+
+const noSpaceAlarms = (live: LiveView): Alarm[] =>
+  foremost(live).status.alarms.filter(({ type }) => type === 'NoSpace');
+
+const wantsHistory = ({ keepRevisions, keepSeconds }: RaftCompactionSpec): boolean =>
+  keepRevisions !== undefined || keepSeconds !== undefined;
+
+/** Whether the free space in members decides the next step. It does until the first member is defragmented, which changes the figures. */
+export function weighsFreeSpace({ spec, status }: Pick<RaftCompaction, 'spec' | 'status'>): boolean {
+  if (!spec.defragment || (wantsHistory(spec) && status?.compactedAt === undefined)) return false;
+  return !status?.members?.some(({ result }) => result !== undefined);
+}
+
+function nearQuota({ present }: LiveView, { bytes, bounds, raise }: Quota): string | undefined {
+  for (const { name, status } of present) {
+    const quota = status.quotaBytes ?? bytes;
+    if (quota < 0 || status[bounds] <= (quota / 100) * DISARM_BELOW_PERCENT) continue;
+    const cure = `delete keys, keep less history, defragment, or ${raise}`;
+    return `${name} uses ${inUnits(status[bounds])}, more than ${DISARM_BELOW_PERCENT} % of its quota: ${cure}`;
+  }
+  return undefined;
+}
+
+function settling(message: string): Work {
+  return { kind: 'wait', reason: 'Settling', message, waitMs: LOOK_AGAIN_MS };
+}
+
+function compaction({ spec, samples, live, now }: WorkInput): Work {
+  const { revision } = foremost(live).status;
+  if (spec.keepRevisions !== undefined) {
+    const target = revision - spec.keepRevisions;
+    if (target <= 1) return { kind: 'compact', said: `the history has ${counted(revision, 'revision')}: all are kept` };
+    return { kind: 'compact', revision: target, said: `${spec.keepRevisions} revisions before ${revision} are kept` };
+  }
+  const { keepSeconds = 0 } = spec;
+  const known = currentBefore(samples, keepSeconds, now);
+  if (known.kind === 'known') {
+    const { time, revision: then } = known.sample;
+    const target = Math.min(then, revision);
+    if (target <= 1) return { kind: 'compact', said: `at ${time} there was nothing yet: all revisions are kept` };
+    return { kind: 'compact', revision: target, said: `revision ${target} was reached by ${time}` };
+  }
+  if (known.from === undefined)
+    return { kind: 'compact', said: `the operator does not know which revision was current ${keepSeconds} s ago` };
+  const waitMs = known.from.getTime() - now.getTime();
+  const message = `the revision that was current ${keepSeconds} s ago is known from ${timestamp(known.from)} on`;
+  if (waitMs > WAIT_FOR_HISTORY_MS)
+    return {
+      kind: 'compact',
+      said: `the operator does not know which revision was current ${keepSeconds} s ago, so nothing was compacted: ${message}`,
+    };
+  return { kind: 'wait', reason: 'WaitingForHistory', message, waitMs };
+}
+
+/**
+ * A member whose space in use has shrunk since the last look. Members carry out a compaction little by little, no matter which client asked
+ * for it, and count the result later still.
+ */
+function stillFalling(input: WorkInput): string | undefined {
+  if (!weighsFreeSpace(input)) return undefined;
+  const { live, inUseBefore } = input;
+  const alone = live.present.filter(({ status: { memberId } }) => !live.elusive?.has(memberId));
+  if (inUseBefore === undefined) return alone[0]?.name;
+  return alone.find(({ name, status: { sizeInUseBytes } }) => {
+    const before = inUseBefore.get(name);
+    return before === undefined || sizeInUseBytes < before;
+  })?.name;
+}
+
+/** Why members must be left alone for now, if so: one is away, is a learner, or has yet to catch up. */
+export function unrest(live: LiveView): string | undefined {
+  const { present, list, elusive } = live;
+  const { status: best } = foremost(live);
+  for (const { id, name } of list) {
+    const member = present.find(({ status }) => status.memberId === id);
+    if (!member && elusive?.has(id)) continue;
+    const who = member?.name ?? (name === '' ? `the member ${id}` : name);
+    if (!member) return `${who} does not answer`;
+    const { status } = member;
+    if (status.isLearner) return `${who} is still a learner`;
+    if (status.leaderId !== best.leaderId)
+      return `${who} does not follow ${nameOf(live, best.leaderId) ?? 'the leader of the others'}`;
+    if (best.index - status.appliedIndex > NEAR_ENTRIES) return `${who} has not caught up yet`;
+  }
+  return undefined;
+}
+
+const nameOf = ({ present, list }: LiveView, id: string | undefined): string | undefined =>
+  present.find(({ status }) => status.memberId === id)?.name ?? (list.find((one) => one.id === id)?.name || id);
+
+/** Why a member is never defragmented, however much space that would free. */
+export function untouchable(live: LiveView, id: string): string | undefined {
+  const { present, list, elusive } = live;
+  const why = elusive?.get(id);
+  if (why !== undefined) return why;
+  const voters = list.filter((one) => !one.isLearner);
+  const isHere = (one: Member) => present.some(({ status }) => status.memberId === one.id);
+  const hidden = voters.filter((one) => one.id !== id && !isHere(one) && elusive?.has(one.id));
+  const others = voters.filter((one) => one.id !== id && isHere(one));
+  if (hidden.length === 0 || others.length >= quorumOf(voters.length)) return undefined;
+  const names = hidden.map((one) => nameOf(live, one.id)).join(', ');
+  return `a member does not serve while it is defragmented, and the operator cannot tell whether ${names} would serve meanwhile: ${elusive?.get(hidden[0]!.id)}`;
+}
+
+function defragmentation(input: WorkInput, wanted: NonNullable<RaftCompactionSpec['defragment']>): Work | undefined {
+  const { live, status } = input;
+  const done = new Map((status.members ?? []).map((member) => [member.name, member]));
+  const isDone = ({ name }: PresentMember) => done.get(name)?.result !== undefined;
+  const left = live.present.filter((member) => !isDone(member)).sort((a, b) => (a.name < b.name ? -1 : 1));
+  if (left.length === 0) return undefined;
+  const isFull = cannotCount(input);
+  const skipped = left.flatMap((member) => {
+    const message = untouchable(live, member.status.memberId) ?? (isFull ? undefined : notWorth(member.status, wanted));
+    return message === undefined ? [] : [{ ...startOf(member, done), result: 'Skipped' as const, message }];
+  });
+  if (skipped.length > 0) return { kind: 'skip', members: skipped };
+  const unready = unrest(live);
+  if (unready !== undefined)
+    return { kind: 'wait', reason: 'MembersNotReady', message: unready, waitMs: LOOK_AGAIN_MS };
+  const next = left.find(({ name }) => name !== live.leader?.name) ?? left[0]!;
+  const free = next.status.sizeBytes - next.status.sizeInUseBytes;
+  const why = isFull
+    ? 'the alarm NoSpace is active'
+    : `${inUnits(free)} of ${inUnits(next.status.sizeBytes)} were free`;
+  if (next.name !== live.leader?.name) return { kind: 'defragment', member: next.name, why };
+  // A member does nothing else while it is defragmented: without its leader the cluster would stand still.
+  const successor = live.present
+    .filter(({ name }) => name !== next.name)
+    .sort((a, b) => b.status.appliedIndex - a.status.appliedIndex || (a.name < b.name ? -1 : 1))[0];
+  if (!successor) return { kind: 'defragment', member: next.name, why };
+  return { kind: 'moveLeader', from: next.name, to: successor.name, toId: successor.status.memberId };
+}
+
+/**
+ * Whether members cannot tell how much was freed. They count it at their next write, and the alarm NoSpace keeps them from writing. If the
+ * quota limits the file, only a smaller file ends that. It does not matter which client compacted them: etcd also does so by itself if it
+ * is told to.
+ */
+function cannotCount({ live, quota }: WorkInput): boolean {
+  return quota.bounds === 'sizeBytes' && noSpaceAlarms(live).length > 0;
+}
+
+function notWorth(
+  { sizeBytes, sizeInUseBytes }: MemberStatus,
+  { freeRatioPercent, minReclaimBytes }: NonNullable<RaftCompactionSpec['defragment']>,
+): string | undefined {
+  const free = Math.max(0, sizeBytes - sizeInUseBytes);
+  if (free < minReclaimBytes || free === 0)
+    return `${inUnits(free)} are free, less than defragment.minReclaimBytes (${inUnits(minReclaimBytes)})`;
+  const percent = (free / sizeBytes) * 100;
+  if (percent < freeRatioPercent)
+    return `${percent.toFixed(1)} % are free, less than defragment.freeRatioPercent (${freeRatioPercent} %)`;
+  return undefined;
+}
+
+/** A member as the run found it, or as it is now if it joined later. */
+export function startOf({ name, status }: PresentMember, known: ReadonlyMap<string, CompactedMember>): CompactedMember {
+  return known.get(name) ?? { name, sizeBytesBefore: status.sizeBytes, inUseBytesBefore: status.sizeInUseBytes };
+}

@@ -1,0 +1,176 @@
+/** All that people are shown of one cluster. Pure. */
+import { type AnyCluster, engineOf, isExternal, productOf, quotaOf } from '../../api/cluster.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import { isOpenBao, unmarkVersion } from '../../api/external.ts';
+import type { RaftSnapshotStore } from '../../api/store.ts';
+import { CONFIRMED, isLasting, LEADER } from '../resources/labels.ts';
+import { clusterNames, schemeOf } from '../resources/names.ts';
+import { lagOf, largest, type MemberStatus } from '../../engines/engine.ts';
+import { ports } from '../../engines/member-flags.ts';
+import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
+import { type Health, judgeCluster, type Related } from './health.ts';
+import { clusterOf, outcomeOf, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';
+import type { ClusterDetails, ClusterRow, KeptAsideRow, PolicyRow, SnapshotRow } from './shown.ts';
+
+export interface Surroundings extends Related {
+  readonly stores: readonly RaftSnapshotStore[];
+  /** The members' last answers, by name. */
+  readonly answers?: ReadonlyMap<string, MemberStatus>;
+}
+
+/** A retention may keep ten thousand. */
+const MOST_SNAPSHOTS = 500;
+
+/** The line of a cluster in a list. For objects that the caller leaves out, the answer in the cluster's status counts. */
+export function clusterLine(cluster: AnyCluster, runs: readonly Run[], now: number): ClusterRow {
+  return clusterRow(cluster, judgeCluster(cluster, { runs, policies: [] }, now));
+}
+
+function clusterRow(cluster: AnyCluster, { state, summary, troubles }: Health): ClusterRow {
+  const { status } = cluster;
+  return {
+    ...namedAs(cluster),
+    state,
+    summary,
+    command: troubles[0]?.command,
+    engine: engineOf(cluster),
+    isExternal: isExternal(cluster),
+    members: status?.membersReady,
+    leader: status?.leader,
+    sizeBytes: status?.sizeBytes,
+    lastSnapshot: status?.lastSnapshot?.time,
+    lastSnapshotNote: status?.lastSnapshot?.beforeRestore ? 'from before the restore' : undefined,
+    nextSnapshot: status?.nextSnapshotTime,
+  };
+}
+
+export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: number): ClusterDetails {
+  const { metadata, status } = cluster;
+  const { answers = new Map<string, MemberStatus>() } = around;
+  const runs = around.runs.filter((run) => clusterOf(run) === metadata.name && isLasting(run));
+  const taken = runs.filter((run) => run.kind === 'RaftSnapshot');
+  const snapshots = snapshotRows(taken);
+  const policies = around.policies.map(policyRow).filter((policy) => policy.cluster === metadata.name);
+  const used = new Set([...policies.flatMap(({ stores }) => stores), ...taken.map(({ spec }) => spec.storeName)]);
+  const health = judgeCluster(cluster, around, now);
+  const quotaBytes = isExternal(cluster) ? undefined : quotaOf(cluster);
+  return {
+    ...clusterRow(cluster, health),
+    version: status?.version,
+    release: describeRelease(cluster),
+    image: status?.image,
+    ...describeAccess(cluster),
+    sizeBytes: largest(answers, 'sizeBytes') ?? status?.sizeBytes,
+    revision: largest(answers, 'revision') ?? status?.revision,
+    quotaBytes,
+    troubles: health.troubles,
+    notes: notesOn(cluster, health),
+    memberRows: (status?.members ?? []).map(({ name, role, state, ready, message, obstacle, node }) => {
+      const answer = answers.get(name);
+      return {
+        name,
+        role,
+        state: state ?? (ready ? 'Serving' : 'Starting'),
+        isReady: ready,
+        message,
+        obstacle: obstacle && spelledOut(obstacle),
+        node,
+        sizeBytes: answer?.sizeBytes,
+        lag: answer && lagOf(answer, answers.values()),
+      };
+    }),
+    runs: runs.filter((run) => outcomeOf(run) === 'Running').map((run) => runRow(run, now)),
+    snapshots: snapshots
+      .slice(0, MOST_SNAPSHOTS)
+      .map((row) => ({ ...row, restoreCommand: formatRestore(cluster, row) })),
+    snapshotCount: snapshots.length,
+    keptAside: keptAsideRows(cluster),
+    upcoming: upcoming(cluster, policies, runs, now),
+    policies,
+    stores: around.stores.filter(({ metadata }) => used.has(metadata.name)).map(storeRow),
+  };
+}
+
+function formatRestore(cluster: AnyCluster, { name, outcome, verified }: SnapshotRow): string | undefined {
+  if (outcome !== 'Succeeded' || verified?.outcome === 'Failed') return undefined;
+  // The operator cannot replace the data of an etcd that it does not run.
+  const into = isExternal(cluster) && !productOf(cluster) ? ' --into restored --size 10Gi' : '';
+  return pluginCommand('restore', namedAs(cluster), `snapshot ${name}${into}`);
+}
+
+/** The embedded engine reports the version of the protocol that it speaks. Its own is in its image. */
+function describeRelease(cluster: AnyCluster): string | undefined {
+  const { version } = cluster.status ?? {};
+  if (version === undefined) return undefined;
+  if (isOpenBao({ version })) return `OpenBao ${unmarkVersion(version)}`;
+  return engineOf(cluster) === 'Embedded' ? `API of etcd ${version}` : `version ${version}`;
+}
+
+function describeAccess(cluster: AnyCluster): Pick<ClusterDetails, 'endpoints' | 'connectCommand'> {
+  if (isExternal(cluster)) return { endpoints: cluster.spec.external.endpoints };
+  const named = namedAs(cluster);
+  const host = `${clusterNames(named.name).client}.${named.namespace}.svc`;
+  return {
+    endpoints: [`${schemeOf(cluster)}://${host}:${ports.client}`],
+    connectCommand: pluginCommand('connect', named),
+  };
+}
+
+function notesOn({ metadata, status }: AnyCluster, { troubles }: Health): string[] {
+  const progressing = findCondition(status?.conditions, 'Progressing');
+  const isTold = ['UpToDate', 'External', 'QuorumLost', 'Restoring'].includes(progressing?.reason ?? '');
+  // Members that do not start are a trouble by then, and no progress.
+  const isStalled = troubles.some(
+    ({ message, about }) => message === progressing?.message || (progressing?.reason === 'StartingMembers' && !about),
+  );
+  const leader = metadata.annotations?.[LEADER];
+  return [
+    ...(progressing === undefined || isTold || isStalled || isTrue(status?.conditions, 'Stalled')
+      ? []
+      : [progressing.message]),
+    ...(leader === undefined ? [] : [`the annotation ${LEADER} asks that ${leader} leads`]),
+  ];
+}
+
+function keptAsideRows({ status }: AnyCluster): KeptAsideRow[] {
+  return (status?.keptAside ?? []).toReversed().map(({ lineage, record, revision, sizeBytes, until }) => ({
+    name: `before-${lineage}`,
+    what: `before ${record?.replace('/', ' ') ?? 'a restore or a recovery'}`,
+    revision,
+    sizeBytes,
+    until,
+  }));
+}
+
+/** The restores whose data of before the members keep. */
+function undoable(status: AnyCluster['status'], runs: readonly Run[]): { name: string; until?: string }[] {
+  const { keptAside, pastRestores = [], lineage } = status ?? {};
+  if (keptAside !== undefined)
+    return pastRestores.flatMap(({ name, uid }) =>
+      keptAside.filter((kept) => kept.uid === uid).map(({ until }) => ({ name, until })),
+    );
+  // With an operator of version 0.3, only the RaftRestore says so.
+  return runs.flatMap((run) => {
+    if (run.kind !== 'RaftRestore' || run.metadata.annotations?.[CONFIRMED] !== undefined) return [];
+    const { replacement } = run.status ?? {};
+    const isKept = outcomeOf(run) === 'Succeeded' && replacement?.lineage?.number === lineage;
+    return isKept ? [{ name: run.metadata.name, until: replacement?.undoUntil }] : [];
+  });
+}
+
+function upcoming({ status }: AnyCluster, policies: readonly PolicyRow[], runs: readonly Run[], now: number) {
+  const all = [
+    ...policies.map(({ kind, name, next }) => ({
+      time: next,
+      what: `${kind === 'RaftCompactionPolicy' ? 'Compaction' : 'Snapshot'} by policy ${name}`,
+    })),
+    ...undoable(status, runs)
+      .filter(({ until = '' }) => Date.parse(until) > now)
+      .map(({ name, until }) => ({ time: until, what: `Last chance to undo restore ${name}` })),
+    { time: status?.certificatesChecked?.until, what: 'Renewal of certificates' },
+    ...(status?.certificatesChecked ? [] : [{ time: status?.certificatesExpire, what: 'A certificate expires' }]),
+  ];
+  return all
+    .flatMap(({ time, what }) => (time === undefined ? [] : [{ time, what }]))
+    .sort((a, b) => Date.parse(a.time) - Date.parse(b.time));
+}

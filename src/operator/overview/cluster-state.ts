@@ -1,0 +1,24 @@
+/** How clusters are named in commands and ordered in lists. Pure. */
+import { type KubeObject, keyOf } from '../../kube/objects.ts';
+import { type ClusterRow, type Named, states } from './shown.ts';
+
+export const namedAs = ({ metadata: { namespace = '', name } }: KubeObject): Named => ({ namespace, name });
+
+/** A command of the plugin for a cluster. */
+export function pluginCommand(verb: string, { namespace, name }: Named, flags = ''): string {
+  return `kubectl raftsman ${verb} ${name} -n ${namespace}${flags && ` ${flags}`}`;
+}
+
+export function kubectlCommand(verb: string, kind: string, { namespace, name }: Named): string {
+  return `kubectl ${verb} ${kind.toLowerCase()} ${name} -n ${namespace}`;
+}
+
+/** The order of a list: what matters most comes first. */
+export function byUrgency(a: ClusterRow, b: ClusterRow): number {
+  return states.indexOf(a.state) - states.indexOf(b.state) || (keyOf(a) < keyOf(b) ? -1 : 1);
+}
+
+/** `MembersStarting` becomes `Members starting`. */
+export function spelledOut(reason: string): string {
+  return reason.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+}

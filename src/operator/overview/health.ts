@@ -1,0 +1,249 @@
+/** Is a cluster all right? The one answer for the page, the plugin and `status.health`, which `kubectl get` prints. Pure. */
+import { type AnyCluster, hibernates, type RaftClusterStatus } from '../../api/cluster.ts';
+import { type Condition, findCondition, upTo } from '../../api/conditions.ts';
+import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
+import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
+import { findMemberTrouble } from './member-troubles.ts';
+import { limitsMs, Patience } from './patience.ts';
+import { findPolicyProblem, outcomeOf, type Policy } from './rows.ts';
+import { clusterOf, judgeRun, type Run } from './run-state.ts';
+import type { State, Trouble } from './shown.ts';
+import { spanWords } from './time-words.ts';
+
+/** Objects in the cluster's namespace, as far as the caller may list them. Those of other clusters are ignored. */
+export interface Related {
+  /** Snapshots are among them. */
+  readonly runs: readonly Run[];
+  readonly policies: readonly Policy[];
+}
+
+export interface Health {
+  readonly state: State;
+  /** Why it is not healthy, in a few words. */
+  readonly summary?: string | undefined;
+  /** The other object that decides the answer, as Kind/name. */
+  readonly about?: string | undefined;
+  /** The one that matters most comes first. */
+  readonly troubles: readonly Trouble[];
+  /** When the answer may change although no object does, in milliseconds since 1970. */
+  readonly changesAt?: number | undefined;
+}
+
+interface Change {
+  readonly title: string;
+  readonly about?: string;
+}
+
+export const nameWithKind = ({ kind, metadata }: Run | Policy): string => `${kind}/${metadata.name}`;
+
+export function judgeCluster(cluster: AnyCluster, related: Related, now: number): Health {
+  const { name } = cluster.metadata;
+  const patience = new Patience(now);
+  const runs = related.runs.filter((run) => clusterOf(run) === name && isLasting(run));
+  const policies = related.policies.filter(({ spec }) => 'clusterName' in spec && spec.clusterName === name);
+  const recorded = readRecorded(cluster, [...runs, ...policies]);
+  const ofMembers = findMemberTrouble(cluster, patience);
+  const ofSpec = findSpecTroubles(cluster, patience);
+  const open = runs.filter((run) => outcomeOf(run) === 'Running').sort(byWeight);
+  const backups = judgeBackups(cluster, open, patience, recorded);
+  const ofRuns = open.flatMap((run) => findRunTrouble(run, patience) ?? []);
+  const change = findChange(cluster);
+  const isOfSnapshot = ({ about }: Trouble) => about?.startsWith('RaftSnapshot/');
+  const lesser = [
+    ...ofRuns.filter((trouble) => !isOfSnapshot(trouble)),
+    backups.trouble,
+    findBadArchive(runs),
+    ...ofRuns.filter(isOfSnapshot),
+    ...policies.map((policy) => findPolicyTrouble(cluster, policy)),
+  ];
+  const found = [
+    ofMembers,
+    ...ofSpec,
+    ofMembers === undefined && ofSpec.length === 0 ? findStandstill(cluster, patience) : undefined,
+    // Runs and backups wait for a cluster that is down, and would only repeat its trouble.
+    ...(ofMembers?.isOutage ? [findBadArchive(runs)] : lesser),
+  ].filter((trouble) => trouble !== undefined);
+  const all = recorded.trouble && !ofMembers ? [recorded.trouble, ...found] : found;
+  // Ten snapshots that wait for one store are one trouble.
+  const troubles = all.filter((one, at) => all.findIndex((other) => isSame(one, other)) === at);
+  const { title: summary, about } = troubles[0] ?? change ?? backups.change ?? {};
+  const calm = hibernates(cluster) ? 'Hibernated' : summary === undefined ? 'Healthy' : 'Changing';
+  const state = troubles[0] === undefined ? calm : troubles[0].isOutage ? 'Down' : 'Warning';
+  return { state, summary, about, troubles, changesAt: patience.endsAt };
+}
+
+const isSame = (a: Trouble, b: Trouble) =>
+  a.title === b.title || (a.about !== undefined && b.about !== undefined && a.command === b.command);
+
+const kindsByWeight = ['RaftRecovery', 'RaftRestore', 'RaftCompaction', 'RaftSnapshot'];
+const byWeight = (a: Run, b: Run) =>
+  kindsByWeight.indexOf(a.kind) - kindsByWeight.indexOf(b.kind) || (a.metadata.name < b.metadata.name ? -1 : 1);
+
+/** `status` with the answer in it. `related` has to be complete. */
+export function recordHealth(cluster: AnyCluster, given: RaftClusterStatus, related: Related, now: number) {
+  const { health: _, ...status } = given;
+  const { state, summary, about, troubles, changesAt } = judgeCluster({ ...cluster, status }, related, now);
+  const health: RaftClusterStatus['health'] = {
+    state: state === 'Warning' ? 'NeedsYou' : state,
+    ...(summary !== undefined && { summary: upTo(512, summary) }),
+    ...(troubles[0] && { command: troubles[0].command }),
+    ...(about !== undefined && { about }),
+  };
+  return { status: { ...status, health }, changesAt };
+}
+
+/** Whether a change of a run can change the answer for its cluster. The progress of a snapshot does not. */
+export function changesHealth(before: Run, after: Run, now: number): boolean {
+  const [was, is] = [before, after].map((run) => {
+    const patience = new Patience(now);
+    const trouble = outcomeOf(run) === 'Running' ? findRunTrouble(run, patience) : findBadArchive([run]);
+    return { said: `${outcomeOf(run)} ${trouble?.title}`, endsAt: patience.endsAt ?? Number.POSITIVE_INFINITY };
+  });
+  return was!.said !== is!.said || is!.endsAt < was!.endsAt;
+}
+
+/** The same for a policy. */
+export const changesProblem = (before: Policy, after: Policy): boolean =>
+  before.spec.suspend !== after.spec.suspend || findPolicyProblem(before)?.reason !== findPolicyProblem(after)?.reason;
+
+/** What the operator has concluded from an object that the caller does not see. */
+function readRecorded({ status }: AnyCluster, seen: readonly (Run | Policy)[]): { trouble?: Trouble; change?: Change } {
+  const { state, summary: title = '', about, command = '' } = status?.health ?? {};
+  if (about === undefined || seen.some((one) => nameWithKind(one) === about)) return {};
+  if (state === 'Changing') return { change: { title, about } };
+  return { trouble: { isOutage: false, title, message: `the status of ${about} says more`, command, about } };
+}
+
+/** A cluster counts as healthy only if its status says so. */
+function findChange({ status }: AnyCluster): Change | undefined {
+  const [ready, progressing, reconciling] = ['Ready', 'Progressing', 'Reconciling'].map((type) =>
+    findCondition(status?.conditions, type),
+  );
+  const said = progressing?.status === 'True' ? progressing : ready?.status === 'True' ? reconciling : ready;
+  return ready?.status === 'True' && said === undefined ? undefined : { title: spelledOut(said?.reason ?? 'New') };
+}
+
+/** A change that has not moved for too long. Each member that leaves or returns counts as a move. */
+function findStandstill(cluster: AnyCluster, patience: Patience): Trouble | undefined {
+  const { conditions = [], operation } = cluster.status ?? {};
+  const change = findChange(cluster);
+  // A restore or a compaction that holds the lock has limits of its own.
+  if (change === undefined || operation?.holder !== undefined) return undefined;
+  const moving = ['Reconciling', 'Progressing', 'Ready'].flatMap((type) => findCondition(conditions, type) ?? []);
+  const { reason = '', message = '' } = moving.find(({ status }) => status === 'True') ?? moving.at(-1) ?? {};
+  const limitMs = ['StoreNotFound', 'StoreNotReady'].includes(reason) ? limitsMs.settling : limitsMs.step;
+  if (!patience.hasRunOut(limitMs, operation?.since, ...moving.map((one) => one.lastTransitionTime))) return undefined;
+  const title = `It is stuck: ${change.title.toLowerCase()} for over ${spanWords(limitMs)}`;
+  return { isOutage: false, title, message, command: pluginCommand('logs', namedAs(cluster)) };
+}
+
+function findSpecTroubles(cluster: AnyCluster, patience: Patience): Trouble[] {
+  const { metadata, status } = cluster;
+  const said = (type: string, is: Condition['status']) =>
+    status?.conditions?.find((one) => one.type === type && one.status === is);
+  const warning = (title: string, condition: Pick<Condition, 'message'> | undefined, command: string): Trouble[] =>
+    condition ? [{ isOutage: false, title, message: condition.message, command }] : [];
+  const describe = kubectlCommand('describe', cluster.kind, namedAs(cluster));
+  const edit = kubectlCommand('edit', cluster.kind, namedAs(cluster));
+  const isUnseen =
+    status?.conditions === undefined && patience.hasRunOut(limitsMs.firstStatus, metadata.creationTimestamp);
+  const unseen = { message: 'it has no status. Check that an operator runs, and that it watches this namespace' };
+  const stalled = said('Stalled', 'True');
+  const certificates = said('CertificatesReady', 'False');
+  const users = said('UsersReady', 'False');
+  const isTold = [certificates, users].some((one) => one?.reason === stalled?.reason) || status?.quorumLoss;
+  const resting = said('Ready', 'False') && said('Progressing', 'False');
+  return [
+    ...warning('No operator manages it', isUnseen ? unseen : undefined, 'kubectl get pods -A -l raftsman.dev/operator'),
+    ...warning('A change cannot go on', isTold ? undefined : stalled, edit),
+    ...warning('It is paused, and not ready', resting?.reason === 'Paused' ? resting : undefined, edit),
+    ...warning('Certificates are not in order', certificates, describe),
+    ...warning('Users are not in order', users, describe),
+  ];
+}
+
+function findRunTrouble(run: Run, patience: Patience): Trouble | undefined {
+  const { need, message } = judgeRun(run, patience);
+  if (need === undefined) return undefined;
+  const title = `${run.kind.replace('Raft', '')} ${run.metadata.name} ${need.problem}`;
+  return { isOutage: false, title, message, command: need.command, about: nameWithKind(run) };
+}
+
+/** `open`: the runs that have not ended. */
+function judgeBackups(
+  cluster: AnyCluster,
+  open: readonly Run[],
+  patience: Patience,
+  recorded: { readonly change?: Change },
+): { trouble?: Trouble; change?: Change } {
+  const { metadata, status = {} } = cluster;
+  const { formed, lastSnapshot, snapshotDueTime = status.nextSnapshotTime } = status;
+  const backedUp = findCondition(status.conditions, 'BackedUp');
+  const isSkipped = (metadata.annotations?.[SKIP_SNAPSHOTS] ?? 'false') !== 'false' && backedUp === undefined;
+  // A cluster that has never served has no data yet, and those of a hibernating one do not change.
+  if (!formed || !isLasting(cluster) || isSkipped) return {};
+  const named = namedAs(cluster);
+  const warning = (title: string, message: string, command = pluginCommand('snapshot', named), about?: string) => ({
+    trouble: { isOutage: false, title, message, command, ...(about && { about }) },
+  });
+  // A policy needs a moment to see that the cluster has formed.
+  if (backedUp?.status === 'False' && backedUp.reason !== 'ClusterNotReady')
+    return warning(
+      lastSnapshot ? 'Backups fail' : 'No backup: snapshots fail',
+      backedUp.message,
+      pluginCommand('logs', named),
+    );
+  if (hibernates(cluster)) return {};
+  const lateMs = limitsMs.lateSnapshot + (snapshotDueTime === undefined ? limitsMs.unscheduled : 0);
+  if (lastSnapshot && !patience.hasRunOut(lateMs, snapshotDueTime ?? lastSnapshot.time)) return {};
+  const lack = lastSnapshot ? 'The backup is overdue' : 'No backup';
+  const taking = open.filter((run) => run.kind === 'RaftSnapshot' && run.spec.copyOf === undefined);
+  const states = taking.map((run) => ({ run, ...judgeRun(run, patience) }));
+  const underway = states.find(({ need }) => need === undefined);
+  if (underway) return { change: { title: 'Taking a backup', about: nameWithKind(underway.run) } };
+  if (recorded.change) return recorded;
+  const [stuck] = states;
+  if (stuck?.need) {
+    const { run, need, message } = stuck;
+    return warning(`${lack}. Snapshot ${run.metadata.name} ${need.problem}`, message, need.command, nameWithKind(run));
+  }
+  const schedule = backedUp ? '' : '. For regular ones, create a RaftSnapshotPolicy, or resume one that is suspended';
+  const last = lastSnapshot ? `the last good snapshot is of ${lastSnapshot.time}` : 'it has no good snapshot';
+  return warning(lack, `${last}. Take one now${schedule}`);
+}
+
+/** The status of a cluster does not say that one of its archives has failed verification. */
+function findBadArchive(runs: readonly Run[]): Trouble | undefined {
+  const verified = ({ status }: Run) => findCondition(status?.conditions, 'Verified');
+  const ended = ({ status }: RaftSnapshot) => status?.completionTime ?? '';
+  const [newest] = runs
+    .filter((run): run is RaftSnapshot => run.kind === 'RaftSnapshot' && verified(run)?.status === 'False')
+    .sort((a, b) => ended(b).localeCompare(ended(a)) || byWeight(a, b));
+  return (
+    newest && {
+      isOutage: false,
+      title: 'A backup is bad',
+      message: `RaftSnapshot "${newest.metadata.name}": ${verified(newest)!.message}`,
+      command: kubectlCommand('describe', newest.kind, namedAs(newest)),
+      about: nameWithKind(newest),
+    }
+  );
+}
+
+/** Problems that the condition `BackedUp` leaves out: with copies, retention and compaction. */
+function findPolicyTrouble({ status }: AnyCluster, policy: Policy): Trouble | undefined {
+  const problem = findPolicyProblem(policy);
+  if (problem === undefined || problem.reason === 'ClusterNotReady' || problem.reason === 'ClusterNotFound')
+    return undefined;
+  const isTold =
+    policy.kind === 'RaftSnapshotPolicy' && findCondition(status?.conditions, 'BackedUp')?.status === 'False';
+  if (isTold || policy.spec.suspend) return undefined;
+  return {
+    isOutage: false,
+    title: `Policy ${policy.metadata.name}: ${spelledOut(problem.reason).toLowerCase()}`,
+    message: problem.message,
+    command: kubectlCommand('describe', policy.kind, namedAs(policy)),
+    about: nameWithKind(policy),
+  };
+}

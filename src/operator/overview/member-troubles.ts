@@ -1,0 +1,90 @@
+/** What a cluster's status says is wrong with its members. Pure. */
+import { type AnyCluster, hibernates, isExternal, type MemberStatus } from '../../api/cluster.ts';
+import { findCondition } from '../../api/conditions.ts';
+import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
+import { limitsMs, type Patience } from './patience.ts';
+import type { Trouble } from './shown.ts';
+
+const obstacleWords: Readonly<Record<NonNullable<MemberStatus['obstacle']>, string>> = {
+  PodRefused: 'Kubernetes refuses pods',
+  Unschedulable: 'Pods cannot be scheduled',
+  CannotStart: 'Members cannot start',
+};
+
+export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Trouble | undefined {
+  const { status } = cluster;
+  const named = namedAs(cluster);
+  const [available, ready, degraded, progressing] = ['Available', 'Ready', 'Degraded', 'Progressing'].map((type) =>
+    findCondition(status?.conditions, type),
+  );
+  if (hibernates(cluster)) return undefined;
+  const obstacle = findObstacle(cluster);
+  const logs = isExternal(cluster) ? kubectlCommand('describe', cluster.kind, named) : pluginCommand('logs', named);
+  const { command = logs, title: cause } = obstacle ?? {};
+  const message = (!isExternal(cluster) && describeAbsent(status?.members)) || (ready?.message ?? '');
+  const hasLasted = () => patience.hasRunOut(limitsMs.settling, ready?.lastTransitionTime);
+  if (available?.reason === 'Restoring') {
+    const about = status?.operation?.holder;
+    if (cause && hasLasted())
+      return { isOutage: true, title: `The restore is stuck: ${cause.toLowerCase()}`, message, command, about };
+    if (!patience.hasRunOut(limitsMs.clientsOut, available.lastTransitionTime, status?.operation?.since))
+      return undefined;
+    const title = 'The restore is stuck, and keeps clients out';
+    return { isOutage: true, title, message: describeAbsent(status?.members) || available.message, command, about };
+  }
+  // A restore has just let clients in, and the probes have not noticed yet.
+  if (degraded?.reason === 'Restoring') return undefined;
+  if (status?.quorumLoss) {
+    // A recovery needs new pods too, and these members return with their data.
+    if (obstacle?.kind === 'PodRefused')
+      return { isOutage: true, title: 'The majority is lost: Kubernetes refuses pods', message, command };
+    const recover = pluginCommand('recover', named);
+    return { isOutage: true, title: 'The majority is lost', message: status.quorumLoss.message, command: recover };
+  }
+  const [alarm] = status?.alarms ?? [];
+  if (alarm?.type === 'NoSpace') {
+    const compact = pluginCommand('compact', named, '--keep 1000');
+    return { isOutage: true, title: 'It is full, and refuses writes', message: alarm.message, command: compact };
+  }
+  if (alarm) {
+    const title = alarm.type === 'Corrupt' ? 'Members have different data' : 'Clients are kept out';
+    return { isOutage: true, title, message: alarm.message, command };
+  }
+  if (status?.formed && available?.status === 'False')
+    return { isOutage: true, title: cause ?? 'It serves no client', message, command };
+  const blind = 'The operator cannot ask its members';
+  if (progressing?.reason === 'CertificateRefused' || progressing?.reason === 'MembersUnseen')
+    return { isOutage: false, title: blind, message: progressing.message, command };
+  if (available?.status === 'Unknown' && available.reason !== 'Asking')
+    return { isOutage: false, title: blind, message, command };
+  if (degraded?.status === 'True' || (cause && hasLasted()))
+    return { isOutage: false, title: cause ?? 'Not all members serve', message, command };
+  return undefined;
+}
+
+function findObstacle(cluster: AnyCluster) {
+  const { name = '', obstacle: kind } = cluster.status?.members?.find(({ obstacle }) => obstacle !== undefined) ?? {};
+  if (kind === undefined) return undefined;
+  const named = namedAs(cluster);
+  const commands = {
+    PodRefused: kubectlCommand('describe', 'StatefulSet', named),
+    Unschedulable: kubectlCommand('describe', 'Pod', { ...named, name }),
+    CannotStart: pluginCommand('logs', named),
+  };
+  return { kind, title: obstacleWords[kind], command: commands[kind] };
+}
+
+/** Why members do not serve. Of those with the same obstacle or message, only the first is quoted. */
+function describeAbsent(members: readonly MemberStatus[] = []): string {
+  const alike = new Map<string | undefined, MemberStatus[]>();
+  for (const member of members.filter(({ ready, message }) => !ready && message !== undefined)) {
+    const cause = member.obstacle ?? member.message;
+    alike.set(cause, [...(alike.get(cause) ?? []), member]);
+  }
+  return [...alike.values()]
+    .map(([first, ...others]) => {
+      const too = others.length === 0 ? '' : ` (also ${others.map(({ name }) => name).join(', ')})`;
+      return `${first!.name}${too}: ${first!.message}`;
+    })
+    .join('; ');
+}

@@ -1,0 +1,152 @@
+/** One line for each snapshot, run, policy and store. Pure. */
+import type { RaftCompactionPolicy } from '../../api/compaction.ts';
+import { type Condition, findCondition, isTrue } from '../../api/conditions.ts';
+import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
+import type { RaftRestore } from '../../api/restore.ts';
+import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { locationOf, type RaftSnapshotStore } from '../../api/store.ts';
+import { TAKEN_AT } from '../resources/labels.ts';
+import { namedAs, spelledOut } from './cluster-state.ts';
+import { Patience } from './patience.ts';
+import { clusterOf, judgeRun, type Run } from './run-state.ts';
+import type { Outcome, PolicyRow, RunRow, SnapshotRow, StoreRow } from './shown.ts';
+import { spanWords } from './time-words.ts';
+
+export { clusterOf, type Run };
+export type Policy = AnySnapshotPolicy | RaftCompactionPolicy;
+
+export function outcomeOf({ status }: Run): Outcome {
+  if (isTrue(status?.conditions, 'Complete')) return 'Succeeded';
+  return status?.completionTime === undefined ? 'Running' : 'Failed';
+}
+
+const timeOf = ({ metadata, status }: Run): string => status?.completionTime ?? metadata.creationTimestamp ?? '';
+
+/** Without `now`, no time limit has passed. */
+export function runRow(run: Run, now = 0): RunRow {
+  const outcome = outcomeOf(run);
+  const { reason, message, isWaiting, need } = judgeRun(run, new Patience(now));
+  const hasPercent = run.kind === 'RaftRestore' || run.kind === 'RaftSnapshot';
+  return {
+    ...namedAs(run),
+    kind: run.kind,
+    cluster: clusterOf(run),
+    outcome,
+    step: spelledOut(reason),
+    message,
+    percent: hasPercent ? run.status?.progress?.percent : undefined,
+    time: timeOf(run),
+    source: run.kind === 'RaftRestore' ? describeSource(run) : undefined,
+    isWaiting: outcome === 'Running' && isWaiting,
+    ...(outcome === 'Running' && need),
+  };
+}
+
+const formatUtc = (time: string) =>
+  Number.isNaN(Date.parse(time)) ? time : `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
+
+function describeSource({ spec: { source }, status }: RaftRestore): string {
+  const { snapshotName, archive, newest, moment, undoOf } = source;
+  if (snapshotName !== undefined) return `snapshot ${snapshotName}`;
+  if (archive) return `archive ${archive.key} in store ${archive.storeName}`;
+  if (newest)
+    return `the newest backup of ${newest.clusterName}${newest.notAfter ? ` before ${formatUtc(newest.notAfter)}` : ''}`;
+  if (!moment) return `the data from before restore ${undoOf}`;
+  if (moment.revision !== undefined) return `revision ${moment.revision}`;
+  const asked = moment.before
+    ? `the moment before the deletion of ${moment.before.deletionOf}`
+    : moment.time === undefined
+      ? 'the last revision'
+      : formatUtc(moment.time);
+  return status?.moment ? `${asked}, which is revision ${status.moment.revision}` : asked;
+}
+
+/** A copy is shown with its original. One whose original is gone has a row of its own. The newest comes first. */
+export function snapshotRows(snapshots: readonly RaftSnapshot[]): SnapshotRow[] {
+  const copies = new Map(snapshots.map(({ metadata }) => [metadata.name, [] as RaftSnapshot[]]));
+  const originals: RaftSnapshot[] = [];
+  for (const snapshot of snapshots) (copies.get(snapshot.spec.copyOf ?? '') ?? originals).push(snapshot);
+  return originals
+    .map((snapshot) => snapshotRow(snapshot, copies.get(snapshot.metadata.name)!))
+    .sort((a, b) => Date.parse(b.time) - Date.parse(a.time));
+}
+
+const outcomes: Readonly<Record<Condition['status'], Outcome>> = {
+  True: 'Succeeded',
+  False: 'Failed',
+  Unknown: 'Running',
+};
+
+function snapshotRow(snapshot: RaftSnapshot, copies: readonly RaftSnapshot[]): SnapshotRow {
+  const { metadata, spec, status } = snapshot;
+  const { outcome, message, time, isWaiting } = runRow(snapshot);
+  const verified = findCondition(status?.conditions, 'Verified');
+  const takenAt = metadata.annotations?.[TAKEN_AT] ?? '';
+  return {
+    ...namedAs(snapshot),
+    outcome,
+    isWaiting,
+    time: Number.isNaN(Date.parse(takenAt)) ? time : takenAt,
+    store: spec.storeName,
+    message: outcome !== 'Succeeded' ? message : verified?.status === 'False' ? verified.message : undefined,
+    revision: status?.revision,
+    keys: status?.keys,
+    sizeBytes: status?.sizeBytes,
+    keptFor: status?.keptFor?.split(',').filter(Boolean) ?? [],
+    givenUpBy: status?.givenUpBy,
+    verified: verified && {
+      outcome: outcomes[verified.status],
+      mode: status?.verification?.mode,
+      time: status?.verification?.time,
+    },
+    copies: copies.map((copy) => ({ store: copy.spec.storeName, outcome: outcomeOf(copy) })),
+  };
+}
+
+export function findPolicyProblem({ status }: Policy): Condition | undefined {
+  const fails = (type: string, is: Condition['status']) =>
+    status?.conditions?.find((one) => one.type === type && one.status === is);
+  return fails('Ready', 'False') ?? fails('Degraded', 'True') ?? fails('Copied', 'False');
+}
+
+export function policyRow(policy: Policy): PolicyRow {
+  const { spec, status } = policy;
+  const common = {
+    ...namedAs(policy),
+    kind: policy.kind,
+    schedule: spec.schedule,
+    timeZone: spec.timeZone,
+    isSuspended: spec.suspend,
+    lastSuccess: status?.lastSuccessfulTime,
+    next: status?.nextScheduleTime,
+    problem: findPolicyProblem(policy)?.message,
+  };
+  if (policy.kind === 'RaftCompactionPolicy') {
+    const { clusterName, keepRevisions, keepSeconds } = policy.spec;
+    const history = keepSeconds === undefined ? 'all history' : `the history of ${spanWords(keepSeconds * 1000)}`;
+    const keeps = keepRevisions === undefined ? history : `${keepRevisions} revisions`;
+    return { ...common, cluster: clusterName, stores: [], keeps };
+  }
+  const { storeName, copies = [], retention } = policy.spec;
+  const rules = (['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const).filter((rule) => retention[rule]);
+  return {
+    ...common,
+    cluster: isFleet(policy) ? undefined : policy.spec.clusterName,
+    stores: [storeName, ...copies.map((copy) => copy.storeName)],
+    keeps: rules.map((rule) => (rule === 'last' ? `last ${retention.last}` : `${retention[rule]} ${rule}`)).join(', '),
+  };
+}
+
+export function storeRow(store: RaftSnapshotStore): StoreRow {
+  const { spec, status } = store;
+  const ready = findCondition(status?.conditions, 'Ready');
+  return {
+    ...namedAs(store),
+    location: locationOf(store),
+    isEncrypted: spec.encryption !== undefined,
+    archives: status?.archives?.count,
+    bytes: status?.archives?.bytes,
+    newest: status?.archives?.newestTime,
+    problem: ready?.status === 'True' ? undefined : (ready?.message ?? 'the operator has not checked it yet'),
+  };
+}

@@ -1,0 +1,101 @@
+/** Whether a snapshot, restore, recovery or compaction that has not ended works, waits, or needs a person. Pure. */
+import type { RaftCompaction } from '../../api/compaction.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { RaftRecovery } from '../../api/recovery.ts';
+import { type RaftRestore, storeNameIn, targetName } from '../../api/restore.ts';
+import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
+import { limitsMs, type Patience } from './patience.ts';
+import { spanWords } from './time-words.ts';
+
+export type Run = RaftRestore | RaftRecovery | RaftCompaction | RaftSnapshot;
+
+export const clusterOf = (run: Run): string => (run.kind === 'RaftRestore' ? targetName(run) : run.spec.clusterName);
+
+const { settling, step, transfer } = limitsMs;
+
+/** Reasons of `Complete` while a run works. */
+const WORKING: ReadonlySet<string> = new Set(
+  [
+    ['Running', 'Settling', 'LookingForArchive'],
+    ['Saving', 'Verifying', 'Shutting', 'Replacing', 'Comparing', 'Opening', 'Returning'],
+    ['Restoring', 'ProvingWrite', 'Sending'],
+    ['Looking', 'Choosing', 'Applying', 'Renewing', 'Growing'],
+  ].flat(),
+);
+
+/** Reasons to wait that may end by themselves, and for how long. Every other reason needs a person at once. */
+const waitsMs: Readonly<Record<string, number>> = {
+  New: step,
+  JobStarting: step,
+  Retrying: step,
+  ClusterNotReady: step,
+  MembersNotReady: step,
+  MembersStarting: step,
+  MembersUnseen: step,
+  TargetTerminating: step,
+  WaitingForHistory: step,
+  SnapshotNotComplete: transfer,
+  WaitingForCompaction: transfer,
+  WaitingForOperation: transfer,
+  WaitingForRestore: transfer,
+  WaitingForSnapshot: transfer,
+  ClusterHibernated: settling,
+  ClusterNotFound: settling,
+  RestoreNotFound: settling,
+  SnapshotNotFound: settling,
+  StoreNotFound: settling,
+  StoreNotReady: settling,
+};
+
+export interface RunState {
+  readonly reason: string;
+  readonly message: string;
+  readonly isWaiting: boolean;
+  /** Set if it needs a person. `problem` follows its name, as in `waits: volumes too small`. */
+  readonly need?: { readonly problem: string; readonly command: string };
+}
+
+export function judgeRun(run: Run, patience: Patience): RunState {
+  const { metadata, status } = run;
+  const { reason = 'New', message = 'the operator has not looked at it yet' } =
+    findCondition(status?.conditions, 'Complete') ?? {};
+  const isWaiting = !WORKING.has(reason);
+  const limitMs = isWaiting ? (waitsMs[reason] ?? 0) : movesData(run, reason) ? transfer : step;
+  if (limitMs > 0 && !patience.hasRunOut(limitMs, metadata.creationTimestamp, status?.startTime, stepBegan(run)))
+    return { reason, message, isWaiting };
+  const what = reason === 'New' ? 'without a status' : spelledOut(reason).toLowerCase();
+  const problem = limitMs < step ? `waits: ${what}` : `is stuck: ${what} for over ${spanWords(limitMs)}`;
+  return { reason, message, isWaiting, need: { problem, command: chooseCommand(run, reason) } };
+}
+
+function stepBegan(run: Run): string | undefined {
+  if (run.kind === 'RaftRestore') return (run.status?.replacement ?? run.status?.sending)?.since;
+  return run.kind === 'RaftRecovery' ? run.status?.replacement?.since : undefined;
+}
+
+/** The time that these steps take grows with the data. A Job that cannot start has the same reason, but has read nothing. */
+function movesData(run: Run, reason: string): boolean {
+  if (run.kind !== 'RaftRestore') return reason === 'Running' || reason === 'Settling';
+  return reason === 'Saving' || (['Verifying', 'Sending'].includes(reason) && (run.status?.progress?.bytes ?? 0) > 0);
+}
+
+function chooseCommand(run: Run, reason: string): string {
+  const own = namedAs(run);
+  const cluster = { ...own, name: clusterOf(run) };
+  const store = storeOf(run);
+  // No command here accepts a loss: the user has to read the question first.
+  if (reason === 'NeedsAcknowledgement' && run.kind === 'RaftRecovery') return pluginCommand('recover', cluster);
+  if (reason === 'StoreNotReady' && store !== undefined)
+    return kubectlCommand('describe', 'RaftSnapshotStore', { ...own, name: store });
+  if (['VolumesTooSmall', 'QuotaTooSmall', 'ClusterPaused', 'ClusterHibernated'].includes(reason))
+    return kubectlCommand('edit', 'RaftCluster', cluster);
+  if (reason === 'PodsRefused') return kubectlCommand('describe', 'StatefulSet', cluster);
+  return WORKING.has(reason) ? pluginCommand('logs', cluster) : kubectlCommand('describe', run.kind, own);
+}
+
+/** Undefined unless the run has exactly one store. */
+function storeOf(run: Run): string | undefined {
+  if (run.kind === 'RaftSnapshot') return run.spec.copyOf === undefined ? run.spec.storeName : undefined;
+  return run.kind === 'RaftRestore' ? (run.status?.archive?.storeName ?? storeNameIn(run.spec.source)) : undefined;
+}

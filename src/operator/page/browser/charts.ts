@@ -1,0 +1,137 @@
+/** Drawings over time: size, lag and leader of a cluster, and its snapshots. Each says in words what it shows. */
+import { html, nothing, svg } from 'lit-html';
+import { counted, inUnits } from '../../resources/units.ts';
+import type { SnapshotRow } from '../../overview/shown.ts';
+import { fromNow, spanWords } from '../../overview/time-words.ts';
+import type { History, Sample } from '../answers.ts';
+import { remark, type Shown } from './parts.ts';
+
+const [WIDTH, HEIGHT] = [600, 100];
+const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
+
+/** A lag below this does not fill the drawing: members are asked at different moments, so a few entries mean nothing. */
+const HARMLESS_LAG = 100;
+
+/** The operator remembers sizes rounded up to this. */
+const SAMPLED_BYTES = 1024;
+
+/** From one sample to the next, as shares of the drawing's width. */
+interface Stretch extends Sample {
+  readonly left: number;
+  readonly right: number;
+}
+
+export function historyCharts({ from, to, samples, source, problem }: History): Shown {
+  const first = samples.find(({ sizeBytes, leader }) => (sizeBytes ?? leader) !== undefined)?.time ?? to;
+  // An operator that has just started knows only some minutes.
+  const begin = Math.max(from, Math.min(first, to - 10 * MINUTE));
+  const share = (time: number) => Math.min(1, Math.max(0, (time - begin) / (to - begin)));
+  const stretches = samples.map((sample, at): Stretch => {
+    const isLast = at === samples.length - 1;
+    return { ...sample, left: Math.min(share(sample.time), 0.99), right: isLast ? 1 : share(samples[at + 1]!.time) };
+  });
+  const span = spanWords(to - begin);
+  const axis = html`<div class="axis" aria-hidden="true"><span>${span} ago</span><span>now</span></div>`;
+  const entries = (count: number) => (count === 1 ? '1 entry' : `${count.toLocaleString('en')} entries`);
+  return html`<div class="charts">
+      ${curve('Size', stretches, ({ sizeBytes }) => sizeBytes, inUnits, axis, SAMPLED_BYTES)}
+      ${curve('Lag of the slowest member', stretches, ({ lag }) => lag, entries, axis, HARMLESS_LAG)}
+      ${leaders(stretches, axis)}
+    </div>
+    <p class="remark">From ${source === 'memory' ? 'the operator’s memory' : source}.</p>
+    ${remark(problem)}`;
+}
+
+function curve(
+  title: string,
+  stretches: readonly Stretch[],
+  read: (sample: Sample) => number | undefined,
+  words: (value: number) => string,
+  axis: Shown,
+  leastHeight: number,
+): Shown {
+  const values = stretches.map(read);
+  const most = Math.max(0, ...values.filter((value) => value !== undefined));
+  const y = (value: number) => (HEIGHT - 2 - (value / Math.max(most, leastHeight)) * (HEIGHT - 16)).toFixed(1);
+  let [line, area] = ['', ''];
+  for (const [at, { left, right }] of stretches.entries()) {
+    const value = values[at];
+    if (value === undefined) continue;
+    const [begin, end] = [left, right].map((share) => (share * WIDTH).toFixed(1));
+    const isFirst = values[at - 1] === undefined;
+    line += `${isFirst ? 'M' : 'L'}${begin} ${y(value)}H${end}`;
+    area += `${isFirst ? `M${begin} ${HEIGHT}` : ''}V${y(value)}H${end}${values[at + 1] === undefined ? `V${HEIGHT}Z` : ''}`;
+  }
+  const now = values.at(-1);
+  const said = line === '' ? 'unknown' : `peak: ${words(most)}`;
+  return html`<figure>
+    <figcaption>${title}<strong>${now === undefined ? '–' : words(now)}</strong><span class="faint">${now !== undefined && most - now < leastHeight ? '' : said}</span></figcaption>
+    <svg viewBox="0 0 ${WIDTH} ${HEIGHT}" preserveAspectRatio="none" role="img" aria-label="${title}, ${said}">
+      <path class="area" d=${area} /><path class="line" d=${line} />
+    </svg>
+    ${axis}
+  </figure>`;
+}
+
+/** A lane for each member that has led. */
+function leaders(stretches: readonly Stretch[], axis: Shown): Shown {
+  const terms: { leader: string; left: number; right: number }[] = [];
+  for (const [at, { leader, left, right }] of stretches.entries()) {
+    if (leader === undefined) continue;
+    if (stretches[at - 1]?.leader === leader) terms.at(-1)!.right = right;
+    else terms.push({ leader, left, right });
+  }
+  const names = [...new Set(terms.map(({ leader }) => leader))].sort();
+  const changes = counted(
+    terms.filter(({ leader }, at) => at > 0 && terms[at - 1]!.leader !== leader).length,
+    'change',
+  );
+  const lane = HEIGHT / Math.max(3, names.length);
+  const top = (leader: string) => names.indexOf(leader) * lane;
+  return html`<figure>
+    <figcaption>Leader<strong>${stretches.at(-1)?.leader ?? '–'}</strong><span class="faint">${changes}</span></figcaption>
+    <svg role="img" aria-label="Leaders in turn: ${terms.map(({ leader }) => leader).join(', ')}">
+      ${terms.map(({ leader, left, right }) => svg`<rect class="term" x="${left * 100}%" width="${Math.max(0.5, (right - left) * 100)}%" y="${top(leader) + lane * 0.62}%" height="${lane * 0.26}%" rx="2" />`)}
+      ${names.map((name) => svg`<text x="0" y="${top(name) + lane * 0.48}%">${name}</text>`)}
+    </svg>
+    ${axis}
+  </figure>`;
+}
+
+const ticks = [
+  ['1 h', HOUR],
+  ['1 day', DAY],
+  ['1 week', 7 * DAY],
+  ['1 month', 30 * DAY],
+  ['1 year', 365 * DAY],
+] as const;
+
+/** Older times take less room, as a retention keeps fewer of their snapshots. */
+export function timeline(snapshots: readonly SnapshotRow[], next: string | undefined, now: number): Shown {
+  const age = (time: string) => Math.max(0, now - Date.parse(time));
+  const oldest = Math.max(1.5 * HOUR, ...snapshots.map(({ time }) => age(time)));
+  const scale = (milliseconds: number) => Math.log1p(milliseconds / (10 * MINUTE));
+  const x = (milliseconds: number) => `${(88 - (scale(milliseconds) / scale(oldest)) * 82).toFixed(2)}%`;
+  const mark = ({ name, time, outcome, verified, copies }: SnapshotRow) => {
+    const at = x(age(time));
+    const isBad = outcome === 'Failed' || verified?.outcome === 'Failed';
+    return svg`<g><title>${name}, ${fromNow(time, now)}</title>
+      ${verified?.outcome === 'Succeeded' ? svg`<circle class="verified" cx=${at} cy="24" r="9" />` : nothing}
+      ${isBad ? svg`<text class="failed" x=${at} y="30">✕</text>` : svg`<circle class=${outcome === 'Running' ? 'due' : 'taken'} cx=${at} cy="24" r="5" />`}
+      ${copies.some((copy) => copy.outcome === 'Succeeded') ? svg`<circle class="copied" cx=${at} cy="43" r="3" />` : nothing}
+    </g>`;
+  };
+  const tick = (label: string, at: string) =>
+    svg`<line class="tick" x1=${at} x2=${at} y1="6" y2="52" /><text x=${at} y="68">${label}</text>`;
+  return html`<figure class="timeline">
+    <svg role="img" aria-label="${counted(snapshots.length, 'snapshot')} by their age. The table below lists them.">
+      <line class="tick" x1="0" x2="100%" y1="24" y2="24" />
+      ${ticks.flatMap(([label, milliseconds]) => (milliseconds <= oldest * 1.1 ? [tick(label, x(milliseconds))] : []))}
+      ${tick('now', x(0))} ${snapshots.toReversed().map(mark)}
+      ${next === undefined ? nothing : svg`<g><title>The next one, ${fromNow(next, now)}</title><circle class="due" cx="96%" cy="24" r="5" /></g>`}
+    </svg>
+    <figcaption class="legend">
+      <span class="taken">taken</span><span class="verified">verified</span><span class="copied">copied</span><span class="failed">failed</span><span class="due">due</span>
+    </figcaption>
+  </figure>`;
+}

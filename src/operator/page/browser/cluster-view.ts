@@ -1,0 +1,198 @@
+/** One cluster: first what is wrong and what is going on, then its members and its backups. */
+import { html, nothing } from 'lit-html';
+import { inUnits } from '../../resources/units.ts';
+import {
+  type ClusterDetails,
+  describeKept,
+  type KeptAsideRow,
+  type MemberRow,
+  type RunRow,
+  type SnapshotRow,
+  type Trouble,
+} from '../../overview/shown.ts';
+import type { Events, History } from '../answers.ts';
+import { historyCharts, timeline } from './charts.ts';
+import {
+  badge,
+  bytes,
+  command,
+  empty,
+  none,
+  number,
+  policyTable,
+  remark,
+  runCard,
+  type Shown,
+  section,
+  sentence,
+  sourceLine,
+  stateBadge,
+  storeTable,
+  table,
+  when,
+} from './parts.ts';
+
+/** How many snapshots are listed before the reader asks for all. */
+const FIRST_SNAPSHOTS = 8;
+
+export function clusterView(
+  cluster: ClusterDetails,
+  history: History | undefined,
+  events: Events | undefined,
+  now: number,
+): Shown {
+  const { name, namespace, state, summary, troubles, notes, memberRows, upcoming, policies, stores } = cluster;
+  const next = upcoming.map(({ time, what }) => html`<li>${what} <span class="faint">${when(time, now)}</span></li>`);
+  const isAbout = ({ about }: Trouble, run: RunRow) => about === `${run.kind}/${run.name}`;
+  const others = cluster.runs.filter((run) => !troubles.some((trouble) => isAbout(trouble, run)));
+  const runs = others.filter(({ problem }) => problem === undefined);
+  const wrong = [
+    ...troubles.map((trouble) =>
+      troubleCard(
+        trouble,
+        cluster.runs.find((run) => isAbout(trouble, run)),
+      ),
+    ),
+    ...others.filter(({ problem }) => problem !== undefined).map((run) => runCard(run, now)),
+  ];
+  return html`<div class="title">
+      <h1 tabindex="-1">${name}</h1><span class="faint">in ${namespace}</span>${stateBadge(state)}<strong>${summary}</strong>
+    </div>
+    ${facts(cluster, now)}
+    ${wrong.length === 0 ? nothing : section('What is wrong', html`${wrong}`)}
+    ${
+      runs.length + notes.length === 0
+        ? nothing
+        : section(
+            'Going on',
+            html`${runs.map((run) => runCard(run, now))}${notes.map((note) => html`<p class="notice busy">${sentence(note)}</p>`)}`,
+          )
+    }
+    <div class="beside">
+      ${section('Members', memberRows.length === 0 ? empty('No member is known.') : members(memberRows))}
+      ${section('What comes next', next.length === 0 ? empty('Nothing is scheduled.') : html`<ul class="upcoming">${next}</ul>`)}
+    </div>
+    ${section('The last hours', history ? historyCharts(history) : empty('The numbers are being fetched.'))}
+    ${section('Snapshots', snapshots(cluster, now))}
+    ${cluster.keptAside.length === 0 ? nothing : section('Kept aside', keptAside(cluster.keptAside, now))}
+    ${section('Policies', policies.length === 0 ? empty('No policy takes snapshots of this cluster.') : policyTable(policies, now))}
+    ${stores.length === 0 ? nothing : section('Stores', storeTable(stores, now))}
+    ${section('How to connect', access(cluster))}
+    ${events ? section('Events', eventTable(cluster, events, now)) : nothing}`;
+}
+
+function facts(cluster: ClusterDetails, now: number): Shown {
+  const { engine, isExternal, release, members = '–', sizeBytes, quotaBytes, revision, lastSnapshot } = cluster;
+  const fact = (term: string, value: Shown, more = '') =>
+    html`<div><dt>${term}</dt><dd>${value} <span class="faint">${more}</span></dd></div>`;
+  const about = [release, isExternal ? 'external' : undefined].filter(Boolean);
+  return html`<dl class="facts">
+    ${fact('Members serving', members)}
+    ${fact('Last snapshot', lastSnapshot === undefined ? 'none' : when(lastSnapshot, now), cluster.lastSnapshotNote)}
+    ${fact('Size', bytes(sizeBytes), quotaBytes === undefined ? '' : `of ${inUnits(quotaBytes)}`)}
+    ${revision === undefined ? nothing : fact('Revision', number(revision))}
+    ${fact('Engine', engine, about.join(', '))}
+    ${cluster.image === undefined ? nothing : fact('Image', cluster.image)}
+  </dl>`;
+}
+
+function troubleCard({ isOutage, title, message, command: line }: Trouble, run: RunRow | undefined): Shown {
+  return html`<article class="notice ${isOutage ? 'bad' : 'warn'}"><h3>${title}</h3>${sourceLine(run)}<p>${sentence(message)}</p>${command(line)}</article>`;
+}
+
+function access({ endpoints, connectCommand }: ClusterDetails): Shown {
+  return html`<p>Clients in Kubernetes connect to <code>${endpoints.join(', ')}</code>. ${connectCommand ? 'For a shell with etcdctl on your machine:' : ''}</p>
+    ${connectCommand ? command(connectCommand) : nothing}`;
+}
+
+function eventTable({ name, namespace }: ClusterDetails, { rows }: Events, now: number): Shown {
+  if (rows === undefined)
+    return html`${empty('The token of this page may not list events. To see them:')}${command(`kubectl events --for raftcluster/${name} -n ${namespace}`)}`;
+  if (rows.length === 0) return empty('There is no recent event.');
+  return table('Events', rows, [
+    { title: 'When', cell: ({ time }) => when(time, now) },
+    {
+      title: 'Event',
+      is: 'prose',
+      cell: (row) => html`${row.isWarning ? badge('Warning', row.reason) : row.reason}${remark(row.message)}`,
+    },
+  ]);
+}
+
+function members(rows: readonly MemberRow[]): Shown {
+  const tone = ({ isReady, state, obstacle }: MemberRow) => {
+    if (state === 'Serving') return 'Healthy';
+    if (state === 'Starting' || state === 'Learning') return obstacle ? 'Warning' : 'Changing';
+    return isReady || state === 'Waiting' ? 'Warning' : 'Down';
+  };
+  return table('Members', rows, [
+    { title: 'Member', cell: ({ name }) => html`<span class="name">${name}</span>` },
+    {
+      title: 'State',
+      is: 'prose',
+      cell: (row) => html`${badge(tone(row), row.obstacle ?? row.state)}${remark(row.message)}`,
+    },
+    { title: 'Role', cell: ({ role }) => (role === 'Leader' ? html`<strong>${role}</strong>` : (role ?? none)) },
+    { title: 'Node', is: 'wide prose', cell: ({ node }) => node ?? none },
+    { title: 'Size', is: 'wide figure', cell: ({ sizeBytes }) => bytes(sizeBytes) },
+    { title: 'Lag', is: 'wide figure', cell: ({ lag }) => number(lag) },
+  ]);
+}
+
+function keptAside(rows: readonly KeptAsideRow[], now: number): Shown {
+  return table('Kept aside', rows, [
+    { title: 'Data', is: 'prose', cell: ({ what }) => `From ${what}` },
+    { title: 'Kept until', cell: ({ until }) => (until === undefined ? 'you confirm' : when(until, now)) },
+    { title: 'Folder', is: 'wide', cell: ({ name }) => html`<span class="name">${name}</span>` },
+    { title: 'Last revision', is: 'wide figure', cell: ({ revision }) => number(revision) },
+    { title: 'On each volume', is: 'figure', cell: ({ sizeBytes }) => bytes(sizeBytes) },
+  ]);
+}
+
+function snapshots(
+  { snapshots: all, snapshotCount, nextSnapshot, name, namespace }: ClusterDetails,
+  now: number,
+): Shown {
+  if (all.length === 0)
+    return html`${empty('There is no snapshot of this cluster. To take one:')}${command(`kubectl raftsman snapshot ${name} -n ${namespace}`)}`;
+  const older = all.slice(FIRST_SNAPSHOTS);
+  const hidden = snapshotCount - all.length;
+  return html`${timeline(all, nextSnapshot, now)} ${snapshotTable('Snapshots', all.slice(0, FIRST_SNAPSHOTS), now)}
+  ${
+    older.length === 0
+      ? nothing
+      : html`<details><summary>${older.length} older</summary>${snapshotTable('Older snapshots', older, now)}
+        ${remark(hidden > 0 ? `${hidden} more are not shown: kubectl get raftsnapshots lists them.` : undefined)}
+      </details>`
+  }`;
+}
+
+function snapshotTable(label: string, rows: readonly SnapshotRow[], now: number): Shown {
+  const verified = ({ verified: said }: SnapshotRow) => {
+    if (said?.outcome !== 'Succeeded') return said ? badge(said.outcome) : none;
+    return html`${said.mode === 'Restore' ? 'Restored' : 'Read'} ${when(said.time, now)}`;
+  };
+  const copy = ({ store, outcome }: SnapshotRow['copies'][number]) =>
+    outcome === 'Succeeded' ? store : `${store} (${outcome === 'Failed' ? 'failed' : 'copying'})`;
+  const result = ({ outcome, isWaiting, message, givenUpBy }: SnapshotRow) =>
+    html`${outcome === 'Succeeded' ? nothing : isWaiting ? badge('Warning', 'Waiting') : badge(outcome)}${remark(message ?? (givenUpBy && `Given up by restore ${givenUpBy}`))}`;
+  const restore = ({ restoreCommand: line }: SnapshotRow) =>
+    line === undefined ? nothing : html`<details class="restore"><summary>Restore</summary>${command(line)}</details>`;
+  return table(label, rows, [
+    {
+      title: 'Snapshot',
+      is: 'prose',
+      cell: (row) => html`<span class="name">${row.name}</span>${result(row)}${restore(row)}`,
+    },
+    { title: 'Taken', cell: ({ outcome, time }) => (outcome === 'Running' ? 'not yet' : when(time, now)) },
+    { title: 'Why it is kept', is: 'prose', cell: (row) => describeKept(row) || none },
+    { title: 'Verified', is: 'wide', cell: verified },
+    {
+      title: 'Stores',
+      is: 'wide prose',
+      cell: ({ outcome, store, copies }) => (outcome === 'Failed' ? none : [store, ...copies.map(copy)].join(', ')),
+    },
+    { title: 'Revision', is: 'wide figure', cell: ({ revision }) => number(revision) },
+    { title: 'Size', is: 'wide figure', cell: ({ sizeBytes }) => bytes(sizeBytes) },
+  ]);
+}

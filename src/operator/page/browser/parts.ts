@@ -1,0 +1,160 @@
+/** The pieces that several views have. lit-html writes every value as text, so a name or a message is never markup. */
+import { html, nothing, type TemplateResult } from 'lit-html';
+import { repeat } from 'lit-html/directives/repeat.js';
+import { inUnits } from '../../resources/units.ts';
+import {
+  describeState,
+  type Named,
+  type Outcome,
+  type PolicyRow,
+  type RunRow,
+  type State,
+  type StoreRow,
+} from '../../overview/shown.ts';
+import { fromNow } from '../../overview/time-words.ts';
+
+export type Shown = TemplateResult | string | typeof nothing;
+
+export const none = html`<span class="faint">–</span>`;
+export const bytes = (count: number | undefined): Shown => (count === undefined ? none : inUnits(count));
+export const number = (count: number | undefined): Shown => count?.toLocaleString('en') ?? none;
+export const sentence = (text: string): string =>
+  /^[a-z]+ /.test(text) ? text[0]!.toUpperCase() + text.slice(1) : text;
+
+export function when(time: string | undefined, now: number): Shown {
+  if (time === undefined) return none;
+  return html`<time datetime=${time} title=${new Date(time).toLocaleString()}>${fromNow(time, now)}</time>`;
+}
+
+const tones: Readonly<Record<State | Outcome, string>> = {
+  Down: 'bad',
+  Failed: 'bad',
+  Warning: 'warn',
+  Changing: 'busy',
+  Running: 'busy',
+  Healthy: 'good',
+  Succeeded: 'good',
+  Hibernated: 'idle',
+};
+
+/** Each tone has a shape as well as a colour. */
+export const badge = (as: State | Outcome, text: string = as) => html`<span class="badge ${tones[as]}">${text}</span>`;
+
+export const stateBadge = (state: State) => badge(state, describeState(state));
+
+export const clusterLink = ({ namespace, name }: Named) => html`<a href="#/cluster/${namespace}/${name}">${name}</a>`;
+
+export const inNamespace = (name: Shown, { namespace }: Named) =>
+  html`<span class="name">${name}</span><span class="namespace">${namespace}</span>`;
+
+let contextFlag = '';
+
+/** A command that is copied from the page must reach the Kubernetes cluster that the page shows. */
+export function setContext(context: string | undefined): void {
+  const quoted = /^[\w@%+=:,./-]+$/.test(context ?? '') ? context : `'${context?.replaceAll("'", "'\\''")}'`;
+  contextFlag = context === undefined ? '' : ` --context=${quoted}`;
+}
+
+export function command(given: string): Shown {
+  const line = given + contextFlag;
+  const copy = async ({ currentTarget }: Event) => {
+    const button = currentTarget as HTMLButtonElement;
+    getSelection()?.selectAllChildren(button.previousElementSibling!);
+    // A page without TLS has no clipboard, unless it is on this machine. Then the line is selected at least.
+    const isCopied = await navigator.clipboard?.writeText(line).then(
+      () => true,
+      () => false,
+    );
+    button.textContent = isCopied ? 'Copied' : 'Selected';
+    setTimeout(() => button.replaceChildren('Copy'), 2_000);
+  };
+  return html`<div class="command"><code>${line}</code><button type="button" @click=${copy}>Copy</button></div>`;
+}
+
+export interface Column<T> {
+  readonly title: string;
+  readonly cell: (row: T) => Shown;
+  /** `wide`: left out on a phone. `figure`: aligned to the right. `prose`: may have several lines. */
+  readonly is?: string;
+}
+
+type Row = { readonly name: string; readonly namespace?: string; readonly kind?: string };
+
+/** A row keeps its elements when the order changes, and with them the keyboard's focus. */
+export function table<T extends Row>(label: string, rows: readonly T[], columns: readonly Column<T>[]): Shown {
+  const line = (row: T) =>
+    html`<tr>${columns.map(({ cell, is = '' }) => html`<td class=${is}>${cell(row)}</td>`)}</tr>`;
+  return html`<table aria-label=${label}>
+    <thead><tr>${columns.map(({ title, is = '' }) => html`<th scope="col" class=${is}>${title}</th>`)}</tr></thead>
+    <tbody>${repeat(rows, ({ kind, namespace, name }) => `${kind} ${namespace} ${name}`, line)}</tbody>
+  </table>`;
+}
+
+export const remark = (text: string | undefined): Shown =>
+  text ? html`<p class="remark">${sentence(text)}</p>` : nothing;
+
+export const section = (title: string, body: Shown) => html`<section><h2>${title}</h2>${body}</section>`;
+
+export const empty = (text: string) => html`<p class="empty">${text}</p>`;
+
+/** `RaftRestore` becomes `Restore`. */
+export const kindWord = (kind: string) =>
+  kind.replace(/^Raft/, '').replace(/(?<=[a-z])[A-Z]/g, (one) => ` ${one.toLowerCase()}`);
+
+export function runCard(run: RunRow, now: number): Shown {
+  const title = `${kindWord(run.kind)} ${run.name}`;
+  const { problem, isWaiting, percent } = run;
+  return html`<article class="notice ${problem === undefined ? 'busy' : 'warn'}">
+    <header>
+      <h3>${title} of ${clusterLink({ ...run, name: run.cluster })} <span class="faint">in ${run.namespace}</span> ${problem}</h3>
+      <span class="faint">${problem ? 'Created' : `${isWaiting ? `Waiting (${run.step.toLowerCase()})` : run.step}, created`} ${when(run.time, now)}</span>
+    </header>
+    ${sourceLine(run)}
+    ${percent === undefined || isWaiting || problem ? nothing : html`<progress max="100" value=${percent} aria-label=${title}></progress>`}
+    <p>${sentence(run.message)}</p>
+    ${run.command === undefined ? nothing : command(run.command)}
+  </article>`;
+}
+
+export const sourceLine = (run: RunRow | undefined): Shown => remark(run?.source && `Asked for ${run.source}`);
+
+const works = (problem: string | undefined, text = 'Ready') =>
+  problem === undefined ? badge('Healthy', text) : html`${badge('Warning', 'Problem')}${remark(problem)}`;
+
+export function policyTable(rows: readonly PolicyRow[], now: number): Shown {
+  const what = ({ kind, cluster, namespace }: PolicyRow) =>
+    html`${kind === 'RaftCompactionPolicy' ? 'Compacts' : 'Backs up'}
+    ${cluster === undefined ? 'clusters by their labels' : clusterLink({ namespace, name: cluster })}`;
+  return table('Policies', rows, [
+    { title: 'Policy', cell: (row) => inNamespace(row.name, row) },
+    {
+      title: 'State',
+      is: 'prose',
+      cell: (row) => (row.isSuspended ? badge('Hibernated', 'Suspended') : works(row.problem)),
+    },
+    {
+      title: 'Does',
+      is: 'prose',
+      cell: (row) => html`${what(row)}${row.stores.length > 0 ? ` to ${row.stores.join(', ')}` : ''}`,
+    },
+    {
+      title: 'Schedule',
+      is: 'wide',
+      cell: (row) => html`<code>${row.schedule}</code> <span class="faint">${row.timeZone}</span>`,
+    },
+    { title: 'Keeps', is: 'wide prose', cell: (row) => row.keeps },
+    { title: 'Last success', is: 'wide', cell: (row) => when(row.lastSuccess, now) },
+    { title: 'Next', is: 'wide', cell: (row) => when(row.next, now) },
+  ]);
+}
+
+export function storeTable(rows: readonly StoreRow[], now: number): Shown {
+  return table('Stores', rows, [
+    { title: 'Store', cell: (row) => inNamespace(row.name, row) },
+    { title: 'State', is: 'prose', cell: (row) => works(row.problem) },
+    { title: 'Place', is: 'prose', cell: (row) => `${row.location}${row.isEncrypted ? ', encrypted' : ''}` },
+    { title: 'Archives', is: 'wide figure', cell: (row) => number(row.archives) },
+    { title: 'Size', is: 'wide figure', cell: (row) => bytes(row.bytes) },
+    { title: 'Newest', is: 'wide', cell: (row) => when(row.newest, now) },
+  ]);
+}

@@ -1,0 +1,65 @@
+/**
+ * The page that shows clusters and backups. While no reader has it open, the operator only keeps a sample of each cluster a minute. The
+ * rest is loaded with the first request.
+ */
+import { allClusters, anyCluster, type Views } from '../resources/dependencies.ts';
+import { largest, type MemberStatus, mostLag } from '../../engines/engine.ts';
+import type { Connection } from '../../kube/contract.ts';
+import { othersTurn } from '../../kube/event-loop.ts';
+import { type Key, keyOf } from '../../kube/objects.ts';
+import type { Log } from '../../base/log.ts';
+import { type Clock, pause } from '../runtime/clock.ts';
+import type { Answering } from '../runtime/http.ts';
+import type { Manager } from '../runtime/runtime-types.ts';
+import type { Sample } from './answers.ts';
+import { RecentSamples, SAMPLE_MS } from './recent-samples.ts';
+
+export interface PageSettings {
+  /** To the API server, which is asked who a reader is. */
+  readonly connection: Connection;
+  readonly prometheus?: string | undefined;
+  /** The folder with the browser's files; for tests. */
+  readonly files?: URL;
+}
+
+export interface PageOptions extends PageSettings {
+  readonly manager: Pick<Manager, 'leading'>;
+  readonly views: Views;
+  /** The last answers of a cluster's members that still count, by name. */
+  members(cluster: Key): ReadonlyMap<string, MemberStatus>;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export interface Page {
+  readonly answer: Answering;
+  /** Runs on standby too: the Service leads readers to either pod, and the next active one then knows the last hours. */
+  keepSamples(signal: AbortSignal): Promise<void>;
+}
+
+export function openPage(options: PageOptions): Page {
+  const { views, members, clock } = options;
+  const recent = new RecentSamples();
+  const sampleOf = (key: Key): Sample => {
+    const { sizeBytes, leader } = anyCluster(views, key)?.status ?? {};
+    const answers = members(key);
+    return { time: clock.now(), sizeBytes: largest(answers, 'sizeBytes') ?? sizeBytes, lag: mostLag(answers), leader };
+  };
+  for (const { cache } of [views.clusters, views.external])
+    cache.subscribe((before, after) => before && !after && recent.forget(keyOf(before)));
+  const samples = (key: Key) => [...recent.of(key, clock.now()), sampleOf(key)];
+  let routes: Promise<Answering> | undefined;
+  return {
+    async answer(request, reply) {
+      routes ??= import('./routes.ts').then(({ pageRoutes }) => pageRoutes({ ...options, samples }));
+      return (await routes)(request, reply);
+    },
+    async keepSamples(signal) {
+      for (await pause(clock, SAMPLE_MS, signal); !signal.aborted; await pause(clock, SAMPLE_MS, signal))
+        for (const key of allClusters(views).map(keyOf)) {
+          await othersTurn();
+          if (anyCluster(views, key)) recent.add(key, sampleOf(key));
+        }
+    },
+  };
+}

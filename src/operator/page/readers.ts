@@ -1,0 +1,130 @@
+/**
+ * Who reads the page, and what they may see. The API server is asked with the reader's own token, so the operator needs no right for this,
+ * and cannot show more than kubectl would.
+ */
+import { createHash } from 'node:crypto';
+import { createClient } from '../../kube/client.ts';
+import type { Connection, KubeClient } from '../../kube/contract.ts';
+import { type Event, events } from '../../kube/kinds.ts';
+import { apiVersionOf, type KubeObject, type Live, type ResourceType } from '../../kube/objects.ts';
+import type { Clock } from '../runtime/clock.ts';
+
+/** A right that is taken away, or a token that expires, counts for this long. */
+const REMEMBERED_MS = 60_000;
+const MOST_READERS = 100;
+const CHECKS_AT_ONCE = 8;
+
+interface Review extends KubeObject {
+  readonly spec?: unknown;
+  readonly status?: { readonly allowed?: boolean; readonly userInfo?: { readonly username?: string } };
+}
+
+const review = (group: string, kind: string): ResourceType<Review> => ({
+  group,
+  version: 'v1',
+  kind,
+  plural: `${kind.toLowerCase()}s`,
+  namespaced: false,
+});
+const identities = review('authentication.k8s.io', 'SelfSubjectReview');
+const accesses = review('authorization.k8s.io', 'SelfSubjectAccessReview');
+
+export class Reader {
+  readonly #client: KubeClient;
+  readonly #answers = new Map<string, Promise<boolean>>();
+  /** Rejects with status 401 if the API server does not accept the token. */
+  readonly name: Promise<string>;
+
+  constructor({ server, namespace, credentials }: Connection, token: string) {
+    this.#client = createClient({
+      server,
+      namespace,
+      // Nothing else of the operator's own credentials: with its certificate, the API server would answer for the operator.
+      async credentials() {
+        const { ca, servername, rejectUnauthorized } = (await credentials()).tls;
+        return { headers: { authorization: `Bearer ${token}` }, tls: { ca, servername, rejectUnauthorized } };
+      },
+      forget() {},
+    });
+    this.name = this.#ask(identities).then((status) => status?.userInfo?.username ?? '');
+  }
+
+  /** Whether the reader may list a kind in a namespace. Empty: in all of them. */
+  async mayList(type: ResourceType, namespace: string): Promise<boolean> {
+    return (await this.#allowed(type, '')) || this.#allowed(type, namespace);
+  }
+
+  /** Those of the namespaces in which the reader may list a kind. */
+  async among(type: ResourceType, namespaces: ReadonlySet<string>): Promise<ReadonlySet<string>> {
+    if (await this.#allowed(type, '')) return namespaces;
+    const left = [...namespaces];
+    const allowed = new Set<string>();
+    const check = async () => {
+      for (let one = left.pop(); one !== undefined; one = left.pop())
+        if (await this.#allowed(type, one)) allowed.add(one);
+    };
+    await Promise.all(Array.from({ length: CHECKS_AT_ONCE }, check));
+    return allowed;
+  }
+
+  /** Undefined if the reader may not. The operator keeps no cache of events. */
+  async listEvents(namespace: string, fieldSelector: string): Promise<readonly Live<Event>[] | undefined> {
+    if (!(await this.mayList(events, namespace))) return undefined;
+    return (await this.#client.listAll(events, { namespace, fieldSelector, timeoutMs: 10_000 })).items;
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  #allowed({ group, plural: resource }: ResourceType, namespace: string): Promise<boolean> {
+    const key = `${resource} ${namespace}`;
+    let answer = this.#answers.get(key);
+    if (answer === undefined) {
+      const resourceAttributes = { verb: 'list', group, resource, namespace };
+      answer = this.#ask(accesses, { resourceAttributes }).then((status) => status?.allowed === true);
+      answer.catch(() => this.#answers.delete(key));
+      this.#answers.set(key, answer);
+    }
+    return answer;
+  }
+
+  async #ask(type: ResourceType<Review>, spec?: unknown): Promise<Review['status']> {
+    const asked = { apiVersion: apiVersionOf(type), kind: type.kind, metadata: { name: '' }, spec };
+    return (await this.#client.create(type, asked, { timeoutMs: 10_000 })).status;
+  }
+}
+
+export class Readers {
+  readonly #connection: Connection;
+  readonly #clock: Clock;
+  /** By the hash of their token. */
+  readonly #known = new Map<string, Reader>();
+
+  constructor(connection: Connection, clock: Clock) {
+    this.#connection = connection;
+    this.#clock = clock;
+  }
+
+  /** Undefined while there are too many. */
+  of(token: string): Reader | undefined {
+    const hash = createHash('sha256').update(token).digest('base64');
+    const known = this.#known.get(hash);
+    if (known !== undefined || this.#known.size >= MOST_READERS) return known;
+    const reader = new Reader(this.#connection, token);
+    this.#known.set(hash, reader);
+    const forget = () => this.#known.get(hash) === reader && this.#known.delete(hash);
+    const cancel = this.#clock.after(REMEMBERED_MS, () => {
+      forget();
+      // A request that has just begun may still ask.
+      this.#clock.after(REMEMBERED_MS, () => reader.close());
+    });
+    // Wrong tokens must not take the places of readers.
+    reader.name.catch(() => {
+      forget();
+      cancel();
+      reader.close();
+    });
+    return reader;
+  }
+}

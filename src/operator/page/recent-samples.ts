@@ -1,0 +1,64 @@
+/** Size, lag and leader of each cluster over the last hours, in the operator's memory. */
+import type { Key } from '../../kube/objects.ts';
+import type { Sample } from './answers.ts';
+
+export const SAMPLE_MS = 60_000;
+export const HISTORY_MS = 6 * 3_600_000;
+
+/** A sample has four words: its minute, the size in KiB, the lag, and the number of the leader's name. */
+const WORDS = 4;
+const UNKNOWN = 2 ** 32 - 1;
+
+interface Series {
+  /** Only samples that differ from the one before, so a cluster at rest has one. At most 360 of them take 6 KB. */
+  readonly words: Uint32Array;
+  /** Each member that has led. */
+  readonly leaders: readonly string[];
+}
+
+const wordOf = (value: number | undefined) => (value === undefined ? UNKNOWN : Math.min(UNKNOWN - 1, value));
+const known = (word: number | undefined) => (word === UNKNOWN ? undefined : word);
+
+export class RecentSamples {
+  readonly #series = new Map<Key, Series>();
+
+  add(key: Key, { time, sizeBytes, lag, leader }: Sample): void {
+    const { words, leaders: before } = this.#series.get(key) ?? { words: new Uint32Array(), leaders: [] };
+    const leaders = leader === undefined || before.includes(leader) ? before : [...before, leader];
+    const leads = leader === undefined ? undefined : leaders.indexOf(leader);
+    const next = [sizeBytes && Math.ceil(sizeBytes / 1024), lag, leads].map(wordOf);
+    if (next.every((word, at) => word === words[words.length - next.length + at])) return;
+    const minute = Math.floor(time / SAMPLE_MS);
+    let end = words.length;
+    // The clock may have been set back.
+    while (end > 0 && words[end - WORDS]! >= minute) end -= WORDS;
+    const kept = words.subarray(Math.min(end, firstIn(words, time)), end);
+    const grown = new Uint32Array(kept.length + WORDS);
+    grown.set(kept);
+    grown.set([minute, ...next], kept.length);
+    this.#series.set(key, { words: grown, leaders });
+  }
+
+  /** The samples that count in the hours until `now`. The first one may be older than these. */
+  of(key: Key, now: number): Sample[] {
+    const { words = new Uint32Array(), leaders = [] } = this.#series.get(key) ?? {};
+    const samples: Sample[] = [];
+    for (let at = firstIn(words, now); at < words.length; at += WORDS) {
+      const kibibytes = known(words[at + 1]);
+      const [time, sizeBytes] = [words[at]! * SAMPLE_MS, kibibytes && kibibytes * 1024];
+      samples.push({ time, sizeBytes, lag: known(words[at + 2]), leader: leaders[words[at + 3]!] });
+    }
+    return samples;
+  }
+
+  forget(key: Key): void {
+    this.#series.delete(key);
+  }
+}
+
+/** Where the oldest sample begins that still counts. */
+function firstIn(words: Uint32Array, now: number): number {
+  let at = 0;
+  while (at + WORDS < words.length && words[at + WORDS]! * SAMPLE_MS <= now - HISTORY_MS) at += WORDS;
+  return at;
+}

@@ -1,0 +1,51 @@
+/**
+ * How long each step that holds a cluster's lock may take, and what follows if it takes longer. Every chain of exits ends with a free lock. A
+ * step without a row does not compile.
+ */
+
+import type { RecoveryStep } from '../../api/recovery.ts';
+import type { Replacement } from '../../api/restore.ts';
+
+const MINUTE_MS = 60_000;
+
+interface Row {
+  readonly deadlineMs: number;
+  readonly exit: RestoreStep | 'Failed';
+}
+
+/**
+ * The steps of a restore in place, told apart further than its status does. Rechecking: `Comparing`, for the data of before. Reviving:
+ * `Returning`, to the untouched folders.
+ */
+export type RestoreStep = Exclude<Replacement['step'], 'Saving' | 'Verifying'> | 'Rechecking' | 'Reviving';
+
+export const restoreDeadlines = {
+  Shutting: { deadlineMs: 10 * MINUTE_MS, exit: 'Opening' },
+  Replacing: { deadlineMs: 10 * MINUTE_MS, exit: 'Returning' },
+  Comparing: { deadlineMs: 10 * MINUTE_MS, exit: 'Returning' },
+  Returning: { deadlineMs: 10 * MINUTE_MS, exit: 'Reviving' },
+  Rechecking: { deadlineMs: 10 * MINUTE_MS, exit: 'Reviving' },
+  Reviving: { deadlineMs: 2 * MINUTE_MS, exit: 'Failed' },
+  Opening: { deadlineMs: 2 * MINUTE_MS, exit: 'Failed' },
+} as const satisfies Record<RestoreStep, Row>;
+
+/** The steps of a recovery. Reviving: `Renewing`, to the untouched folders. */
+export type RecoveryPhase = RecoveryStep['step'] | 'Reviving';
+
+/** What follows depends on which members are left, so recovering.ts chooses it. */
+export const recoveryDeadlinesMs = {
+  // Then the members start with their untouched folders.
+  Choosing: 10 * MINUTE_MS,
+  // Then another survivor is chosen.
+  Applying: 10 * MINUTE_MS,
+  Renewing: 10 * MINUTE_MS,
+  // Then the recovery fails.
+  Reviving: MINUTE_MS,
+  Opening: 2 * MINUTE_MS,
+} as const satisfies Record<RecoveryPhase, number>;
+
+/**
+ * The cluster's own operations follow from its spec, and wait for as long as a node is away. So none of them fails. After this time it yields
+ * the lock to a RaftRestore, and begins again after that.
+ */
+export const OWN_DEADLINE_MS = 10 * MINUTE_MS;

@@ -1,0 +1,278 @@
+/**
+ * The manifests of the Jobs that carry bytes between members and stores. Snapshot bytes never pass through the operator: it
+ * creates the Job, asks for its progress, and reads its result.
+ */
+
+import { type AnyCluster, isExternal, type NewClusterSpec } from '../../api/cluster.ts';
+import { isProduct } from '../../api/external.ts';
+import type { PodTemplate } from '../../api/pod.ts';
+import type { RaftSnapshotStoreSpec } from '../../api/store.ts';
+import { credentialKeys, productKeys } from '../../engines/connection-credentials.ts';
+import { literal, progressPort } from '../../engines/member-containers.ts';
+import { audience } from '../../engines/products/product.ts';
+import type { Verb } from '../../archives/job-result.ts';
+import type { Manifest, OwnerReference } from '../../kube/objects.ts';
+import { quantity } from '../../kube/quantity.ts';
+import { hashOf } from '../runtime/manifests.ts';
+import {
+  certificatesAt,
+  certificatesMount,
+  certificatesVolume,
+  givenAt,
+  givenVolume,
+  jobRoles,
+  rootSecretName,
+} from './certificates.ts';
+import { JOB_CONTAINER, POINTLESS } from './job-state.ts';
+import { type Component, type Labels, objectLabels, podLabels, STORE, TEMPLATE } from './labels.ts';
+import { furnished, podFields } from './pod-fields.ts';
+import { jobResources } from './pod-resources.ts';
+import { jobPods, memberPods } from './pod-template-merge.ts';
+import { containerSecurityContext, type PodSettings } from './restricted.ts';
+import { storeEnvironment, storeMounts, storeVolumes } from './store-access.ts';
+import { templateOfTwo, twoEnvironments, twoMounts, twoVolumes } from './two-stores.ts';
+
+const FOLDER = '/tmp';
+const LOGIN_TOKEN = 'login-token';
+/** Where a Job has the program of a server, and what unseals it. */
+const [PROGRAM, UNSEAL] = [`${FOLDER}/server`, '/unseal'];
+/** Where a Job has the volume of a member. */
+const ASIDE = '/member';
+/** A Job that hangs ends after this long; a whole archive of the largest embedded state takes minutes. */
+const JOB_DEADLINE_SECONDS = 3600;
+
+type Resources = NonNullable<PodTemplate['resources']>;
+
+export interface JobInput {
+  readonly name: string;
+  readonly namespace: string;
+  readonly owner: OwnerReference;
+  readonly cluster: string;
+  readonly component: Component;
+  /** Labels by which the owner's controller finds the Job and its pods. */
+  readonly labels: Labels;
+  readonly verb: Verb;
+  readonly args: readonly string[];
+  /** Absent if the Job only connects to members. */
+  readonly store?: RaftSnapshotStoreSpec;
+  /** The name of the store, for messages. */
+  readonly storeName?: string;
+  /** Another store that the Job reads from. */
+  readonly source?: RaftSnapshotStoreSpec;
+  /** The spec of the cluster that the Job works for, unless that is deleted. Its pod gets the same settings as the cluster's pods. */
+  readonly worksFor?: Pick<NewClusterSpec, 'podTemplate'>;
+  /** The cluster whose members the Job connects to, if it does. */
+  readonly speaksWith?: AnyCluster;
+  /** A server of Vault, Nomad or Consul that the Job starts. */
+  readonly server?: JobServer;
+  /** For `moment`: earlier lineages to look in, too. */
+  readonly aside?: JobAside | undefined;
+  readonly settings: PodSettings;
+}
+
+/** The data of earlier lineages on the volume of one member. */
+export interface JobAside {
+  /** The newest first. At least one. */
+  readonly lineages: readonly number[];
+  readonly claim: string;
+  /** The node of that member's pod: a volume can be mounted only there. */
+  readonly nodeName: string;
+}
+
+export interface JobServer {
+  readonly image: string;
+  /** The names that its program may have in the image. */
+  readonly programs: readonly string[];
+  readonly unsealSecretName?: string | undefined;
+  readonly resources: PodTemplate['resources'];
+}
+
+export function jobManifest(input: JobInput): Manifest {
+  const { verb, store, storeName, source, worksFor, speaksWith, server, aside, settings } = input;
+  const two = source && store && { source, target: store };
+  const template = jobPods(
+    settings,
+    worksFor,
+    two ? { ...two.target, podTemplate: templateOfTwo(two) } : store,
+    source,
+  );
+  const members = worksFor && (memberPods(settings, worksFor).resources ?? {});
+  const {
+    affinity,
+    topologySpreadConstraints: spread,
+    volumes = [],
+    metadata: { labels, annotations } = {},
+  } = template;
+  const ownLabels = { ...podLabels(input.cluster, input.component), ...input.labels };
+  // If a user mounts a folder for temporary files, it replaces the one on the node.
+  const hasFolder = template.volumeMounts?.some(({ mountPath }) => mountPath === FOLDER) ?? false;
+  const credentials = speaksWith && memberCredentials(speaksWith);
+  const unseals = server?.unsealSecretName !== undefined;
+  const notes = verb === 'note' || verb === 'try' || input.args.some((argument) => argument.startsWith('--note='));
+  const writes = verb === 'save' || verb === 'copy' || verb === 'delete' || verb === 'check' || notes;
+  const resources = jobResources(server?.resources ?? template.resources, members);
+  const container = furnished(
+    {
+      name: JOB_CONTAINER,
+      image: settings.image,
+      imagePullPolicy: settings.imagePullPolicy,
+      args: [] as readonly string[],
+      env: two ? twoEnvironments(two) : store ? storeEnvironment(store) : [],
+      ports: [{ name: 'progress', containerPort: progressPort }],
+      terminationMessagePolicy: 'File',
+      resources: aside ? withMemoryOfMember(resources, members) : resources,
+      securityContext: containerSecurityContext,
+      volumeMounts: [
+        ...(hasFolder ? [] : [{ name: 'job-tmp', mountPath: FOLDER }]),
+        ...(credentials?.volume ? [certificatesMount] : []),
+        ...(unseals ? [{ name: 'job-unseal', mountPath: UNSEAL, readOnly: true }] : []),
+        ...(aside ? [{ name: 'job-aside', mountPath: ASIDE, readOnly: true }] : []),
+        ...(two ? twoMounts(two) : store ? storeMounts(store, !writes) : []),
+      ],
+    },
+    template,
+  );
+  const metadata = {
+    labels: { ...labels, ...ownLabels },
+    ...(annotations === undefined ? {} : { annotations }),
+  };
+  const pod = {
+    ...podFields(settings, template),
+    ...(affinity === undefined ? {} : { affinity }),
+    ...(spread === undefined
+      ? {}
+      : { topologySpreadConstraints: spread.map((one) => ({ labelSelector: { matchLabels: ownLabels }, ...one })) }),
+    // The scheduler is left out: it would refuse a cordoned node, on which the member still runs.
+    ...(aside && { nodeName: aside.nodeName }),
+    restartPolicy: 'Never',
+    ...(server && { initContainers: [copyingProgram(server, container)] }),
+    containers: [container],
+    volumes: [
+      ...(hasFolder ? [] : [{ name: 'job-tmp', emptyDir: {} }]),
+      ...(credentials?.volume ? [credentials.volume] : []),
+      ...(unseals ? [unsealVolume(server.unsealSecretName)] : []),
+      ...(aside ? [{ name: 'job-aside', persistentVolumeClaim: { claimName: aside.claim, readOnly: true } }] : []),
+      ...(two ? twoVolumes(two) : store ? storeVolumes(store, !writes) : []),
+      ...volumes,
+    ],
+  };
+  const args = [
+    'job',
+    verb,
+    ...input.args,
+    ...(credentials?.args ?? []),
+    ...(aside ? [`--aside=${aside.lineages.join()}`, `--volume=${ASIDE}`] : []),
+    ...(server ? [`--program=${PROGRAM}`] : []),
+    ...(unseals ? [`--unseal-dir=${UNSEAL}`] : []),
+  ];
+  // A second try would replace what clients have written since the first.
+  const isOnce = verb === 'send';
+  return {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: {
+      name: input.name,
+      namespace: input.namespace,
+      labels: { ...objectLabels(input.cluster, input.component), ...input.labels },
+      // The hash leaves out the arguments: Kubernetes accepts, schedules and starts a pod whatever they are.
+      annotations: {
+        ...(storeName === undefined ? {} : { [STORE]: storeName }),
+        [TEMPLATE]: hashOf({ metadata, pod }),
+      },
+      ownerReferences: [input.owner],
+    },
+    spec: {
+      backoffLimit: isOnce ? 0 : 2,
+      activeDeadlineSeconds: JOB_DEADLINE_SECONDS,
+      podFailurePolicy: {
+        rules: [
+          {
+            action: 'FailJob',
+            onExitCodes: { containerName: JOB_CONTAINER, operator: 'In', values: POINTLESS },
+          },
+          // It is not the Job's failure if its node is drained.
+          ...(isOnce ? [] : [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }]),
+        ],
+      },
+      template: { metadata, spec: { ...pod, containers: [{ ...container, args }] } },
+    },
+  };
+}
+
+/** To read the data of an embedded member, a Job holds them in memory as the member does. So it has no lower limit than members have. */
+function withMemoryOfMember(own: Resources, members: Resources | undefined): Resources {
+  const { memory, ...others } = own.limits ?? {};
+  const wanted = members?.limits?.['memory'];
+  if (wanted === undefined) return { ...own, limits: others };
+  return (quantity(wanted) ?? 0) > (quantity(memory) ?? 0) ? { ...own, limits: { ...others, memory: wanted } } : own;
+}
+
+/** The Job runs the program itself, since it has to stop a Vault and start it again. */
+function copyingProgram(
+  { image, programs }: JobServer,
+  job: { readonly resources: unknown; readonly volumeMounts: readonly Readonly<Record<string, unknown>>[] },
+) {
+  const find = programs.map((name) => `command -v ${name}`).join(' || ');
+  return {
+    name: 'server',
+    image,
+    command: [
+      'sh',
+      '-ec',
+      literal(
+        `program=$(${find}) || { echo 'the image has no ${programs.join(' or ')}'; exit 1; }; cp "$program" ${PROGRAM}`,
+      ),
+    ],
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+    resources: job.resources,
+    securityContext: containerSecurityContext,
+    volumeMounts: job.volumeMounts.filter(({ mountPath }) => mountPath === FOLDER),
+  };
+}
+
+/** Optional, so that the Job can say what is missing. */
+const unsealVolume = (secretName: string) => ({
+  name: 'job-unseal',
+  secret: {
+    secretName,
+    optional: true,
+    defaultMode: 0o440,
+    items: ['unseal-keys', 'seal.hcl'].map((key) => ({ key, path: key })),
+  },
+});
+
+/** With which a Job connects to the members of a cluster, and where its pod has them. */
+interface MemberCredentials {
+  readonly args: readonly string[];
+  /** Mounted as `certificatesMount`. */
+  readonly volume?: Readonly<Record<string, unknown>>;
+}
+
+export function memberCredentials(cluster: AnyCluster): MemberCredentials {
+  if (isExternal(cluster)) {
+    const { secretNames = [], serverName, engine, login } = cluster.spec.external;
+    const { kubernetesRole: role, path } = login ?? {};
+    const token = role === undefined ? [] : [{ serviceAccountToken: { audience, path: LOGIN_TOKEN } }];
+    const keys = isProduct(engine) ? productKeys : credentialKeys;
+    return {
+      args: [
+        ...(secretNames.length === 0 ? [] : [`--credentials-dir=${givenAt(secretNames).join()}`]),
+        ...(serverName === undefined ? [] : [`--server-name=${serverName}`]),
+        ...(role === undefined
+          ? []
+          : [`--login-role=${role}`, `--login-token=${certificatesMount['mountPath']}/${LOGIN_TOKEN}`]),
+        ...(path === undefined ? [] : [`--login-path=${path}`]),
+      ],
+      volume: secretNames.length + token.length === 0 ? undefined : givenVolume(secretNames, keys, token),
+    };
+  }
+  if (cluster.spec.tls.mode === 'Disabled') {
+    // Also while users are off, since a person may turn them on at any time. The Secret need not exist.
+    const names = [rootSecretName(cluster.metadata.name)];
+    return { args: [`--root-password-file=${givenAt(names)[0]}/password`], volume: givenVolume(names, ['password']) };
+  }
+  return {
+    args: [`--tls-dir=${jobRoles.map(certificatesAt).join()}`],
+    volume: certificatesVolume(cluster, jobRoles),
+  };
+}

@@ -1,0 +1,123 @@
+/** The labels and annotations of the objects that Raftsman creates. It finds the objects by them. */
+import type { KubeObject } from '../../kube/objects.ts';
+import { version } from '../../base/version.ts';
+
+export const MANAGED_BY = 'app.kubernetes.io/managed-by';
+export const COMPONENT = 'app.kubernetes.io/component';
+export const CLUSTER = 'raftsman.dev/cluster';
+export const SNAPSHOT = 'raftsman.dev/snapshot';
+export const RESTORE = 'raftsman.dev/restore';
+export const POLICY = 'raftsman.dev/policy';
+/** On copies of a policy's snapshots: that policy. */
+export const COPIED_BY = 'raftsman.dev/copied-by';
+/** On these copies: when the original snapshot was complete. */
+export const TAKEN_AT = 'raftsman.dev/taken-at';
+/** On the policies that a policy with a `clusterSelector` makes, and on their snapshots: the name of that policy. */
+export const FLEET = 'raftsman.dev/fleet';
+/** Set by users on a RaftCluster: policies with a `clusterSelector` leave it out, unless the value is `false`. */
+export const SKIP_SNAPSHOTS = 'raftsman.dev/skip-snapshots';
+/** On all objects that are created to prove the archive of a snapshot: the name of that snapshot. */
+export const PROOF = 'raftsman.dev/proof';
+/** False for what exists only while an archive is proven. */
+export const isLasting = ({ metadata }: KubeObject): boolean => metadata.labels?.[PROOF] === undefined;
+/** On Jobs: the RaftSnapshotStore that they work with. */
+export const STORE = 'raftsman.dev/store';
+
+/** On snapshots of a policy: the scheduled time (RFC 3339), however late the snapshot was created. */
+export const SCHEDULED_AT = 'raftsman.dev/scheduled-at';
+/** Set by users on a RaftSnapshot: whenever the value changes, the archive is proven. The first word says how. */
+export const VERIFY = 'raftsman.dev/verify';
+/** On a cluster that a RaftRestore created: the UID of that restore. No restore has created a cluster without it. */
+export const RESTORE_UID = 'raftsman.dev/restore-uid';
+/** On disks and the configuration: the initial-cluster token under which the data on them was first written. */
+export const TOKEN = 'raftsman.dev/cluster-token';
+/** On disks: all members have once served together, so an empty disk beside this one belongs to a lost member. */
+export const FORMED = 'raftsman.dev/formed';
+/** On disks: `<cluster id>/<member id>` of the member whose data it holds. A member that was removed leaves it behind. */
+export const MEMBER = 'raftsman.dev/member';
+/** Set by users on a RaftRestore or RaftRecovery that has replaced the data of a cluster: the members need not keep what was there before. */
+export const CONFIRMED = 'raftsman.dev/confirmed';
+/** On member pods and disks: the lineage of their data (lineage.ts). Absent: the first. */
+export const LINEAGE = 'raftsman.dev/lineage';
+export const lineageOn = ({ annotations }: Pick<KubeObject['metadata'], 'annotations'>): number =>
+  Number(annotations?.[LINEAGE] ?? 1);
+/** On member pods and Jobs: a hash of what they run. A pod whose hash differs from the StatefulSet's is out of date. */
+export const TEMPLATE = 'raftsman.dev/runs';
+/**
+ * On member pods: a hash of what the spec asks of members. For pods of the first version, this hash and that of what they run
+ * are on the configuration.
+ */
+export const ASKED = 'raftsman.dev/asked';
+/** On member pods of the first version: a hash of their whole template. */
+export const FIRST_TEMPLATE = 'raftsman.dev/template';
+/** Set by users on a RaftCluster, and copied to member pods: whenever the value changes, all members restart. */
+export const RESTART = 'raftsman.dev/restart';
+/** Set by users on a RaftCluster: the name of the member that is to lead, whenever all members serve. */
+export const LEADER = 'raftsman.dev/leader';
+/** What `kubectl rollout restart` writes into the template of a StatefulSet. */
+export const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
+/** On member pods: a hash of the CAs that they trust, if members read those only when they start. */
+export const TRUST = 'raftsman.dev/trust';
+/** On member pods: a hash of what they restore from. It counts only until the cluster has formed. */
+export const RESTORE_TEMPLATE = 'raftsman.dev/restore-template';
+
+/**
+ * On objects without an owner (disks, root's password, Secrets of cert-manager). Otherwise, Argo CD would take them for
+ * leftovers of an application, and delete them.
+ */
+export const KEPT: Labels = { 'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false' };
+
+export const MANAGED_SELECTOR = `${MANAGED_BY}=raftsman`;
+
+export type Component = 'member' | 'snapshot' | 'restore' | 'proof';
+export type Labels = Readonly<Record<string, string>>;
+
+/** Selects the members of a cluster. */
+export function memberSelector(cluster: string): Labels {
+  return {
+    'app.kubernetes.io/name': 'raftsman',
+    'app.kubernetes.io/instance': cluster,
+    [COMPONENT]: 'member',
+  };
+}
+
+/**
+ * The labels by which a StatefulSet selects its pods, and which it puts on their disks. They do not include the label by
+ * which Argo CD recognizes the objects of an application.
+ */
+export function ownSelector(cluster: string): Labels {
+  return { [CLUSTER]: cluster, [COMPONENT]: 'member' };
+}
+
+/** The labels of objects without an owner. */
+export function ownerlessLabels(cluster: string): Labels {
+  const { 'app.kubernetes.io/instance': _, ...labels } = podLabels(cluster, 'member');
+  return labels;
+}
+
+export function isMember(pod: KubeObject): boolean {
+  return pod.metadata.labels?.[COMPONENT] === 'member';
+}
+
+/** The labels of pods and disks. The version is not among them: a new operator must not restart members for a label. */
+export function podLabels(cluster: string, component: Component): Labels {
+  return {
+    ...memberSelector(cluster),
+    [COMPONENT]: component,
+    'app.kubernetes.io/part-of': 'raftsman',
+    [MANAGED_BY]: 'raftsman',
+    [CLUSTER]: cluster,
+  };
+}
+
+export function objectLabels(cluster: string, component: Component): Labels {
+  return {
+    ...podLabels(cluster, component),
+    'app.kubernetes.io/version': version.replace(/[^A-Za-z0-9._-]/g, '_'),
+  };
+}
+
+/** On a cluster that a RaftRestore made: the revision that its archive holds. */
+export const RESTORE_REVISION = 'raftsman.dev/restore-revision';
+/** On a snapshot that was taken before a change of version: the version that members run after it. */
+export const BEFORE_VERSION = 'raftsman.dev/before-version';

@@ -1,0 +1,124 @@
+/** The one lock of a cluster, `status.operation`. Only this file decides who holds it, and writes it for other holders than the cluster. */
+
+import type { AnyCluster, Operation } from '../../api/cluster.ts';
+import { timestamp } from '../../api/conditions.ts';
+import { raftCompaction, raftRecovery, raftRestore } from '../../api/kinds.ts';
+import type { Replacement } from '../../api/restore.ts';
+import { type KubeObject, keyOf, type Live } from '../../kube/objects.ts';
+import { OWN_DEADLINE_MS } from './deadlines.ts';
+import type { Dependencies, Views } from './dependencies.ts';
+import { writeClusterStatus } from './dependencies.ts';
+
+type Holders = Pick<Views, 'compactions' | 'restores' | 'recoveries'>;
+
+/**
+ * Keeps a RaftRestore or RaftRecovery until the cluster takes writes again, even if a user deletes the object in the meantime.
+ */
+export const REPLACING_FINALIZER = 'raftsman.dev/replacing';
+
+/** Which data the members are to hold, and how far the object is that wants it. */
+export interface WantedData extends Pick<Replacement, 'lineage'> {
+  readonly step: string;
+  /** Otherwise it is a RaftRecovery. */
+  readonly isRestore?: boolean;
+}
+
+/** The name of a holder in the status. */
+export function holderName({ kind, metadata }: KubeObject): string {
+  return `${kind}/${metadata.name}`;
+}
+
+/** Takes the lock, or changes what it says. Without an operation: releases it. */
+export interface LockAction {
+  readonly kind: 'lock';
+  readonly operation: Operation | undefined;
+}
+
+type Locked = Pick<AnyCluster, 'status'> | undefined;
+
+export const holdsLock = (cluster: Locked, holder: KubeObject): boolean =>
+  cluster?.status?.operation?.holder === holderName(holder);
+
+export function takeLock(
+  holder: KubeObject,
+  what: Pick<Operation, 'type' | 'member' | 'message'>,
+  now: Date,
+): LockAction {
+  return { kind: 'lock', operation: { ...what, holder: holderName(holder), since: timestamp(now) } };
+}
+
+/** Nothing if the holder does not have it. */
+export function releaseLock(cluster: Locked, holder: KubeObject): LockAction[] {
+  return holdsLock(cluster, holder) ? [{ kind: 'lock', operation: undefined }] : [];
+}
+
+/**
+ * The operation that `holder` has to wait for. Undefined if it has the lock, or may take it.
+ *
+ * A RaftRecovery begins only without a majority, and no other operation can go on then. It waits only for a holder that has begun to give the
+ * members other data: that one first brings them back to one lineage, and then ends. A RaftRestore takes the lock from an operation of the
+ * cluster itself that is overdue `now`.
+ */
+export function lockedAgainst(cluster: Locked, holder: KubeObject, now?: Date): Operation | undefined {
+  const operation = cluster?.status?.operation;
+  if (operation === undefined || holdsLock(cluster, holder)) return undefined;
+  const isOwn = operation.holder === undefined;
+  if (holder.kind === raftRecovery.kind) return isOwn || operation.type !== 'Restore' ? undefined : operation;
+  const isOverdue = now !== undefined && now.getTime() - Date.parse(operation.since) >= OWN_DEADLINE_MS;
+  return holder.kind === raftRestore.kind && isOwn && isOverdue ? undefined : operation;
+}
+
+/** `cluster`: as the plan saw it. The API server refuses the write (409) if another controller has written since. */
+export async function writeLock(
+  deps: Pick<Dependencies, 'client' | 'views'>,
+  cluster: Live<AnyCluster> | undefined,
+  { operation }: LockAction,
+): Promise<void> {
+  if (cluster) await writeClusterStatus(deps, cluster, { ...cluster.status, operation });
+}
+
+/** The lock that the cluster's own controller leaves in place: that of another object, until that one has ended. */
+export function foreignLock(cluster: Locked, hasHolderEnded = false): Operation | undefined {
+  const operation = cluster?.status?.operation;
+  return operation?.holder === undefined || hasHolderEnded ? undefined : operation;
+}
+
+const KEEPS_DATA = 'the cluster keeps the data that it has';
+
+/** Makes the lock say that the cluster must not take up the data that its holder has given up. Its sentence is a format: do not change it. */
+export const recordAbandon = (holder: KubeObject, now: Date): LockAction =>
+  takeLock(holder, { type: 'Restore', message: KEEPS_DATA }, now);
+
+export const isAbandonRecorded = (operation: Operation | undefined): boolean => operation?.message === KEEPS_DATA;
+
+/** Whether the holder is deleted, or has ended without releasing the lock. The cluster's own controller then releases it. */
+export function holderEnded(cluster: Live<AnyCluster>, views: Holders): boolean {
+  const kind = cluster.status?.operation?.holder?.split('/')[0];
+  if (![raftCompaction.kind, raftRestore.kind, raftRecovery.kind].some((one) => one === kind)) return false;
+  const holder = holderOf(cluster, views);
+  return holder === undefined || holder.status?.completionTime !== undefined;
+}
+
+/** What the RaftRestore or RaftRecovery that holds the lock wants to be done with the members' data. */
+export function replacementOf(cluster: Live<AnyCluster>, views: Holders): WantedData | undefined {
+  const holder = holderOf(cluster, views);
+  if (holder?.status?.completionTime !== undefined) return undefined;
+  if (holder?.kind === raftRecovery.kind) return holder.status?.replacement;
+  const replacement = holder?.kind === raftRestore.kind ? holder.status?.replacement : undefined;
+  if (!replacement) return undefined;
+  const { step, lineage } = replacement;
+  return { step, isRestore: true, ...(lineage && !isGivenUp(replacement) && { lineage }) };
+}
+
+/** Whether the cluster did not take up the new data in time, and is to keep what it has. */
+export function isGivenUp({ step, failure, lineage, before }: Replacement): boolean {
+  return step === 'Opening' && failure !== undefined && lineage !== undefined && lineage.number === before!.lineage + 1;
+}
+
+function holderOf({ metadata, status }: Live<AnyCluster>, { compactions, restores, recoveries }: Holders) {
+  const [kind, name = ''] = status?.operation?.holder?.split('/') ?? [];
+  const key = keyOf({ namespace: metadata.namespace ?? '', name });
+  if (kind === raftCompaction.kind) return compactions.get(key);
+  if (kind === raftRecovery.kind) return recoveries.get(key);
+  return kind === raftRestore.kind ? restores.get(key) : undefined;
+}

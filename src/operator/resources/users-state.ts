@@ -1,0 +1,74 @@
+/** What is known of the users of every cluster, for the controller that writes the clusters' status, and for restores. */
+import type { RaftCluster } from '../../api/cluster.ts';
+import type { Observation } from '../../api/conditions.ts';
+import { type Key, keyOf, type Live } from '../../kube/objects.ts';
+import { same } from '../runtime/manifests.ts';
+
+/** The condition `UsersReady`. */
+export type UsersReport = Omit<Observation, 'type' | 'observedGeneration'>;
+
+/** The report from the moment when other data are to replace the cluster's, until the operator has seen their users. */
+export const notSeenYet: UsersReport = {
+  status: 'Unknown',
+  reason: 'Restoring',
+  message: 'the data of this cluster are replaced, and the operator has not seen their users yet',
+};
+
+/** What is known of the users in one lineage. */
+export interface KnownUsers {
+  /** Undefined: nothing is known, or there is nothing to report. */
+  readonly report?: UsersReport | undefined;
+  /** Clients gain nothing by waiting any longer. */
+  readonly isSettled?: boolean;
+  /** How the users differ from those of the lineage before. */
+  readonly changes?: readonly string[];
+}
+
+export interface Settled {
+  readonly isSettled: boolean;
+  /** Phrases such as `it brings back user "ann"`, where "it" is the restore. Empty if nothing has changed, or if that is not known. */
+  readonly changes: readonly string[];
+}
+
+export const lineageOfStatus = ({ status }: RaftCluster): number => status?.lineage ?? 1;
+
+/** `users.enabled` of the cluster's engine. Undefined: spec leaves users as they are. */
+export const wantsUsers = ({ spec: { engine } }: RaftCluster): boolean | undefined =>
+  (engine.type === 'Etcd' ? engine.etcd : engine.embedded)?.users?.enabled;
+
+export class UsersState {
+  readonly #known = new Map<Key, KnownUsers & { readonly uid: string; readonly lineage: number }>();
+
+  /** Undefined: nothing is known, or there is nothing to report. `lineage`: the one that the status is about to name. */
+  of(cluster: Live<RaftCluster>, lineage = lineageOfStatus(cluster)): UsersReport | undefined {
+    const known = this.#known.get(keyOf(cluster));
+    if (known?.uid !== cluster.metadata.uid) return undefined;
+    return known.lineage === lineage ? known.report : known.report && notSeenYet;
+  }
+
+  /**
+   * Whether a restore may let clients in: the users of the lineage in the cluster's status are as spec says, or the operator can do no more
+   * about them for now.
+   */
+  settled(cluster: Live<RaftCluster>): Settled {
+    const { isSettled = false, changes = [] } = this.#inLineageOf(cluster) ?? {};
+    return { isSettled: isSettled || wantsUsers(cluster) === undefined, changes };
+  }
+
+  /** Adds to what is known of the lineage in this cluster's status. Returns whether the report is new. */
+  set(cluster: Live<RaftCluster>, learnt: KnownUsers): boolean {
+    const report = this.of(cluster);
+    const known = { report, ...this.#inLineageOf(cluster), ...learnt };
+    this.#known.set(keyOf(cluster), { ...known, uid: cluster.metadata.uid, lineage: lineageOfStatus(cluster) });
+    return !same(report, known.report);
+  }
+
+  forget(key: Key): void {
+    this.#known.delete(key);
+  }
+
+  #inLineageOf(cluster: Live<RaftCluster>): KnownUsers | undefined {
+    const known = this.#known.get(keyOf(cluster));
+    return known?.uid === cluster.metadata.uid && known.lineage === lineageOfStatus(cluster) ? known : undefined;
+  }
+}

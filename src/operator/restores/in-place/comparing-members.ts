@@ -1,0 +1,87 @@
+/** Whether the members that have started with new data all have the same, right ones. Pure. */
+
+import { quorumOf } from '../../../engines/engine.ts';
+import { compareBeginnings, isSameBeginning, raisedAbove } from '../../../base/lineage.ts';
+import type { ReplacedMember } from '../replacement/replaced-members.ts';
+import { beginningAt } from '../replacement/replaced-members.ts';
+import type { RestorePlan } from '../restore-types.ts';
+import type { Pending, Underway } from './replacement-steps.ts';
+import { ABSENT_MS, beginners, hasTakenWrites, namesOf, recordStep } from './replacement-steps.ts';
+export function compareMembers(underway: Underway): RestorePlan | Pending {
+  const { replacement, ageMs } = underway;
+  const members = beginners(underway);
+  const compared = members.filter(({ data }) => data?.hash !== undefined);
+  const size = replacement.lineage?.members?.length ?? 1;
+  const expected = ageMs < ABSENT_MS ? size - members.filter(({ hasCrashed }) => hasCrashed).length : 0;
+  const failure = 'the members did not tell what data they have';
+  // An operator that has just begun knows no hash yet.
+  if (compared.length < Math.max(expected, quorumOf(size)))
+    return { message: 'the data of the members are compared', failure };
+  const unsure = compareKeys(underway, compared) ?? compareUsers(underway, compared);
+  if (unsure) return unsure;
+  const next = { ...replacement, step: 'Opening', compared: compared.length } as const;
+  return recordStep(underway, next, 'the data of the members are equal. Clients are let in');
+}
+
+function compareKeys({ restore, replacement }: Underway, compared: readonly ReplacedMember[]): Pending | undefined {
+  const { expectedHash, failure } = replacement;
+  const first = expectedHash ?? compared[0]?.data?.hash;
+  const doubtful = compared.filter(({ data }) => data?.hash !== first);
+  if (doubtful.length === 0) return undefined;
+  // An etcd that has started again may have another hash for the same data. So these are read whole before they count as different.
+  if (compared.some(({ data }) => data?.content === undefined)) {
+    const names = namesOf(doubtful).join(', ');
+    return {
+      message: `the data of the members are read, because ${names} may differ`,
+      failure: `the data of ${names} may differ, and could not be read`,
+    };
+  }
+  const { hash: verified } = restore.status?.archive ?? {};
+  const { content = '' } = compared[0]?.data ?? {};
+  const right = failure === undefined && verified?.length === content.length ? verified : content;
+  const differing = compared.filter(({ data }) => data?.content !== right);
+  if (differing.length === 0) return undefined;
+  const message = `the data of ${namesOf(differing).join(', ')} differ from ${expectedHash === undefined ? `those of ${compared[0]?.name}` : 'what was verified'}`;
+  return { message, failure: message, isHopeless: true };
+}
+
+/**
+ * Members change users and roles although clients are kept out, and they end one after another. So they may begin with different ones,
+ * which no hash shows. A member that lacks a change would refuse later writes without a word. So only those members go on that are known to have
+ * all changes, as one more lineage. The others join them.
+ */
+function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): RestorePlan | Pending | undefined {
+  const { volumes, replacement, ageMs } = underway;
+  const { number, revision = 0, members = [], origin } = replacement.lineage!;
+  if (origin?.aside === undefined || members.length === 1) return undefined;
+  const begunWith = ({ name }: ReplacedMember) => volumes?.reports.get(name)?.begunWith;
+  const told = compared.filter((member) => begunWith(member)?.lineage === number);
+  if (compared.some(({ name }) => volumes?.silent.includes(name)) && ageMs < ABSENT_MS)
+    return {
+      message: 'the users of the members are compared',
+      failure: 'the members did not tell which users they have',
+    };
+  const most = told
+    .map((member) => begunWith(member)!)
+    .sort(compareBeginnings)
+    .at(-1);
+  const best = namesOf(told.filter((member) => isSameBeginning(begunWith(member)!, most!)));
+  // Pods that version 0.3 has made tell nothing.
+  if (best.length === members.length || told.length === 0) return undefined;
+  const others = members.filter((name) => !best.includes(name)).join(', ');
+  const lacking = `${others} may lack changes of users or roles`;
+  // One more lineage would begin before these writes.
+  if (hasTakenWrites(underway)) return { message: lacking, failure: lacking, isHopeless: true };
+  const { failure, before } = replacement;
+  const lineage = {
+    number: number + 1,
+    ...beginningAt(raisedAbove(revision, revision)),
+    members: best,
+    origin: { aside: number, until: revision },
+  };
+  return recordStep(
+    underway,
+    { ...(failure === undefined ? { step: 'Replacing' } : { step: 'Returning', failure }), lineage, before },
+    `${lacking}: the cluster goes on with ${best.join(', ')}, and the others join`,
+  );
+}

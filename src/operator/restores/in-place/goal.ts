@@ -1,0 +1,72 @@
+/** What the cluster is to hold, and which members have it. Pure. */
+
+import type { KeptAside } from '../../../api/cluster-status.ts';
+import { isTrue } from '../../../api/conditions.ts';
+import { CONFIRMED } from '../../resources/labels.ts';
+import { diskOf } from '../../resources/names.ts';
+import { notFound } from '../../resources/not-found.ts';
+import type { Goal, InPlaceObserved, Obstacle, WithCluster } from './in-place-types.ts';
+/** Undefined: the source has to be read first. */
+export function goalOf(observed: WithCluster): Goal | Obstacle | undefined {
+  const { restore, target } = observed;
+  const { source } = restore.spec;
+  if (source.undoOf !== undefined) return goalOfUndo(observed, source.undoOf);
+  const { archive, conditions, moment } = restore.status ?? {};
+  if (!isTrue(conditions, 'Verified') || archive?.revision === undefined) return undefined;
+  const { lineage: present = 1, sizeBytes = 0, keptAside = [] } = target.status ?? {};
+  const { storeName, key, checksum, revision, stateBytes = sizeBytes } = archive;
+  if (storeName !== undefined && key !== undefined) {
+    const until = source.moment && !source.moment.last ? { until: revision } : {};
+    return { origin: { archive: { storeName, key, checksum }, ...until }, revision, sizeBytes: stateBytes };
+  }
+  const { lineage: aside = present } = moment ?? {};
+  if (aside === present) return { origin: { aside, until: revision }, revision, sizeBytes };
+  const entry = keptAside.find(({ lineage }) => lineage === aside);
+  const message = `no member keeps the data in which revision ${revision} was found any more`;
+  return (entry && goalIn(observed, entry, revision)) ?? { reason: 'MomentGone', message, isFinal: true };
+}
+
+function goalOfUndo(observed: WithCluster, undoOf: string): Goal | Obstacle {
+  const { restore, target, undone } = observed;
+  const { keptAside = [], pastRestores = [] } = target.status ?? {};
+  const [name, cluster] = [`RaftRestore "${undoOf}"`, `RaftCluster "${target.metadata.name}"`];
+  const refuse = (message: string) => ({ reason: 'NothingToUndo', message, isFinal: true });
+  if (undone && undone.status?.completionTime === undefined)
+    return { reason: 'WaitingForRestore', message: `${name} has not ended yet: it is undone after that` };
+  const past = pastRestores.findLast((one) => one.name === undoOf);
+  if (past === undefined)
+    return undone
+      ? refuse(`${name} has not replaced the data of ${cluster}`)
+      : {
+          reason: 'RestoreNotFound',
+          message: `spec.source.undoOf: ${notFound('RaftRestore', { ...restore.metadata, name: undoOf })}`,
+        };
+  const entry = keptAside.find(({ uid }) => uid === past.uid);
+  const instead = 'Restore a snapshot instead: kubectl get raftsnapshots';
+  if (undone?.metadata.annotations?.[CONFIRMED] !== undefined)
+    return refuse(`${name} has the annotation ${CONFIRMED}, so the members do not keep the data of before. ${instead}`);
+  if (entry === undefined) {
+    const { undoUntil } = undone?.status?.replacement ?? {};
+    const kept = undoUntil === undefined ? '' : ` (kept until ${undoUntil} at most)`;
+    return refuse(`the members do not keep the data of before ${name} any more${kept}. ${instead}`);
+  }
+  return (
+    goalIn(observed, entry, past.from.revision) ??
+    refuse(`no volume of ${cluster} has the data of before ${name} any more. ${instead}`)
+  );
+}
+
+function goalIn(observed: WithCluster, entry: KeptAside, until: number): Goal | undefined {
+  const members = keepersOf(observed, entry);
+  const { lineage: aside, sizeBytes = 0 } = entry;
+  return members.length === 0 ? undefined : { origin: { aside, until }, revision: until, members, sizeBytes };
+}
+
+/** The members that still have these data. A volume that is newer than the entry has none of them. */
+export function keepersOf({ disks, volumes }: InPlaceObserved, { lineage, since, members = [] }: KeptAside): string[] {
+  return members.filter((member) => {
+    const disk = disks.find(({ metadata }) => metadata.name === diskOf(member));
+    const isReported = volumes?.reports.get(member)?.aside.some((one) => one.lineage === lineage) ?? true;
+    return disk !== undefined && disk.metadata.creationTimestamp <= since && isReported;
+  });
+}

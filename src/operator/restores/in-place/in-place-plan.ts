@@ -1,0 +1,87 @@
+/**
+ * A restore into an existing cluster, until it begins: what the cluster is to hold is found and verified, all that could keep the restore from
+ * ending is asked, and a snapshot is taken of what the cluster holds. Until then clients notice nothing, and nothing has changed. Pure.
+ */
+
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { targetName } from '../../../api/restore.ts';
+import { releaseLock } from '../../resources/lock.ts';
+import { profileOf } from '../../../engines/register.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { planEnd, planWait, restoreStatus } from '../restore-status.ts';
+import type { RestorePlan } from '../restore-types.ts';
+import { phrasesOfExisting } from '../restore-types.ts';
+import { planSafetySnapshot } from '../source/safety-snapshot.ts';
+import { planSource } from '../source/verifying-archive.ts';
+import { goalOf } from './goal.ts';
+import type { InPlaceObserved, Obstacle, WithCluster } from './in-place-types.ts';
+import { isObstacle } from './in-place-types.ts';
+import { findMomentInMembers } from './moment-in-members.ts';
+import { clusterObstacle, goalObstacle } from './obstacles.ts';
+import { isOrderedFor, outdatedOrder, questionOf, withoutCluster } from './order.ts';
+import { planReplacement } from './replacing-data.ts';
+
+/** No watch reports that an operation of the cluster is overdue. */
+const RECHECK_MS = 30_000;
+
+export function planInPlace(observed: InPlaceObserved, now: Date): RestorePlan {
+  const { target, restore } = observed;
+  const { status } = restore;
+  const isThere = target !== undefined && isOrderedFor(restore, target);
+  // The restore would hold up the deletion of its namespace.
+  if (status?.replacement && !isThere)
+    return planEnd(
+      observed,
+      'Failed',
+      `RaftCluster "${targetName(restore)}" was deleted while its data were replaced`,
+      now,
+    );
+  if (!isThere) return stop(observed, withoutCluster(restore), now);
+  const seen = { ...observed, target };
+  if (status?.replacement) return planReplacement(seen, now);
+  if (status?.orderedFor === undefined) return recordOrder(seen, now);
+  const early = outdatedOrder(seen, now) ?? clusterObstacle(seen, now) ?? questionOf(seen);
+  if (early) return stop(observed, early, now);
+  const goal = goalOf(seen);
+  if (goal === undefined) return readSource(seen, now);
+  if (observed.volumes?.isPending) return { actions: [] };
+  const late = isObstacle(goal) ? goal : goalObstacle(seen, goal);
+  if (late) return stop(observed, late, now);
+  return planSafetySnapshot(observed, restore.spec.target.cluster?.safetyStoreName, now) ?? planReplacement(seen, now);
+}
+
+function recordOrder({ restore, target, replacedLineage }: WithCluster, now: Date): RestorePlan {
+  const orderedFor = { uid: target.metadata.uid, lineage: replacedLineage ?? target.status?.lineage ?? 1 };
+  const message = `RaftCluster "${target.metadata.name}" is looked at`;
+  const looks = { type: 'Complete', status: 'False', reason: 'Verifying', message } as const;
+  const status = { ...restoreStatus(restore, restore.status?.conditions ? [] : [looks], now, {}), orderedFor };
+  return { actions: [{ kind: 'status', status }], requeueAfterMs: 1 };
+}
+
+function stop(observed: InPlaceObserved, { reason, message, isFinal, acknowledge }: Obstacle, now: Date): RestorePlan {
+  const { actions } = isFinal
+    ? planEnd(observed, 'Rejected', `${message}. Nothing was changed`, now)
+    : planWait(observed, reason, message, now, { ...(acknowledge && { acknowledge }) });
+  return {
+    actions: [...actions, ...releaseLock(observed.target, observed.restore)],
+    ...(reason === 'WaitingForOperation' && { requeueAfterMs: RECHECK_MS }),
+  };
+}
+
+function readSource(observed: WithCluster, now: Date): RestorePlan {
+  const { restore, target } = observed;
+  const { moment } = restore.spec.source;
+  if (moment && moment.storeName === undefined) return findMomentInMembers(observed, moment, now);
+  return planSource(
+    observed,
+    { name: targetName(restore), spec: specInForce(target), phrases: phrasesOfExisting },
+    now,
+  );
+}
+
+/** The members start with the version that they run, also if spec asks for another one. */
+function specInForce({ spec, status }: Live<RaftCluster>): RaftCluster['spec'] {
+  const { version = '' } = status ?? {};
+  if (spec.engine.type !== 'Etcd' || !profileOf('Etcd').isVersion(version)) return spec;
+  return { ...spec, engine: { ...spec.engine, version } };
+}

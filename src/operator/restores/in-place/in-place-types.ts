@@ -1,0 +1,68 @@
+/** What a restore into an existing cluster knows beside what every restore knows. */
+
+import type { RaftCluster } from '../../../api/cluster.ts';
+import type { RevisionSample } from '../../../api/compaction.ts';
+import type { RaftRecovery } from '../../../api/recovery.ts';
+import type { RaftRestore, Replacement } from '../../../api/restore.ts';
+import type { Pod } from '../../../kube/kinds.ts';
+import type { Live } from '../../../kube/objects.ts';
+import type { VolumeReport } from '../../../base/lineage.ts';
+import type { ReplacedMembers } from '../replacement/replaced-members.ts';
+import type { RestoreObserved } from '../restore-types.ts';
+import type { SafetyFacts } from '../source/safety-snapshot.ts';
+export interface InPlaceFacts {
+  readonly replaced?: ReplacedMembers | undefined;
+  /** When the cluster reached which revision, as far as the operator knows. */
+  readonly revisions?: readonly RevisionSample[];
+  /** The restore that `source.undoOf` names. */
+  readonly undone?: Live<RaftRestore> | undefined;
+  /** The lineage that clients last had, if another restore is replacing it right now. */
+  readonly replacedLineage?: number | undefined;
+  /** By how much the operator's clock is ahead of the API server's, which gives objects their time of creation. */
+  readonly clockAheadMs?: number;
+  readonly recoveries?: readonly Live<RaftRecovery>[];
+  /** The pods of the members. */
+  readonly memberPods?: readonly Live<Pod>[];
+  readonly volumes?: Volumes;
+  /** The StatefulSet has a template with which no member has served yet. */
+  readonly isTemplateUntried?: boolean;
+  /** What the restored data have done to the cluster's users. */
+  readonly userChanges?: readonly string[];
+}
+
+/** What the members say of their volumes. */
+export interface Volumes {
+  /** By member. `isOld`: it is from the member's start. */
+  readonly reports: ReadonlyMap<string, VolumeReport & { readonly isOld: boolean }>;
+  /** The members that have not answered. One of version 0.3 may answer without a report. */
+  readonly silent: readonly string[];
+  /** A member is still being asked for the first time. */
+  readonly isPending: boolean;
+}
+
+export type InPlaceObserved = RestoreObserved & SafetyFacts & InPlaceFacts;
+
+/** Once the cluster is known to exist. */
+export type WithCluster = InPlaceObserved & { readonly target: Live<RaftCluster> };
+
+/** The state that replaces the cluster's data. */
+export interface Goal {
+  readonly origin: NonNullable<NonNullable<Replacement['lineage']>['origin']>;
+  /** The revision of that state, in the history that it is from. */
+  readonly revision: number;
+  /** The members that have it. Absent: all. */
+  readonly members?: readonly string[];
+  readonly sizeBytes: number;
+}
+
+/** Why a restore does not begin. */
+export interface Obstacle {
+  readonly reason: string;
+  readonly message: string;
+  /** It does not pass. */
+  readonly isFinal?: boolean;
+  /** It passes once `spec.acknowledge` has this value. */
+  readonly acknowledge?: string;
+}
+
+export const isObstacle = (found: object): found is Obstacle => 'message' in found;

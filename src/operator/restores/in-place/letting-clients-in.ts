@@ -1,0 +1,127 @@
+/**
+ * The end of a restore into an existing cluster: clients are let in, and the result is told. The cluster's own controller then releases the
+ * lock, in the same write in which it records what is kept aside. Pure.
+ */
+
+import type { RaftClusterStatus } from '../../../api/cluster.ts';
+import type { Replacement } from '../../../api/restore.ts';
+import { targetName } from '../../../api/restore.ts';
+import { expiries } from '../../resources/job-state.ts';
+import { undoTime } from '../../resources/kept-aside.ts';
+import { isAbandonRecorded, isGivenUp, recordAbandon } from '../../resources/lock.ts';
+import { counted } from '../../resources/units.ts';
+import { note } from '../../runtime/event-words.ts';
+import { cureOfFull, isFull } from '../replacement/replaced-members.ts';
+import { planEnd, restoreStatus } from '../restore-status.ts';
+import type { RestorePlan } from '../restore-types.ts';
+import type { Pending, Underway } from './replacement-steps.ts';
+import { rollBack } from './replacement-steps.ts';
+/**
+ * Whether clients may be let in. The cluster's controller may be about to take up data that were given up. It writes the cluster's status
+ * first, and is refused if that has changed. So the lock is written once more: then it either has taken them up, or never will.
+ */
+export function mayOpen(replacement: Replacement, status: RaftClusterStatus | undefined): boolean {
+  return !isGivenUp(replacement) || isAbandonRecorded(status?.operation);
+}
+
+export function letClientsIn(underway: Underway): RestorePlan | Pending {
+  const { restore, replaced, target, replacement, now } = underway;
+  const { lineage, failure } = replacement;
+  if (failure !== undefined && isGivenUp(replacement)) {
+    if (target.status?.lineage === lineage?.number) return rollBack(underway, failure);
+    if (!mayOpen(replacement, target.status)) return { actions: [recordAbandon(restore, now)], requeueAfterMs: 1 };
+  }
+  if (!replaced?.takesWrites) {
+    const { error } = replaced?.shutCall ?? {};
+    const message = `clients are let in again${error === undefined ? '' : `: ${error}`}`;
+    return {
+      message,
+      failure: error ?? 'its members do not answer',
+      isHopeless: replaced !== undefined && isFull(replaced),
+    };
+  }
+  if (failure === undefined) return replacement.compared === 0 ? endUncompared(underway) : succeed(underway);
+  return planEnd(
+    underway,
+    'Failed',
+    `${failure}. RaftCluster "${targetName(restore)}" takes writes. ${describeOldData(replacement)}`,
+    now,
+  );
+}
+
+function describeOldData(replacement: Replacement): string {
+  const isAsBefore =
+    replacement.before === undefined || isGivenUp(replacement) || replacement.lineage?.origin?.untouched;
+  return isAsBefore ? 'Its data are as they were' : 'It has the data again that it had before';
+}
+
+/** The restore ends although the cluster takes no writes: what cures that needs the lock. */
+export function endWithoutWrites(underway: Underway, why: string): RestorePlan {
+  const { restore, replacement, replaced, now } = underway;
+  const name = targetName(restore);
+  const cure =
+    replaced && isFull(replaced)
+      ? cureOfFull(name)
+      : `The operator lets clients in once a majority of the members runs. If they do not come back, create a RaftRecovery with spec: {clusterName: ${name}}`;
+  const refuses = `RaftCluster "${name}" takes no writes: ${why}`;
+  if (replacement.failure !== undefined)
+    return planEnd(
+      underway,
+      'Failed',
+      `${replacement.failure}. ${refuses}. ${describeOldData(replacement)}. ${cure}`,
+      now,
+    );
+  return failWithRestoredData(underway, `${refuses}. ${cure}`);
+}
+
+/** A client has ended the alarm before the members were found equal. */
+function endUncompared(underway: Underway): RestorePlan {
+  const check = 'Compare them with etcdctl endpoint hashkv --cluster, and replace a member that differs';
+  return failWithRestoredData(
+    underway,
+    `they are not known to be equal: a client has ended the alarm too early. ${check}`,
+  );
+}
+
+function failWithRestoredData(underway: Underway, flaw: string): RestorePlan {
+  const { restore, replacement, now } = underway;
+  const undoUntil = undoTime(restore, now);
+  const message = `the members hold the restored data, but ${flaw}. ${describeUndo(underway, undoUntil)}`;
+  return planEnd(underway, 'Failed', message, now, {
+    clusterName: targetName(restore),
+    replacement: { ...replacement, undoUntil },
+  });
+}
+
+function describeUndo({ restore, replacement }: Underway, undoUntil: string): string {
+  return `What was there before (up to revision ${replacement.before?.revision}) stays on their volumes until ${undoUntil}. To have it back, create a RaftRestore with spec: {source: {undoOf: ${restore.metadata.name}}, target: {cluster: {name: ${targetName(restore)}}}}`;
+}
+
+function succeed(underway: Underway): RestorePlan {
+  const { restore, target, replacement, jobs, userChanges = [], now } = underway;
+  const name = targetName(restore);
+  const undoUntil = undoTime(restore, now);
+  const { revision = 0, members = [] } = replacement.lineage ?? {};
+  const { revision: restored, keys, hash = '' } = restore.status?.archive ?? {};
+  const { compared = members.length } = replacement;
+  const size = Math.max(compared, target.status?.size ?? target.spec.replicas);
+  const all = size === 1 ? 'the one member' : `all ${size} members`;
+  const who = compared === size ? all : `${compared} of the ${size} members`;
+  const [hold, take] = compared === 1 ? ['holds', 'takes'] : ['hold', 'take'];
+  const what = keys === undefined ? 'the data' : `the ${counted(keys, 'key')}`;
+  const message = [
+    `${who} of RaftCluster "${name}" ${hold} ${what} of revision ${restored}, which is revision ${revision} now, and ${take} writes`,
+    ...(compared === size ? [] : ['The others join them']),
+    ...(userChanges.length === 0 ? [] : [`As to users, ${userChanges.join(', and ')}`]),
+    describeUndo(underway, undoUntil),
+  ].join('. ');
+  const status = restoreStatus(restore, [{ type: 'Complete', status: 'True', reason: 'Succeeded', message }], now, {
+    completed: true,
+    percent: 100,
+    clusterName: name,
+    replacement: { ...replacement, undoUntil },
+    ...(keys === undefined ? {} : { restored: { revision, keys, hash } }),
+  });
+  const event = note('RestoreCompleted', 'CompareData', message);
+  return { actions: [{ kind: 'status', status }, { kind: 'event', event }, ...expiries(jobs, now)] };
+}

@@ -1,0 +1,118 @@
+/** Finds a moment in the history that the members of a cluster still have. Pure. */
+
+import type { Moment } from '../../../api/restore.ts';
+import { targetName } from '../../../api/restore.ts';
+import type { JobInput } from '../../resources/job-manifest.ts';
+import { currentJob, expiries } from '../../resources/job-state.ts';
+import { LINEAGE } from '../../resources/labels.ts';
+import { diskOf, jobNames } from '../../resources/names.ts';
+import { podReady } from '../../resources/pods.ts';
+import { counted } from '../../resources/units.ts';
+import type { MomentResult } from '../../../archives/job-result.ts';
+import type { KubeObject } from '../../../kube/objects.ts';
+import { ownedBy } from '../../../kube/objects.ts';
+import { planEnd, planProgress, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
+import type { RestorePlan } from '../restore-types.ts';
+import { membersJob } from '../source/source-jobs.ts';
+import { keepersOf } from './goal.ts';
+import type { InPlaceObserved } from './in-place-types.ts';
+
+const RECHECK_MS = 1_000;
+
+/** The lineage of the data that a Job reads. */
+const numberOn = ({ metadata }: KubeObject): number => Number(metadata.labels?.[LINEAGE] ?? 1);
+
+/**
+ * A Job asks the members for their history, and finds the moment in it. They keep it since the last compaction or restore. If it is not there,
+ * a second Job reads the data that one member keeps aside.
+ */
+export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, now: Date): RestorePlan {
+  const { restore, target, settings, revisions, refused } = observed;
+  const { name } = restore.metadata;
+  if (moment.clusterName !== targetName(restore)) {
+    const message = `spec.source.moment.storeName: the data of RaftCluster "${moment.clusterName}" can only come from an archive. Name the RaftSnapshotStore with its archives in another RaftRestore. Nothing was changed`;
+    return planEnd(observed, 'Rejected', message, now);
+  }
+  const [first, again] = [jobNames.verify(name), jobNames.verifyAgain(name)];
+  const [kept, keptAgain] = [`${first}-3`, `${first}-4`];
+  const aside = asideToRead(observed);
+  const looks = (message: string) => planProgress(observed, 'Verifying', message, now, { started: true });
+  const start = (jobName: string): RestorePlan => {
+    const why = refused === undefined ? '' : `: Kubernetes refuses the Job, and the operator tries again: ${refused}`;
+    const job = membersJob({
+      name: jobName,
+      restore,
+      owner: ownedBy(restore),
+      cluster: target!,
+      moment,
+      revisions,
+      aside: [kept, keptAgain].includes(jobName) ? aside : undefined,
+      settings,
+    });
+    const { actions } = looks(`the moment is looked for in the history of the members${why}`);
+    return { actions: [...actions, { kind: 'createJob', job }] };
+  };
+  const [job, state] = currentJob(observed, [keptAgain, kept, again, first], now);
+  if (!job || !state) return start(first);
+  // It has read data that another restore has replaced since.
+  if (numberOn(job) !== (target?.status?.lineage ?? 1)) {
+    const { name, uid } = job.metadata;
+    return { actions: [{ kind: 'deleteJob', name, uid }], requeueAfterMs: RECHECK_MS };
+  }
+  switch (state.kind) {
+    case 'starting':
+    case 'running':
+    case 'ending': {
+      const obstacle = state.kind === 'starting' ? state.obstacle : undefined;
+      return { ...looks(obstacle ?? 'a member sends its history'), requeueAfterMs: RECHECK_MS };
+    }
+    case 'lost':
+      return [again, keptAgain].includes(job.metadata.name)
+        ? planEnd(observed, 'Failed', 'the Job that read the members’ history left no result. Nothing was changed', now)
+        : start(job.metadata.name === kept ? keptAgain : again);
+    case 'failed': {
+      const reason = state.code === 'ARCHIVE_MOMENT_MISSING' ? 'Rejected' : 'Failed';
+      if (reason === 'Rejected' && aside && [first, again].includes(job.metadata.name)) return start(kept);
+      return planEnd(observed, reason, `${state.message} (${state.code}). Nothing was changed`, now, {
+        failureCode: state.code,
+      });
+    }
+    case 'succeeded':
+      return recordMoment(observed, state.result as MomentResult, numberOn(job), now);
+  }
+}
+
+/** The volume of the ready member that keeps most earlier data. The Job has to run on that member's node. */
+function asideToRead(observed: InPlaceObserved): JobInput['aside'] {
+  const { target, memberPods = [] } = observed;
+  const entries = target?.status?.keptAside?.toReversed() ?? [];
+  const volumes = memberPods.filter(podReady).flatMap(({ metadata: { name }, spec: { nodeName } }) => {
+    const lineages = entries.filter((entry) => keepersOf(observed, entry).includes(name)).map(({ lineage }) => lineage);
+    return nodeName === undefined || lineages.length === 0 ? [] : [{ lineages, claim: diskOf(name), nodeName }];
+  });
+  return volumes.sort((a, b) => b.lineages.length - a.lineages.length || a.claim.localeCompare(b.claim))[0];
+}
+
+function recordMoment(observed: InPlaceObserved, result: MomentResult, present: number, now: Date): RestorePlan {
+  const { restore, jobs } = observed;
+  const { revision, keys, hash, recordsHash, reachedAt, lineage = present, notes = [] } = result;
+  const reached = reachedAt === undefined ? '' : `, which was reached by ${reachedAt}`;
+  const message = [
+    `the members still have revision ${revision}${reached}, with ${counted(keys, 'key')}`,
+    ...notes,
+  ].join('; ');
+  const status = restoreStatus(
+    restore,
+    [
+      { type: 'Verified', status: 'True', reason: 'MomentFound', message },
+      { type: 'Complete', status: 'False', reason: 'Verifying', message },
+    ],
+    now,
+    {
+      archive: { revision, keys, hash },
+      moment: { revision, lineage, recordsHash, ...(reachedAt === undefined ? {} : { time: reachedAt }) },
+      percent: VERIFIED_PERCENT,
+    },
+  );
+  return { actions: [{ kind: 'status', status }, ...expiries(jobs, now)], requeueAfterMs: 1 };
+}

@@ -1,0 +1,155 @@
+/** Ask first, shut later: all that is known to keep a restore from ending is found before clients are kept out. Pure. */
+
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { hibernates, isExternal, quotaOf } from '../../../api/cluster.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import { targetName } from '../../../api/restore.ts';
+import { lastLineageOf } from '../../resources/kept-aside.ts';
+import { CONFIRMED } from '../../resources/labels.ts';
+import { lockedAgainst } from '../../resources/lock.ts';
+import { diskOf, memberNames } from '../../resources/names.ts';
+import { storeFor } from '../../resources/store-readiness.ts';
+import { inUnits } from '../../resources/units.ts';
+import { wantsUsers } from '../../resources/users-state.ts';
+import { profileOf } from '../../../engines/register.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { quantity } from '../../../kube/quantity.ts';
+import type { Goal, Obstacle, WithCluster } from './in-place-types.ts';
+
+/** Reasons of `Progressing` with which the operator cannot give the members new pods, or cannot ask them. */
+const CANNOT_ACT: ReadonlySet<string> = new Set([
+  'AuthenticationRequired',
+  'AuthorityInvalid',
+  'CertificateRefused',
+  'DisksInUse',
+  'MembersUnseen',
+  'NameTaken',
+  'Refused',
+]);
+
+/** Why the cluster's data cannot be replaced now, whatever they are replaced by. */
+export function clusterObstacle(observed: WithCluster, now: Date): Obstacle | undefined {
+  const { restore, target, isTemplateUntried } = observed;
+  const cluster = `RaftCluster "${targetName(restore)}"`;
+  if (isExternal(target))
+    return {
+      reason: 'ClusterIsExternal',
+      message: `${cluster} runs outside of this operator, which cannot replace its data. Use spec.target.newCluster in another RaftRestore`,
+      isFinal: true,
+    };
+  const { metadata, status } = target;
+  if (metadata.beyond !== undefined) return { reason: 'SpecNotKnown', message: metadata.beyond };
+  const suspended = suspensionOf(target);
+  if (suspended) return suspended;
+  if (!status?.formed || (status.lineage !== undefined && status.keptAside === undefined))
+    return {
+      reason: 'ClusterNotReady',
+      message: `${cluster} is still being started or restored: the restore goes on after that`,
+    };
+  const operation = lockedAgainst(target, restore, now);
+  if (operation)
+    return {
+      reason: 'WaitingForOperation',
+      message: `${operation.holder ?? cluster} is in progress (${operation.type}): the restore goes on after that`,
+    };
+  const available = findCondition(status.conditions, 'Available');
+  if (available?.status !== 'True')
+    return {
+      reason: 'QuorumLost',
+      message: `${cluster} does not serve, so its members cannot agree on anything: ${available?.message}. To have the data now, use spec.target.newCluster in another RaftRestore`,
+    };
+  const progressing = findCondition(status.conditions, 'Progressing');
+  if (progressing?.status === 'False' && CANNOT_ACT.has(progressing.reason))
+    return {
+      reason: 'ClusterNotReady',
+      message: `the operator cannot change the members of ${cluster}: ${progressing.message}`,
+    };
+  if (!isTemplateUntried) return undefined;
+  return {
+    reason: 'WaitingForOperation',
+    message: `all members of ${cluster} would start with a change that no member has served with yet: the restore goes on once one does, or once you change spec back`,
+  };
+}
+
+/** A user has stopped the operator's work on the cluster, or its members. */
+export function suspensionOf(target: Live<RaftCluster>): Obstacle | undefined {
+  const cluster = `RaftCluster "${target.metadata.name}"`;
+  if (target.spec.paused)
+    return { reason: 'ClusterPaused', message: `${cluster} is paused: the restore goes on once it is not` };
+  if (!hibernates(target)) return undefined;
+  return {
+    reason: 'ClusterHibernated',
+    message: `${cluster} hibernates (spec.replicas is 0): the restore goes on once it runs`,
+  };
+}
+
+/** Why the members could not start with these data, or could take no writes with them. */
+export function goalObstacle(observed: WithCluster, goal: Goal): Obstacle | undefined {
+  return storeObstacle(observed, goal) ?? quotaObstacle(observed, goal) ?? roomObstacle(observed, goal);
+}
+
+function storeObstacle({ restore, store }: WithCluster, { origin: { archive } }: Goal): Obstacle | undefined {
+  const found = archive && storeFor('read', store, { ...restore.metadata, name: archive.storeName });
+  return (
+    found?.reason && { reason: found.reason, message: `the members could not fetch the archive: ${found.message}` }
+  );
+}
+
+/** etcd counts the size of its file, which a restore does not make smaller. An archive was checked when it was verified. */
+function quotaObstacle({ target }: WithCluster, { origin, sizeBytes }: Goal): Obstacle | undefined {
+  const quota = quotaOf(target);
+  if (origin.archive || profileOf(target.spec.engine.type).quotaBounds !== 'sizeBytes' || sizeBytes < quota)
+    return undefined;
+  return {
+    reason: 'QuotaTooSmall',
+    message: `the restored database would take ${inUnits(sizeBytes)}, as the one that it is made of, and the quota is ${inUnits(quota)}: every write would be refused. Set spec.engine.quotaBytes of RaftCluster "${target.metadata.name}" to more, and the restore goes on`,
+  };
+}
+
+function roomObstacle(observed: WithCluster, { origin, sizeBytes }: Goal): Obstacle | undefined {
+  const { target, disks } = observed;
+  const { name } = target.metadata;
+  const size = target.status?.size ?? target.spec.replicas;
+  // Members that have begun with different users make their data once more (comparing-members.ts).
+  const copies = origin.aside !== undefined && size > 1 && wantsUsers(target) ? 2 : 1;
+  const needed = copies * profileOf(target.spec.engine.type).roomToRenew(sizeBytes, origin.archive !== undefined);
+  const [least] = memberNames(name, size)
+    .flatMap((member) => {
+      const disk = disks.find(({ metadata }) => metadata.name === diskOf(member));
+      const free = freeBytesOf(observed, member, quantity(String(disk?.status?.capacity?.storage ?? '')));
+      return free === undefined ? [] : [{ member, free }];
+    })
+    .sort((a, b) => a.free - b.free);
+  if (least === undefined || least.free >= needed) return undefined;
+  const kept = target.status?.keptAside?.filter(({ lineage }) => lineage !== origin.aside) ?? [];
+  const [oldest] = kept;
+  const giveUp =
+    oldest && oldest.lineage < (origin.aside ?? Number.POSITIVE_INFINITY)
+      ? `. Or give up the oldest data in status.keptAside: kubectl annotate raftcluster ${name} --namespace ${target.metadata.namespace} --overwrite ${CONFIRMED}=${lastLineageOf(oldest)}`
+      : '';
+  return {
+    reason: 'VolumesTooSmall',
+    message: `the members keep their present data beside the restored ones, and need ${inUnits(needed)} for that, while ${inUnits(Math.max(0, least.free))} are free on the volume of ${least.member}: set spec.storage.size of RaftCluster "${name}" to more, and the restore goes on${giveUp}`,
+  };
+}
+
+/** The room that a member has at its next start, when it has deleted the data that are given up. Undefined: unknown. */
+function freeBytesOf(
+  { target, volumes }: WithCluster,
+  member: string,
+  capacity: number | undefined,
+): number | undefined {
+  const { keptAside = [], sizeBytes = 0 } = target.status ?? {};
+  const sum = (all: readonly number[]) => all.reduce((total, one) => total + one, 0);
+  const report = volumes?.reports.get(member);
+  if (report === undefined)
+    return capacity && capacity - sizeBytes - sum(keptAside.map((one) => one.sizeBytes ?? sizeBytes));
+  const isKept = (lineage: number) => keptAside.some((one) => one.lineage <= lineage && lineage <= lastLineageOf(one));
+  const bytesOf = (kept: boolean) =>
+    sum(report.aside.filter((one) => isKept(one.lineage) === kept).map(({ bytes }) => bytes));
+  const reported = report.freeBytes + bytesOf(false);
+  if (!report.isOld) return reported;
+  // Since the member's start its data may have grown, and so may its volume.
+  const grown = Math.max(0, sizeBytes - report.presentBytes);
+  return Math.max(reported, (capacity ?? 0) - report.presentBytes - bytesOf(true)) - grown;
+}

@@ -1,0 +1,122 @@
+/**
+ * Whether a restore that has not begun would still replace the data that its author had before them. It may have waited for days, or a GitOps
+ * tool may have created it once more. Pure.
+ */
+
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { findCondition, timestamp } from '../../../api/conditions.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
+import { targetName } from '../../../api/restore.ts';
+import { isOfRecovery } from '../../resources/kept-aside.ts';
+import { holderName } from '../../resources/lock.ts';
+import { notFound } from '../../resources/not-found.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { hashOf } from '../../runtime/manifests.ts';
+import { howToAcknowledge } from '../restore-status.ts';
+import type { Obstacle, WithCluster } from './in-place-types.ts';
+
+/** A tool that applies a cluster and its restore together may create them in any order. */
+const TOGETHER_MS = 60_000;
+/** Within this time no user deletes a cluster and creates it again. */
+const AT_ONCE_MS = 2_000;
+/** The clock of the restore's author may be ahead by this much. */
+const AHEAD_MS = 5_000;
+
+/** Whether this is the cluster that the restore was made for, and not a later one of its name. */
+export function isOrderedFor({ status }: Live<RaftRestore>, { metadata }: Live<RaftCluster>): boolean {
+  if (metadata.deletionTimestamp !== undefined) return false;
+  if (status?.orderedFor) return status.orderedFor.uid === metadata.uid;
+  // Version 0.3 recorded no UID.
+  return (
+    status?.replacement === undefined || metadata.creationTimestamp <= (status.startTime ?? metadata.creationTimestamp)
+  );
+}
+
+export function withoutCluster(restore: Live<RaftRestore>): Obstacle {
+  const name = targetName(restore);
+  if (restore.status?.orderedFor)
+    return {
+      reason: 'ClusterDeleted',
+      message: `RaftCluster "${name}" was deleted while this restore waited. For a new cluster of that name, create another RaftRestore`,
+      isFinal: true,
+    };
+  return {
+    reason: 'ClusterNotFound',
+    message: `spec.target.cluster.name: ${notFound('RaftCluster', { ...restore.metadata, name })}. To create it from the snapshot, use spec.target.newCluster in another RaftRestore`,
+  };
+}
+
+/** Why the restore must never begin. */
+export function outdatedOrder(observed: WithCluster, now: Date): Obstacle | undefined {
+  const { restore, target, recoveries = [] } = observed;
+  const creationTimestamp = orderedAt(observed);
+  const { time } = restore.spec.source.moment ?? {};
+  if (time !== undefined && Date.parse(time) > now.getTime() + AHEAD_MS)
+    return {
+      reason: 'MomentInFuture',
+      message: `spec.source.moment.time: ${time} is in the future: it is ${timestamp(now)} now. Check the time zone, and create another RaftRestore`,
+      isFinal: true,
+    };
+  const begun = recoveries.find(({ status }) => (status?.startTime ?? '') > creationTimestamp);
+  const recorded = target.status?.keptAside?.find(
+    (one) =>
+      isOfRecovery(one) &&
+      one.since > creationTimestamp &&
+      !recoveries.some(({ metadata }) => metadata.uid === one.uid),
+  );
+  const recovery = begun ? holderName(begun) : recorded?.record;
+  if (recovery === undefined) return undefined;
+  return {
+    reason: 'ClusterRecovered',
+    message: `${recovery} began while this restore waited, so RaftCluster "${target.metadata.name}" has other data than those that the restore was made for. If you still want it, create another RaftRestore`,
+    isFinal: true,
+  };
+}
+
+/** Asks the user, if the restore may not be what they want any more. */
+export function questionOf(observed: WithCluster): Obstacle | undefined {
+  const { restore, target } = observed;
+  const doubt = doubtOf(observed);
+  const acknowledge = `replace-${hashOf([restore.metadata.uid, target.metadata.uid, target.status?.lineage]).slice(0, 6)}`;
+  if (doubt === undefined || restore.spec.acknowledge === acknowledge) return undefined;
+  const message = `${doubt}. Nothing was changed: delete this RaftRestore if you do not want it. ${howToAcknowledge(restore, acknowledge)}`;
+  return { reason: 'NeedsAcknowledgement', message, acknowledge };
+}
+
+function doubtOf(observed: WithCluster): string | undefined {
+  const { restore, target } = observed;
+  const { metadata, spec, status } = restore;
+  const { pastRestores = [], keptAside = [], lineage = 1 } = target.status ?? {};
+  const cluster = `RaftCluster "${target.metadata.name}"`;
+  const source = hashOf(spec.source);
+  const namesake = pastRestores.findLast((past) => past.name === metadata.name && past.source === source);
+  if (namesake)
+    return `a RaftRestore with this name and source has replaced the data of ${cluster} already, at ${namesake.time}. This one would take the cluster back again, and all writes since then would go`;
+  if (isLaterCluster(observed)) return `${cluster} was created after this restore, which would replace all its data`;
+  const last = pastRestores.at(-1);
+  const { undoOf } = spec.source;
+  const undone = pastRestores.findLast(({ name }) => name === undoOf);
+  if (undone && undone !== last && keptAside.some(({ uid }) => uid === undone.uid))
+    return `RaftRestore "${last?.name}" has replaced the data of ${cluster} again after "${undoOf}". This one would take the cluster back to before both`;
+  const undoesLast = last?.lineage === lineage && last === undone;
+  // The operator may have seen this restore only after the other one had begun.
+  const isSame = lineage === status?.orderedFor?.lineage && (last?.time ?? '') <= orderedAt(observed);
+  if (isSame || undoesLast) return undefined;
+  const by = last?.lineage === lineage ? `RaftRestore "${last.name}"` : 'another restore or a recovery';
+  return `${by} has replaced the data of ${cluster} while this restore waited. This one would replace them again`;
+}
+
+/** Whether the cluster is so much newer than the restore that an earlier one of its name may have been meant. */
+function isLaterCluster({ restore, target, clockAheadMs = 0 }: WithCluster): boolean {
+  const createdAt = Date.parse(target.metadata.creationTimestamp);
+  // This is when an operator first looked at the restore. If that was before this cluster, it has found none.
+  const { lastTransitionTime = '' } = findCondition(restore.status?.conditions, 'Complete') ?? {};
+  const foundNone = Date.parse(lastTransitionTime) - clockAheadMs < createdAt;
+  return createdAt - Date.parse(restore.metadata.creationTimestamp) > (foundNone ? TOGETHER_MS : AT_ONCE_MS);
+}
+
+/** When the restore was created, by the operator's clock. The API server tells its time in whole seconds, so a small difference is none. */
+function orderedAt({ restore, clockAheadMs = 0 }: WithCluster): string {
+  const aheadMs = Math.abs(clockAheadMs) > 1_000 ? clockAheadMs : 0;
+  return timestamp(new Date(Date.parse(restore.metadata.creationTimestamp) + aheadMs));
+}

@@ -1,0 +1,99 @@
+/** What the steps of a replacement share: how one is recorded, and the ways back. Pure. */
+
+import { timestamp, upTo } from '../../../api/conditions.ts';
+import type { Replacement } from '../../../api/restore.ts';
+import type { RestoreStep } from '../../resources/deadlines.ts';
+import { raisedAbove } from '../../../base/lineage.ts';
+import type { ReplacedMember } from '../replacement/replaced-members.ts';
+import { beginningAt } from '../replacement/replaced-members.ts';
+import type { RestoreFacts } from '../restore-status.ts';
+import { planProgress } from '../restore-status.ts';
+import type { RestorePlan } from '../restore-types.ts';
+import type { WithCluster } from './in-place-types.ts';
+/** A restore that has begun. */
+export interface Underway extends WithCluster {
+  readonly replacement: Replacement;
+  /** For how long the step has been underway. */
+  readonly ageMs: number;
+  readonly now: Date;
+}
+
+/** A step is not done yet. */
+export interface Pending {
+  /** What it waits for. */
+  readonly message: string;
+  /** What has failed if it has to wait beyond its deadline. */
+  readonly failure: string;
+  /** To wait does not help. */
+  readonly isHopeless?: boolean;
+}
+
+/** After this time the restore goes on without members that do not answer, if the others are a quorum. They join later. */
+export const ABSENT_MS = 10_000;
+
+export function stepOf({ step, failure, lineage }: Replacement): RestoreStep {
+  if (step === 'Saving' || step === 'Verifying') return 'Shutting';
+  if (step === 'Comparing' && failure !== undefined) return 'Rechecking';
+  return step === 'Returning' && lineage?.origin?.untouched !== undefined ? 'Reviving' : step;
+}
+
+/** Records a step. It is taken in the reconciles after that. */
+export function recordStep(
+  observed: WithCluster & { readonly now: Date },
+  next: Omit<Replacement, 'since'>,
+  message: string,
+  facts: RestoreFacts = {},
+): RestorePlan {
+  const { now } = observed;
+  const failure = next.failure === undefined ? {} : { failure: upTo(2048, next.failure) };
+  const replacement = { ...next, ...failure, since: timestamp(now) };
+  return {
+    ...planProgress(observed, next.step, message, now, { ...facts, started: true, replacement }),
+    requeueAfterMs: 1,
+  };
+}
+
+/** Nothing was replaced yet: clients are let in again, and the cluster is as it was. */
+export function abandon(underway: Underway, failure: string): RestorePlan {
+  return recordStep(
+    underway,
+    { ...underway.replacement, step: 'Opening', failure },
+    `${failure}. Clients are let in again`,
+  );
+}
+
+/** One more replacement, by the data that each member has put aside. Their revision is raised above that of the failed attempt. */
+export function rollBack(underway: Underway, failure: string): RestorePlan {
+  const { lineage, before } = underway.replacement;
+  const { number = 1, revision = 0 } = lineage ?? {};
+  const { lineage: aside, revision: until, members = lineage?.members } = before!;
+  const next = { number: number + 1, ...beginningAt(raisedAbove(until, revision)), members, origin: { aside, until } };
+  const message = `${failure}. The members get their old data back`;
+  return recordStep(underway, { step: 'Returning', failure, lineage: next, before }, message);
+}
+
+/** The last way back. The members start with their old folders as they left them, which needs no room, no store and no alarm. */
+export function revive(underway: Underway, failure: string): RestorePlan {
+  const { lineage, before } = underway.replacement;
+  const next = { number: lineage!.number + 1, origin: { untouched: before!.lineage } };
+  const message = `${failure}. The members start with their old data as they left them`;
+  return recordStep(underway, { step: 'Returning', failure, lineage: next, before }, message);
+}
+
+/** The members whose pods are of the lineage that is wanted now, and that begin it. */
+export function beginners({ replaced, replacement: { lineage } }: Underway): readonly ReplacedMember[] {
+  const members = replaced?.members ?? [];
+  return members.filter((one) => one.lineage === lineage?.number && (lineage.members?.includes(one.name) ?? true));
+}
+
+/** After `etcdctl alarm disarm`. To take these data back would lose what clients were told is written. */
+export function hasTakenWrites(underway: Underway): boolean {
+  const { revision = Number.POSITIVE_INFINITY } = underway.replacement.lineage ?? {};
+  // Clients may reach a member that the operator cannot ask.
+  return beginners(underway).some(({ status, isReady }) =>
+    status ? status.hasLeader && (!status.isShut || status.revision > revision) : isReady,
+  );
+}
+
+/** Sorted: members come in any order, and each other message would be written to the status. */
+export const namesOf = (members: readonly ReplacedMember[]): string[] => members.map(({ name }) => name).sort();

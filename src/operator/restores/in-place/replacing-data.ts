@@ -1,0 +1,292 @@
+/**
+ * A restore into an existing cluster that has begun. Clients are kept out, every member puts its data aside and makes the new ones, and
+ * clients are let in again once the members have the same, right data. Each step is in the status before it is taken, so an operator that
+ * has restarted continues from there. A step that does not end takes its exit (operator/resources/deadlines.ts). Pure.
+ */
+
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
+import { targetName } from '../../../api/restore.ts';
+import type { RestoreStep } from '../../resources/deadlines.ts';
+import { restoreDeadlines } from '../../resources/deadlines.ts';
+import { holdsLock, isGivenUp, lockedAgainst, takeLock } from '../../resources/lock.ts';
+import { quorumOf } from '../../../engines/engine.ts';
+import { profileOf } from '../../../engines/register.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { raisedAbove } from '../../../base/lineage.ts';
+import type { Questions, ReplacedMember } from '../replacement/replaced-members.ts';
+import { beginningAt } from '../replacement/replaced-members.ts';
+import { planProgress, planWait } from '../restore-status.ts';
+import type { RestorePlan } from '../restore-types.ts';
+import { compareMembers } from './comparing-members.ts';
+import { goalOf } from './goal.ts';
+import type { Obstacle, WithCluster } from './in-place-types.ts';
+import { isObstacle } from './in-place-types.ts';
+import { endWithoutWrites, letClientsIn, mayOpen } from './letting-clients-in.ts';
+import { suspensionOf } from './obstacles.ts';
+import type { Pending, Underway } from './replacement-steps.ts';
+import {
+  ABSENT_MS,
+  abandon,
+  beginners,
+  hasTakenWrites,
+  namesOf,
+  recordStep,
+  revive,
+  rollBack,
+  stepOf,
+} from './replacement-steps.ts';
+
+/** What the answers of members are waited for. They wake the controller. */
+const LOOK_AGAIN_MS = 1_000;
+/** The members confirm within this time that clients are kept out. */
+const SHUT_MS = 30_000;
+/** The cluster's controller takes up a lineage within this time, and pods are replaced. */
+const START_MS = 60_000;
+
+const steps: Readonly<Record<RestoreStep, (underway: Underway) => RestorePlan | Pending>> = {
+  Shutting: shutClientsOut,
+  Replacing: awaitNewData,
+  Comparing: compareMembers,
+  Returning: awaitNewData,
+  Rechecking: compareMembers,
+  Reviving: awaitOldData,
+  Opening: letClientsIn,
+};
+
+export function planReplacement(observed: WithCluster, now: Date): RestorePlan {
+  const { restore, replaced } = observed;
+  const { replacement, conditions } = restore.status ?? {};
+  const locking = acquireLock(observed, now);
+  if (locking) return locking;
+  if (replacement === undefined) return recordStep({ ...observed, now }, { step: 'Shutting' }, 'clients are kept out');
+  // After a time without an operator, members first get the time to answer.
+  const { askedMs = 0 } = replaced ?? {};
+  const ageMs = askedMs < ABSENT_MS ? askedMs : now.getTime() - Date.parse(replacement.since);
+  const underway = { ...observed, replacement, ageMs, now };
+  const step = stepOf(replacement);
+  const standstill = step === 'Shutting' ? undefined : standstillOf(underway);
+  // The time in which the members could do nothing does not count.
+  if (!standstill && findCondition(conditions, 'Complete')?.reason !== replacement.step)
+    return recordStep(underway, replacement, 'the restore goes on');
+  const outcome = isWithdrawn(underway) ? withdrawal : steps[step](underway);
+  if ('actions' in outcome) return outcome;
+  if (outcome.isHopeless && isUntaken(underway)) return abandon(underway, outcome.failure);
+  if (standstill)
+    return { ...planWait(observed, standstill.reason, standstill.message, now), requeueAfterMs: LOOK_AGAIN_MS };
+  const isLate = (limitMs: number) => ageMs >= limitMs && askedMs >= START_MS;
+  const yieldsLock = isLate(START_MS) && isRecoveryDue(underway);
+  if (outcome.isHopeless || yieldsLock || isLate(restoreDeadlines[step].deadlineMs))
+    return takeExit(underway, outcome.failure, yieldsLock);
+  return { ...planProgress(observed, replacement.step, outcome.message, now, {}), requeueAfterMs: LOOK_AGAIN_MS };
+}
+
+function takeExit(underway: Underway, why: string, isUrgent: boolean): RestorePlan {
+  const { replacement } = underway;
+  const { exit } = restoreDeadlines[stepOf(replacement)];
+  if (exit === 'Failed') return endWithoutWrites(underway, why);
+  if (exit === 'Opening' || isUntaken(underway)) return abandon(underway, why);
+  if (hasTakenWrites(underway))
+    return recordStep(
+      underway,
+      { ...replacement, step: 'Opening', compared: 0 },
+      `${why}. A client has ended the alarm, and may have written, so the members keep these data`,
+    );
+  const goBack = isUrgent || exit === 'Reviving' ? revive : rollBack;
+  // The first failure is the one that a user has to know of.
+  return goBack(underway, replacement.failure ?? why);
+}
+
+/** The lock keeps the cluster's own controller, and everything else that changes members, from doing anything meanwhile. */
+function acquireLock(observed: WithCluster, now: Date): RestorePlan | undefined {
+  const { restore, target } = observed;
+  if (holdsLock(target, restore)) return undefined;
+  const operation = lockedAgainst(target, restore, now);
+  if (operation === undefined) {
+    const message = 'other data take the place of those of this cluster';
+    return { actions: [takeLock(restore, { type: 'Restore', message }, now)], requeueAfterMs: 1 };
+  }
+  const message = `${operation.holder ?? `RaftCluster "${targetName(restore)}"`} is in progress (${operation.type}): the restore goes on after that`;
+  return planWait(observed, 'WaitingForOperation', message, now);
+}
+
+const withdrawal: Pending = {
+  message: '',
+  failure: 'this RaftRestore was deleted before it had ended',
+  isHopeless: true,
+};
+
+/** A user who deletes the restore before its data are accepted gets the cluster back as it was. */
+function isWithdrawn(underway: Underway): boolean {
+  const { restore, replacement } = underway;
+  const isStoppable = replacement.step !== 'Opening' && replacement.failure === undefined;
+  return restore.metadata.deletionTimestamp !== undefined && isStoppable;
+}
+
+/** Whether the cluster's controller has not begun to give the members the restored data. */
+function isUntaken(underway: Underway): boolean {
+  const { target, replacement } = underway;
+  const { step, before } = replacement;
+  return step === 'Replacing' && (target.status?.lineage ?? 1) === before?.lineage && beginners(underway).length === 0;
+}
+
+/** Why the members cannot get on, until a user acts. No exit would help, since each needs new pods. */
+function standstillOf(underway: Underway): Obstacle | undefined {
+  const { target, replacement, ageMs, restore } = underway;
+  if (isGivenUp(replacement) || isUntaken(underway)) return undefined;
+  const suspension = suspensionOf(target);
+  if (suspension || replacement.lineage === undefined || replacement.step === 'Opening') return suspension;
+  const progressing = findCondition(target.status?.conditions, 'Progressing');
+  const isTakenUp = target.status?.lineage === replacement.lineage.number && progressing?.reason !== 'Refused';
+  const isKnown =
+    ageMs >= START_MS / 2 || findCondition(restore.status?.conditions, 'Complete')?.reason === 'ClusterNotReady';
+  if (isTakenUp || !isKnown || beginners(underway).length > 0) return undefined;
+  return {
+    reason: 'ClusterNotReady',
+    message: `clients are kept out, and the members get no new pods: ${progressing?.message}`,
+  };
+}
+
+/** A RaftRecovery waits for the lock, and the members have no majority. */
+function isRecoveryDue(underway: Underway): boolean {
+  const { recoveries = [], replacement, replaced } = underway;
+  const members = replacement.lineage && !isGivenUp(replacement) ? beginners(underway) : (replaced?.members ?? []);
+  return (
+    recoveries.some(({ status }) => status?.state === 'Looking') && !members.some(({ status }) => status?.hasLeader)
+  );
+}
+
+/** All that clients were told is written must be in the data that are put aside. So the members first apply it, with nothing after it. */
+function shutClientsOut(underway: Underway): RestorePlan | Pending {
+  const { restore, target, replaced, replacement, ageMs } = underway;
+  const goal = goalOf(underway);
+  if (goal === undefined || isObstacle(goal))
+    return abandon(underway, goal?.message ?? 'what the cluster was to hold is not known any more');
+  const { lineage: present = 1 } = target.status ?? {};
+  const { members = [], shutCall } = replaced ?? {};
+  const shut = members.filter(({ status }) => status?.isShut);
+  const voters = Math.max(...members.map(({ status }) => status?.voters ?? 0), 1);
+  if (shut.length < quorumOf(voters) || (shut.length < members.length && ageMs < ABSENT_MS)) {
+    const absent = namesOf(members.filter((member) => !shut.includes(member))).join(', ');
+    const why = shutCall?.error === undefined ? '' : `: ${shutCall.error}`;
+    const failure = `clients could not be kept out, because ${absent || 'the members'} did not confirm it${why}`;
+    return { message: `clients are being kept out${why}`, failure, isHopeless: ageMs >= SHUT_MS };
+  }
+  const unsure = goal.origin.aside === present ? checkHistory(shut, goal.revision) : undefined;
+  if (unsure) return unsure;
+  const begin = namesOf(shut).filter((name) => goal.members?.includes(name) ?? true);
+  if (begin.length === 0)
+    return abandon(underway, `only ${goal.members?.join(', ')} can give the data, and did not answer`);
+  const revision = Math.max(...shut.map(({ status }) => status?.revision ?? 0));
+  const raised = raisedAbove(goal.revision, revision);
+  const lineage = { number: present + 1, ...beginningAt(raised), members: begin, origin: goal.origin };
+  const before = { lineage: present, revision, members: namesOf(shut) };
+  const { recordsHash } = restore.status?.moment ?? {};
+  const expected =
+    recordsHash === undefined
+      ? {}
+      : { expectedHash: profileOf(target.spec.engine.type).raisedHash(recordsHash, raised) };
+  return recordStep(
+    underway,
+    { ...replacement, step: 'Replacing', lineage, before, ...expected },
+    `${begin.join(', ')} start with the data of revision ${goal.revision}`,
+    restore.status?.archive ? {} : { archive: { revision: goal.revision } },
+  );
+}
+
+/** Members compact their history at the request of clients, too, until they keep them out. */
+function checkHistory(shut: readonly ReplacedMember[], until: number): Pending | undefined {
+  const fail = (failure: string) => ({ message: failure, failure, isHopeless: true });
+  const failure = `the members did not tell what data they have at revision ${until}`;
+  const lacking = shut.find(({ data }) => data?.code === 'ENGINE_REVISION_UNAVAILABLE');
+  if (lacking) return fail(`the history before revision ${until} was compacted meanwhile: ${lacking.data?.error}`);
+  if (shut.some(({ data }) => data?.hash === undefined))
+    return { message: `the members are asked for their data at revision ${until}`, failure };
+  if (new Set(shut.map(({ data }) => data?.hash)).size === 1) return undefined;
+  const contents = new Set(shut.map(({ data }) => data?.content));
+  if (contents.has(undefined)) return { message: `the members' data at revision ${until} are read`, failure };
+  if (contents.size === 1) return undefined;
+  return fail(`the members hold different data at revision ${until}: restore an archive instead`);
+}
+
+/** Without TLS the operator needs root's password in the restored data. Clients must not wait while a person looks for it. */
+function findMissingPassword({ target: { spec, status }, replacement }: Underway): string | undefined {
+  const users = findCondition(status?.conditions, 'UsersReady');
+  const isRestored = replacement.failure === undefined && status?.lineage === replacement.lineage?.number;
+  const isRefused = spec.tls.mode === 'Disabled' && users?.reason === 'AuthenticationRequired';
+  return isRestored && isRefused ? users.message : undefined;
+}
+
+/** Waits until the members have started with their new data. */
+function awaitNewData(underway: Underway): RestorePlan | Pending {
+  const { target, replacement, ageMs } = underway;
+  const { members: names = [] } = replacement.lineage ?? {};
+  const members = beginners(underway);
+  const there = members.filter(({ data }) => data?.hash !== undefined);
+  const crashed = members.filter((member) => member.hasCrashed && !there.includes(member));
+  const isAll = there.length + crashed.length === names.length;
+  if (there.length >= quorumOf(names.length) && (isAll || ageMs >= START_MS))
+    return recordStep(underway, { ...replacement, step: 'Comparing' }, 'the data of the members are compared');
+  const missing = names.filter((name) => !namesOf(there).includes(name)).join(', ');
+  const why = describeObstacle(crashed.length > 0 ? crashed : members);
+  const message = `${missing} start with ${replacement.failure === undefined ? 'the restored' : 'their old'} data${why}`;
+  if (isUntaken(underway)) {
+    const progress = findCondition(target.status?.conditions, 'Progressing')?.message ?? 'nothing is known of it';
+    return { message, failure: `the cluster did not take up its new data: ${progress}`, isHopeless: ageMs >= START_MS };
+  }
+  const refusal = findMissingPassword(underway);
+  if (refusal) return { message, failure: `the operator could not compare the data: ${refusal}`, isHopeless: true };
+  return {
+    message,
+    failure: `${missing} did not start${why}`,
+    isHopeless: names.length - crashed.length < quorumOf(names.length),
+  };
+}
+
+/** The old data have the old member list, so their members decide by themselves whether they are a majority. */
+function awaitOldData(underway: Underway): RestorePlan | Pending {
+  const members = beginners(underway);
+  if (members.some(({ status }) => status?.hasLeader))
+    return recordStep(
+      underway,
+      { ...underway.replacement, step: 'Opening' },
+      'the members have their old data. Clients are let in',
+    );
+  const why = describeObstacle(members);
+  return {
+    message: `the members start with their old data as they left them${why}`,
+    failure: `no majority of its members runs${why}`,
+  };
+}
+
+function describeObstacle(members: readonly ReplacedMember[]): string {
+  const [first] = members.flatMap(({ obstacle }) => obstacle ?? []).sort();
+  return first === undefined ? '' : `: ${first}`;
+}
+
+/** What the members are asked, and told to do, in the present step. `areUsersReady`: the users are as spec says, or never will be. */
+export function questionsOf(
+  restore: Live<RaftRestore>,
+  target: Live<RaftCluster>,
+  areUsersReady: boolean,
+): Questions | undefined {
+  const { archive, moment, replacement } = restore.status ?? {};
+  if (replacement === undefined || !holdsLock(target, restore)) return undefined;
+  const { step, since, lineage, expectedHash } = replacement;
+  const { lineage: present = 1 } = target.status ?? {};
+  // Before members make an earlier state out of their present data, all must still have that one.
+  const isOfPresent = archive?.storeName === undefined && (moment?.lineage ?? present) === present;
+  const ownRevision = isOfPresent ? archive?.revision : undefined;
+  const revision = lineage ? lineage.revision : ownRevision;
+  const moves =
+    step === 'Shutting' ||
+    (step === 'Opening' && mayOpen(replacement, target.status) && (areUsersReady || replacement.failure !== undefined));
+  return {
+    step: `${step} ${since}`,
+    revision: step === 'Opening' ? undefined : revision,
+    lineage: isGivenUp(replacement) ? undefined : lineage?.number,
+    expectedHash,
+    move: moves ? step : undefined,
+  };
+}

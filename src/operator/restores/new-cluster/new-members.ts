@@ -1,0 +1,178 @@
+/**
+ * What a restore asks the members of its new cluster, and what it has them do: disarm alarms that came with the data. The
+ * calls run beside the reconciles. Calls that fail are tried again, less and less often.
+ */
+import type { RaftCluster } from '../../../api/cluster.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
+import type { Fingerprint } from '../../../archives/format/fingerprint.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { memberNames } from '../../resources/names.ts';
+import { podReady } from '../../resources/pods.ts';
+import type { Alarm, Endpoint, Engine, MemberStatus } from '../../../engines/engine.ts';
+import { profileOf } from '../../../engines/register.ts';
+import type { Pod } from '../../../kube/kinds.ts';
+import type { Key, Live } from '../../../kube/objects.ts';
+import { type Answer, Polls, type Question } from '../../runtime/polls.ts';
+import { refusalOf, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
+import { compare, serves } from './new-cluster-plan.ts';
+import type { MemberFingerprint, MembersSaid } from './new-cluster-types.ts';
+
+const CALL_TIMEOUT_MS = 5_000;
+const LOOK_MS = 2_000;
+const RETRY_MS = { first: 1_000, most: 30_000 } as const;
+
+const NOTHING: MembersSaid = { inherited: [], proofs: new Map() };
+
+/** The part of a member's status that tells which member raised an alarm. */
+type AlarmReport = Pick<MemberStatus, 'memberId' | 'members' | 'alarms'>;
+
+export interface RestoredMembers {
+  /** Continues to ask, given what is known now, and returns the answers so far. */
+  said(key: Key, restore: Live<RaftRestore>, target: Live<RaftCluster>, pods: readonly Live<Pod>[]): MembersSaid;
+  /** Stops asking. */
+  forget(key: Key): MembersSaid;
+  close(): void;
+}
+
+export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): RestoredMembers {
+  const polls = <T>(everyMs: number | undefined, timeoutMs: number) =>
+    new Polls<T>({
+      clock: deps.clock,
+      everyMs: ({ failures }) => (failures > 0 ? retryMs(failures) : everyMs),
+      timeoutMs,
+      concurrency: 8,
+      wake,
+    });
+  const looks = polls<AlarmReport>(LOOK_MS, CALL_TIMEOUT_MS);
+  // A disarmed alarm, an accepted write and the data at one revision never change: one answer is enough.
+  const lifted = polls<true>(undefined, CALL_TIMEOUT_MS);
+  const proofs = polls<Fingerprint>(undefined, WHOLE_READ_MS);
+  const writes = polls<true>(undefined, CALL_TIMEOUT_MS);
+  const all = [looks, lifted, proofs, writes];
+
+  /** Disarms alarms that no member of this cluster can have raised. */
+  function lift(key: Key, engine: Engine, endpoints: readonly Endpoint[], formed: boolean): MembersSaid['inherited'] {
+    const statuses = [...looks.answers(key).values()].flatMap(({ value }) => value ?? []);
+    const alarms = inheritedAlarms(statuses, formed);
+    const idOf = ({ type, memberId }: Alarm) => `${type} ${memberId}`;
+    lifted.ask(
+      key,
+      alarms.map((alarm) => ({
+        id: idOf(alarm),
+        of: idOf(alarm),
+        ask: async (signal) => {
+          await engine.disarm(endpoints, alarm, { signal, timeoutMs: CALL_TIMEOUT_MS });
+          return true;
+        },
+      })),
+    );
+    const answers = lifted.answers(key);
+    return alarms.map((alarm) => ({ ...alarm, ...refusalOf(answers.get(idOf(alarm))) }));
+  }
+
+  function forget(key: Key): MembersSaid {
+    for (const each of all) each.ask(key, []);
+    return NOTHING;
+  }
+
+  return {
+    said(key, restore, target, pods) {
+      const { archive, restored } = restore.status ?? {};
+      if (archive?.revision === undefined) return forget(key);
+      const engine = deps.engine(target.spec.engine.type);
+      const archived = archive.revision;
+      const revision = profileOf(target.spec.engine.type).restoredRevision(archived);
+      const reached = pods.flatMap((pod) => {
+        const endpoint = deps.certificates.endpoint(target, pod);
+        return endpoint ? [{ pod, endpoint, id: pod.metadata.name, of: `${pod.metadata.uid} ${endpoint.url}` }] : [];
+      });
+      const endpoints = reached.map(({ endpoint }) => endpoint);
+      looks.ask(
+        key,
+        reached.map(({ id, of, endpoint }) => ({
+          id,
+          of,
+          // Only the fields that matter here: the others change every time, and would wake the controller for nothing.
+          ask: async (signal) => {
+            const { memberId, members, alarms } = await engine.status(endpoint, { signal, timeoutMs: CALL_TIMEOUT_MS });
+            return { memberId, members, alarms };
+          },
+        })),
+      );
+      const inherited = lift(key, engine, endpoints, target.status?.formed === true);
+      const ready = serves(target);
+      proofs.ask(
+        key,
+        ready && restored === undefined
+          ? reached
+              .filter(({ pod }) => podReady(pod))
+              .map(({ id, of, endpoint }) => ({
+                id,
+                of: `${of} ${revision}`,
+                ask: (signal) => dataOf(engine, endpoint, revision, archived, signal),
+              }))
+          : [],
+      );
+      const proven = new Map([...proofs.answers(key)].map(([name, answer]) => [name, proofOf(answer)]));
+      const names = memberNames(target.metadata.name, target.spec.replicas);
+      const compared = restored !== undefined || compare(archive, names, proven).kind === 'equal';
+      const question: Question<true> = {
+        id: 'write',
+        // Once alarms are disarmed, the answer may change.
+        of: `${endpoints.map(({ url }) => url).join()} ${inherited.length}`,
+        ask: async (signal) => {
+          await engine.proveWrite(endpoints, { signal, timeoutMs: CALL_TIMEOUT_MS });
+          return true;
+        },
+      };
+      writes.ask(key, ready && compared ? [question] : []);
+      const write = writes.answers(key).get('write');
+      return {
+        inherited,
+        proofs: proven,
+        ...(write && { write: { taken: write.value === true, ...refusalOf(write) } }),
+      };
+    },
+    forget,
+    close() {
+      for (const each of all) each.close();
+    },
+  };
+}
+
+/**
+ * Alarms of members that this cluster has never had. They say nothing about it, but keep it from writing, or from serving at
+ * all. `formed`: whether all members have once served together.
+ */
+export function inheritedAlarms(statuses: readonly AlarmReport[], formed: boolean): Alarm[] {
+  const lists = statuses.map(({ members }) => members);
+  // A member that does not report its list of members may be the one that raised the alarm.
+  if (lists.length === 0 || lists.some((list) => list.length === 0)) return [];
+  const own = new Set([...lists.flat().map(({ id }) => id), ...statuses.map(({ memberId }) => memberId)]);
+  const alarms = new Map(
+    statuses.flatMap(({ alarms: standing }) => standing.map((alarm) => [`${alarm.type} ${alarm.memberId}`, alarm])),
+  );
+  // etcd 3.5 does not say whose data differ. In a cluster that has not formed yet, the alarm comes from the archive.
+  return [...alarms.values()].filter(({ memberId }) => (memberId === '0' ? !formed : !own.has(memberId)));
+}
+
+/** Members of an image of Raftsman 0.1.0 keep the archive's revision, and have not reached the one that it becomes today. */
+async function dataOf(
+  engine: Engine,
+  endpoint: Endpoint,
+  revision: number,
+  archived: number,
+  signal: AbortSignal,
+): Promise<Fingerprint> {
+  const limits = { signal, timeoutMs: WHOLE_READ_MS };
+  const status = await engine.status(endpoint, { signal });
+  return engine.fingerprint(endpoint, status.revision < revision ? archived : revision, limits);
+}
+
+function retryMs(failures: number): number {
+  return Math.min(RETRY_MS.most, RETRY_MS.first * 2 ** Math.min(10, failures - 1));
+}
+
+function proofOf(answer: Answer<Fingerprint>): MemberFingerprint {
+  return answer.value ? { fingerprint: answer.value } : refusalOf(answer);
+}

@@ -1,0 +1,466 @@
+/**
+ * A recovery that has begun. One member goes on alone with all that it has, under new IDs, and clients are let in again. Each step is in the
+ * status before it is taken. If that member does not start, all are asked again where their logs end. A step that does not end takes its
+ * exit (operator/resources/deadlines.ts). Pure.
+ */
+
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { hibernates } from '../../../api/cluster.ts';
+import { findCondition, timestamp, upTo } from '../../../api/conditions.ts';
+import type { RaftRecovery, RaftRecoveryStatus, RecoveryStep, Survivor } from '../../../api/recovery.ts';
+import { recoveryDeadlinesMs } from '../../resources/deadlines.ts';
+import { isOfRecovery, lastLineageOf } from '../../resources/kept-aside.ts';
+import { lineageOn } from '../../resources/labels.ts';
+import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources/lock.ts';
+import { diskOf, memberNames } from '../../resources/names.ts';
+import { endsOf, obstacleOf } from '../../resources/pods.ts';
+import { profileOf } from '../../../engines/register.ts';
+import type { Pod } from '../../../kube/kinds.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { type LastWords, raisedAbove, wordsIn } from '../../../base/lineage.ts';
+import { note } from '../../runtime/event-words.ts';
+import type { Questions } from '../replacement/replaced-members.ts';
+import { beginningAt, cureOfFull, isFull } from '../replacement/replaced-members.ts';
+import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
+import { planStatus } from './recovery-status.ts';
+import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
+import { acknowledgementFor, bestOf, type Left, lossOf } from './what-is-left.ts';
+
+/** After this time the choice is made without survivors that have not said where their logs end. */
+const SPEAK_MS = 60_000;
+/** A recovery fails when this number of chosen members have not started. */
+const MOST_ATTEMPTS = 2;
+/** The member that the recovery goes on with. */
+export const chosen = ({ replacement }: RaftRecoveryStatus): string | undefined =>
+  replacement?.step === 'Choosing' ? undefined : replacement?.lineage?.members?.[0];
+
+/** What the members are asked, and told to do, in the present step. Asked only while this recovery holds the lock. */
+export function questionsOf({ status }: Live<RaftRecovery>): Questions | undefined {
+  const { replacement, startTime, state } = status ?? {};
+  if (startTime === undefined) return { step: 'Beginning' };
+  if (
+    replacement === undefined ||
+    replacement.step === 'Choosing' ||
+    replacement.failure !== undefined ||
+    state === 'Growing'
+  )
+    return undefined;
+  const { step, since, lineage, before } = replacement;
+  const isAsked = step === 'Renewing' && before.hash !== undefined;
+  return {
+    step: `${step} ${since}`,
+    lineage: lineage?.number,
+    ...(isAsked && { revision: lineage?.revision, isWhole: true }),
+    ...(step === 'Opening' && { move: step }),
+  };
+}
+
+/** The user has accepted the loss, and this recovery holds the lock. */
+export function begin(observed: RecoveryObserved, cluster: Live<RaftCluster>, left: Left, now: Date): RecoveryPlan {
+  const { survivors, others, lostAt } = left;
+  const { member = '' } = bestOf(survivors) ?? {};
+  const { lineage = 1, revision: seen = 0 } = cluster.status ?? {};
+  const { revision = seen } = observed.answers.get(member) ?? {};
+  const { hash } = observed;
+  const unrecovered = unrecoveredLineage(observed, cluster);
+  const before = { lineage: unrecovered ?? lineage, revision, ...(hash && { hash }) };
+  const facts = {
+    survivors,
+    others,
+    lostAt,
+    startTime: timestamp(now),
+    acknowledge: acknowledgementFor(cluster, left),
+  };
+  return survivors.length === 1 && unrecovered === undefined
+    ? goOnWith(observed, cluster, member, before, now, facts)
+    : askForLogEnds(observed, cluster, before, now, facts);
+}
+
+/** The lineage of the members' data, if a recovery that failed has left them saying where their logs end. Then only another one starts them. */
+export function unrecoveredLineage({ pods }: RecoveryObserved, { status }: Live<RaftCluster>): number | undefined {
+  const { lineage = 1, keptAside } = status ?? {};
+  const said = pods.flatMap((pod) => {
+    const words = lastWordsOf(pod, lineage);
+    return words && 'logEnd' in words ? [words.logEnd.lineage] : [];
+  });
+  if (said.length === 0) return undefined;
+  const failed = keptAside?.find((one) => isOfRecovery(one) && lastLineageOf(one) === lineage - 1);
+  return failed?.lineage ?? Math.max(...said);
+}
+
+type Facts = Partial<RaftRecoveryStatus>;
+
+/** Records a step. It is taken in the reconciles after that. */
+function recordStep(
+  observed: RecoveryObserved,
+  next: Omit<RecoveryStep, 'since'>,
+  message: string,
+  now: Date,
+  facts: Facts = {},
+  reason: string = next.step,
+): RecoveryPlan {
+  const { attempts } = observed.recovery.status?.replacement ?? {};
+  const replacement = { ...(attempts && { attempts }), ...next, since: timestamp(now) };
+  return {
+    ...planStatus(observed, { state: next.step, reason, message }, now, { ...facts, replacement }),
+    requeueAfterMs: 1,
+  };
+}
+
+function planWait(observed: RecoveryObserved, message: string, now: Date, reason?: string): RecoveryPlan {
+  const { step } = observed.recovery.status!.replacement!;
+  return {
+    ...planStatus(observed, { state: step, message, ...(reason && { reason }) }, now),
+    requeueAfterMs: LOOK_AGAIN_MS,
+  };
+}
+
+function nextNumber({ recovery }: RecoveryObserved, { status }: Live<RaftCluster>): number {
+  return Math.max(status?.lineage ?? 1, recovery.status?.replacement?.lineage?.number ?? 1) + 1;
+}
+
+/** No member starts. Each says where its log ends, also one that comes back only now. */
+function askForLogEnds(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  before: RecoveryStep['before'],
+  now: Date,
+  facts: Facts = {},
+  why = '',
+  more: Pick<RecoveryStep, 'attempts' | 'failure'> = {},
+): RecoveryPlan {
+  const { name } = cluster.metadata;
+  const members = memberNames(name, Math.max(cluster.status?.size ?? 0, cluster.spec.replicas));
+  const lineage = { number: nextNumber(observed, cluster), members, origin: { logEnd: true } };
+  const message = `${why}the members say where their logs end, and the cluster goes on with the one that has most`;
+  return recordStep(observed, { step: 'Choosing', lineage, before, ...more }, message, now, facts);
+}
+
+/**
+ * An etcd first applies its whole log, as one that starts always does. Its data are renewed after that. The embedded engine does both in one
+ * start.
+ */
+function goOnWith(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  member: string,
+  before: RecoveryStep['before'],
+  now: Date,
+  facts: Facts = {},
+): RecoveryPlan {
+  const lineage = { number: nextNumber(observed, cluster), members: [member], origin: { survivor: member } };
+  const known = { ...facts, best: member };
+  if (profileOf(cluster.spec.engine.type).appliesLogFirst)
+    return recordStep(
+      observed,
+      { step: 'Applying', lineage, before },
+      `${member} starts alone, and applies its whole log`,
+      now,
+      known,
+    );
+  const revision = raisedAbove(before.revision, Math.max(before.revision, cluster.status?.revision ?? 0));
+  return recordStep(
+    observed,
+    { step: 'Renewing', lineage: { ...lineage, revision }, before },
+    `${member} starts alone, with all that is in its log`,
+    now,
+    known,
+  );
+}
+
+export function planNextStep(observed: RecoveryObserved, cluster: Live<RaftCluster>, now: Date): RecoveryPlan {
+  const { recovery } = observed;
+  const replacement = recovery.status?.replacement;
+  const operation = lockedAgainst(cluster, recovery);
+  if (replacement === undefined)
+    return planStatus(observed, { state: 'Failed', message: 'its status was changed' }, now);
+  if (operation) return planWait(observed, `${operation.holder} is in progress: the recovery goes on after that`, now);
+  if (!holdsLock(cluster, recovery)) {
+    const message = 'the cluster goes on with the data of a member that is left';
+    return { actions: [takeLock(recovery, { type: 'Restore', message }, now)], requeueAfterMs: 1 };
+  }
+  if (cluster.spec.paused || hibernates(cluster)) {
+    const [reason, how] = cluster.spec.paused ? ['ClusterPaused', 'is paused'] : ['ClusterHibernated', 'hibernates'];
+    return planWait(
+      observed,
+      `RaftCluster "${cluster.metadata.name}" ${how}: the recovery goes on after that`,
+      now,
+      reason,
+    );
+  }
+  // The time in which the members could do nothing does not count.
+  const { reason = '' } = findCondition(recovery.status?.conditions, 'Complete') ?? {};
+  if (['ClusterPaused', 'ClusterHibernated'].includes(reason))
+    return recordStep(observed, replacement, 'the recovery goes on', now);
+  if (replacement.failure !== undefined) return failAtRest(observed, cluster, replacement, now);
+  switch (replacement.step) {
+    case 'Choosing':
+      return chooseSurvivor(observed, cluster, replacement, now);
+    case 'Applying':
+    case 'Renewing':
+      return awaitSurvivor(observed, cluster, replacement, now);
+    case 'Opening':
+      return letClientsIn(observed, cluster, replacement, now);
+  }
+}
+
+/** After a time without an operator, members first get the time to answer. */
+function isOverdue({ replaced }: RecoveryObserved, replacement: RecoveryStep, now: Date): boolean {
+  const isHeard = replacement.step === 'Choosing' || (replaced?.askedMs ?? 0) >= SPEAK_MS;
+  return isHeard && ageMs(replacement, now) >= recoveryDeadlinesMs[replacement.step];
+}
+
+/** The members start with their folders as they left them. So the cluster serves again by itself if a majority of them comes back. */
+function revive(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  reason: string,
+  failure: string,
+  now: Date,
+): RecoveryPlan {
+  const { before } = observed.recovery.status!.replacement!;
+  const lineage = { number: nextNumber(observed, cluster), origin: { untouched: before.lineage } };
+  const message = `${failure}. The members start with their data as they left them`;
+  return recordStep(
+    observed,
+    { step: 'Renewing', lineage, before, failure: upTo(2048, failure) },
+    message,
+    now,
+    {},
+    reason,
+  );
+}
+
+/** A recovery that cannot succeed ends once the members' pods follow its last order. */
+function failAtRest(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  replacement: RecoveryStep,
+  now: Date,
+): RecoveryPlan {
+  const { lineage, failure = '', step } = replacement;
+  const isTakenUp = cluster.status?.lineage === lineage?.number;
+  if (!isTakenUp || ageMs(replacement, now) < recoveryDeadlinesMs.Reviving)
+    return { actions: [], requeueAfterMs: LOOK_AGAIN_MS };
+  const again =
+    step === 'Choosing'
+      ? 'No member starts until you create another RaftRecovery: do so once that is put right, or a machine or a disk is back'
+      : 'If a majority of the members comes back, the cluster serves again by itself. If fewer do, create another RaftRecovery';
+  return fail(observed, `${failure}. ${again}. ${restoreInstead(cluster.status)}`, now);
+}
+
+function fail(observed: RecoveryObserved, message: string, now: Date): RecoveryPlan {
+  const { actions } = planStatus(observed, { state: 'Failed', message }, now);
+  return { actions: [...actions, ...releaseLock(observed.cluster, observed.recovery)] };
+}
+
+/** What a member said when it last ended, in a pod of this lineage or a later one. */
+function lastWordsOf(pod: Live<Pod>, number: number): LastWords | undefined {
+  if (lineageOn(pod.metadata) < number) return undefined;
+  return endsOf(pod)
+    .flatMap(({ message }) => wordsIn(message) ?? [])
+    .at(-1);
+}
+
+const ageMs = ({ since }: RecoveryStep, now: Date): number => now.getTime() - Date.parse(since);
+
+const damageWords = (member: string, { damage: { file, at, why } }: Extract<LastWords, { damage: unknown }>): string =>
+  `the log of ${member} is damaged (${file}${at === undefined ? '' : `, at byte ${at}`}: ${why})`;
+
+type LogEnd = Extract<LastWords, { logEnd: unknown }>['logEnd'];
+
+function chooseSurvivor(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  replacement: RecoveryStep,
+  now: Date,
+): RecoveryPlan {
+  const { recovery, pods } = observed;
+  const { lineage, before } = replacement;
+  const { survivors = [], others = [], lostAt } = recovery.status!;
+  const said = new Map(pods.map((pod) => [pod.metadata.name, lastWordsOf(pod, lineage!.number)]));
+  const ends = [...said].flatMap(([member, words]): (LogEnd & { readonly member: string })[] =>
+    words && 'logEnd' in words && words.logEnd.lineage >= before.lineage ? [{ member, ...words.logEnd }] : [],
+  );
+  const damaged = [...said].flatMap(([member, words]) =>
+    words && 'damage' in words ? [damageWords(member, words)] : [],
+  );
+  const silent = survivors.filter(({ member }) => said.get(member) === undefined);
+  if (silent.length > 0 && ageMs(replacement, now) < SPEAK_MS)
+    return planWait(observed, `${listed(silent)} still to say where the log ends`, now);
+  const [best] = ends.sort((a, b) => b.lineage - a.lineage || b.term - a.term || b.index - a.index);
+  const problem = damaged.length === 0 ? '' : `${damaged.join(', and ')}. `;
+  if (best === undefined) {
+    const why = problem || `${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not start. `;
+    const failure = `${why}No other member has its data`;
+    if (!isOverdue(observed, replacement, now))
+      return planWait(observed, `${failure}. ${restoreInstead(cluster.status)}. ${COMES_BACK}`, now, 'NoSurvivor');
+    // An etcd that has begun to go on alone cannot be taken back.
+    return lineage!.number === before.lineage + 1
+      ? revive(observed, cluster, 'NoSurvivor', failure, now)
+      : recordStep(observed, { ...replacement, failure }, failure, now, {}, 'NoSurvivor');
+  }
+  const left = leftWith(survivors, others, ends);
+  const accepted = lossOf(survivors, lostAt);
+  const seconds = lossOf(left.survivors, lostAt);
+  const isMore = seconds === undefined ? accepted !== undefined : accepted !== undefined && seconds > accepted;
+  if (isMore && recovery.spec.acknowledge !== acknowledgementFor(cluster, { ...left, lostAt })) {
+    // The loss that was accepted is that of the survivors in the status, so these stay there.
+    return planQuestion(observed, cluster, { ...left, lostAt }, now, {
+      best: best.member,
+      problem,
+      facts: { survivors, others },
+    });
+  }
+  const { revision = before.revision } = survivors.find(({ member }) => member === best.member) ?? {};
+  // The hash is of the data of the member that seemed to have most.
+  const isAsThought = best.member === bestOf(survivors)?.member;
+  const known = isAsThought ? before : { lineage: before.lineage, revision };
+  return goOnWith(observed, cluster, best.member, known, now, left);
+}
+
+const listed = (members: readonly Survivor[]) => members.map(({ member }) => member).join(' and ');
+
+/** The survivors are those whose logs are whole. */
+function leftWith(
+  survivors: readonly Survivor[],
+  others: Left['others'],
+  ends: readonly { readonly member: string; readonly index: number }[],
+): Pick<Left, 'survivors' | 'others'> {
+  const left = ends.map(
+    ({ member, index }): Survivor => ({
+      ...(survivors.find((one) => one.member === member) ?? { member }),
+      index,
+    }),
+  );
+  const isLeft = (member: string) => left.some((one) => one.member === member);
+  const gone = survivors.filter(({ member }) => !isLeft(member));
+  return {
+    survivors: left,
+    others: [
+      ...others.filter(({ member }) => !isLeft(member)),
+      ...gone.map(({ member }) => ({ member, stopped: 'Proven' as const, message: 'its data cannot be used' })),
+    ],
+  };
+}
+
+/** Waits until the chosen member answers with the data of the present step. */
+function awaitSurvivor(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  replacement: RecoveryStep,
+  now: Date,
+): RecoveryPlan {
+  const { pods, replaced, recovery } = observed;
+  const { lineage, before, step: present } = replacement;
+  const member = chosen(recovery.status!)!;
+  const { number, revision: least = 0 } = lineage!;
+  const pod = pods.find(({ metadata }) => metadata.name === member);
+  const words = pod && lastWordsOf(pod, number);
+  if (words && 'damage' in words)
+    return askForLogEnds(observed, cluster, before, now, {}, `${damageWords(member, words)}. So `);
+  const there = replaced?.members.find(({ name }) => name === member);
+  const { status, data } = there ?? {};
+  const isAlone = status?.isShut && status.voters === 1 && status.listed === 1;
+  if (there?.lineage !== number || !status || !isAlone || status.revision < least) {
+    const why =
+      (pod && troubleOf(pod)) ?? (ageMs(replacement, now) < SPEAK_MS ? undefined : `kubectl logs ${member} says more`);
+    const does = present === 'Applying' ? 'applies its whole log' : 'starts with its data under new IDs';
+    return awaitInTime(observed, cluster, `${member} ${does}${why === undefined ? '' : `: ${why}`}`, now);
+  }
+  if (present === 'Applying') return renewSurvivor(observed, cluster, replacement, status.revision, now);
+  const opens = `clients are let in to ${member}`;
+  if (lineage?.origin?.survivor !== undefined && status.revision > least) {
+    // Its log had writes that it had not applied (`survivorRevision`), so the hash is of other data than it has now.
+    const whole = { lineage: before.lineage, revision: before.revision + status.revision - least };
+    return recordStep(observed, { ...replacement, step: 'Opening', before: whole }, opens, now);
+  }
+  if (before.hash !== undefined && data?.content === undefined)
+    return awaitInTime(observed, cluster, `the data of ${member} are compared with what they were before`, now);
+  if (before.hash !== undefined && data?.content !== before.hash)
+    return revive(observed, cluster, 'DataDiffer', `the new data of ${member} differ from what they were before`, now);
+  return recordStep(observed, { ...replacement, step: 'Opening' }, opens, now);
+}
+
+/** Waits for the chosen member until the step's deadline. Then all members are asked again what they have. */
+function awaitInTime(observed: RecoveryObserved, cluster: Live<RaftCluster>, message: string, now: Date): RecoveryPlan {
+  const status = observed.recovery.status!;
+  const replacement = status.replacement!;
+  if (!isOverdue(observed, replacement, now)) return planWait(observed, message, now);
+  const attempts = (replacement.attempts ?? 0) + 1;
+  const failure =
+    attempts < MOST_ATTEMPTS ? {} : { failure: upTo(2048, `no chosen member has started. Last: ${message}`) };
+  const why = `${chosen(status)} has not started for ten minutes. So `;
+  return askForLogEnds(observed, cluster, replacement.before, now, {}, why, { attempts, ...failure });
+}
+
+/** Why the pod does not start, and what to do if its disk is full. */
+function troubleOf(pod: Live<Pod>): string | undefined {
+  const why = obstacleOf(pod);
+  if (why === undefined || !/ENOSPC|no space left/i.test(why)) return why;
+  return `${why}. Its volume has no room for the new data beside the old ones: make it larger (kubectl edit pvc ${diskOf(pod.metadata.name)}), and the recovery goes on`;
+}
+
+/**
+ * The log may have had more than the member had applied. So the data are those at the revision that it has now. The member compares its new
+ * data with them itself, on its disk: clients would wait much longer while the operator reads all keys.
+ */
+function renewSurvivor(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  replacement: RecoveryStep,
+  revision: number,
+  now: Date,
+): RecoveryPlan {
+  const { lineage, before } = replacement;
+  const [member = ''] = lineage?.members ?? [];
+  const number = lineage?.number ?? 1;
+  const next = {
+    number: number + 1,
+    ...beginningAt(raisedAbove(revision, Math.max(revision, cluster.status?.revision ?? 0))),
+    members: [member],
+    origin: { aside: number, until: revision },
+  };
+  const message = `${member} gets new IDs, so that members that come back do not take it for one of theirs`;
+  return recordStep(
+    observed,
+    { step: 'Renewing', lineage: next, before: { lineage: before.lineage, revision } },
+    message,
+    now,
+  );
+}
+
+function letClientsIn(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  replacement: RecoveryStep,
+  now: Date,
+): RecoveryPlan {
+  const { replaced, recovery } = observed;
+  const { lineage } = replacement;
+  const member = chosen(recovery.status!)!;
+  if (!replaced?.takesWrites) {
+    const why = replaced?.shutCall?.error === undefined ? '' : `: ${replaced.shutCall.error}`;
+    const { name } = cluster.metadata;
+    const refuses = `RaftCluster "${name}" has the data of ${member}, but takes no writes${why}`;
+    if (replaced && isFull(replaced)) return fail(observed, `${refuses}. ${cureOfFull(name)}`, now);
+    if (isOverdue(observed, replacement, now))
+      return fail(
+        observed,
+        `${refuses}. The operator lets clients in once ${member} runs. ${restoreInstead(cluster.status)}`,
+        now,
+      );
+    return planWait(observed, `clients are let in to ${member}${why}`, now);
+  }
+  const { mayLose } = recovery.status!;
+  const message = `RaftCluster "${cluster.metadata.name}" takes writes again, with the data of ${member} from revision ${lineage?.revision} on (may have lost: ${mayLose}). The other members join it next`;
+  const plan = planStatus(observed, { state: 'Growing', message }, now);
+  return {
+    actions: [
+      ...plan.actions,
+      { kind: 'event', event: note('TakesWrites', 'Recover', message) },
+      ...releaseLock(cluster, recovery),
+    ],
+    requeueAfterMs: LOOK_AGAIN_MS,
+  };
+}

@@ -1,0 +1,157 @@
+/** Which members are left when a majority is lost, and what may be lost if the cluster goes on with one of them. Pure. */
+
+import type { RaftCluster } from '../../../api/cluster.ts';
+import { timestamp } from '../../../api/conditions.ts';
+import type { OtherMember, RaftRecoveryStatus, Survivor } from '../../../api/recovery.ts';
+import { MEMBER } from '../../resources/labels.ts';
+import { diskOf } from '../../resources/names.ts';
+import { endsOf, podReady } from '../../resources/pods.ts';
+import type { EngineProfile } from '../../../engines/profile.ts';
+import { profileOf } from '../../../engines/register.ts';
+import type { Pod } from '../../../kube/kinds.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { hashOf } from '../../runtime/manifests.ts';
+import type { RecoveryObserved } from './recovery-types.ts';
+
+export interface Left extends Required<Pick<RaftRecoveryStatus, 'survivors' | 'others'>> {
+  /** Until when writes may have been acknowledged. Absent: unknown. */
+  readonly lostAt?: string | undefined;
+  /** Members that do not answer although Kubernetes finds them ready: they may serve clients. */
+  readonly unseen: readonly string[];
+  /** Members with a new pod, which may have their data. */
+  readonly starting: readonly string[];
+  /** Members whose volumes still have their data, and whose pods Kubernetes refuses to create. */
+  readonly refused: readonly OtherMember[];
+}
+
+/** So long a new pod may take to say whether it has data. */
+const STARTS_MS = 30_000;
+
+/** Undefined while the status of the cluster does not say that a majority is lost. */
+export function whatIsLeft(
+  { spec, status }: Live<RaftCluster>,
+  {
+    pods,
+    disks = [],
+    answers: statuses,
+    unreachable,
+  }: Pick<RecoveryObserved, 'pods' | 'disks' | 'answers' | 'unreachable'>,
+  now: Date,
+): Left | undefined {
+  const { quorumLoss, members: states = [] } = status ?? {};
+  if (quorumLoss === undefined) return undefined;
+  const survivors: Survivor[] = [];
+  const others: OtherMember[] = [];
+  const unseen: string[] = [];
+  const starting: string[] = [];
+  const { crash } = profileOf(spec.engine.type);
+  for (const { name, answers, index, hasAllUntil, lastSeen } of quorumLoss.members) {
+    const pod = pods.find(({ metadata }) => metadata.name === name);
+    const { state, message } = states.find((one) => one.name === name) ?? {};
+    const { isHeld = false, hasEnded = false } = pod ? seenOf(pod, crash, unreachable?.has(name)) : {};
+    if (answers || (state !== 'Lost' && isHeld)) {
+      const revision = statuses.get(name)?.revision;
+      survivors.push({
+        member: name,
+        ...(index !== undefined && { index }),
+        ...(revision !== undefined && { revision }),
+        ...(hasAllUntil && { hasAllUntil }),
+      });
+      continue;
+    }
+    if (pod && podReady(pod)) unseen.push(name);
+    else if (pod && !hasEnded && now.getTime() - Date.parse(pod.metadata.creationTimestamp) < STARTS_MS)
+      starting.push(name);
+    others.push({
+      member: name,
+      stopped: state === 'Lost' || hasEnded ? 'Proven' : 'Unproven',
+      ...(lastSeen && { lastSeen }),
+      ...(pod?.spec.nodeName && { node: pod.spec.nodeName }),
+      ...(message && { message }),
+    });
+  }
+  const isRefused = (member: string) =>
+    states.some(({ name, obstacle }) => name === member && obstacle === 'PodRefused');
+  // A claim that was created again has no mark.
+  const hasData = (member: string) =>
+    disks.some(
+      ({ metadata }) =>
+        metadata.name === diskOf(member) && !metadata.deletionTimestamp && metadata.annotations?.[MEMBER],
+    );
+  const refused = others.filter(({ member }) => isRefused(member) && hasData(member));
+  return { survivors, others, unseen, starting, refused, lostAt: quorumLoss.since };
+}
+
+/** What the kubelet has said of a member. */
+interface Seen {
+  /**
+   * It runs and only waits for the others, or is restarted and has data. An etcd that has started without a majority does not answer.
+   */
+  readonly isHeld: boolean;
+  /** Its process has ended, or could not start for lack of data. */
+  readonly hasEnded: boolean;
+}
+
+/**
+ * When a node dies, its pods stay as the kubelet last reported them. So a report on a member that is unreachable proves neither that the
+ * member waits nor that it has ended: the kubelet may have started it again.
+ */
+function seenOf(pod: Live<Pod>, crash: EngineProfile['crash'], isUnreachable = false): Seen {
+  const { metadata, status } = pod;
+  const ends = endsOf(pod);
+  const [main] = status?.containerStatuses ?? [];
+  const runs = main?.state?.running !== undefined;
+  // A member that is ready has data, however an earlier start ended.
+  const isEmpty =
+    !main?.ready && ends.some(({ exitCode, message }) => exitCode !== 0 && crash(message).verdict !== undefined);
+  if (isUnreachable) return { isHeld: false, hasEnded: isEmpty && !runs };
+  const restarts = !runs && ends.some(({ exitCode }) => exitCode !== 0);
+  return {
+    isHeld: metadata.deletionTimestamp === undefined && !isEmpty && ((runs && main.ready === false) || restarts),
+    hasEnded: isEmpty || restarts,
+  };
+}
+
+/** What a value to acknowledge stands for. */
+export type Facts = Omit<Left, 'unseen' | 'starting' | 'refused'>;
+
+/** The member that is known to have most. */
+export function bestOf(survivors: readonly Survivor[]): Survivor | undefined {
+  return survivors.toSorted((a, b) => (b.index ?? 0) - (a.index ?? 0))[0];
+}
+
+/**
+ * For how many seconds acknowledged writes may be lost at most. The member whose log ends last has all that any survivor has. Undefined:
+ * unknown.
+ */
+export function lossOf(survivors: readonly Survivor[], lostAt: string | undefined): number | undefined {
+  const known = survivors.flatMap(({ hasAllUntil }) => (hasAllUntil === undefined ? [] : [Date.parse(hasAllUntil)]));
+  if (lostAt === undefined || known.length === 0) return undefined;
+  return Math.max(1, Math.ceil((Date.parse(lostAt) - Math.max(...known)) / 1000));
+}
+
+/** In words, and as a part of the value to acknowledge. */
+export function lossWords(seconds: number | undefined): { readonly mayLose: string; readonly short: string } {
+  if (seconds === undefined) return { mayLose: 'unknown', short: 'unknown' };
+  const [count, unit, sign] =
+    seconds < 120
+      ? [seconds, 's', 's']
+      : seconds < 7_200
+        ? [Math.ceil(seconds / 60), 'min', 'm']
+        : [Math.ceil(seconds / 3_600), 'h', 'h'];
+  return { mayLose: `writes of ${count} ${unit}`, short: `${count}${sign}` };
+}
+
+/**
+ * What a user has to acknowledge. It is another value as soon as any of these facts is another, so that one from yesterday accepts nothing
+ * today.
+ */
+export function acknowledgementFor(cluster: Live<RaftCluster>, { survivors, others, lostAt }: Facts): string {
+  const { short } = lossWords(lossOf(survivors, lostAt));
+  const running = others.filter(({ stopped }) => stopped === 'Unproven').map(({ member }) => member);
+  const facts = [cluster.metadata.uid, lostAt, survivors.map(({ member, index }) => [member, index]), running];
+  return `lose-${short}-${hashOf(facts).slice(0, 6)}`;
+}
+
+/** The time of day, for messages. */
+export const clockTime = (time: string): string => timestamp(new Date(time)).slice(11, 19);

@@ -1,0 +1,275 @@
+/**
+ * The operator's calls to the members of a cluster whose data are replaced: it keeps clients out, reads hashes of the data, and lets clients
+ * in again. Which of these is due, the status of the RaftRestore or RaftRecovery says. The calls run beside the reconciles.
+ */
+
+import type { RaftCluster } from '../../../api/cluster.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { lineageOn } from '../../resources/labels.ts';
+import { obstacleOf, podReady } from '../../resources/pods.ts';
+import { type Endpoint, type Engine, knowsLeader, type MemberStatus } from '../../../engines/engine.ts';
+import type { Pod } from '../../../kube/kinds.ts';
+import type { Key, Live } from '../../../kube/objects.ts';
+import { messageOf } from '../../runtime/event-words.ts';
+import { type Answer, Polls } from '../../runtime/polls.ts';
+
+/** Clients wait all the while, so the members are asked often. */
+const LOOK_MS = 200;
+const CALL_TIMEOUT_MS = 5_000;
+/** It takes a while to hash a large state, and the operator only waits for it. */
+export const WHOLE_READ_MS = 600_000;
+
+/** Why members have refused a request. */
+export interface Refusal {
+  /** The code of the engine's error. */
+  readonly code?: string;
+  readonly error?: string;
+}
+
+/** A member of a cluster whose data are replaced, as its pod and its last answer say. */
+export interface ReplacedMember {
+  readonly name: string;
+  /** Which data its pod holds (lineage.ts). */
+  readonly lineage: number;
+  /** Why its pod does not start. */
+  readonly obstacle?: string | undefined;
+  /** It has failed at its start, and again at the next. */
+  readonly hasCrashed?: boolean;
+  /** Kubernetes finds its pod ready, which it does not while clients are kept out. */
+  readonly isReady?: boolean;
+  /** Absent while it does not answer. */
+  readonly status?: Pick<MemberStatus, 'memberId' | 'revision'> & {
+    /** It has applied that clients are kept out, and so all that they wrote before. */
+    readonly isShut: boolean;
+    /** How many members vote, as it knows. */
+    readonly voters: number;
+    /** How many members there are, with those that do not vote. */
+    readonly listed: number;
+    /** It is part of a majority. */
+    readonly hasLeader: boolean;
+    /** The cluster refuses writes for lack of space. */
+    readonly isFull?: boolean;
+  };
+  /** The hash of its data at the revision that matters now, or why there is none. */
+  readonly data?: Refusal & {
+    readonly hash?: number;
+    /** The hash of its fingerprint. Requested if the other hashes differ. */
+    readonly content?: string;
+  };
+}
+
+/** What the members say while their data are replaced, and how the operator's calls to them ended. */
+export interface ReplacedMembers {
+  readonly members: readonly ReplacedMember[];
+  /** Why clients could not be kept out, or let in again, so far. */
+  readonly shutCall?: Refusal;
+  /** For how long this operator has asked the members in the present step. */
+  readonly askedMs: number;
+  /** Clients are let in, and a write has gone through. */
+  readonly takesWrites: boolean;
+}
+
+type Look = NonNullable<ReplacedMember['status']>;
+
+/** What the members are asked, and told to do, in the present step. */
+export interface Questions {
+  /** Another text in each step. */
+  readonly step: string;
+  /** The revision at which their data are compared. Absent: they are not. */
+  readonly revision?: number | undefined;
+  /** Members whose data are of another lineage do not count. Absent: all do. */
+  readonly lineage?: number | undefined;
+  /** The hash that they must have. */
+  readonly expectedHash?: number | undefined;
+  /** Whether their data are read whole in any case. Then they are not asked for a hash. */
+  readonly isWhole?: boolean;
+  /** Whether clients are kept out, or let in again. */
+  readonly move?: 'Shutting' | 'Opening' | undefined;
+}
+
+export interface ReplacedMembersPolls {
+  /** Continues to ask, and returns the answers so far. Undefined: there is nothing to ask. */
+  said(
+    key: Key,
+    questions: Questions | undefined,
+    target: Live<RaftCluster>,
+    pods: readonly Live<Pod>[],
+  ): ReplacedMembers;
+  forget(key: Key): void;
+  close(): void;
+}
+
+export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): ReplacedMembersPolls {
+  const polls = <T>(everyMs: number | undefined, timeoutMs: number) =>
+    new Polls<T>({
+      clock: deps.clock,
+      everyMs: ({ failures }) => (failures > 0 ? LOOK_MS : everyMs),
+      timeoutMs,
+      concurrency: 32,
+      wake,
+    });
+  const statusPolls = polls<Look>(LOOK_MS, CALL_TIMEOUT_MS);
+  // The data at one revision never change, and clients stay kept out or let in: one answer is enough.
+  const hashes = polls<number>(undefined, WHOLE_READ_MS);
+  const shutCalls = polls<true>(undefined, CALL_TIMEOUT_MS);
+  const fingerprints = polls<string>(undefined, WHOLE_READ_MS);
+  const all = [statusPolls, hashes, fingerprints, shutCalls];
+  /** Since when the members are asked in the present step. */
+  const steps = new Map<Key, { readonly step: string; readonly at: number }>();
+  const forget = (key: Key) => {
+    for (const each of all) each.ask(key, []);
+    steps.delete(key);
+  };
+
+  return {
+    said(key, questions, target, pods) {
+      if (questions === undefined) {
+        forget(key);
+        return { members: [], askedMs: 0, takesWrites: false };
+      }
+      const { step, revision, expectedHash, isWhole = false, move } = questions;
+      if (steps.get(key)?.step !== step) steps.set(key, { step, at: deps.clock.monotonic() });
+      const engine = deps.engine(target.spec.engine.type);
+      const reached = pods.flatMap((pod) => {
+        const endpoint = deps.certificates.endpoint(target, pod);
+        const { name, uid } = pod.metadata;
+        return endpoint ? [{ id: name, of: `${uid} ${endpoint.url}`, endpoint, lineage: lineageOn(pod.metadata) }] : [];
+      });
+      // Members of an earlier lineage may still run, and be a majority of theirs. They must stay shut.
+      const present = reached.filter(({ lineage }) => lineage === (questions.lineage ?? lineage));
+      const endpoints = present.map(({ endpoint }) => endpoint);
+      shutCalls.ask(
+        key,
+        move ? [{ id: move, of: move, ask: (signal) => shutOrOpen(engine, endpoints, move, signal) }] : [],
+      );
+      const shutCall = move && shutCalls.answers(key).get(move);
+      // Clients wait from the moment when they are kept out, so the members are then asked at once.
+      const again = String(shutCall?.value);
+      statusPolls.ask(
+        key,
+        reached.map(({ id, of, endpoint }) => ({ id, of, again, ask: (signal) => look(engine, endpoint, signal) })),
+      );
+      const compares = revision === undefined ? [] : present;
+      hashes.ask(
+        key,
+        (isWhole ? [] : compares).map(({ id, of, endpoint }) => ({
+          id,
+          of: `${of} ${revision}`,
+          ask: async (signal) =>
+            (await engine.recordsHash(endpoint, revision!, await answering(engine, endpoint, signal))).hash,
+        })),
+      );
+      const known = [...hashes.answers(key).values()].map(({ value }) => value);
+      const differ = isWhole || new Set([expectedHash, ...known].filter((one) => one !== undefined)).size > 1;
+      fingerprints.ask(
+        key,
+        (differ ? compares : []).map(({ id, of, endpoint }) => ({
+          id,
+          of: `${of} ${revision}`,
+          ask: async (signal) =>
+            (await engine.fingerprint(endpoint, revision, await answering(engine, endpoint, signal))).hash,
+        })),
+      );
+      const [statuses, data] = [statusPolls.answers(key), hashes.answers(key)];
+      return {
+        members: pods.map((pod): ReplacedMember => {
+          const { name } = pod.metadata;
+          const answer = statuses.get(name);
+          const hash = data.get(name);
+          const content = fingerprints.answer(key, name)?.value;
+          return {
+            name,
+            lineage: lineageOn(pod.metadata),
+            obstacle: obstacleOf(pod),
+            hasCrashed: hasCrashed(pod),
+            isReady: podReady(pod),
+            ...(answer?.value && answer.failures === 0 ? { status: answer.value } : {}),
+            ...(hash || content
+              ? {
+                  data: {
+                    ...refusalOf(hash),
+                    ...(hash?.value === undefined ? {} : { hash: hash.value }),
+                    ...(content && { content }),
+                  },
+                }
+              : {}),
+          };
+        }),
+        ...(shutCall && { shutCall: refusalOf(shutCall) }),
+        askedMs: deps.clock.monotonic() - steps.get(key)!.at,
+        takesWrites: move === 'Opening' && shutCall?.value === true,
+      };
+    },
+    forget,
+    close() {
+      for (const each of all) each.close();
+    },
+  };
+}
+
+function hasCrashed({ status }: Live<Pod>): boolean {
+  const { initContainerStatuses = [], containerStatuses = [] } = status ?? {};
+  return [...initContainerStatuses, ...containerStatuses].some(
+    ({ restartCount = 0, state }) => restartCount > 0 && state?.waiting?.reason === 'CrashLoopBackOff',
+  );
+}
+
+/** Only the fields that matter here: the others change every time, and would wake the controller for nothing. */
+async function look(engine: Engine, endpoint: Endpoint, signal: AbortSignal): Promise<Look> {
+  const status = await engine.status(endpoint, { signal, timeoutMs: CALL_TIMEOUT_MS });
+  const { memberId, revision, isLearner, alarms, members } = status;
+  return {
+    memberId,
+    revision,
+    isShut: !isLearner && alarms.some(({ type }) => type === 'Shut'),
+    voters: members.filter((member) => !member.isLearner).length,
+    listed: members.length,
+    hasLeader: knowsLeader(status),
+    isFull: alarms.some(({ type }) => type === 'NoSpace'),
+  };
+}
+
+/**
+ * Rejects unless the member answers, and gives the options for reading its data. A status has a connection of its own. Once gRPC has found a
+ * port closed a few times, it waits a second before it tries again, and clients would wait with it.
+ */
+async function answering(engine: Engine, endpoint: Endpoint, signal: AbortSignal) {
+  await engine.status(endpoint, { signal, timeoutMs: CALL_TIMEOUT_MS });
+  return { signal, timeoutMs: WHOLE_READ_MS };
+}
+
+/** Clients are let in only if the cluster then takes writes: so the operator tries one. */
+async function shutOrOpen(
+  engine: Engine,
+  endpoints: readonly Endpoint[],
+  move: 'Shutting' | 'Opening',
+  signal: AbortSignal,
+): Promise<true> {
+  const options = { signal, timeoutMs: CALL_TIMEOUT_MS };
+  if (move === 'Shutting') await engine.shut(endpoints, options);
+  else {
+    await engine.open(endpoints, options);
+    await engine.proveWrite(endpoints, options);
+  }
+  return true;
+}
+
+export function refusalOf(answer: Answer<unknown> | undefined): Refusal {
+  const { error, failures = 0 } = answer ?? {};
+  if (failures === 0) return {};
+  const code = (error as { code?: unknown } | undefined)?.code;
+  return { code: typeof code === 'string' ? code : undefined, error: messageOf(error) };
+}
+
+/** Whether clients are let in, and their writes are refused for lack of space. No time cures that, and the cure needs the cluster's lock. */
+export const isFull = ({ members }: ReplacedMembers): boolean =>
+  members.some(({ status }) => status?.isFull && status.hasLeader && !status.isShut);
+
+export const cureOfFull = (cluster: string): string =>
+  `Raise spec.engine.quotaBytes, or delete keys. Then create a RaftCompaction with spec: {clusterName: ${cluster}}, which ends the alarm`;
+
+/**
+ * Where new data begin. etcd's sign-in tokens name an index of its log, and a member waits until it has reached that one. So the index is
+ * raised as far as the revision.
+ */
+export const beginningAt = (revision: number) => ({ revision, index: revision });

@@ -1,0 +1,51 @@
+/**
+ * Plans what to do for a RaftRestore: chooses its kind, whose folder has the plan. Pure.
+ *
+ * The archive is verified whole before anything is created. After that, the data of every member are compared with it.
+ * Success is reported only then, and once the cluster accepts writes.
+ */
+
+import { productOf } from '../../api/cluster.ts';
+import type { RaftRestore } from '../../api/restore.ts';
+import { expiries } from '../resources/job-state.ts';
+import { mayHaveRun, pastOf } from '../resources/outcome.ts';
+import { note } from '../runtime/event-words.ts';
+import { planInPlace } from './in-place/in-place-plan.ts';
+import type { InPlaceObserved } from './in-place/in-place-types.ts';
+import { whatIsThere } from './new-cluster/cluster-name.ts';
+import { planNewCluster } from './new-cluster/new-cluster-plan.ts';
+import type { NewClusterObserved } from './new-cluster/new-cluster-types.ts';
+import { planIntoProduct } from './product/product-plan.ts';
+import { planEnd } from './restore-status.ts';
+import type { RestoreAction, RestoreObserved, RestorePlan } from './restore-types.ts';
+
+/** The controller observes the facts of one kind. Those of the others are empty. */
+export type AnyRestoreObserved = NewClusterObserved & InPlaceObserved;
+
+export function planRestore(observed: AnyRestoreObserved, now: Date): RestorePlan {
+  const { restore } = observed;
+  const past = pastOf<RaftRestore>(restore);
+  if (past) return planAfterEnd(observed, past, now);
+  const doubt = restore.status?.conditions === undefined ? mayHaveRun(restore) : undefined;
+  if (doubt !== undefined) {
+    const message = `this restore may have run before, and how it ended is unknown: ${doubt}. Nothing was done, and ${whatIsThere(observed)}. To restore now, create another RaftRestore`;
+    return planEnd(observed, 'Rejected', message, now);
+  }
+  if (!restore.spec.target.cluster) return planNewCluster(observed, now);
+  const product = productOf(observed.target);
+  return product || restore.status?.sending ? planIntoProduct(observed, product, now) : planInPlace(observed, now);
+}
+
+function planAfterEnd(
+  { jobs }: RestoreObserved,
+  { kind, write }: NonNullable<ReturnType<typeof pastOf<RaftRestore>>>,
+  now: Date,
+) {
+  const actions: RestoreAction[] = write ? [{ kind: 'status', status: write }] : [];
+  if (kind === 'returned') {
+    const text =
+      'this restore ran before the object was deleted and created again. It has its status back, and nothing is restored. To restore again, create a RaftRestore with another name';
+    actions.push({ kind: 'event', event: note('RestoreReturned', 'Restore', text) });
+  }
+  return { actions: [...actions, ...expiries(jobs, now)] };
+}

@@ -1,0 +1,159 @@
+/** The status of a restore while it runs, waits and ends, and the event that goes with it. Pure. */
+import { productOf } from '../../api/cluster.ts';
+import { findCondition, type Observation, setCondition, setRun, timestamp } from '../../api/conditions.ts';
+import type { RaftRestore, RaftRestoreStatus, Replacement, Sending } from '../../api/restore.ts';
+import { expiries } from '../resources/job-state.ts';
+import type { Live } from '../../kube/objects.ts';
+import { note, warning } from '../runtime/event-words.ts';
+import { same } from '../runtime/manifests.ts';
+import type { Archive, RestoreAction, RestoreObserved, RestorePlan } from './restore-types.ts';
+
+/** Where the phases of a restore begin and end on the way from 0 to 100. */
+export const VERIFIED_PERCENT = 40;
+export const SERVING_PERCENT = 95;
+
+export interface RestoreFacts {
+  readonly started?: boolean;
+  readonly completed?: boolean;
+  readonly clusterName?: string;
+  readonly archive?: RaftRestoreStatus['archive'];
+  readonly moment?: RaftRestoreStatus['moment'];
+  readonly restored?: RaftRestoreStatus['restored'];
+  readonly replacement?: Replacement;
+  readonly sending?: Sending;
+  /** Stays in the status only while the restore asks for it. */
+  readonly acknowledge?: string;
+  readonly percent?: number;
+  readonly bytes?: number;
+  readonly totalBytes?: number;
+  /** The error code of its Job, or `DATA_DIFFER`. */
+  readonly failureCode?: string;
+}
+
+export function restoreStatus(
+  restore: Live<RaftRestore>,
+  observations: readonly Observation[],
+  now: Date,
+  facts: RestoreFacts,
+): RaftRestoreStatus {
+  const { status: old, metadata } = restore;
+  let conditions = old?.conditions ?? [];
+  for (const observation of observations) {
+    const observed = { ...observation, observedGeneration: metadata.generation };
+    conditions = (
+      observation.type === 'Complete'
+        ? setRun(conditions, observed, facts.completed === true, now)
+        : setCondition(conditions, observed, now)
+    ) as typeof conditions;
+  }
+  const progress = progressOf(old?.progress, facts);
+  const { acknowledge: _, ...lasting } = old ?? {};
+  return {
+    ...lasting,
+    ...(facts.acknowledge && { acknowledge: facts.acknowledge }),
+    observedGeneration: metadata.generation,
+    conditions,
+    ...(facts.started && old?.startTime === undefined ? { startTime: timestamp(now) } : {}),
+    ...(facts.completed ? { completionTime: timestamp(now) } : {}),
+    ...(facts.clusterName === undefined ? {} : { clusterName: facts.clusterName }),
+    ...(facts.archive ? { archive: facts.archive } : {}),
+    ...(facts.moment ? { moment: facts.moment } : {}),
+    ...(facts.restored ? { restored: facts.restored } : {}),
+    ...(facts.replacement ? { replacement: facts.replacement } : {}),
+    ...(facts.sending ? { sending: facts.sending } : {}),
+    ...(progress ? { progress } : {}),
+    ...(facts.failureCode === undefined ? {} : { failureCode: facts.failureCode }),
+  };
+}
+
+/** Percent never goes back, although a Job that is run again starts over. */
+function progressOf(old: RaftRestoreStatus['progress'], { percent, bytes, totalBytes }: RestoreFacts) {
+  if (percent === undefined && bytes === undefined) return old;
+  const total = totalBytes ?? old?.totalBytes;
+  return {
+    percent: Math.min(100, Math.max(percent ?? 0, old?.percent ?? 0)),
+    bytes: bytes ?? old?.bytes ?? 0,
+    totalBytes: total,
+  };
+}
+
+/** The restore makes progress. */
+export function planProgress(
+  observed: RestoreObserved,
+  reason: string,
+  message: string,
+  now: Date,
+  facts: RestoreFacts,
+): RestorePlan {
+  const { restore } = observed;
+  const status = restoreStatus(restore, [incomplete(reason, message)], now, facts);
+  const actions: RestoreAction[] = same(status, restore.status) ? [] : [{ kind: 'status', status }];
+  if (facts.started && restore.status?.startTime === undefined)
+    actions.push({ kind: 'event', event: note('RestoreStarted', 'VerifyArchive', message) });
+  return { actions };
+}
+
+/** The restore waits for a user or for something else. The message says for whom, and for what. */
+export function planWait(
+  { restore, target }: RestoreObserved,
+  reason: string,
+  why: string,
+  now: Date,
+  facts: RestoreFacts = {},
+): RestorePlan {
+  // A user may take the wait for a refusal, and forget the restore. One into Vault and its kin asks before it changes anything.
+  const runsLater =
+    restore.spec.target.cluster && !restore.status?.replacement && !facts.acknowledge && !productOf(target);
+  const message = runsLater ? `${why}. This restore will run by itself: delete it if you do not want that` : why;
+  const before = findCondition(restore.status?.conditions, 'Complete');
+  const status = restoreStatus(restore, [incomplete(reason, message)], now, facts);
+  const actions: RestoreAction[] = same(status, restore.status) ? [] : [{ kind: 'status', status }];
+  if (before?.reason !== reason) actions.push({ kind: 'event', event: warning(reason, 'Restore', message) });
+  return { actions };
+}
+
+export function planEnd(
+  observed: RestoreObserved,
+  reason: 'Rejected' | 'Failed',
+  message: string,
+  now: Date,
+  { verified, ...facts }: RestoreFacts & { readonly verified?: Omit<Observation, 'type'> } = {},
+): RestorePlan {
+  const status = restoreStatus(
+    observed.restore,
+    [...(verified ? [{ type: 'Verified', ...verified }] : []), incomplete(reason, message)],
+    now,
+    { ...facts, completed: true },
+  );
+  const event = warning(reason === 'Rejected' ? 'RestoreRejected' : 'RestoreFailed', 'Restore', message);
+  return {
+    actions: [{ kind: 'status', status }, { kind: 'event', event }, ...expiries(observed.jobs, now)],
+  };
+}
+
+/** Ends the restore because of the archive itself. */
+export function refuseArchive(
+  observed: RestoreObserved,
+  reason: 'Rejected' | 'Failed',
+  message: string,
+  now: Date,
+  failureCode?: string,
+): RestorePlan {
+  const verified = { status: 'False', reason: 'ArchiveRefused', message } as const;
+  return planEnd(observed, reason, message, now, { verified, ...(failureCode === undefined ? {} : { failureCode }) });
+}
+
+function incomplete(reason: string, message: string): Observation {
+  return { type: 'Complete', status: 'False', reason, message };
+}
+
+/** All bytes of an archive that has been verified. */
+export function allBytesOf({ sizeBytes }: Archive): Pick<RestoreFacts, 'bytes' | 'totalBytes'> {
+  return sizeBytes === undefined ? {} : { bytes: sizeBytes, totalBytes: sizeBytes };
+}
+
+export function howToAcknowledge({ metadata, spec }: Live<RaftRestore>, acknowledge: string): string {
+  const wrong =
+    spec.acknowledge === undefined ? '' : `spec.acknowledge is "${spec.acknowledge}", which is not this value. `;
+  return `To go on: ${wrong}kubectl patch raftrestore ${metadata.name} --namespace ${metadata.namespace} --type merge -p '{"spec":{"acknowledge":"${acknowledge}"}}'`;
+}

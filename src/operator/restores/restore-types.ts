@@ -1,0 +1,70 @@
+/** The input and the output of a restore's plan, whatever gets the data. */
+
+import type { AnyCluster, NewClusterSpec, RaftCluster } from '../../api/cluster.ts';
+import type { Product } from '../../api/external.ts';
+import type { RaftRestore, RaftRestoreStatus } from '../../api/restore.ts';
+import type { RaftSnapshot } from '../../api/snapshot.ts';
+import type { RaftSnapshotStore } from '../../api/store.ts';
+import type { JobsObserved } from '../resources/job-state.ts';
+import type { LockAction } from '../resources/lock.ts';
+import type { OwnerAction } from '../resources/owned-jobs.ts';
+import type { Progress } from '../../archives/job-result.ts';
+import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
+import type { Live, Manifest } from '../../kube/objects.ts';
+import type { Plan } from '../runtime/carry-out.ts';
+
+/** What all kinds of restores know. The folder of each kind adds its own facts. */
+export interface RestoreObserved extends JobsObserved {
+  readonly restore: Live<RaftRestore>;
+  readonly snapshot?: Live<RaftSnapshot>;
+  /** Good copies of that snapshot, in stores that can be read. */
+  readonly copies?: readonly Archive[];
+  /** If the source is missing: the existing snapshots or stores, in any namespace. One of them may be meant. */
+  readonly others?: readonly Live<RaftSnapshot | RaftSnapshotStore>[];
+  /** The store of the source, once that is known. */
+  readonly store?: Live<RaftSnapshotStore>;
+  /** The RaftCluster with the target's name. */
+  readonly target?: Live<RaftCluster>;
+  /** Disks with the names that the target's disks would have. */
+  readonly disks: readonly Live<PersistentVolumeClaim>[];
+  readonly progress?: Progress;
+  /** The cluster whose newest archive is wanted, if it exists. */
+  readonly newestOf?: Live<AnyCluster> | undefined;
+}
+
+export type RestoreAction =
+  | OwnerAction
+  | { readonly kind: 'createCluster'; readonly cluster: Manifest }
+  | { readonly kind: 'createSnapshot'; readonly snapshot: Manifest }
+  | LockAction
+  | { readonly kind: 'status'; readonly status: RaftRestoreStatus };
+
+/** The facts of an archive are recorded before a cluster is created from it, and a result before its Job may be deleted. */
+export type RestorePlan = Plan<RestoreAction>;
+
+export type Archive = NonNullable<RaftRestoreStatus['archive']>;
+
+/** What gets the data. Each kind of restore describes its own, and the code that reads the source asks nothing else about the kind. */
+export interface RestoreTarget {
+  readonly name: string;
+  /** Of a new cluster as it will be created, or of an existing one as it is. */
+  readonly spec: NewClusterSpec;
+  /** Set for Vault, Nomad and Consul. */
+  readonly product?: Product;
+  readonly phrases: TargetPhrases;
+}
+
+export interface TargetPhrases {
+  /** Where users find the cluster's spec. */
+  readonly specField: string;
+  /** Completes "Nothing was …" and "before anything is …". */
+  readonly done: 'created' | 'changed';
+  /** What happens after the archive was verified. */
+  readonly next: string;
+}
+
+export const phrasesOfExisting: TargetPhrases = {
+  specField: 'spec',
+  done: 'changed',
+  next: 'it replaces the data of the cluster',
+};

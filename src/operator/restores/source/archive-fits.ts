@@ -1,0 +1,126 @@
+/**
+ * Whether the requested cluster can hold and run what is in the archive, checked before anything is created. A misfit is
+ * refused only if it is certain, since this restore may be the only way back. Likely ones are reported. Pure.
+ */
+
+import type { NewClusterSpec } from '../../../api/cluster.ts';
+import { quotaOf } from '../../../api/cluster.ts';
+import { rootSecretName } from '../../resources/certificates.ts';
+import { inUnits } from '../../resources/units.ts';
+import { OPERATOR_USER } from '../../../engines/engine.ts';
+import { lettingIn } from '../../../engines/missing-rights.ts';
+import { profileOf } from '../../../engines/register.ts';
+import { orderedVersion } from '../../../engines/versions.ts';
+import { quantity } from '../../../kube/quantity.ts';
+import type { RestoreTarget } from '../restore-types.ts';
+
+/** What an archive holds, as its verification found it. Older Jobs did not look for all of these fields. */
+export interface Holdings {
+  readonly engine?: string;
+  readonly engineVersion?: string;
+  readonly stateBytes?: number;
+  readonly dbSizeInUse?: number;
+  readonly users?: { readonly enabled: boolean; readonly root: readonly string[] };
+}
+
+/**
+ * The largest size of the frame around the state, which is the embedded engine's header (`member/mvcc/snapshot.ts`). It does not
+ * count towards the quota.
+ */
+const FRAME_BYTES = 1024 * 1024;
+/** Why members could not serve with what is in the archive, and what to request instead. */
+export function misfit(target: RestoreTarget, held: Holdings): string | undefined {
+  return versionMisfit(target.spec, held) ?? quotaMisfit(target, held) ?? diskMisfit(target, held);
+}
+
+/** Undefined if the new cluster has another engine: the version of the old one then says nothing. */
+export function archivedVersion(spec: NewClusterSpec, { engine, engineVersion }: Holdings): string | undefined {
+  return engine === undefined || engine === spec.engine.type ? engineVersion : undefined;
+}
+
+function versionMisfit(spec: NewClusterSpec, held: Holdings): string | undefined {
+  const archived = archivedVersion(spec, held);
+  if (archived === undefined) return undefined;
+  const profile = profileOf(spec.engine.type);
+  const target = orderedVersion(restoredSpec(spec, archived).engine, profile);
+  return target && profile.cannotRestore(archived, target);
+}
+
+/** If no version was requested, the cluster runs one that can read the archive, whatever the default is now. */
+export function restoredSpec(spec: NewClusterSpec, archived: string | undefined): NewClusterSpec {
+  const { engine } = spec;
+  if (archived === undefined || engine.version !== undefined || engine.image !== undefined) return spec;
+  const version = profileOf(engine.type).restoredVersion(archived);
+  return version === undefined ? spec : { ...spec, engine: { ...engine, version } };
+}
+
+/** How many bytes of the data count towards the quota; undefined if an older Job did not look for them. */
+function boundedBytes({ engine }: NewClusterSpec, { stateBytes, dbSizeInUse }: Holdings): number | undefined {
+  return profileOf(engine.type).quotaBounds === 'sizeBytes' ? stateBytes : stateBytes && (dbSizeInUse ?? stateBytes);
+}
+
+function quotaMisfit({ spec, phrases }: RestoreTarget, held: Holdings): string | undefined {
+  const bounded = boundedBytes(spec, held);
+  const quota = quotaOf({ spec });
+  if (bounded === undefined || bounded - FRAME_BYTES < quota) return undefined;
+  const said = spec.engine.quotaBytes === undefined ? 'is not set, which means' : 'is';
+  return `${phrases.specField}.engine.quotaBytes ${said} ${quota} (${inUnits(quota)}), and the data in the archive take ${bounded} bytes (${inUnits(bounded)}): every write would be refused. Set it to ${roomFor(bounded)} or more`;
+}
+
+function diskMisfit({ spec, phrases }: RestoreTarget, { stateBytes }: Holdings): string | undefined {
+  const size = quantity(spec.storage.size);
+  if (stateBytes === undefined || size === undefined || stateBytes <= size) return undefined;
+  return `${phrases.specField}.storage.size is ${spec.storage.size}, and the data in the archive take ${stateBytes} bytes (${inUnits(stateBytes)}): no member could hold them. Set it to ${inMebibytes(DISK_FACTOR * stateBytes)} or more`;
+}
+
+/**
+ * The fetched archive needs room beside the data that are made from it. Later, a new snapshot needs room beside the previous
+ * one and the log.
+ */
+const DISK_FACTOR = 3;
+
+/** What may go wrong, for users to know while there is time. `isProof`: no client will ever write to this cluster. */
+export function doubts(target: RestoreTarget, held: Holdings, isProof = false): string[] {
+  return [isProof ? undefined : quotaDoubt(target, held), diskDoubt(target, held), usersDoubt(target, held)].filter(
+    (doubt) => doubt !== undefined,
+  );
+}
+
+/** From this share of its quota on, a cluster that has just been restored counts as nearly full. */
+const NEARLY_FULL = 0.9;
+
+function quotaDoubt({ name: cluster, spec, phrases }: RestoreTarget, held: Holdings): string | undefined {
+  const bounded = boundedBytes(spec, held) ?? 0;
+  const quota = quotaOf({ spec });
+  if (bounded < NEARLY_FULL * quota) return undefined;
+  return `the data take ${inUnits(bounded)} of the ${inUnits(quota)} that ${phrases.specField}.engine.quotaBytes allows, and writes are refused once that is full: set spec.engine.quotaBytes of RaftCluster "${cluster}" to ${roomFor(bounded)} or more`;
+}
+
+/** No reason to refuse: a volume may be larger than requested. */
+function diskDoubt({ spec, phrases }: RestoreTarget, { stateBytes = 0 }: Holdings): string | undefined {
+  const size = quantity(spec.storage.size);
+  if (size === undefined || 2 * stateBytes <= size) return undefined;
+  return `the data take ${inUnits(stateBytes)} and members need room for them twice, while ${phrases.specField}.storage.size is ${spec.storage.size}: if members run out of space, raise spec.storage.size of the RaftCluster, and they continue`;
+}
+
+/**
+ * No reason to refuse: if this archive is all that is left, the operator can only be given access in the restored cluster.
+ */
+function usersDoubt({ name: cluster, spec: { tls }, phrases }: RestoreTarget, { users }: Holdings): string | undefined {
+  // With certificates that users provide, the operator has the name in its certificate, which may well be a user of the cluster.
+  if (!users?.enabled || tls.mode === 'Secrets') return undefined;
+  if (tls.mode === 'Disabled')
+    return `users are enabled in the archive, and with ${phrases.specField}.tls.mode Disabled the operator signs in as root to compare the data: Secret "${rootSecretName(cluster)}" must have root's password of that time (key password)`;
+  // With a CA of its own, the operator can act as root, and gives itself access (`operator/clusters/users/users-actions.ts`).
+  const knows = tls.mode === 'Managed' ? [OPERATOR_USER, 'root'] : [OPERATOR_USER];
+  if (users.root.some((name) => knows.includes(name))) return undefined;
+  return `users are enabled in the archive, and ${OPERATOR_USER} is not one with all rights: the operator cannot compare the data until it is. Put root's password into Secret "${rootSecretName(cluster)}" (username root, password), or run as root once members serve: ${lettingIn(OPERATOR_USER)}`;
+}
+
+function roomFor(bytes: number): number {
+  return Math.ceil((1.5 * bytes) / FRAME_BYTES) * FRAME_BYTES;
+}
+
+function inMebibytes(bytes: number): string {
+  return `${Math.ceil(bytes / 1024 ** 2)}Mi`;
+}

@@ -1,0 +1,347 @@
+/**
+ * The first half of every restore of an archive: a Job reads all of it, and the result is compared with the request. Nothing is created
+ * or changed yet. Pure.
+ */
+
+import { findCondition } from '../../../api/conditions.ts';
+import type { Moment, RaftRestoreStatus } from '../../../api/restore.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { archiveFacts } from '../../backups/snapshot/snapshot-status.ts';
+import { cureOf, currentJob, expiries, remedy } from '../../resources/job-state.ts';
+import { PROOF } from '../../resources/labels.ts';
+import { jobNames } from '../../resources/names.ts';
+import { accessOf, whyUnreadable } from '../../resources/store-access.ts';
+import { storeFor } from '../../resources/store-readiness.ts';
+import { counted, heldWords } from '../../resources/units.ts';
+import { type ArchiveResult, isArchiveResult, type Progress } from '../../../archives/job-result.ts';
+import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
+import { inShort, note, warning } from '../../runtime/event-words.ts';
+import { planEnd, planProgress, planWait, refuseArchive, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
+import type { Archive, RestoreAction, RestoreObserved, RestorePlan, RestoreTarget } from '../restore-types.ts';
+import { doubts, misfit } from './archive-fits.ts';
+import { planWithoutArchive, sourceOf } from './named-archive.ts';
+import { verifyJob } from './source-jobs.ts';
+
+const RECHECK_MS = 1_000;
+/** Failures that are about the archive or the request, not about the moment: a later try would end in the same way. */
+const final = /^(ARCHIVE_(?!READ_FAILED)|STORE_KEY_|ENGINE_UNKNOWN|JOB_USAGE)/;
+
+/** How many copies are tried at most: there are as many names for the Jobs that read them. */
+const MOST_COPIES = 3;
+
+/** Verifies the archive that the source names. */
+export function planSource(observed: RestoreObserved, receiver: RestoreTarget, now: Date): RestorePlan {
+  const source = sourceOf(observed);
+  return source.kind === 'archive'
+    ? planVerification(observed, receiver, source.archive, now)
+    : planWithoutArchive(observed, source, now);
+}
+
+type Verifying = RestoreObserved & { readonly receiver: RestoreTarget };
+
+const nothingDone = ({ receiver }: Verifying) => `Nothing was ${receiver.phrases.done}`;
+
+export function planVerification(
+  seen: RestoreObserved,
+  receiver: RestoreTarget,
+  archive: Archive,
+  now: Date,
+): RestorePlan {
+  const observed = { ...seen, receiver };
+  const [first, again] = namesOf(observed.restore);
+  const [job, state] = currentJob(observed, [again, first], now);
+  if (!job || !state) return startVerifying(observed, archive, first, now);
+  const reads = (message: string) => planProgress(observed, 'Verifying', message, now, { archive });
+  switch (state.kind) {
+    case 'starting': {
+      const plan = reads(state.obstacle ?? 'the Job that verifies the archive is starting');
+      const today = observed.store && jobOf(observed, observed.store, archive, job.metadata.name);
+      return { ...plan, actions: [...plan.actions, ...remedy(job, state, today)] };
+    }
+    case 'running':
+      return planProgress(observed, 'Verifying', 'the archive is being read and verified', now, {
+        archive,
+        ...readSoFar(observed.progress),
+      });
+    case 'ending':
+      return { ...reads('the archive has been read'), requeueAfterMs: RECHECK_MS };
+    case 'lost': {
+      if (job.metadata.name !== again) return startVerifying(observed, archive, again, now);
+      const message = 'the Job that verified the archive ended, but its pod was removed before its result was read';
+      return planEnd(
+        observed,
+        'Failed',
+        `${message}. ${nothingDone(observed)}; to try again, create another RaftRestore`,
+        now,
+      );
+    }
+    case 'failed': {
+      const where = describeArchive(observed.restore, archive);
+      const why = `${state.message} (${state.code})${elsewhere(state.code, observed.store)}. ${nothingDone(observed)}`;
+      const copied = readCopy(observed, archive, `${where}: ${state.message}`, now);
+      if (copied) return copied;
+      return final.test(state.code)
+        ? refuseArchive(observed, 'Rejected', `${where} is refused: ${why}`, now, state.code)
+        : refuseArchive(
+            observed,
+            'Failed',
+            `${where} could not be verified: ${why}; to try again, create another RaftRestore`,
+            now,
+            state.code,
+          );
+    }
+    case 'succeeded':
+      if (isArchiveResult(state.result))
+        return (receiver.product ? acceptArchiveOfProduct : acceptArchive)(observed, archive, state.result, now);
+      if (observed.restore.spec.source.newest && state.result.key === '') {
+        const { notes = [] } = state.result;
+        const why = notes.length === 0 ? '' : `: ${notes.join('; ')}`;
+        const message = `there is no good ${describeArchive(observed.restore, archive).replace(/^the newest /, '')}${why}. ${nothingDone(observed)}. kubectl get raftsnapshots shows the clusters that have archives`;
+        return planEnd(observed, 'Rejected', message, now);
+      }
+      return planEnd(observed, 'Failed', 'the Job left the result of another task', now);
+  }
+}
+
+/**
+ * A restore that names a RaftSnapshot reads a copy of it in another store, if the first store or archive fails. Undefined if there
+ * is no other copy: the restore then waits or ends, as it would without copies.
+ */
+function readCopy(
+  { restore, copies = [] }: RestoreObserved,
+  archive: Archive,
+  why: string,
+  now: Date,
+): RestorePlan | undefined {
+  const { passedOver = [] } = restore.status ?? {};
+  const tried = [...passedOver, archive];
+  const next = copies.find(
+    ({ storeName, key }) => !tried.some((one) => one.storeName === storeName && one.key === key),
+  );
+  if (!next || passedOver.length >= MOST_COPIES) return undefined;
+  const { storeName = '', key = '' } = archive;
+  const message = inShort(`its copy in RaftSnapshotStore "${next.storeName}" is read instead: ${why}`);
+  const status: RaftRestoreStatus = {
+    ...restoreStatus(restore, [{ type: 'Complete', status: 'False', reason: 'Verifying', message }], now, {
+      archive: next,
+      started: true,
+    }),
+    passedOver: [...passedOver, { storeName, key, message: inShort(why) }],
+  };
+  return {
+    actions: [
+      { kind: 'status', status },
+      { kind: 'event', event: warning('RestoreTakesCopy', 'VerifyArchive', message) },
+    ],
+  };
+}
+
+/**
+ * The names of the Job that reads the archive, and of the one that reads it again if the first result was lost. Each archive
+ * has its own names.
+ */
+function namesOf({ metadata, status }: RestoreObserved['restore']): readonly [string, string] {
+  const { verify, verifyAgain } = jobNames;
+  const tried = status?.passedOver?.length ?? 0;
+  return tried === 0
+    ? [verify(metadata.name), verifyAgain(metadata.name)]
+    : [`${verify(metadata.name)}-${2 * tried + 1}`, `${verify(metadata.name)}-${2 * tried + 2}`];
+}
+
+/** The archive, or a description of the one that is looked for. */
+function describeArchive({ spec }: RestoreObserved['restore'], { storeName, key }: Archive): string {
+  const { newest, moment } = spec.source;
+  if (moment) return `${describeMoment(moment)} in RaftSnapshotStore "${storeName}"`;
+  if (key !== undefined || !newest) return `archive "${key}" in RaftSnapshotStore "${storeName}"`;
+  const proven = newest.verified ? ' proven' : '';
+  const until = newest.notAfter === undefined ? '' : ` and not later than ${newest.notAfter}`;
+  return `the newest${proven} archive of cluster "${newest.clusterName}" in RaftSnapshotStore "${storeName}"${until}`;
+}
+
+function describeMoment({ clusterName, revision, time, before }: Moment): string {
+  const cluster = `cluster "${clusterName}"`;
+  if (revision !== undefined) return `revision ${revision} of ${cluster}`;
+  if (time !== undefined) return `${cluster} as it was at ${time}`;
+  if (before !== undefined) return `${cluster} as it was before key ${JSON.stringify(before.deletionOf)} was deleted`;
+  return `the newest state of ${cluster}`;
+}
+
+function readSoFar(progress: Progress | undefined) {
+  if (!progress) return {};
+  const { percent = 0, bytes, totalBytes } = progress;
+  return {
+    percent: Math.floor((percent * VERIFIED_PERCENT) / 100),
+    bytes,
+    totalBytes,
+  };
+}
+
+function startVerifying(observed: Verifying, archive: Archive, name: string, now: Date): RestorePlan {
+  const { restore, refused } = observed;
+  const { storeName = '', key } = archive;
+  const found = storeFor('read', observed.store, { ...restore.metadata, name: storeName }, observed.others);
+  if (found.reason === 'StoreNotFound') {
+    const copied = readCopy(observed, archive, found.message, now);
+    return copied ?? planWait(observed, found.reason, `${found.message}: create it, and the restore continues`, now);
+  }
+  const { store } = found;
+  const unreadable = key === undefined ? undefined : whyUnreadable(store, key);
+  if (unreadable !== undefined)
+    return planEnd(
+      observed,
+      'Rejected',
+      `${unreadable}. ${nothingDone(observed)}; then create another RaftRestore`,
+      now,
+    );
+  if (found.reason) {
+    const isRefused = findCondition(store.status?.conditions, 'Ready')?.status === 'False';
+    const copied = isRefused && readCopy(observed, archive, found.message, now);
+    return copied || planWait(observed, found.reason, `${found.message}. The restore continues once it is`, now);
+  }
+  const [reason, message] =
+    refused === undefined
+      ? [
+          'Verifying',
+          `${describeArchive(restore, archive)} is ${key === undefined ? 'looked for and ' : ''}verified before anything is ${observed.receiver.phrases.done}`,
+        ]
+      : [
+          'JobRefused',
+          `the Job that verifies the archive cannot be created, and the operator tries again: ${refused}${cureOf(storeName)}`,
+        ];
+  const plan = planProgress(observed, reason, message, now, { archive, started: true });
+  return { actions: [...plan.actions, { kind: 'createJob', job: jobOf(observed, store, archive, name) }] };
+}
+
+function jobOf(
+  observed: Verifying,
+  store: Live<RaftSnapshotStore>,
+  { key, checksum }: Archive,
+  name: string,
+): Manifest {
+  const { restore, settings } = observed;
+  const receiver = observed.receiver;
+  return verifyJob({
+    name,
+    restore,
+    receiver,
+    newestOf: observed.newestOf,
+    owner: ownedBy(restore),
+    store,
+    key,
+    settings,
+    checksum,
+  });
+}
+
+/** The archive is good. Its facts are recorded, and then the cluster is created, if it can hold the data. */
+function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveResult, now: Date): RestorePlan {
+  const { restore } = observed;
+  const key = archive.key ?? result.key;
+  const { revision, keys, hash, sizeBytes, stateBytes } = result;
+  if (revision === undefined || keys === undefined || hash === undefined) {
+    const message = `archive "${key}" was written by another program. It does not say what its data must be, so a restore could not be checked. ${nothingDone(observed)}`;
+    return refuseArchive(observed, 'Rejected', message, now);
+  }
+  const { checksum } = result;
+  if (archive.checksum !== undefined && archive.checksum !== checksum) {
+    const message = `archive "${key}" is not the one asked for: its SHA-256 is ${checksum}, not ${archive.checksum}. ${nothingDone(observed)}`;
+    return refuseArchive(observed, 'Rejected', message, now, 'ARCHIVE_CHANGED');
+  }
+  const receiver = observed.receiver;
+  // The key as the store has it. Users may have written it as the bucket lists it.
+  const facts: Archive = {
+    ...archive,
+    key: result.key,
+    sizeBytes,
+    ...(stateBytes !== undefined && { stateBytes }),
+    ...archiveFacts(result),
+  };
+  const { newest, moment } = restore.spec.source;
+  const { reachedAt, notes = [] } = result;
+  const reached = reachedAt === undefined ? '' : `, which was reached by ${reachedAt}`;
+  const whole = moment
+    ? `archive "${key}" is whole, and contains revision ${revision}${reached}, with ${counted(keys, 'key')}`
+    : `archive "${key}" is whole: revision ${revision}, ${counted(keys, 'key')}`;
+  const chosen = newest && archive.key === undefined ? `; it is ${describeArchive(restore, archive)}` : '';
+  const passedOver = notes.length === 0 ? '' : `. ${newest ? 'Newer ones were skipped: ' : ''}${notes.join('; ')}`;
+  const users = moment ? '; users and roles are those of the archive' : '';
+  const said = `${whole}${users}${chosen}${passedOver}${sealOf(result)}`;
+  const wrong = misfit(receiver, result);
+  if (wrong !== undefined)
+    return planEnd(observed, 'Rejected', `${wrong}. ${nothingDone(observed)}; create another RaftRestore`, now, {
+      verified: { status: 'True', reason: 'ArchiveWhole', message: said },
+      archive: facts,
+    });
+  const mind = doubts(receiver, result, restore.metadata.labels?.[PROOF] !== undefined);
+  const status = restoreStatus(
+    restore,
+    [
+      { type: 'Verified', status: 'True', reason: 'ArchiveWhole', message: [said, ...mind].join('. Note: ') },
+      { type: 'Complete', status: 'False', reason: 'Restoring', message: `${whole}; ${receiver.phrases.next}` },
+    ],
+    now,
+    {
+      archive: facts,
+      percent: VERIFIED_PERCENT,
+      ...(moment
+        ? {
+            moment: {
+              revision,
+              recordsHash: result.recordsHash,
+              ...(reachedAt === undefined ? {} : { time: reachedAt }),
+            },
+          }
+        : {}),
+    },
+  );
+  const warnings = mind.map(
+    (text): RestoreAction => ({ kind: 'event', event: warning('RestoreMayNeedYou', 'VerifyArchive', text) }),
+  );
+  return {
+    actions: [
+      { kind: 'status', status },
+      { kind: 'event', event: note('RestoreVerified', 'VerifyArchive', said) },
+      ...warnings,
+      ...expiries(observed.jobs, now),
+    ],
+  };
+}
+
+/** The Job has refused an archive of another product, and one with another checksum. */
+function acceptArchiveOfProduct(
+  { restore, jobs }: RestoreObserved,
+  archive: Archive,
+  result: ArchiveResult,
+  now: Date,
+): RestorePlan {
+  const { key, sizeBytes, createdAt, notes = [] } = result;
+  const facts = [heldWords(result), createdAt && `taken at ${createdAt}`].filter(Boolean).join(', ');
+  const message = [`archive "${key}" is whole${facts && `: ${facts}`}`, ...notes].join('; ');
+  const status = restoreStatus(
+    restore,
+    [
+      { type: 'Verified', status: 'True', reason: 'ArchiveWhole', message },
+      { type: 'Complete', status: 'False', reason: 'Verifying', message },
+    ],
+    now,
+    { archive: { ...archive, key, sizeBytes, ...archiveFacts(result) }, percent: VERIFIED_PERCENT },
+  );
+  const event = note('RestoreVerified', 'VerifyArchive', message);
+  return { actions: [{ kind: 'status', status }, { kind: 'event', event }, ...expiries(jobs, now)], requeueAfterMs: 1 };
+}
+
+/** Says how far a file from another program can be trusted. Raftsman's own archives have hashes of everything. */
+function sealOf({ sealed }: ArchiveResult): string {
+  if (sealed === undefined) return '';
+  return sealed
+    ? '; it is a snapshot file of etcd, and its own checksum is right'
+    : '; it is a file of etcd without the checksum that "etcdctl snapshot save" adds: its structure is whole, but a damaged value would not show';
+}
+
+/** Where a missing key may be after all. */
+function elsewhere(code: string, store: RestoreObserved['store']): string {
+  const prefix = code === 'STORE_KEY_MISSING' && store ? accessOf(store.spec).prefix : undefined;
+  return prefix === undefined
+    ? ''
+    : `. RaftSnapshotStore ${store?.metadata.name} reads only what is below ${prefix}/. For anything else there, create a store without this prefix`;
+}

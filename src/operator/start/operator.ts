@@ -1,0 +1,351 @@
+/** The operator: every controller over one manager. */
+import { randomBytes } from 'node:crypto';
+import { hostname } from 'node:os';
+import { setFlagsFromString } from 'node:v8';
+import { Gauge } from 'prom-client';
+import type { EngineType } from '../../api/cluster.ts';
+import { compactionPolicyController } from '../backups/policy/compaction-policy.ts';
+import { fleetPolicyController } from '../backups/policy/fleet-controller.ts';
+import { snapshotPolicyController } from '../backups/policy/snapshot-policy.ts';
+import { proofController } from '../backups/proof/proof-controller.ts';
+import { snapshotController } from '../backups/snapshot/snapshot-controller.ts';
+import { storeController } from '../backups/store/store-controller.ts';
+import type { StoreSecrets } from '../backups/store/store-credentials.ts';
+import { CLUSTER_CONTROLLER, clusterController } from '../clusters/cluster/cluster-controller.ts';
+import { SETTLE_MS } from '../clusters/cluster/updates/operator-update.ts';
+import { compactionController } from '../compaction/compaction-controller.ts';
+import { openRevisionMemory, RevisionSampler } from '../compaction/revision-sampler.ts';
+import { EXTERNAL_CONTROLLER, externalController, externalMembers } from '../clusters/external/external-controller.ts';
+import { tlsController } from '../clusters/tls/tls-controller.ts';
+import { USERS_CONTROLLER, usersController } from '../clusters/users/users-controller.ts';
+import { createViews, type Dependencies } from '../resources/dependencies.ts';
+import { ExternalPolls } from '../resources/external-members/external-polls.ts';
+import { MANAGED_BY } from '../resources/labels.ts';
+import type { PodSettings } from '../resources/restricted.ts';
+import { TellBeyond } from '../resources/tell-beyond.ts';
+import { Certificates } from '../resources/tls-state.ts';
+import { UsersState } from '../resources/users-state.ts';
+import type { Engine } from '../../engines/engine.ts';
+import { openEngine } from '../../engines/register.ts';
+import { connect } from '../../kube/api-connection.ts';
+import { createApplier } from '../../kube/apply.ts';
+import { createClient } from '../../kube/client.ts';
+import type { KubeClient } from '../../kube/contract.ts';
+import { createRecorder } from '../../kube/event-recorder.ts';
+import { secrets } from '../../kube/kinds.ts';
+import { type KubeObject, keyOf } from '../../kube/objects.ts';
+import { createLog, type Log } from '../../base/log.ts';
+import { openPage, type Page, type PageSettings } from '../page/page.ts';
+import { recoveryController } from '../restores/recovery/recovery-controller.ts';
+import { restoreController } from '../restores/restore-controller.ts';
+import { type Clock, systemClock } from '../runtime/clock.ts';
+import { createManager, type StartedManager } from '../runtime/manager.ts';
+import { NamespaceGate } from '../runtime/namespace-gate.ts';
+import { predecessorEnded } from '../runtime/predecessor.ts';
+import { measureProcess } from '../runtime/process-metrics.ts';
+import { createResponsibility, type Patience } from '../runtime/responsibility.ts';
+import type { ControllerDefinition, LeaderOptions } from '../runtime/runtime-types.ts';
+import { spareMemoryAtRest } from '../../base/release-memory.ts';
+import { version } from '../../base/version.ts';
+import { type MetricsSource, registerMetrics } from './metrics/metrics.ts';
+import {
+  CLUSTERS_AT_ONCE,
+  type Environment,
+  type OperatorFlags,
+  OperatorUsageError,
+  operatorUsage,
+  ownDomain,
+  parseOperatorFlags,
+  RELEASED_LEASE,
+} from './operator-flags.ts';
+
+export interface OperatorOptions {
+  readonly client: KubeClient;
+  readonly log: Log;
+  readonly settings: PodSettings;
+  /** Only these namespaces, separated by commas; all if absent. */
+  readonly namespace?: string;
+  /** How many objects of each kind are reconciled at the same time. */
+  readonly workers?: number;
+  /** How many clusters replace members at the same time for an update of the operator. */
+  readonly clustersAtOnce?: number;
+  /** How long clusters that cannot write during an update let others begin first; for tests. */
+  readonly settleMs?: number;
+  /** The Lease by which the pods of this installation agree on a leader. Without it this process acts, even if others do as well. */
+  readonly leader?: LeaderOptions;
+  /** How installations wait for each other; for tests. */
+  readonly patience?: Patience;
+  /** Health and metrics, `host:port`. */
+  readonly httpAddress?: string;
+  readonly listening?: (url: string) => void;
+  /** Serves the page at that address too. */
+  readonly page?: PageSettings;
+  readonly clock?: Clock;
+  /** Chance from 0 up to 1, for the pauses between tries; for tests. */
+  readonly random?: () => number;
+  /** Opens the engine that calls members of this type; for tests. */
+  readonly engine?: (type: EngineType) => Engine;
+  /** Which Secrets a RaftSnapshotStore may use if it names their keys itself. Default: any. */
+  readonly storeSecrets?: StoreSecrets;
+  readonly openStore?: Dependencies['openStore'];
+  readonly fetchProgress?: Dependencies['fetchProgress'];
+}
+
+export interface Operator {
+  readonly manager: StartedManager;
+  /** Resolves once `signal` has aborted and all is drained; rejects when leadership was lost. */
+  start(signal: AbortSignal): Promise<void>;
+}
+
+export async function createOperator(options: OperatorOptions): Promise<Operator> {
+  const { log, clock = systemClock, random, engine: open = openEngine, namespace, workers = 4 } = options;
+  const { operator = 'raftsman' } = options.settings;
+  const others = () =>
+    (responsibility?.elsewhere() ?? []).map(([where, acts]) => ({ where: where || 'all namespaces', acts }));
+  const manager = createManager({
+    client: options.client,
+    log,
+    clock,
+    random,
+    remarks: () => others().map(({ where, acts }) => `${acts} manages ${where}; this operator changes nothing there`),
+    leader: options.leader && { ...options.leader, labels: leaseLabels },
+    httpAddress: options.httpAddress,
+    listening: options.listening,
+    otherwise: options.page && ((request, reply) => page!.answer(request, reply)),
+  });
+  const events = createRecorder({
+    client: options.client,
+    log,
+    clock,
+    instance: options.leader?.identity ?? `raftsman-${process.pid}`,
+  });
+  const released = {
+    client: options.client,
+    log,
+    clock,
+    lease: { namespace: options.leader?.namespace ?? '', name: RELEASED_LEASE },
+    label: MANAGED_BY,
+  };
+  const responsibility =
+    options.leader === undefined
+      ? undefined
+      : createResponsibility({
+          client: manager.client,
+          log,
+          clock,
+          operator,
+          labels: leaseLabels,
+          namespaces: namespace?.split(','),
+          patience: options.patience,
+          before: options.leader.name === RELEASED_LEASE ? undefined : (signal) => predecessorEnded(released, signal),
+          changed: (where) => gate?.changed(where),
+        });
+  const gate =
+    responsibility && new NamespaceGate({ manager, responsibility, events, operator, telling: CLUSTER_CONTROLLER });
+  const client = responsibility ? manager.client.fenced(responsibility.guard) : manager.client;
+  new Gauge({
+    name: 'raftsman_managed_elsewhere',
+    help: '1 for each namespace (and `all namespaces`) where another operator acts instead of this one.',
+    labelNames: ['where', 'operator'],
+    registers: [manager.metrics],
+    collect() {
+      this.reset();
+      for (const { where, acts } of others()) this.set({ where, operator: acts }, 1);
+    },
+  });
+  const engines = new Map<EngineType, Engine>();
+  const engineOf = (type: EngineType): Engine => {
+    const known = engines.get(type) ?? open(type);
+    engines.set(type, known);
+    return known;
+  };
+  const views = createViews(manager, clock, namespace);
+  const deps: Dependencies = {
+    client,
+    applier: createApplier(client),
+    events,
+    manager,
+    clock,
+    settings: options.settings,
+    views,
+    certificates: new Certificates(),
+    users: new UsersState(),
+    external: new ExternalPolls(
+      {
+        clock,
+        // Secrets without the label are looked for as well, so that a message can say what they lack.
+        secret: async (ref, signal) => views.credentials.get(keyOf(ref)) ?? client.find(secrets, ref, { signal }),
+        status: (engine, endpoint, options) => engineOf(engine).status(endpoint, options),
+        user: async (endpoint, options) => engineOf('Etcd').users?.rolesOf(endpoint, options),
+      },
+      (key) => manager.enqueue(EXTERNAL_CONTROLLER, key),
+    ),
+    engine: engineOf,
+    // The S3 SDK takes tens of megabytes, so it is loaded with the first store.
+    openStore:
+      options.openStore ??
+      (async (spec, environment, authorities) => {
+        const { openStore } = await import('../../archives/stores/open-store.ts');
+        return openStore(spec, { environment, authorities });
+      }),
+    fetchProgress: options.fetchProgress ?? readAnswer,
+    workers,
+    clustersAtOnce: options.clustersAtOnce ?? CLUSTERS_AT_ONCE,
+    settleMs: options.settleMs ?? SETTLE_MS,
+    namespace,
+  };
+  const clusters = clusterController(deps);
+  const certificates = tlsController(deps, (key) => {
+    for (const controller of [CLUSTER_CONTROLLER, USERS_CONTROLLER]) manager.enqueue(controller, key);
+  });
+  const stores = storeController(deps, { secrets: options.storeSecrets });
+  const revisions = openRevisionMemory(deps);
+  const snapshots = snapshotController(deps, stores.recheck, revisions);
+  const restores = restoreController(deps, revisions);
+  const recoveries = recoveryController(deps, clusters);
+  const proofs = proofController(deps);
+  const telling = new TellBeyond(manager, events);
+  const add = <T extends KubeObject>(definition: ControllerDefinition<T>): void => {
+    const told = telling.keep(definition);
+    manager.add(gate?.keep(told) ?? told);
+  };
+  add(clusters.definition);
+  add(externalController(deps));
+  add(usersController(deps, (key) => manager.enqueue(CLUSTER_CONTROLLER, key)));
+  add(certificates.definition);
+  add(stores.definition);
+  add(snapshots.definition);
+  add(snapshotPolicyController(deps));
+  add(fleetPolicyController(deps));
+  add(restores.definition);
+  add(recoveries.definition);
+  add(proofs.definition);
+  add(compactionController(deps, revisions));
+  add(compactionPolicyController(deps));
+  const known: MetricsSource = {
+    views,
+    acts: (where) => manager.leading && (responsibility?.acts(where) ?? true),
+    members: (key) => (views.external.get(key) ? externalMembers(deps, key) : clusters.members(key)),
+  };
+  registerMetrics(manager.metrics, known);
+  manager.run('revisions', (signal) => new RevisionSampler(deps, revisions, known, log).run(signal));
+  const page: Page | undefined = options.page && openPage({ ...options.page, ...known, manager, clock, log });
+  if (responsibility) manager.run('responsibility', responsibility.run);
+  return {
+    manager,
+    async start(signal) {
+      const ended = new AbortController();
+      try {
+        await Promise.all([manager.start(signal).finally(() => ended.abort()), page?.keepSamples(ended.signal)]);
+      } finally {
+        for (const one of [clusters, deps.external, certificates, stores, snapshots, restores, recoveries, proofs])
+          one.close();
+        for (const engine of engines.values()) engine.close();
+        await events.flush();
+      }
+    },
+  };
+}
+
+/** On every Lease of an operator, so that other operators recognize it. The Lease of the first version has none. */
+export const leaseLabels = { [MANAGED_BY]: 'raftsman', 'app.kubernetes.io/version': version.replace(/[^\w.-]/g, '_') };
+
+/** The size of the heap with some hundred clusters. It may be collected at once: an operator can well pause for a tenth of a second. */
+const largestHeapBytes = 64 << 20;
+/** The operator asks all members at the same moment. For a thousand of them, that is a quarter of a second of work. */
+const lookEveryMs = 10_000;
+
+/**
+ * V8's last and largest compiler takes 5 MiB as soon as it has work. It pays where one function runs millions of times. An operator's
+ * reconciles take the same processor time without it.
+ */
+function doWithoutLastCompiler(): void {
+  setFlagsFromString('--no-turbofan');
+}
+
+/** Runs until SIGTERM or SIGINT. Exit status: 0 stopped, 1 failed or no longer leading, 2 wrong usage. */
+export async function runOperator(argv: readonly string[], env: Environment = process.env): Promise<number> {
+  let given: OperatorFlags | 'help';
+  try {
+    given = parseOperatorFlags(argv, env);
+  } catch (error) {
+    if (!(error instanceof OperatorUsageError)) throw error;
+    process.stderr.write(`raftsman operator: ${error.message} (raftsman operator --help lists the flags)\n`);
+    return 2;
+  }
+  if (given === 'help') {
+    process.stdout.write(operatorUsage);
+    return 0;
+  }
+  const log = createLog({ level: given.logLevel, format: given.logFormat }).with({ component: 'operator' });
+  doWithoutLastCompiler();
+  // When V8 looks for garbage at rest, it walks the heap twice. The second time finds next to nothing here.
+  setFlagsFromString('--memory-reducer-gc-count=1');
+  spareMemoryAtRest({ largestHeapBytes, withIdleCode: true, lookEveryMs });
+  const stop = new AbortController();
+  const end = () => stop.abort();
+  process.once('SIGTERM', end);
+  process.once('SIGINT', end);
+  // The operator's timers do not keep the process alive. This one does while the operator runs.
+  const alive = setInterval(() => {}, 2 ** 30);
+  try {
+    const connection = await connect({ env });
+    const client = createClient(connection);
+    const namespace = env['POD_NAMESPACE'] || client.namespace;
+    const identity = `${env['POD_NAME'] || hostname()}-${randomBytes(4).toString('hex')}`;
+    const installation = `${namespace}/${given.name ?? 'raftsman'}`;
+    const operator = await createOperator({
+      client,
+      log,
+      settings: { clusterDomain: ownDomain(), ...given.settings, operator: installation },
+      workers: given.workers,
+      clustersAtOnce: given.clustersAtOnce,
+      storeSecrets: given.storeSecrets,
+      namespace: given.namespace,
+      leader: given.elect ? { namespace, name: given.lease ?? RELEASED_LEASE, identity } : undefined,
+      httpAddress: given.httpAddress,
+      page: given.page && { ...given.page, connection },
+      listening: (url) => log.info('serving health and metrics', { url }),
+    });
+    measureProcess(operator.manager.metrics);
+    log.info('operator starts', {
+      version,
+      operator: installation,
+      image: given.settings.image,
+      namespace: given.namespace ?? '(all)',
+      identity: given.elect ? identity : '(no election)',
+    });
+    await operator.start(stop.signal);
+    client.close();
+    log.info('operator stopped');
+    return 0;
+  } catch (error) {
+    log.error('operator ends', { error });
+    return 1;
+  } finally {
+    clearInterval(alive);
+    process.off('SIGTERM', end);
+    process.off('SIGINT', end);
+  }
+}
+
+/** A Job's progress takes some hundred bytes. An answer longer than this is ignored. */
+const MOST_BYTES = 4096;
+
+/**
+ * The body of one GET to a pod. Users may have created the pod, so its answer is not trusted: it has to be small, direct and soon. Rejects as
+ * soon as the answer exceeds 4 KiB or redirects, or when `signal` aborts.
+ */
+export async function readAnswer(url: string, signal: AbortSignal): Promise<string> {
+  const response = await fetch(url, { signal, redirect: 'error' });
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of response.body ?? []) {
+    bytes += chunk.length;
+    // Leaving the loop cancels the stream, and with it the connection.
+    if (bytes > MOST_BYTES) throw new Error(`${url} answers more than ${MOST_BYTES} bytes`);
+    chunks.push(chunk);
+  }
+  if (!response.ok) throw new Error(`${url} answers ${response.status}`);
+  return Buffer.concat(chunks).toString('utf8');
+}

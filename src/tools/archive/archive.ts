@@ -1,0 +1,203 @@
+import { createReadStream } from 'node:fs';
+import { isTaken } from '../../archives/format/check.ts';
+import { inHex } from '../../archives/format/checksum.ts';
+import { type ConvertOptions, convertSource, convertToFile, proven } from '../../archives/format/convert.ts';
+import { describeArchive } from '../../archives/format/describe.ts';
+import { readBytes } from '../../archives/format/file.ts';
+import { keysNamed } from '../../archives/format/keys.ts';
+import { entriesIn } from '../../archives/format/products/contents.ts';
+import { openSource } from '../../archives/format/sources/open.ts';
+import type { Source } from '../../archives/format/sources/source.ts';
+import { ArchiveError, type ArchiveSummary } from '../../archives/format/types.ts';
+import { openFoundFile } from '../../archives/state/foreign/found-file.ts';
+import { openEtcdSource, unsealed } from '../../archives/state/foreign/found-source.ts';
+import { verifyFound } from '../../archives/state/verify-found.ts';
+import type { Store } from '../../archives/stores/store.ts';
+import { type ArchiveCommand, type Place, parseArchiveCommand, UsageError } from './archive-flags.ts';
+import { keyOf, nameOf, noteTo, openStoreAt, openTarget, refuseFolder, refuseTaken } from './target.ts';
+import { endWithReader, type Terminal, terminal } from './terminal.ts';
+
+/** `raftsman archive`. Exit status 0: it succeeded, and the archive is good; 1: it failed, or the archive is bad; 2: wrong usage. */
+export async function runArchive(
+  argv: readonly string[],
+  io: Terminal = terminal,
+  onLoaded: () => void = () => {},
+): Promise<number> {
+  let command: ArchiveCommand;
+  try {
+    command = parseArchiveCommand(argv);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    io.stderr(`raftsman archive: ${error.message} (raftsman archive --help lists the flags)\n`);
+    return 2;
+  }
+  if (io === terminal) endWithReader();
+  const stop = new AbortController();
+  const onSignal = () => stop.abort(new Error('interrupted'));
+  process.once('SIGINT', onSignal);
+  process.once('SIGTERM', onSignal);
+  try {
+    await load(command);
+    onLoaded();
+    await perform(command, io, stop.signal);
+    return 0;
+  } catch (error) {
+    io.stderr(`raftsman archive ${command.verb}: ${stop.signal.aborted ? 'interrupted' : words(error)}\n`);
+    return 1;
+  } finally {
+    process.off('SIGINT', onSignal);
+    process.off('SIGTERM', onSignal);
+  }
+}
+
+/** Loads what this command needs beyond reading a file. That is most of the program. */
+async function load(command: ArchiveCommand): Promise<void> {
+  if (command.verb === 'save') await import('./save.ts');
+  if (command.verb === 'log') await import('./log.ts');
+  if ('place' in command && command.place.kind === 'store') await import('./store-file.ts');
+}
+
+async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSignal): Promise<void> {
+  switch (command.verb) {
+    case 'help':
+      io.stdout((await import('./usage.ts')).usage);
+      return;
+    case 'save': {
+      const { save } = await import('./save.ts');
+      const summary = await save(command, io, signal);
+      io.stdout(`saved ${nameOf(command.place)}: ${sentence(summary)}\n`);
+      return;
+    }
+    case 'inspect':
+      io.stdout(`${describeArchive(await read(command, io, signal))}\n`);
+      return;
+    case 'verify':
+      io.stdout(`${nameOf(command.place)} is good: ${sentence(await read(command, io, signal))}\n`);
+      return;
+    case 'list':
+      return (await import('./list.ts')).list(command, io.env, { write: io.stdout, note: noteTo(io) }, signal);
+    case 'log':
+      return (await import('./log.ts')).log(command, io, signal);
+    case 'convert': {
+      const { path, summary } = await convert(command, io, signal);
+      io.stdout(`converted ${path} to ${nameOf(command.place)}: ${sentence(summary)}\n`);
+      return;
+    }
+  }
+}
+
+async function convert(
+  command: Extract<ArchiveCommand, { verb: 'convert' }>,
+  io: Terminal,
+  signal: AbortSignal,
+): Promise<{ path: string; summary: ArchiveSummary }> {
+  const { source: path, from, place } = command;
+  const { store, packing, keys } = await openTarget(command, io);
+  try {
+    await refuseFolder(place);
+    await refuseTaken(place, store, 'choose another name', signal);
+    const repacks = packing.key !== undefined || packing.compression === 'Zstd';
+    const found = from === undefined || from === 'etcd' ? await openEtcdSource(path, signal) : undefined;
+    const source = found ?? (await openSource(path, { signal, kind: from, keys, repacks }));
+    try {
+      for (const note of source.notes) io.stderr(`raftsman archive convert: ${note}\n`);
+      const options = { ...packing, now: new Date(), signal };
+      const summary =
+        store === undefined
+          ? await convertToFile(source, nameOf(place), options)
+          : await convertToStore(source, store, keyOf(place), options);
+      return { path: source.path, summary };
+    } finally {
+      await source.close?.();
+    }
+  } finally {
+    store?.close();
+  }
+}
+
+async function convertToStore(
+  source: Source,
+  store: Store,
+  key: string,
+  options: ConvertOptions,
+): Promise<ArchiveSummary> {
+  const { signal } = options;
+  const writing = convertSource(source, options);
+  await store.put(key, writing.chunks, { signal, sizeHint: source.meta.size });
+  try {
+    return await proven(writing.summary(), (await store.get(key, { signal })).chunks, options);
+  } catch (error) {
+    await store.delete(key);
+    throw error;
+  }
+}
+
+type Reading = Extract<ArchiveCommand, { verb: 'inspect' | 'verify' }>;
+
+async function read(command: Reading, io: Terminal, signal: AbortSignal): Promise<ArchiveSummary> {
+  const { place } = command;
+  const summary = await verified(command, io, signal);
+  if (summary.found?.sealed === false) io.stderr(`raftsman archive: ${nameOf(place)} ${unsealed}\n`);
+  return summary;
+}
+
+async function verified({ place, keys: named }: Reading, io: Terminal, signal: AbortSignal): Promise<ArchiveSummary> {
+  const own = named === undefined ? undefined : await keysNamed(named);
+  if (place.kind === 'file') {
+    const found = await openFoundFile(place.path, { signal });
+    await found?.close();
+    if (found !== undefined) return found.summary;
+    await refuseFolder(place);
+    return verifyFound(createReadStream(place.path, { highWaterMark: readBytes }), { signal, keys: own }).catch(
+      naming(place),
+    );
+  }
+  const { store, keys } = await openStoreAt(place, io);
+  try {
+    const { chunks } = await store.get(place.key, { signal });
+    return await verifyFound(chunks, { signal, keys: own ?? keys }).catch(naming(place));
+  } finally {
+    store.close();
+  }
+}
+
+/** Adds the name of the archive to an error that only says what is wrong. */
+function naming(place: Place): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof ArchiveError)) throw error;
+    throw new ArchiveError(error.code, `${nameOf(place)}: ${error.message}`, { cause: error });
+  };
+}
+
+function sentence({ meta, sizeBytes, checksum, found, contents }: ArchiveSummary): string {
+  const facts = meta.raftsman;
+  const entries = contents?.kinds ? ` with ${entriesIn(contents.kinds)} entries` : '';
+  const data =
+    facts === undefined
+      ? contents
+        ? `${contents.product} state${entries}`
+        : 'not of Raftsman'
+      : isTaken(facts)
+        ? `${facts.keys} ${facts.keys === 1 ? 'key' : 'keys'} at revision ${facts.revision}`
+        : `${facts.engine} state of ${meta.size} bytes`;
+  return `${found === undefined ? '' : `${found.form}, `}${data}, index ${meta.index}, term ${meta.term}, ${sizeBytes} bytes, sha-256=${inHex(checksum)}`;
+}
+
+/** Messages about a file for errors of the system, whose own messages name the call that failed. */
+const ofSystem: Readonly<Record<string, string>> = {
+  ENOENT: 'does not exist',
+  ENOTDIR: 'does not exist: a part of its path is a file, not a folder',
+  EACCES: 'may not be opened by this user',
+  EPERM: 'may not be opened by this user',
+  EROFS: 'is on a read-only disk',
+};
+
+function words(error: unknown): string {
+  const { code, path, message } = error as NodeJS.ErrnoException;
+  if (code === 'EEXIST') return `${message}: choose another name`;
+  const plain = code === undefined ? undefined : ofSystem[code];
+  if (plain !== undefined && path !== undefined) return `${path} ${plain} (${code})`;
+  if (code === 'STORE_FOLDER_MISSING') return `${message}, or name its folder with --mount [${code}]`;
+  // Codes of Raftsman are worth searching for. Those of the system are already in the message.
+  return typeof code === 'string' && /^(ARCHIVE|STORE|ENGINE|CLI)_/.test(code) ? `${message} [${code}]` : message;
+}

@@ -1,0 +1,105 @@
+/** `raftsman archive list`: lists the archives in a store, and says what to type to restore one. */
+
+import type { Environment, Store } from '../../archives/stores/store.ts';
+import { type Holdings, type Known, survey, withFacts } from '../../archives/stores/survey-archives.ts';
+import { openStoreFile } from './store-file.ts';
+
+export interface ListCommand {
+  readonly verb: 'list';
+  readonly manifest: string;
+  readonly mount: string | undefined;
+  readonly namespace: string | undefined;
+  readonly cluster: string | undefined;
+  readonly last: number;
+  readonly json: boolean;
+}
+
+export interface ListOutput {
+  readonly write: (text: string) => void;
+  readonly note: (text: string) => void;
+}
+
+export async function list(
+  command: ListCommand,
+  environment: Environment,
+  { write, note }: ListOutput,
+  signal: AbortSignal,
+): Promise<void> {
+  const store = await openStoreFile(command, environment, note);
+  try {
+    const { namespace, cluster, last } = command;
+    const holdings = await survey(store, {
+      prefix: namespace === undefined ? '' : `${namespace}/${cluster === undefined ? '' : `${cluster}/`}`,
+      only: (held) => cluster === undefined || held.cluster === cluster,
+      most: last,
+      signal,
+    });
+    const archives = withFacts(store, holdings.newest, { signal });
+    if (command.json) await writeJson(store, holdings, archives, write);
+    else await writeTable(store, holdings, archives, command, write);
+  } finally {
+    store.close();
+  }
+}
+
+async function writeJson(
+  { location }: Store,
+  { count, bytes, others }: Holdings,
+  archives: AsyncIterable<Known>,
+  write: (text: string) => void,
+): Promise<void> {
+  write(`${JSON.stringify({ location, count, bytes, others }).slice(0, -1)},"archives":[`);
+  let comma = '\n';
+  for await (const { held, facts, stranger } of archives) {
+    const { key, namespace, cluster, snapshot, sizeBytes, takenAt } = held;
+    write(`${comma}${JSON.stringify({ ...facts, stranger, key, namespace, cluster, snapshot, sizeBytes, takenAt })}`);
+    comma = ',\n';
+  }
+  write('\n]}\n');
+}
+
+/** Wide enough for usual values. A longer one only shifts its own line. */
+const columns = { TAKEN: 20, SIZE: 10, REVISION: 10, KEYS: 9, ENGINE: 8, PROVEN: 20 } as const;
+
+async function writeTable(
+  { location }: Store,
+  { count, bytes, others, newest }: Holdings,
+  archives: AsyncIterable<Known>,
+  { namespace, cluster }: ListCommand,
+  write: (text: string) => void,
+): Promise<void> {
+  const row = (cells: readonly string[], key: string) =>
+    write(
+      `${Object.values(columns).reduce((line, width, at) => `${line}${(cells[at] ?? '').padEnd(width)}  `, '')}${key}\n`,
+    );
+  if (newest.length > 0) row(Object.keys(columns), 'KEY');
+  let last: Known | undefined;
+  for await (const one of archives) {
+    const { held, stranger, facts = {} as NonNullable<Known['facts']> } = one;
+    const { revision = '-', keys = '-', engine = '-', verification } = facts;
+    const cells = [toSeconds(held.takenAt), inUnits(held.sizeBytes), revision, keys, engine];
+    const proven = verification ? toSeconds(new Date(verification.time)) : '-';
+    row([...cells.map(String), proven], `${held.key}${stranger ? ` (not by Raftsman: ${stranger})` : ''}`);
+    if (!stranger) last = one;
+  }
+  const of = cluster === undefined ? (namespace === undefined ? '' : ` of namespace ${namespace}`) : ` of ${cluster}`;
+  const shown = count > newest.length ? `; the newest ${newest.length} are shown, --last N shows more` : '';
+  const beside = others === 0 ? '' : `, and ${others} ${others === 1 ? 'file' : 'files'} that Raftsman did not write`;
+  write(
+    `${count === 0 ? 'no archive' : count === 1 ? '1 archive' : `${count} archives`}${of} (${inUnits(bytes)}) in ${location}${beside}${shown}\n`,
+  );
+  if (last === undefined) return;
+  write(
+    `\nTo restore one, name its key in a RaftRestore, beside the name of its RaftSnapshotStore:\n  spec: {source: {archive: {storeName: NAME, key: ${last.held.key}}}, target: …}\n`,
+  );
+}
+
+function toSeconds(time: Date): string {
+  return time.toISOString().replace(/\.\d+Z$/, 'Z');
+}
+
+function inUnits(bytes: number): string {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+  const unit = Math.min(units.length - 1, bytes < 1 ? 0 : Math.floor(Math.log2(bytes) / 10));
+  return `${(bytes / 1024 ** unit).toFixed(unit === 0 ? 0 : 1)} ${units[unit]}`;
+}

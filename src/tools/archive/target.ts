@@ -1,0 +1,76 @@
+/** Where a user writes an archive to: a file, or a key in a store. */
+import { access, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { keyForNew, keysNamed } from '../../archives/format/keys.ts';
+import type { Keys, Packing } from '../../archives/format/types.ts';
+import type { Store } from '../../archives/stores/store.ts';
+import type { ArchiveCommand, Place } from './archive-flags.ts';
+import type { Terminal } from './terminal.ts';
+
+/**
+ * Opens the store that an archive is written to, if it is one, and says how to write it. The command's flags win over the
+ * store's settings.
+ */
+export async function openTarget(
+  command: Extract<ArchiveCommand, { verb: 'save' | 'convert' }>,
+  io: Terminal,
+): Promise<{ readonly store?: Store; readonly packing: Packing; readonly keys?: Keys }> {
+  const { verb, place, keys: named, keyId } = command;
+  const own = named === undefined ? undefined : await keysNamed(named);
+  const opened = place.kind === 'store' ? await openStoreAt(place, io) : undefined;
+  const keys = own ?? opened?.keys;
+  // With `convert`, the keys may only be for the archive that is read.
+  const isEncrypted = opened?.keys !== undefined || keyId !== undefined || (verb === 'save' && own !== undefined);
+  try {
+    if (isEncrypted && keys === undefined)
+      throw new Error('--key-id needs --keys, the folder or file that has the key');
+    const key = isEncrypted && keys ? await keyForNew(keyId ?? opened?.keyId, keys) : undefined;
+    return { store: opened?.store, packing: { compression: command.compression ?? opened?.compression, key }, keys };
+  } catch (error) {
+    opened?.store.close();
+    throw error;
+  }
+}
+
+/** Fails before anything is read: if the path is a folder, or if its folder does not exist. */
+export async function refuseFolder(place: Place): Promise<void> {
+  if (place.kind === 'store') return;
+  const { path } = place;
+  if ((await stat(path).catch(() => undefined))?.isDirectory())
+    throw new Error(`${path} is a folder: name the file in it`);
+  await stat(dirname(path));
+}
+
+/** Fails before anything is read, if the archive already exists. */
+export async function refuseTaken(
+  place: Place,
+  store: Store | undefined,
+  advice: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const taken =
+    store === undefined ? await exists(nameOf(place)) : (await store.head(keyOf(place), { signal })) !== undefined;
+  if (taken) throw new Error(`${nameOf(place)} already exists: ${advice}`);
+}
+
+export function nameOf(place: Place): string {
+  return place.kind === 'file' ? place.path : place.key;
+}
+
+export function keyOf(place: Place): string {
+  return place.kind === 'store' ? place.key : '';
+}
+
+export async function openStoreAt(place: Extract<Place, { kind: 'store' }>, io: Terminal) {
+  const { openStorePlace } = await import('./store-file.ts');
+  return openStorePlace(place, io.env, noteTo(io));
+}
+
+export const noteTo = (io: Terminal) => (text: string) => io.stderr(`raftsman archive: ${text}\n`);
+
+async function exists(path: string): Promise<boolean> {
+  return access(path).then(
+    () => true,
+    () => false,
+  );
+}

@@ -1,0 +1,68 @@
+/** Not in one file with the flags: this text needs the engines, whose schemas take longer to load than a small archive takes to read. */
+import { engineTypes } from '../../api/engine.ts';
+import { lastByDefault } from './archive-flags.ts';
+
+export const usage = `usage: raftsman archive save    --endpoints URL[,URL...] FILE
+       raftsman archive save    --engine Vault|OpenBao|Nomad|Consul [--stale] FILE
+       raftsman archive inspect FILE
+       raftsman archive verify  FILE
+       raftsman archive convert SOURCE FILE
+       raftsman archive list    --store store.yaml [--namespace NAME] [--cluster NAME] [--last N] [-o json]
+       raftsman archive log     FILE [--prefix KEY] [--since WHEN] [--until WHEN] [--what put,delete] [-o json]
+       raftsman archive log     --store store.yaml --cluster NAMESPACE/NAME …
+       raftsman archive log     --endpoints URL[,URL...] …
+
+To read or write an archive in a store, use --store store.yaml --key KEY instead of FILE.
+
+  save      take a snapshot of a cluster, and write it to a new archive
+  inspect   verify an archive, and describe it as JSON
+  verify    verify an archive. The exit status is the result
+  list      list the archives in a store, the newest last, and show how to restore one. Archives are not verified
+  log       list the changes in an archive since the last compaction, the newest last: when keys were put and deleted. With
+            --cluster, this is the newest archive of that cluster; with --endpoints, a snapshot that a running cluster sends.
+            Each change was made by the TIME beside it. With < it may have been made much earlier
+  convert   make an archive of a snapshot that another program took. SOURCE is one of:
+              etcd        a file of etcdctl snapshot save, from etcd or from Raftsman's own engine, also as etcd-druid, k3s,
+                          RKE2 and kops store it (gzip, zlib, lzw, zip, zstd); or the data folder of an etcd that is stopped.
+                          A cluster can be restored from the archive
+              goraft      a .ss file, or a folder of them, of which the newest is used
+              hashicorp   a folder with meta.json and state.bin from the file store of hashicorp/raft, or a folder of them, of
+                          which the newest good one is used
+              snap        a .snap file of Consul, Nomad or another program. One of Vault is only encrypted or decrypted
+            Index, term, configuration and state do not change. Archives from the last three kinds can be verified and
+            stored, and HashiCorp's programs can read them, but no cluster of etcd can be restored from them.
+
+inspect, verify and log also accept snapshots of etcd that were not converted.
+
+  --endpoints URL[,URL...]   save, log: the URLs of the members for clients. The first one that sends a whole snapshot is used
+  --cluster NAME             save: the name of the cluster, which is stored in the archive. list: only archives of this cluster
+  --engine TYPE              save, log: the engine of the members, ${engineTypes.join(' or ')} (default: detected). For Etcd, state.bin in the
+                             archive is the file that etcdctl snapshot save writes
+                             save also takes Vault, OpenBao, Nomad and Consul. The archive is the file that their own commands
+                             write. Address, token and certificates come from their variables, such as VAULT_ADDR, BAO_TOKEN,
+                             VAULT_CACERT, NOMAD_REGION and CONSUL_HTTP_TOKEN
+  --stale                    save, for Nomad and Consul: take the data that the server has, also without a leader. They may lack
+                             the newest writes
+  --tls-dir FOLDER           save, log: the folder with tls.crt, tls.key and ca.crt, for https URLs
+  --compression FORM         save, convert: gzip, which HashiCorp's programs can read too, or zstd, which is faster (default: that
+                             of the store, or gzip)
+  --keys PATH                the keys of encrypted archives: a folder with one file for each key, named after the key's ID, or
+                             a single file. save encrypts with them. (default: the Secret that the store names, if --store has
+                             it too)
+  --key-id ID                save, convert: the key in --keys to encrypt the new archive with
+  --force                    save: replace an existing archive
+  --from KIND                convert: the kind of SOURCE: etcd, goraft, hashicorp or snap (default: detected)
+  --store FILE               the manifest of a RaftSnapshotStore. Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY
+                             and AWS_SESSION_TOKEN, or else from the store's Secret, if FILE has it too
+  --key KEY                  the name of the archive in the store, with or without the store's prefix
+  --mount FOLDER             the folder where the volume of the store is mounted (default /store)
+  --namespace NAME           list: only archives of this namespace
+  --last N                   list: the number of archives to show, the newest ones (default ${lastByDefault})
+  -o, --output json          list, log: print JSON
+  --prefix KEY               log: only keys that begin with this
+  --since WHEN, --until WHEN   log: only these changes. WHEN is a revision, a time such as 2026-12-21T18:00:00Z, or 30m, 2h or 1d
+                             for a time ago
+  --what KIND[,KIND]         log: put or delete (default: both)
+
+exit status: 0 the archive is good, or the command succeeded; 1 it failed; 2 wrong usage
+`;

@@ -1,0 +1,56 @@
+import type { FileHandle } from 'node:fs/promises';
+import { type Expectation, expectArchive } from '../../archives/format/check.ts';
+import { ArchiveError, type ArchiveMeta, type ArchiveSummary, type Keys } from '../../archives/format/types.ts';
+import { writeAll } from '../../base/durable-files.ts';
+import { changeFor, isChanged, type StateChange } from '../../archives/state/convert-state.ts';
+import { verifyFound } from '../../archives/state/verify-found.ts';
+import type { Store } from '../../archives/stores/store.ts';
+import type { Tracker } from './job-report.ts';
+
+export interface Extraction {
+  readonly store: Pick<Store, 'get'>;
+  readonly key: string;
+  readonly keys?: Keys;
+  readonly expected: Expectation;
+  readonly tracker: Tracker;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Writes only the state of an archive into an empty file, in the format of the expected engine. The file is good once this
+ * resolves. `folder`: for data that fit neither into memory nor into the file.
+ */
+export async function extractState(
+  { store, key, keys, expected, tracker, signal }: Extraction,
+  file: FileHandle,
+  folder: string,
+): Promise<ArchiveSummary> {
+  const { sizeBytes, chunks } = await store.get(key, { signal });
+  tracker.at('Fetching', 0, sizeBytes);
+  let announced = false;
+  let change: StateChange | undefined;
+  const summary = await verifyFound(chunks, {
+    signal,
+    keys,
+    onProgress: ({ bytes }) => tracker.at('Fetching', bytes, sizeBytes),
+    onMeta: (meta: ArchiveMeta) => {
+      announced = true;
+      change = changeFor(expected.engine, meta, file);
+    },
+    onState: async (chunk) => {
+      if (change !== undefined) await change.write(chunk);
+      // Before meta.json, it is unknown how large the state may be, so nothing is written.
+      else if (announced) await writeAll(file, chunk);
+    },
+    // A member only has room on its own disk, and only for one copy of the state.
+    spool: (engine) => (isChanged(engine, expected.engine) ? undefined : file),
+    folder,
+    // If the checksum is given, the archive was verified before. Its checksum is compared below.
+    digest: expected.checksum === undefined,
+  });
+  const size = change === undefined ? summary.meta.size : await change.end();
+  if ((await file.stat()).size !== size)
+    throw new ArchiveError('ARCHIVE_META_INVALID', 'meta.json comes after state.bin: Raftsman writes no such archive');
+  expectArchive(summary, expected);
+  return summary;
+}

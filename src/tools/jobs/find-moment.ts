@@ -1,0 +1,184 @@
+/** Finds the revision that a user means by a moment, in a state that has it in its history. */
+import { timestamp } from '../../api/conditions.ts';
+import { expectRevision, type History } from '../../archives/format/moment.ts';
+import { firstSeen, type RevisionTimes, resolveTime } from '../../archives/format/revision-times.ts';
+import { ArchiveError } from '../../archives/format/types.ts';
+import { type DigestOptions, inTurns } from '../../archives/state/digest/digest-file.ts';
+import { type Deletion, describeUnreadable, KeyDeletions } from '../../engines/key-deletions.ts';
+import type { StateHistory } from '../../archives/state/state-history.ts';
+import { timeOf } from '../../archives/stores/parse-answers.ts';
+import type { Flags } from './job-flags.ts';
+import type { MomentResult } from '../../archives/job-result.ts';
+
+export type Moment =
+  | { readonly kind: 'revision'; readonly revision: number }
+  /** In milliseconds. */
+  | { readonly kind: 'time'; readonly time: number }
+  /** Deletions that began before the revision `notBefore` do not count. */
+  | { readonly kind: 'beforeDeletion'; readonly key: string; readonly notBefore?: number }
+  | { readonly kind: 'last' };
+
+/** How far the clock of a user or of the operator may be ahead of this node's. */
+const SKEW_MS = 2_000;
+
+/** The flags have been checked: there is exactly one of them. Throws `ARCHIVE_MOMENT_MISSING` for a time in the future. */
+export function momentFrom({ revision, time: said, 'before-deletion-of': key }: Flags, now = Date.now()): Moment {
+  if (revision !== undefined) return { kind: 'revision', revision: Number(revision) };
+  if (said === undefined) return key === undefined ? { kind: 'last' } : { kind: 'beforeDeletion', key };
+  const time = timeOf(said)!.getTime();
+  if (time > now + SKEW_MS)
+    throw missing(`${inUtc(time)} is in the future: it is ${inUtc(now)}. Check the time and its zone`);
+  return { kind: 'time', time };
+}
+
+/** The data at the moment, as the result of a Job tells them. */
+export type MomentFacts = Omit<MomentResult, 'key'>;
+
+/** The most revisions that a message names. */
+const mostNamed = 5;
+/** The operator asks members every 3 seconds, and rounds times up. A result mentions a longer gap between samples. */
+const POLL_MS = 4_000;
+
+export interface Found {
+  readonly revision: number;
+  readonly notes?: readonly string[];
+}
+
+/** Throws `ARCHIVE_MOMENT_MISSING` if the history of an archive does not contain the moment. */
+export async function factsAt(
+  history: StateHistory,
+  times: RevisionTimes,
+  moment: Moment,
+  options: DigestOptions,
+): Promise<MomentFacts> {
+  const found = await findRevision(history, times, moment, options.signal);
+  expectRevision(found.revision, history);
+  return collectFacts(history, times, found, options);
+}
+
+/** The history must contain the revision. */
+export async function collectFacts(
+  history: StateHistory,
+  times: RevisionTimes,
+  { revision, notes = [] }: Found,
+  options: DigestOptions,
+): Promise<MomentFacts> {
+  const live = history.places();
+  const fingerprint = await history.fingerprint(revision, { ...options, live });
+  const reached = firstSeen(times, revision);
+  let newerChanges = 0;
+  const counting = history.changes((_buffer, _record, changedAt) => {
+    if (changedAt > revision) newerChanges++;
+  });
+  await inTurns(counting, options.signal);
+  return {
+    ...fingerprint,
+    recordsHash: await history.recordsHash(revision, live, options.signal),
+    oldestRevision: history.oldest,
+    newestRevision: history.newest,
+    newerChanges,
+    ...(reached === undefined ? {} : { reachedAt: new Date(reached.time).toISOString() }),
+    ...(notes.length === 0 ? {} : { notes }),
+  };
+}
+
+/** `revisions 8 to 12 (from … to …)`, with the times that can be restored, as far as samples tell them. */
+export function describeSpan({ oldest, newest }: History, times: RevisionTimes): string {
+  const within = times.filter(({ revision }) => oldest <= revision && revision <= newest);
+  const when = within.length === 0 ? '' : ` (from ${inUtc(within[0]!.time)} to ${inUtc(within.at(-1)!.time)})`;
+  return `${oldest === newest ? `only revision ${newest}` : `revisions ${oldest} to ${newest}`}${when}`;
+}
+
+const inUtc = (time: number): string => timestamp(new Date(time));
+
+/** The revision of a time or a number may be outside of the history. Throws `ARCHIVE_MOMENT_MISSING` if it is not known. */
+export async function findRevision(
+  history: StateHistory,
+  times: RevisionTimes,
+  moment: Moment,
+  signal: AbortSignal | undefined,
+): Promise<Found> {
+  switch (moment.kind) {
+    case 'revision':
+      return moment;
+    case 'last':
+      return { revision: history.newest };
+    case 'time':
+      return findAtTime(times, moment.time);
+    case 'beforeDeletion':
+      return findBeforeDeletion(history, moment, signal);
+  }
+}
+
+async function findBeforeDeletion(
+  history: StateHistory,
+  { key, notBefore = 0 }: Extract<Moment, { kind: 'beforeDeletion' }>,
+  signal: AbortSignal | undefined,
+): Promise<Found> {
+  const { oldest, newest } = history;
+  const found = new KeyDeletions(Buffer.from(key), oldest);
+  await inTurns(history.changes(found.note), signal);
+  const name = JSON.stringify(key);
+  const deletions = found.all.filter(({ began }) => began >= notBefore);
+  const last = deletions.at(-1);
+  const doubts = [last?.unreadable, found.unreadable].flatMap((one) => (one ? [describeUnreadable(name, one)] : []));
+  if (last === undefined)
+    throw missing(
+      [`key ${name} was not deleted between revision ${oldest} and revision ${newest}`, ...doubts].join('; '),
+    );
+  const { began, ended, created } = last;
+  if (began <= oldest)
+    throw new CompactedDeletion(
+      `Kubernetes had begun to delete key ${name} by revision ${began}, and the revisions before ${oldest} are compacted`,
+      created ?? 0,
+    );
+  const end = ended === undefined ? 'has not finished' : `finished at revision ${ended}`;
+  const notes = [
+    ...(deletions.length > 1 ? [severalDeletions(name, deletions)] : []),
+    ...(began === ended ? [] : [`Kubernetes began to delete key ${name} at revision ${began}, and ${end}`]),
+    ...doubts,
+  ];
+  return { revision: began - 1, notes };
+}
+
+function severalDeletions(name: string, deletions: readonly Deletion[]): string {
+  const named = deletions.slice(-mostNamed).map(({ began }) => began);
+  const more = deletions.length > mostNamed ? ` (the last ${mostNamed} of ${deletions.length})` : '';
+  return `key ${name} was deleted at revisions ${named.join(', ')}${more}. The last deletion counts`;
+}
+
+/** A history has the end of a deletion, and not the moment before it. */
+class CompactedDeletion extends ArchiveError {
+  /** The revision that created the deleted key. */
+  readonly created: number;
+
+  constructor(message: string, created: number) {
+    super('ARCHIVE_MOMENT_MISSING', message);
+    this.created = created;
+  }
+}
+
+/** The moment to look for in older histories after this refusal. They may have an earlier deletion of the key, which is not the one meant. */
+export function narrowMoment(moment: Moment, refusal: Error): Moment {
+  const isNarrowed = moment.kind === 'beforeDeletion' && refusal instanceof CompactedDeletion;
+  return isNarrowed ? { ...moment, notBefore: refusal.created } : moment;
+}
+
+export const missing = (message: string): ArchiveError => new ArchiveError('ARCHIVE_MOMENT_MISSING', message);
+
+/** The newest revision that was certainly reached at that time. Refuses if much may have changed between then and that time. */
+export function findAtTime(times: RevisionTimes, time: number): Found {
+  const { before, after, revision } = resolveTime(times, time);
+  if (before === undefined || revision === undefined) {
+    const known = [before, after].flatMap((one) =>
+      one === undefined ? [] : [`revision ${one.revision} was reached by ${new Date(one.time).toISOString()}`],
+    );
+    throw missing(
+      `it is not known which revision was reached at ${new Date(time).toISOString()}${known.length === 0 ? '' : `: ${known.join(', and ')}`}`,
+    );
+  }
+  const gapMs = time - before.time;
+  if (gapMs <= POLL_MS || after?.revision === revision) return { revision };
+  const note = `the last known revision is that of ${inUtc(before.time)}, so changes of the ${Math.round(gapMs / 1000)} s before the requested time may be missing`;
+  return { revision, notes: [note] };
+}

@@ -1,0 +1,76 @@
+import type { FileHandle } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { engineTypes } from '../../api/engine.ts';
+import { isTaken } from '../../archives/format/check.ts';
+import { openNameless, readAt, withPlace } from '../../archives/format/file.ts';
+import type { HeldFacts } from '../../archives/format/held.ts';
+import type { ArchiveMeta } from '../../archives/format/types.ts';
+import { writeAll } from '../../base/durable-files.ts';
+import { type StateForm, stateForms } from '../../archives/state/state-forms.ts';
+
+/**
+ * Finds out what an archive does not say about its state: archives of Raftsman 0.1.0 say less. For that, the state is kept in
+ * a file while the archive is verified.
+ *
+ * What it holds beside its keys is not essential: if there is no room for the file, that stays unknown. The hash of its keys
+ * is, since it proves a restore: without room for that, the archive cannot be verified.
+ */
+export class HeldState {
+  readonly #folder: string;
+  #heldIn: StateForm['heldIn'];
+  #earlierHash: StateForm['earlierHash'];
+  #file: FileHandle | undefined;
+  /** The caller needs the state as well. */
+  readonly #isKept: boolean;
+
+  constructor(folder = tmpdir(), { isKept = false }: { readonly isKept?: boolean } = {}) {
+    this.#folder = folder;
+    this.#isKept = isKept;
+  }
+
+  /** Holds the state, if that is wanted. */
+  get file(): FileHandle | undefined {
+    return this.#file;
+  }
+
+  readonly onMeta = ({ raftsman: facts }: ArchiveMeta): void => {
+    if (facts === undefined || !isTaken(facts)) return;
+    const type = engineTypes.find((known) => known === facts.engine);
+    const form = type && stateForms[type];
+    if (facts.users === undefined) this.#heldIn = form?.heldIn;
+    if (form?.earlierHash?.is(facts.hash) === true) this.#earlierHash = form.earlierHash;
+  };
+
+  /** Whether the archive leaves out some facts. Known once its `meta.json` has been read. */
+  get isWanted(): boolean {
+    return this.#isKept || this.#heldIn !== undefined || this.#earlierHash !== undefined;
+  }
+
+  readonly onState = async (chunk: Uint8Array): Promise<void> => {
+    if (!this.isWanted) return;
+    try {
+      this.#file ??= await openNameless(this.#folder);
+      await writeAll(this.#file, chunk);
+    } catch (error) {
+      if (this.#isKept || this.#earlierHash !== undefined)
+        throw withPlace(error, `the state of the archive in ${this.#folder}`);
+      this.#heldIn = undefined;
+      await this.close();
+    }
+  };
+
+  /** To be called once the archive has been found good. */
+  async facts(signal?: AbortSignal): Promise<HeldFacts & { readonly hash?: string }> {
+    const file = this.#file;
+    if (file === undefined) return {};
+    const held = await this.#heldIn?.((position, length) => readAt(file, position, length)).catch(() => ({}));
+    const hash = await this.#earlierHash?.renew(file, { folder: this.#folder, signal });
+    return { ...held, ...(hash === undefined ? {} : { hash }) };
+  }
+
+  async close(): Promise<void> {
+    const file = this.#file;
+    this.#file = undefined;
+    await file?.close();
+  }
+}

@@ -1,0 +1,21 @@
+import { collectLess } from '../../base/release-memory.ts';
+import type { Env, Output } from './command-io.ts';
+
+/**
+ * `raftsman job`: resolves to the exit status. Each start of an etcd member waits for `prepare`. So `prepare` loads nothing
+ * that only the other verbs need: no engine and no store.
+ */
+export async function runJob(
+  argv: readonly string[],
+  env: Env = process.env,
+  output: Output = { stdout: (text) => process.stdout.write(text), stderr: (text) => process.stderr.write(text) },
+): Promise<number> {
+  if (argv[0] === 'prepare') {
+    const { runPrepare } = await import('./prepare/prepare-command.ts');
+    collectLess();
+    return runPrepare(argv.slice(1), env, output);
+  }
+  const { runArchiveJob } = await import('./archive-command.ts');
+  collectLess();
+  return runArchiveJob(argv, env, output);
+}

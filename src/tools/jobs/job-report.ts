@@ -1,0 +1,83 @@
+import { writeFile } from 'node:fs/promises';
+import { createServer, type Server } from 'node:http';
+import type { Log } from '../../base/log.ts';
+import {
+  type DeleteResult,
+  type JobFailure,
+  type Outcome,
+  type Phase,
+  type Progress,
+  terminationMessageLimit,
+} from '../../archives/job-result.ts';
+
+/** The progress of a job, for its progress server. */
+export class Tracker {
+  #progress: Progress = { phase: 'Starting', bytes: 0 };
+
+  get progress(): Progress {
+    return this.#progress;
+  }
+
+  at(phase: Phase, bytes: number, totalBytes?: number): void {
+    // 100 is kept for the end, since readers take it for success.
+    const percent = totalBytes === undefined || totalBytes === 0 ? 0 : Math.floor((bytes / totalBytes) * 100);
+    this.#progress = {
+      phase,
+      bytes,
+      ...(totalBytes === undefined ? {} : { totalBytes, percent: phase === 'Done' ? 100 : Math.min(percent, 99) }),
+    };
+  }
+
+  done(): void {
+    const { bytes, totalBytes } = this.#progress;
+    this.at('Done', totalBytes ?? bytes, totalBytes ?? bytes);
+  }
+}
+
+/** Serves `GET /progress`. A job without it still does its work, so a port in use is a warning. */
+export async function serveProgress(tracker: Tracker, port: number, log: Log): Promise<Server | undefined> {
+  const server = createServer((request, response) => {
+    const found = request.url === '/progress' && (request.method === 'GET' || request.method === 'HEAD');
+    const body = found ? JSON.stringify(tracker.progress) : '{"error":"only GET /progress is here"}';
+    response.writeHead(found ? 200 : 404, { 'content-type': 'application/json', connection: 'close' }).end(body);
+  });
+  return new Promise((resolve) => {
+    server.once('error', (error) => {
+      log.warn('cannot serve progress', { port, error });
+      resolve(undefined);
+    });
+    server.listen(port, () => resolve(server));
+  });
+}
+
+/**
+ * The outcome as JSON that fits into a termination message. If it is too long, the message of an error is shortened, and the
+ * longest facts of an archive are left out.
+ */
+export function terminationMessage(outcome: Outcome): string {
+  const whole = JSON.stringify(outcome);
+  if (Buffer.byteLength(whole) <= terminationMessageLimit) return whole;
+  if (!('error' in outcome))
+    return Object.keys(outcome).length > 1 ? terminationMessage(withoutLongest(outcome)) : whole;
+  const { error } = outcome;
+  // Escapes take up to six bytes a character, so that shortening is by trial.
+  for (let keep = error.message.length - 1; keep > 0; keep = Math.floor(keep * 0.9)) {
+    const text = JSON.stringify({ error: { ...error, message: `${error.message.slice(0, keep)}…` } });
+    if (Buffer.byteLength(text) <= terminationMessageLimit) return text;
+  }
+  return JSON.stringify({ error: { ...error, message: '' } });
+}
+
+function withoutLongest<T extends Exclude<Outcome, JobFailure>>({ key, ...facts }: T): DeleteResult {
+  const lengthOf = (fact: unknown) => JSON.stringify({ fact }).length;
+  const [longest] = Object.entries(facts).sort(([, one], [, other]) => lengthOf(other) - lengthOf(one));
+  return { key, ...Object.fromEntries(Object.entries(facts).filter(([name]) => name !== longest?.[0])) };
+}
+
+export async function leaveTerminationMessage(path: string, outcome: Outcome, log: Log): Promise<void> {
+  try {
+    await writeFile(path, terminationMessage(outcome));
+  } catch (error) {
+    log.warn('cannot leave a termination message', { path, error });
+  }
+}

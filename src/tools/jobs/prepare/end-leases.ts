@@ -1,0 +1,81 @@
+/** Drops or marks the leases in an etcd's new data that a restore must end (archives/format/changed-leases.ts). */
+import { type FileHandle, open } from 'node:fs/promises';
+import {
+  type Earlier,
+  type HeldKeys,
+  hashLeasedKeys,
+  type LeasedKey,
+  markSeconds,
+  mayEndLeases,
+  planLeaseEnds,
+} from '../../../archives/format/changed-leases.ts';
+import { type LeaseEntry, leaseEntry, writeLeases } from '../../../archives/format/etcd/backend-writer.ts';
+import { Bolt } from '../../../archives/format/etcd/bolt.ts';
+import { BoltWriter } from '../../../archives/format/etcd/bolt-writer.ts';
+import { readAt } from '../../../archives/format/file.ts';
+import type { Lineage } from '../../../base/lineage.ts';
+import type { Log } from '../../../base/log.ts';
+import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { leasesIn } from './cut-database.ts';
+import { databaseIn } from './etcd-damage.ts';
+import { openEtcdHistory } from '../../../archives/state/etcd/etcd-history.ts';
+
+/** Folders of data, as `Earlier` describes them. They stay as they are. */
+export type EarlierFolders = { readonly [Which in keyof Earlier]?: string | undefined };
+
+/** `into`: the folder with the new data of `lineage`, which is not synced to the disk yet. */
+export async function endChangedLeases(
+  into: string,
+  folders: EarlierFolders,
+  lineage: Lineage,
+  log: Log,
+): Promise<void> {
+  await using file = await open(databaseIn(into), 'r+');
+  const bolt = await openBolt(file);
+  const leases = await leasesIn(await bolt.bucket('lease'));
+  if (leases.length === 0) return;
+  const earlier = {
+    source: await readFolder(folders.source),
+    givenUp: await readFolder(folders.givenUp).catch((error: unknown) => {
+      // Damage may be the reason for the restore. The other members mark the leases.
+      log.warn('cannot read the leases of the data that are given up', { folder: folders.givenUp, error });
+      return undefined;
+    }),
+  };
+  if (!mayEndLeases(earlier, lineage)) return;
+  const { dropped, marks } = planLeaseEnds(await readHeldKeys(file, leases), earlier, lineage);
+  if (dropped.length + marks.length === 0) return;
+  const gone = new Set(dropped);
+  const writer = new BoltWriter(file, bolt);
+  // Replaces the bucket also if no lease is left.
+  writer.bucket('lease');
+  const added = marks.map((id) => leaseEntry({ id, ttl: markSeconds }));
+  writeLeases(writer, [...leases.filter((entry) => !gone.has(idOf(entry))), ...added]);
+  await writer.end();
+  log.info('leases that lose or gain a key by the restore end', { leases: dropped.length + marks.length });
+}
+
+async function readFolder(folder: string | undefined): Promise<HeldKeys | undefined> {
+  if (folder === undefined) return undefined;
+  await using file = await open(databaseIn(folder));
+  return await readHeldKeys(file, await leasesIn(await (await openBolt(file)).bucket('lease')));
+}
+
+async function readHeldKeys(file: FileHandle, leases: readonly LeaseEntry[]): Promise<HeldKeys> {
+  if (leases.length === 0) return new Map();
+  const leased = new Map<string, LeasedKey & { readonly lease: string }>();
+  const history = await openEtcdHistory(file);
+  const reading = history.changes((page, { keyAt, keyEnd, lease, createRevision }) => {
+    if (lease === 0 && leased.size === 0) return;
+    const key = page.toString('latin1', keyAt, keyEnd);
+    if (lease === 0) leased.delete(key);
+    else leased.set(key, { key, createRevision, lease: String(lease) });
+  });
+  await inTurns(reading);
+  const byLease = new Map(leases.map((entry): [string, LeasedKey[]] => [idOf(entry), []]));
+  for (const each of leased.values()) byLease.get(each.lease)?.push(each);
+  return new Map(Array.from(byLease, ([id, keys]) => [id, hashLeasedKeys(keys)]));
+}
+
+const openBolt = (file: FileHandle): Promise<Bolt> => Bolt.open((position, length) => readAt(file, position, length));
+const idOf = ([key]: LeaseEntry): string => String(key.readBigInt64BE());

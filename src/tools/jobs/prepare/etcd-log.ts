@@ -1,0 +1,338 @@
+/**
+ * Reads the write-ahead log of an etcd member as etcd itself does when it starts. Only the end of the last file may be torn: those bytes were
+ * never acknowledged. All else that does not fit is damage, and is named with file and offset.
+ */
+import { open, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { BinaryReader } from '@bufbuild/protobuf/wire';
+import { crc32c } from '../../../base/crc/crc32c.ts';
+import { shutId } from '../../../base/lineage.ts';
+import { change, entry, message, record } from './log-records.ts';
+
+export interface Place {
+  readonly file: string;
+  /** In bytes from the beginning of the file. */
+  readonly at: number;
+}
+
+/** No etcd can start with this log, or it would start without entries that were acknowledged. */
+export class DamagedLog extends Error {
+  override readonly name = 'DamagedLog';
+  readonly place: Place;
+
+  constructor(place: Place, why: string) {
+    super(why);
+    this.place = place;
+  }
+}
+
+export interface Position {
+  readonly index: number;
+  readonly term: number;
+}
+
+export interface MemberChange {
+  readonly index: number;
+  readonly kind: number;
+  readonly member: bigint;
+}
+
+/** What the whole log says. Entries that later ones have replaced do not count. */
+export interface EtcdLog {
+  /** The same in each file: who the member is. */
+  readonly metadata: Uint8Array;
+  readonly member: bigint;
+  /** The last entry, or the last snapshot if that is newer. */
+  readonly last: Position;
+  readonly state: { readonly term: number; readonly vote: bigint; readonly commit: number };
+  readonly changes: readonly MemberChange[];
+  /** Who was a member at the last snapshot, as the kind of change that would add it. Empty before etcd 3.5. */
+  readonly members: ReadonlyMap<bigint, number>;
+  /** How many entries behind the given index may have written keys. */
+  readonly writes: number;
+  /** Whether `shutRequest` is the last entry. */
+  readonly isShut: boolean;
+  /** Over all records. The next file begins with it. */
+  readonly checksum: number;
+  /** Where the last record ends. */
+  readonly end: Place & { readonly isTorn: boolean };
+}
+
+/** Raises the alarm that keeps clients out of the cluster. */
+export const shutRequest = message(
+  [10, message([1, 1], [2, BigInt(`0x${shutId}`)], [3, 2])],
+  [100, message([1, BigInt(`0x${shutId}`)])],
+);
+
+/** The fields of a request that may write keys: a put, a deletion, a transaction, the end of a lease. */
+const writing = [4, 5, 6, 9];
+/** A write to a disk is whole or missing for each sector. */
+const sectorBytes = 512;
+const fileName = /^([0-9a-f]{16})-[0-9a-f]{16}\.wal$/;
+
+/** Throws `DamagedLog`. `applied`: the last entry that the member's database has. */
+export async function readLog(folder: string, applied: number): Promise<EtcdLog> {
+  const names = (await readdir(folder)).filter((name) => fileName.test(name)).sort();
+  const reader = new LogReader(applied);
+  let number: number | undefined;
+  // The same memory for all files: they have 64 MB each, and new memory takes longer to get than to fill.
+  let room = Buffer.alloc(0);
+  for (const [at, name] of names.entries()) {
+    const file = join(folder, name);
+    const next = Number.parseInt(fileName.exec(name)![1]!, 16);
+    if (number !== undefined && next !== number + 1)
+      throw new DamagedLog({ file, at: 0 }, 'the file before it is missing');
+    number = next;
+    await using handle = await open(file);
+    const { size } = await handle.stat();
+    if (room.length < size) room = Buffer.allocUnsafeSlow(size + (size >>> 3));
+    const { bytesRead } = await handle.read(room, 0, size, 0);
+    if (bytesRead < size) throw new Error(`only ${bytesRead} of the ${size} bytes of ${file} could be read`);
+    reader.read(file, room.subarray(0, size), at === names.length - 1);
+  }
+  return reader.end(folder);
+}
+
+/** Takes the files of a log in their order, and keeps none of their bytes. */
+export class LogReader {
+  readonly #applied: number;
+  #metadata: Uint8Array | undefined;
+  #last: Position = { index: 0, term: 0 };
+  #state: EtcdLog['state'] = { term: 0, vote: 0n, commit: 0 };
+  #changes: MemberChange[] = [];
+  #writes: number[] = [];
+  #snapshots: (Position & Pick<EtcdLog, 'members'>)[] = [];
+  /** The last entry before one that does not follow the entry before it. */
+  #missing: (Place & { readonly index: number }) | undefined;
+  #isShut = false;
+  #checksum = 0;
+  #end: EtcdLog['end'] | undefined;
+
+  constructor(applied: number) {
+    this.#applied = applied;
+  }
+
+  read(file: string, bytes: Buffer, isLast: boolean): void {
+    let at = 0;
+    let isTorn = false;
+    while (at < bytes.length) {
+      const place = { file, at };
+      const fail = (why: string, mayBeTorn: boolean): void => {
+        if (!isLast || !mayBeTorn) throw new DamagedLog(place, why);
+        isTorn = true;
+      };
+      const head = at + 8 <= bytes.length ? bytes.readBigUInt64LE(at) : undefined;
+      // etcd allocates a file before it writes: zeros follow the last record.
+      if (head === 0n) break;
+      const length = Number((head ?? 0n) & 0xff_ffff_ffff_ffffn);
+      const padding = head !== undefined && head >> 63n === 1n ? Number((head >> 56n) & 7n) : 0;
+      const end = at + 8 + length + padding;
+      if (head === undefined || end > bytes.length) {
+        fail('the file ends within a record', true);
+        break;
+      }
+      const found = this.#recordIn(bytes.subarray(at + 8, at + 8 + length));
+      if (found === undefined) {
+        fail('the checksum of a record is wrong', hasEmptySector(bytes, at + 8, end));
+        break;
+      }
+      this.#take(found, place);
+      at = end;
+    }
+    this.#end = { file, at, isTorn };
+  }
+
+  /** Undefined unless its checksum fits. */
+  #recordIn(bytes: Uint8Array): Found | undefined {
+    let found: Found & { readonly checksum: number };
+    try {
+      found = decoded(bytes);
+    } catch {
+      return undefined;
+    }
+    const { kind, data, checksum } = found;
+    if (kind === record.checksum) {
+      // The first file that there is may follow others that are no longer needed.
+      if (this.#end !== undefined && this.#checksum !== checksum) return undefined;
+      this.#checksum = checksum;
+      return found;
+    }
+    const next = crc32c(this.#checksum, data);
+    if (next !== checksum) return undefined;
+    this.#checksum = next;
+    return found;
+  }
+
+  #take({ kind, data }: Found, place: Place): void {
+    try {
+      switch (kind) {
+        case record.checksum:
+          return;
+        case record.metadata:
+          if (this.#metadata !== undefined && !Buffer.from(data).equals(this.#metadata))
+            throw new Error('it is of another member than the file before it');
+          // A copy, so that the rest of the file need not stay in memory.
+          this.#metadata = Uint8Array.from(data);
+          return;
+        case record.state: {
+          const [, term, vote, commit] = numbersIn(data);
+          this.#state = { term: Number(term ?? 0n), vote: vote ?? 0n, commit: Number(commit ?? 0n) };
+          return;
+        }
+        case record.snapshot:
+          this.#takeSnapshot(data);
+          return;
+        case record.entry:
+          this.#takeEntry(data, place);
+          return;
+        default:
+          throw new Error(`a record has the unknown type ${kind}`);
+      }
+    } catch (error) {
+      throw new DamagedLog(place, (error as Error).message);
+    }
+  }
+
+  #takeSnapshot(data: Uint8Array): void {
+    const reader = new BinaryReader(data);
+    let [index, term] = [0, 0];
+    let members: EtcdLog['members'] = new Map();
+    while (reader.pos < reader.len) {
+      const [field, type] = reader.tag();
+      if (field === 1) index = Number(reader.uint64());
+      else if (field === 2) term = Number(reader.uint64());
+      else if (field === 3) members = membersIn(reader.bytes());
+      else reader.skip(type, field);
+    }
+    this.#snapshots.push({ index, term, members });
+    // The leader has sent it.
+    if (index > this.#last.index) this.#last = { index, term };
+  }
+
+  #takeEntry(data: Uint8Array, { file, at }: Place): void {
+    const reader = new BinaryReader(data);
+    let [kind, term, index] = [0, 0, 0];
+    let content: Uint8Array = new Uint8Array(0);
+    while (reader.pos < reader.len) {
+      const [field, type] = reader.tag();
+      if (field === 1) kind = reader.uint32();
+      else if (field === 2) term = Number(reader.uint64());
+      else if (field === 3) index = Number(reader.uint64());
+      else if (field === 4) content = reader.bytes();
+      else reader.skip(type, field);
+    }
+    if (index < 1) throw new Error('an entry has no index');
+    if (index > this.#last.index + 1) this.#missing = { file, at, index: index - 1 };
+    if (index <= this.#last.index) {
+      // A leader of a later term has replaced all from there on.
+      this.#changes = this.#changes.filter((each) => each.index < index);
+      this.#writes = this.#writes.filter((each) => each < index);
+    }
+    this.#last = { index, term };
+    this.#isShut = content.length === shutRequest.length && Buffer.compare(content, shutRequest) === 0;
+    if (kind === entry.change) {
+      const [, , type = 0n, member = 0n] = numbersIn(content);
+      this.#changes.push({ index, kind: Number(type), member });
+    } else if (index > this.#applied && content.length > 0 && mayWrite(content)) this.#writes.push(index);
+  }
+
+  /** `folder` is named where the log has no file. */
+  end(folder: string): EtcdLog {
+    const [end, metadata, last] = [this.#end, this.#metadata, this.#last];
+    if (end === undefined || metadata === undefined)
+      throw new DamagedLog({ file: end?.file ?? folder, at: 0 }, 'it has no first record');
+    const snapshot = this.#snapshots.filter(({ index }) => index <= last.index).at(-1);
+    if (this.#missing !== undefined && this.#missing.index > (snapshot?.index ?? 0))
+      throw new DamagedLog(this.#missing, `the entries up to ${this.#missing.index} are missing`);
+    const needed = Math.max(this.#state.commit, this.#applied);
+    if (last.index < needed)
+      throw new DamagedLog(end, `the log ends with entry ${last.index}, and the member had committed entry ${needed}`);
+    const [, member = 0n] = numbersIn(metadata);
+    return {
+      metadata,
+      member,
+      last,
+      state: this.#state,
+      changes: this.#changes,
+      members: snapshot?.members ?? new Map(),
+      writes: this.#writes.length,
+      isShut: this.#isShut,
+      checksum: this.#checksum,
+      end,
+    };
+  }
+}
+
+interface Found {
+  readonly kind: number;
+  readonly data: Uint8Array;
+}
+
+function decoded(bytes: Uint8Array): Found & { readonly checksum: number } {
+  const reader = new BinaryReader(bytes);
+  let [kind, checksum] = [0, 0];
+  let data: Uint8Array = new Uint8Array(0);
+  while (reader.pos < reader.len) {
+    const [field, type] = reader.tag();
+    if (field === 1) kind = reader.uint32();
+    else if (field === 2) checksum = reader.uint32();
+    else if (field === 3) data = reader.bytes();
+    else reader.skip(type, field);
+  }
+  return { kind, checksum, data };
+}
+
+/** The numbers in a message by their fields. */
+function numbersIn(bytes: Uint8Array): (bigint | undefined)[] {
+  const reader = new BinaryReader(bytes);
+  const numbers: (bigint | undefined)[] = [];
+  while (reader.pos < reader.len) {
+    const [field, type] = reader.tag();
+    if (type === 0 && field < 8) numbers[field] = BigInt(reader.uint64());
+    else reader.skip(type, field);
+  }
+  return numbers;
+}
+
+/** Voters and learners, also those of a change that is not complete. */
+function membersIn(configuration: Uint8Array): Map<bigint, number> {
+  const reader = new BinaryReader(configuration);
+  const members = new Map<bigint, number>();
+  while (reader.pos < reader.len) {
+    const [field, type] = reader.tag();
+    if (type === 0 && field < 5) members.set(BigInt(reader.uint64()), field === 2 ? change.addLearner : change.add);
+    else reader.skip(type, field);
+  }
+  return members;
+}
+
+function mayWrite(request: Uint8Array): boolean {
+  const reader = new BinaryReader(request);
+  while (reader.pos < reader.len) {
+    const [field, type] = reader.tag();
+    if (writing.includes(field)) return true;
+    reader.skip(type, field);
+  }
+  return false;
+}
+
+/** Whether a sector of these bytes was never written. */
+function hasEmptySector(bytes: Buffer, from: number, to: number): boolean {
+  for (let at = from; at < to; ) {
+    const end = Math.min(to, at - (at % sectorBytes) + sectorBytes);
+    if (bytes.subarray(at, end).every((byte) => byte === 0)) return true;
+    at = end;
+  }
+  return false;
+}
+
+/** Who is a member after all entries, besides this one. `known`: the members in its database. Ids are never used twice. */
+export function othersIn({ member, members, changes }: EtcdLog, known: readonly bigint[]): bigint[] {
+  const others = new Set([...known, ...members.keys()]);
+  for (const each of changes) {
+    if (each.kind === change.remove) others.delete(each.member);
+    else others.add(each.member);
+  }
+  others.delete(member);
+  return [...others];
+}

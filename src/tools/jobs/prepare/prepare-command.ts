@@ -1,0 +1,144 @@
+/** `raftsman job prepare`. */
+import { basename, dirname, join } from 'node:path';
+import { parseArgs } from 'node:util';
+import type { NewMember } from './new-member.ts';
+import {
+  describeVolume,
+  keepAsideIn,
+  keepAsideListVariable,
+  keepAsideVariable,
+  type Lineage,
+  wantedLineage,
+} from '../../../base/lineage.ts';
+import { createLog, type Log } from '../../../base/log.ts';
+import { findGivenUp } from '../../../member/storage/given-up-data.ts';
+import type { Made, MemberFolders } from '../../../member/storage/lineage-folders.ts';
+import { measureVolume } from '../../../member/storage/volume-report.ts';
+import type { Env, Output } from '../command-io.ts';
+import { prepare } from './prepare.ts';
+import { type PrepareMachine, realMachine } from './prepare-machine.ts';
+import { exitStatus } from '../../../archives/job-result.ts';
+
+const prepareFlags = {
+  'data-dir': { type: 'string' },
+  adopt: { type: 'string' },
+  remove: { type: 'string' },
+  metrics: { type: 'string' },
+  key: { type: 'string' },
+  checksum: { type: 'string' },
+  until: { type: 'string' },
+  token: { type: 'string' },
+} as const;
+
+/** How long a member that joins waits for those that start before it. */
+const turnMs = 10_000;
+
+/** Its last line is its only result: Kubernetes keeps that line of an init container that fails. */
+export async function runPrepare(
+  argv: readonly string[],
+  env: Env,
+  output: Output,
+  machine: PrepareMachine = realMachine,
+): Promise<number> {
+  const log = createLog({ write: (line) => output.stderr(`${line}\n`) }).with({ component: 'job' });
+  const say = (text: string) => output.stderr(`${text.replace(/\s*\n\s*/g, ' ')}\n`);
+  let given: { readonly [F in keyof typeof prepareFlags]?: string };
+  try {
+    given = parseArgs({ args: [...argv], options: prepareFlags, strict: true }).values;
+    if (!given['data-dir']) throw new Error('prepare needs --data-dir');
+  } catch (error) {
+    say((error as Error).message);
+    return exitStatus.usage;
+  }
+  const { 'data-dir': dataFolder = '', adopt, remove, metrics, key, checksum, until, token = '' } = given;
+  const name = env['POD_NAME'] ?? '';
+  const joining = (env['RAFTSMAN_JOINING'] ?? '').split(',');
+  const member = { name, token, initialCluster: env['RAFTSMAN_INITIAL_CLUSTER'] ?? '' };
+  const isJoining = joining.includes(name);
+  const folders = { root: dirname(dataFolder), data: basename(dataFolder), mark: join('member', 'lineage') };
+  const { files } = machine;
+  const restore = (into: string) => {
+    const order = { ...member, key: key!, checksum, until: until === undefined ? undefined : Number(until) };
+    return files.makeFromArchive(into, order, env, log);
+  };
+  try {
+    const lineage = wantedLineage(env);
+    const preparation = {
+      folders,
+      adopt,
+      remove,
+      restore: key === undefined ? undefined : restore,
+      clusterState: env['RAFTSMAN_INITIAL_CLUSTER_STATE'] === 'new' ? 'new' : 'existing',
+      name,
+      isJoining,
+      lineage,
+      // The others have removed the ID that new data would have.
+      renew: async (into: string, from: string | undefined) =>
+        isJoining
+          ? `${name} was removed and added again`
+          : renew(into, from, { lineage: lineage!, member, folders, machine, env, log }),
+      keepAside: keepAsideIn(env[keepAsideListVariable]),
+      keepAsideUntil: Date.parse(env[keepAsideVariable] ?? ''),
+    } as const;
+    const { done, words } = await prepare(preparation, machine, log);
+    if (words !== undefined) log.warn(words);
+    await report(folders, words, machine, env, log);
+    log.info('disk prepared', { dataFolder, found: done });
+    if (done === 'starts empty' && isJoining && metrics !== undefined) {
+      const missing = await machine.awaitEarlier({ name, joining, metrics, withinMs: turnMs });
+      if (missing.length > 0) log.warn('joins before others that do not serve yet', { missing });
+    }
+    return exitStatus.done;
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    say(code === undefined || message.startsWith(code) ? message : `${code}: ${message}`);
+    return exitStatus.failed;
+  }
+}
+
+/** Kubernetes keeps the last line of a container only if it fails. So one that succeeds tells the operator in its termination message. */
+async function report(folders: MemberFolders, words: string | undefined, machine: PrepareMachine, env: Env, log: Log) {
+  const volume = await measureVolume(folders, machine.disk, machine.meter).then(describeVolume, (error: unknown) =>
+    log.warn('cannot measure the volume', { error }),
+  );
+  const lines = [volume, words].filter((line) => line !== undefined).map((line) => `${line}\n`);
+  await machine
+    .leaveMessage(env['RAFTSMAN_TERMINATION_LOG'] ?? '/dev/termination-log', lines.join(''))
+    .catch((error: unknown) => log.warn('cannot leave a termination message', { error }));
+}
+
+interface Renewal {
+  readonly lineage: Lineage;
+  readonly member: NewMember;
+  readonly folders: MemberFolders;
+  readonly machine: PrepareMachine;
+  readonly env: Env;
+  readonly log: Log;
+}
+
+/** Makes the data of a new lineage: from the member's own older ones, or from an archive. */
+async function renew(
+  into: string,
+  from: string | undefined,
+  { lineage, member, folders, machine: { files, disk }, env, log }: Renewal,
+): Promise<Made> {
+  const { number, members, origin, revision, index } = lineage;
+  const begins = (each: string) => members?.includes(each.split('=')[0] ?? '') ?? true;
+  const initialCluster = member.initialCluster.split(',').filter(begins).join(',');
+  const next = { ...member, initialCluster, revision, index, isShut: true };
+  const finish = async () => {
+    const givenUp = await findGivenUp(folders, lineage, from, disk);
+    await files.endLeases?.(into, { source: from, givenUp }, lineage, log);
+    await files.sync(into);
+  };
+  if (origin && 'archive' in origin) {
+    await files.makeFromArchive(into, { ...next, ...origin.archive, until: origin.until }, env, log);
+    await finish();
+    return undefined;
+  }
+  if (from === undefined || !(origin && 'aside' in origin)) return `lineage ${number} begins without ${member.name}`;
+  const why = await files.makeFromFolder(into, from, origin.until, next);
+  if (why !== undefined) return why;
+  await finish();
+  return files.readUsers(from);
+}

@@ -1,0 +1,46 @@
+/**
+ * Two pods may write the archive of one snapshot: a node that was cut off or asleep comes back after another pod has taken
+ * over. The first archive that is whole stays, since its checksum is recorded, and both pods report that one.
+ */
+import type { Expectation } from '../../archives/format/check.ts';
+import { type Store, type StoredObject, StoreError } from '../../archives/stores/store.ts';
+import { savedBefore, type Work } from './job-verbs.ts';
+import type { ArchiveResult } from '../../archives/job-result.ts';
+
+/** `write` gets a `put` that stores nothing if another pod has written the archive meanwhile. It is not called if a good archive exists. */
+export async function writeOnce(
+  work: Work & { readonly expected: Expectation },
+  write: (put: Store['put']) => Promise<ArchiveResult>,
+): Promise<ArchiveResult> {
+  const { store, key, signal } = work;
+  const look = () =>
+    store.head(key, { signal }).catch((error: unknown) => {
+      // If the credentials may write but not read, the archive is written without this check.
+      if (!(error instanceof StoreError) || error.code !== 'STORE_ACCESS_DENIED') throw error;
+      return null;
+    });
+  const before = await look();
+  const earlier = await savedBefore(work);
+  if (earlier !== undefined) return earlier;
+  // If there was no archive, the store itself refuses a second one. But not all stores can do that, and a bad archive has to
+  // be replaced. So this looks again.
+  const guarded = async function* (chunks: AsyncIterable<Uint8Array>) {
+    yield* chunks;
+    if (isAnother(before, await look()))
+      throw new StoreError('STORE_KEY_TAKEN', `another pod has written "${key}" meanwhile`);
+  };
+  try {
+    return await write((name, source, options) =>
+      store.put(name, guarded(source), { ...options, isNew: before === undefined }),
+    );
+  } catch (error) {
+    const isTaken = error instanceof StoreError && error.code === 'STORE_KEY_TAKEN';
+    const taken = isTaken ? await savedBefore(work) : undefined;
+    if (taken === undefined) throw error;
+    return taken;
+  }
+}
+
+function isAnother(before: StoredObject | null | undefined, after: StoredObject | null | undefined): boolean {
+  return after != null && (before?.sizeBytes !== after.sizeBytes || before.etag !== after.etag);
+}

@@ -1,0 +1,98 @@
+/** What a shell offers at the Tab key. kubectl's own completion asks for it, with the words so far and the one that is being typed. */
+import { engineTypes } from '../../api/engine.ts';
+import { raftCluster, raftSnapshot, raftSnapshotStore } from '../../api/kinds.ts';
+import { namespaces } from '../../kube/kinds.ts';
+import type { KubeObject } from '../../kube/objects.ts';
+import { spellsKind } from './object-names.ts';
+import {
+  describeFlag,
+  type FlagName,
+  flags,
+  flagsOf,
+  formatsOf,
+  isVerb,
+  parseLoosely,
+  parseWords,
+  verbs,
+} from './plugin-flags.ts';
+import type { Screen } from './screen.ts';
+import { Session } from './session.ts';
+
+/** The last line tells the shell whether to offer the names of files. */
+const [WITH_FILES, WITHOUT_FILES] = [':0', ':4'];
+const TIMEOUT_MS = 3_000;
+
+export async function complete(argv: readonly string[], screen: Screen): Promise<number> {
+  const [before, typed = ''] = [argv.slice(0, -1), argv.at(-1)];
+  // A shell shows every word of a failure in the middle of the line.
+  const offers = await offersAfter(before, typed, screen).catch(() => []);
+  screen.print(offers ? [...offers.filter((offer) => offer.startsWith(typed)), WITHOUT_FILES] : [WITH_FILES]);
+  return 0;
+}
+
+/** Each may have a tab and an explanation after it. Undefined: files. */
+async function offersAfter(
+  before: readonly string[],
+  typed: string,
+  screen: Screen,
+): Promise<readonly string[] | undefined> {
+  const awaited = Object.entries(flags).find(
+    ([name, flag]) =>
+      'value' in flag && [`--${name}`, `-${'short' in flag && flag.short}`].includes(before.at(-1) ?? ''),
+  );
+  const given = parseLoosely(awaited ? before.slice(0, -1) : before);
+  const [verb, ...after] = given.words;
+  const [cluster, ...words] = isVerb(verb) ? parseWords(verb, after) : [];
+  const looking = async (look: (session: Session) => Promise<readonly string[]>) => {
+    const session = await Session.open(given, screen, AbortSignal.timeout(TIMEOUT_MS));
+    return look(session).finally(() => session.close());
+  };
+  const named = (objects: readonly KubeObject[]) => objects.map(({ metadata }) => metadata.name);
+  const members = () =>
+    looking(async (session) => (await session.cluster(cluster ?? '')).status?.members?.map(({ name }) => name) ?? []);
+  switch (awaited?.[0] as FlagName | undefined) {
+    case undefined:
+      break;
+    case 'namespace':
+      return looking(async (session) => named(await session.visible(namespaces)));
+    case 'store':
+      return looking(async (session) => named(await session.visible(raftSnapshotStore)));
+    case 'member':
+      return members();
+    case 'engine':
+      return engineTypes;
+    case 'output':
+      return isVerb(verb) ? formatsOf(verb) : [];
+    case 'what':
+      return ['put', 'delete'];
+    case 'file':
+    case 'kubeconfig':
+      return undefined;
+    default:
+      return [];
+  }
+  if (before.includes('--')) return undefined;
+  if (!isVerb(verb)) return Object.entries(verbs).map(([name, { help }]) => `${name}\t${help}`);
+  if (typed.startsWith('-')) return flagsOf(verb).map((name) => `--${name}\t${describeFlag(verb, name).help}`);
+  if (verbs[verb].words[1] === 0) return [];
+  if (cluster === undefined) {
+    const [kind = '', name] = typed.split('/');
+    const start = name !== undefined && spellsKind(kind, raftCluster) ? `${kind}/` : '';
+    return looking(async (session) => named(await session.clusters()).map((one) => start + one));
+  }
+  if (verb === 'move-leader' && words.length === 0) return members();
+  if (verb !== 'restore') return [];
+  if (words.join(' ') === 'snapshot')
+    return looking(async (session) =>
+      named((await session.visible(raftSnapshot)).filter(({ spec }) => spec.clusterName === cluster)),
+    );
+  return momentWords.get(words.join(' ')) ?? [];
+}
+
+/** What may follow the first words of a moment. */
+const momentWords = new Map([
+  ['', ['before', 'revision', 'snapshot', 'newest', 'yesterday', 'undo']],
+  ['before', ['deletion', 'revision']],
+  ['before deletion', ['of']],
+  ['newest', ['backup']],
+]);

@@ -1,0 +1,17 @@
+/** Says in one sentence why a command has failed. */
+import { ApiError, ConfigurationError, TransportError } from '../../kube/errors.ts';
+import { Failure, type Session } from './session.ts';
+import { UsageError } from './usage.ts';
+
+/** Throws what is a fault of the program, so that its stack is seen. */
+export function describeFailure(error: unknown, session: Session | undefined): string {
+  if (error instanceof UsageError) return `${error.message} (--help says more)`;
+  if (error instanceof Failure || error instanceof ConfigurationError) return error.message;
+  if (error instanceof ApiError && error.status === 401)
+    return 'Kubernetes does not accept your credentials: log in again';
+  if (error instanceof ApiError) return `Kubernetes refuses: ${error.body?.message || error.message}`;
+  if (error instanceof TransportError)
+    return `Kubernetes at ${session?.server.origin} does not answer (${error.message}). Check the context: kubectl config get-contexts`;
+  if ((error as NodeJS.ErrnoException).syscall !== undefined) return (error as Error).message;
+  throw error;
+}

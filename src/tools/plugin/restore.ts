@@ -1,0 +1,279 @@
+/** `restore`: turns a moment into a RaftRestore, says what that will do, asks, and waits. */
+import {
+  type AnyCluster,
+  clusterNamePattern,
+  engineTypeOf,
+  isExternal,
+  maxClusterName,
+  productOf,
+} from '../../api/cluster.ts';
+import { timestamp } from '../../api/conditions.ts';
+import { type EngineType, engineTypes } from '../../api/engine.ts';
+import { isProduct } from '../../api/external.ts';
+import { raftRestore, raftSnapshot } from '../../api/kinds.ts';
+import { type RaftRestore, type RaftRestoreSpec, targetName } from '../../api/restore.ts';
+import { firstSeen, resolveTime } from '../../archives/format/revision-times.ts';
+import { notFound } from '../../operator/resources/not-found.ts';
+import { counted, heldWords } from '../../operator/resources/units.ts';
+import type { Live } from '../../kube/objects.ts';
+import { quantity } from '../../kube/quantity.ts';
+import { pluginCommand } from '../../operator/overview/cluster-state.ts';
+import { outcomeOf, runRow, snapshotRows } from '../../operator/overview/rows.ts';
+import type { RunRow } from '../../operator/overview/shown.ts';
+import { fromNow } from '../../operator/overview/time-words.ts';
+import { askToGoOn, describeTime, type Fact, tellFacts } from './consent.ts';
+import { copySpec } from './copy-spec.ts';
+import { type Moment, momentIn } from './moment-words.ts';
+import type { Flags, PluginCommand } from './plugin-flags.ts';
+import { readRevisionRecord } from './revision-lookup.ts';
+import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report, storeFor } from './runs.ts';
+import { Failure, type Session } from './session.ts';
+import { formatTime } from './time-zones.ts';
+import { UsageError } from './usage.ts';
+
+/** Where the data come from, and what the user is told about them. */
+interface Source {
+  readonly source: RaftRestoreSpec['source'];
+  readonly data: string;
+  readonly time?: string | undefined;
+  /** In the history of the cluster that the user has named. */
+  readonly revision?: number | undefined;
+  /** Said in place of that number. */
+  readonly revisionText?: string | undefined;
+}
+
+export async function restore(session: Session, { words: [name = '', ...said], flags }: PluginCommand): Promise<void> {
+  const { client, screen } = session;
+  const cluster = await session.findCluster(name);
+  const snapshots = said.length === 1 ? (await session.visible(raftSnapshot)).map(({ metadata }) => metadata.name) : [];
+  const moment = momentIn(said, session.now, { snapshots });
+  const isNew = flags.into !== undefined || cluster === undefined;
+  if (!isNew && (flags.size ?? flags.engine) !== undefined)
+    throw new UsageError('--size and --engine are for a new cluster: add --into');
+  if (!isNew && isExternal(cluster) && !productOf(cluster))
+    throw new Failure(
+      `Raftsman does not run the members of ${name}, so it cannot replace their data: restore into a new cluster with --into NAME`,
+    );
+  const copy = isNew ? await planNewCluster(session, name, cluster, moment) : undefined;
+  const target = copy ? { newCluster: { name: flags.into ?? name, spec: copy.spec } } : { cluster: { name } };
+  if (!isNew || !('snapshot' in moment || 'newest' in moment)) await session.expectNewOperator(name, 'this restore');
+  const found = await findSource(session, name, moment, isNew ? undefined : cluster);
+  const manifest = manifestOf(session, raftRestore, flags.into ?? name, { source: found.source, target });
+  if (flags['dry-run']) return printManifest(session, manifest);
+  const known = { ...found, ...(cluster && (await lookUpMoment(session, cluster, moment))) };
+  const facts = describeSource(known);
+  if (isNew) {
+    const leftOut = ['Left out', copy?.leftOut.join(', ') || undefined] as const;
+    const heading = `This creates a cluster with the data of ${name}. No existing cluster changes.`;
+    tellFacts(session, heading, targetName(manifest), [...facts, leftOut]);
+  } else if (!productOf(cluster)) {
+    // Vault, Nomad and Consul have a question of their own, once the archive has been read.
+    tellFacts(session, REPLACES, name, [...facts, ...describeEffects(cluster, known.revision)]);
+    if (!flags.yes) await askToGoOn(session);
+  }
+  let run = await client.create(raftRestore, manifest);
+  if (flags['no-wait']) return report(session, run);
+  const asks = (one: RaftRestore) => awaitedValue(one) !== undefined;
+  run = await follow(session, raftRestore, run, asks);
+  while (outcomeOf(run) === 'Running')
+    run = await follow(session, raftRestore, await passOnConsent(session, run, facts), asks);
+  report(session, run);
+  const { undoUntil } = run.status?.replacement ?? {};
+  if (undoUntil !== undefined)
+    screen.tell(
+      `To undo this, until ${formatTime(Date.parse(undoUntil))}:`,
+      pluginCommand('restore', session.ref(name), 'undo'),
+    );
+}
+
+const REPLACES = 'This replaces all data of a cluster.';
+const FOUND_LATER = 'not known yet: the operator looks it up';
+
+/** The revision of a time, or the time of a revision, as far as the operator's samples tell. */
+async function lookUpMoment(session: Session, cluster: Live<AnyCluster>, moment: Moment): Promise<Partial<Source>> {
+  if (!('time' in moment || 'revision' in moment)) return {};
+  const { times = [] } = (await readRevisionRecord(session, cluster)) ?? {};
+  if ('revision' in moment) {
+    const reached = firstSeen(times, moment.revision);
+    return { time: reached ? `${describeTime(session, reached.time)} or earlier` : 'unknown' };
+  }
+  const { before, after, revision } = resolveTime(times, moment.time);
+  if (before === undefined || (after !== undefined && revision === undefined)) return {};
+  // The newest samples are not saved yet. So a time after the last saved one is known only if the cluster has not changed since.
+  if (after === undefined && before.revision !== cluster.status?.revision)
+    return { revisionText: `${before.revision} or later: the operator looks it up` };
+  const reached = formatTime(firstSeen(times, before.revision)!.time, moment.zone);
+  return { revision: before.revision, revisionText: `${before.revision}, reached by ${reached}` };
+}
+
+function describeSource({ data, time, revision, revisionText }: Source): Fact[] {
+  return [
+    ['Data', data],
+    ['Time', time],
+    ['Revision', revisionText ?? revision?.toString()],
+  ];
+}
+
+function describeEffects({ status }: AnyCluster, revision: number | undefined): Fact[] {
+  const present = status?.revision;
+  // A restore raises the revision by a billion, so a difference across one counts no writes.
+  const behind = revision === undefined || present === undefined ? 0 : present - revision;
+  const count = behind > 0 && behind < 500_000_000 ? `: at least ${counted(behind, 'revision')}` : '';
+  return [
+    ['Loses', `all that was written later${count}`],
+    ['Clients', 'wait for some seconds'],
+    ['Leases', 'each one that loses or gains a key ends, and its keys go. So locks and elections start again'],
+    ['Users', 'those of a snapshot or an undo replace the present ones, with their passwords'],
+    ['Undo', 'possible for 24 hours'],
+  ];
+}
+
+async function passOnConsent(
+  session: Session,
+  run: Live<RaftRestore>,
+  facts: readonly Fact[],
+): Promise<Live<RaftRestore>> {
+  const ref = session.ref(run.metadata.name);
+  // Vault, Nomad and Consul always ask. Any other restore asks only if it would do something else than `--yes` has agreed to.
+  const isUsual = run.status?.sending !== undefined;
+  if (!isUsual && !session.screen.canAsk)
+    throw new Failure(`RaftRestore ${ref.name} waits, and --yes does not answer this question: ${runRow(run).message}`);
+  tellFacts(session, isUsual ? REPLACES : 'The operator asks once more.', targetName(run), facts);
+  session.screen.tell(describeQuestion(run));
+  try {
+    if (!(isUsual && session.flags.yes)) await askToGoOn(session);
+  } catch (error) {
+    await session.client.delete(raftRestore, ref);
+    throw error;
+  }
+  return session.client.patch(raftRestore, ref, { spec: { acknowledge: awaitedValue(run) } });
+}
+
+/** The API server would refuse these with the path of a field that the user has not written. */
+function checkNewCluster({ into, size, engine }: Flags): EngineType | undefined {
+  if (into !== undefined && !new RegExp(clusterNamePattern).test(into))
+    throw new UsageError(
+      `--into is "${into}": use at most ${maxClusterName} lower-case letters, digits and "-", and begin with a letter`,
+    );
+  if (size !== undefined && !((quantity(size) ?? 0) >= 16 * 2 ** 20))
+    throw new UsageError(`--size is "${size}": use a size such as 10Gi, without B, and at least 16Mi`);
+  const type = engineTypes.find((one) => one.toLowerCase() === engine?.toLowerCase());
+  if (engine !== undefined && type === undefined)
+    throw new UsageError(`--engine is "${engine}": use ${engineTypes.join(' or ')}`);
+  return type;
+}
+
+/** Like the old one, as far as that is known. */
+async function planNewCluster(session: Session, name: string, cluster: AnyCluster | undefined, moment: Moment) {
+  const { into = name, size } = session.flags;
+  const engine = checkNewCluster(session.flags);
+  if (cluster && !isExternal(cluster)) {
+    const { spec, leftOut } = copySpec(cluster, into);
+    const storage = { ...spec.storage, size: size ?? spec.storage.size };
+    if (engine === undefined || engine === spec.engine.type) return { spec: { ...spec, storage }, leftOut };
+    return { spec: { ...spec, storage, engine: { type: engine } }, leftOut: [...leftOut, 'the settings in engine'] };
+  }
+  const snapshots = (await session.visible(raftSnapshot)).filter(({ metadata, spec }) =>
+    'snapshot' in moment ? metadata.name === moment.snapshot : spec.clusterName === name,
+  );
+  const archived = snapshots.findLast(({ status }) => status?.engine)?.status?.engine;
+  const product = productOf(cluster) ?? (isProduct(archived) ? archived : undefined);
+  if (product)
+    throw new Failure(
+      `Raftsman cannot create a cluster of ${product}: start the servers, create a RaftCluster with spec.external for them, and restore into that`,
+    );
+  if (size === undefined) {
+    const why = cluster ? `${name} is external` : notFound('RaftCluster', session.ref(name), await session.clusters());
+    throw new Failure(`${why}. To create ${into} with the data, say how large its volumes are: --size 10Gi`);
+  }
+  const type = engine ?? engineTypeOf(cluster) ?? archived;
+  return { spec: { ...(type === undefined ? {} : { engine: { type } }), storage: { size } }, leftOut: [] };
+}
+
+/** `into`: the cluster whose data are replaced. Undefined: a new one gets them. */
+async function findSource(
+  session: Session,
+  clusterName: string,
+  moment: Moment,
+  into: AnyCluster | undefined,
+): Promise<Source> {
+  if ('undo' in moment) return undoOf(session, into);
+  if ('snapshot' in moment) return snapshotNamed(session, moment.snapshot, clusterName);
+  if ('newest' in moment) {
+    const { notAfter, zone } = moment.newest;
+    const storeName = await storeFor(session, clusterName);
+    const newest = {
+      storeName,
+      clusterName,
+      verified: false,
+      ...(notAfter !== undefined && { notAfter: timestamp(new Date(notAfter)) }),
+    };
+    return {
+      source: { newest },
+      data: `those in the newest good archive in store ${storeName}`,
+      time: notAfter === undefined ? FOUND_LATER : `${describeTime(session, notAfter, zone)} or earlier`,
+    };
+  }
+  // Without a store, the moment is looked for in what the members remember.
+  const storeName =
+    into === undefined || session.flags.store !== undefined ? await storeFor(session, clusterName) : undefined;
+  const found = (what: object, when: string) => ({
+    source: { moment: { clusterName, ...(storeName && { storeName }), ...what } },
+    data: `as they were ${when}, from ${storeName ? `store ${storeName}` : "the members' history"}`,
+  });
+  if ('revision' in moment) return { ...found(moment, 'at this revision'), revision: moment.revision };
+  if ('time' in moment)
+    return {
+      ...found({ time: timestamp(new Date(moment.time)) }, 'at this time'),
+      time: describeTime(session, moment.time, moment.zone),
+      revisionText: FOUND_LATER,
+    };
+  // The layout would make one space of several.
+  const key = JSON.stringify(moment.deletionOf).replace(/(?<= ) /g, '\\u0020');
+  return { ...found({ before: moment }, `right before ${key} was last deleted`), revisionText: FOUND_LATER };
+}
+
+async function snapshotNamed(session: Session, name: string, clusterName: string): Promise<Source> {
+  const snapshot = await session.client.find(raftSnapshot, session.ref(name));
+  if (!snapshot) throw new Failure(notFound('RaftSnapshot', session.ref(name), await session.visible(raftSnapshot)));
+  // The row of a copy has the time of its original.
+  const { outcome, message, time } = snapshotRows([snapshot])[0]!;
+  if (outcome === 'Failed') throw new Failure(`RaftSnapshot ${name} has failed, and has no archive: ${message}`);
+  const { spec, status = {} } = snapshot;
+  const isOwn = spec.clusterName === clusterName;
+  const held = heldWords(status);
+  return {
+    source: { snapshotName: name },
+    data: `those in snapshot ${name}${isOwn ? '' : ` of ANOTHER cluster, ${spec.clusterName}`}${held && ` (${held})`}`,
+    time: outcome === 'Succeeded' ? describeTime(session, Date.parse(time)) : 'unknown: the snapshot is not complete',
+    revision: isOwn ? status.revision : undefined,
+  };
+}
+
+async function undoOf(session: Session, cluster: AnyCluster | undefined): Promise<Source> {
+  if (!cluster) throw new UsageError('undo is for the existing cluster whose data were replaced');
+  const { metadata, status } = cluster;
+  const remembered = status?.pastRestores?.at(-1);
+  const last = remembered ?? (await lastRestoreOf(session, metadata.name));
+  if (!last) throw new Failure(`no RaftRestore has replaced the data of ${metadata.name}, so there is nothing to undo`);
+  if (remembered && !status?.keptAside?.some(({ uid }) => uid === remembered.uid))
+    throw new Failure(
+      `the members no longer keep the data that ${metadata.name} had before RaftRestore ${last.name} (${fromNow(last.time, session.now)}). Restore a snapshot instead. To see them:`,
+      pluginCommand('status', session.ref(metadata.name)),
+    );
+  return {
+    source: { undoOf: last.name },
+    data: `those from before RaftRestore ${last.name}`,
+    time: describeTime(session, Date.parse(last.time)),
+    revision: remembered?.from.revision,
+  };
+}
+
+/** With an operator of version 0.3, a cluster does not remember its restores. */
+async function lastRestoreOf(session: Session, cluster: string): Promise<RunRow | undefined> {
+  const number = ({ status }: RaftRestore) => status?.replacement?.lineage?.number ?? 0;
+  const [last] = (await session.visible(raftRestore))
+    .filter((one) => targetName(one) === cluster && one.status?.replacement?.undoUntil !== undefined)
+    .sort((a, b) => number(b) - number(a));
+  return last && runRow(last);
+}

@@ -1,0 +1,149 @@
+/** Creates objects that run once, and waits for their end: all that `snapshot` and `compact` do, and what `restore` and `recover` build on. */
+import { findCondition } from '../../api/conditions.ts';
+import { raftCompaction, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../api/kinds.ts';
+import { apiVersion } from '../../api/meta.ts';
+import type { RaftRecovery } from '../../api/recovery.ts';
+import type { RaftRestore } from '../../api/restore.ts';
+import { notFound } from '../../operator/resources/not-found.ts';
+import { pause, systemClock } from '../../kube/clock.ts';
+import { ApiError, TransportError } from '../../kube/errors.ts';
+import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
+import { kubectlCommand, namedAs } from '../../operator/overview/cluster-state.ts';
+import { outcomeOf, type Run, runRow } from '../../operator/overview/rows.ts';
+import { askToGoOn, tellFacts } from './consent.ts';
+import { describeKept, parseKeep } from './kept-history.ts';
+import type { PluginCommand } from './plugin-flags.ts';
+import { wrapped } from './screen.ts';
+import { Failure, type Session } from './session.ts';
+import { UsageError } from './usage.ts';
+
+const LOOK_MS = 250;
+/** An operator writes a first status within seconds. */
+const UNSEEN_MS = 30_000;
+
+/** Month, day and time of day in UTC: with the longest name of a cluster, these just fit into the name of a run. */
+export const stamp = (now: number): string =>
+  new Date(now).toISOString().replace(/^.{5}(..)-(..)T(..):(..):(..).*/, '$1$2-$3$4$5');
+
+/** The object as people would write it, without what has a default. */
+export function manifestOf<T extends Run>(session: Session, type: ResourceType<T>, cluster: string, spec: object): T {
+  const name = session.flags.name ?? `${cluster}-${stamp(session.now)}`;
+  return { apiVersion, kind: type.kind, metadata: { name, namespace: session.namespace }, spec } as T;
+}
+
+export function printManifest({ screen, flags }: Session, manifest: KubeObject): void {
+  screen.data(manifest, flags.output ?? 'yaml');
+}
+
+/** The API server gives a new object a status by itself, but no condition. */
+const isSeen = ({ status }: Run): boolean => findCondition(status?.conditions, 'Complete') !== undefined;
+
+/** The value for `spec.acknowledge` that the status asks for. It still does for a moment after the user has answered. */
+function askedValue(run: Run): string | undefined {
+  if (run.kind === 'RaftRecovery')
+    return run.status?.state === 'NeedsAcknowledgement' ? run.status.acknowledge : undefined;
+  if (run.kind !== 'RaftRestore') return undefined;
+  const { sending, conditions, acknowledge } = run.status ?? {};
+  if (sending?.step === 'Asking') return sending.acknowledge;
+  return findCondition(conditions, 'Complete')?.reason === 'NeedsAcknowledgement' ? acknowledge : undefined;
+}
+
+/** The value for `spec.acknowledge`, while the run waits for it. */
+export function awaitedValue(run: RaftRestore | RaftRecovery): string | undefined {
+  const value = outcomeOf(run) === 'Running' ? askedValue(run) : undefined;
+  return value === run.spec.acknowledge ? undefined : value;
+}
+
+/** Looks at an object again and again, until `isDone`. The object goes on if the user stops waiting. */
+export async function follow<T extends Run>(
+  { client, screen, signal }: Session,
+  type: ResourceType<T>,
+  created: Live<T>,
+  isDone: (run: Live<T>) => boolean = () => false,
+): Promise<Live<T>> {
+  const named = namedAs(created);
+  const began = performance.now();
+  for (let run = created; ; ) {
+    if (outcomeOf(run) !== 'Running' || isDone(run)) return run;
+    const { step, message, percent } = runRow(run);
+    // The message would put the question again that the user has just answered.
+    if (askedValue(run) !== undefined) screen.progress('Accepted', '');
+    else if (isSeen(run)) screen.progress(step, message, percent);
+    else if (performance.now() - began < UNSEEN_MS) screen.progress('Created', '', 0);
+    else
+      screen.progress('Waiting', `${message}: check that one runs, and that it watches namespace ${named.namespace}`);
+    await pause(systemClock, LOOK_MS, signal);
+    if (signal.aborted)
+      throw new Failure(`${type.kind} ${named.name} goes on. To see it:`, kubectlCommand('get', type.kind, named));
+    try {
+      const found = await client.find(type, named, { signal });
+      if (found?.metadata.uid !== created.metadata.uid) throw new Failure(`${type.kind} ${named.name} was deleted`);
+      run = found;
+    } catch (error) {
+      // The API server may keep its own data in the cluster that is being restored.
+      if (!(error instanceof TransportError || (error instanceof ApiError && error.status >= 500))) throw error;
+    }
+  }
+}
+
+/** What a run asks a user. Sentences that quote a value for `spec.acknowledge` are for those who answer with kubectl, and are left out. */
+export function describeQuestion(run: RaftRestore | RaftRecovery): string {
+  const quoted = [askedValue(run), run.spec.acknowledge].flatMap((value) => (value === undefined ? [] : `"${value}"`));
+  const sentences = runRow(run).message.split(/(?<=\.) /);
+  return sentences.filter((sentence) => !quoted.some((value) => sentence.includes(value))).join(' ');
+}
+
+/** Says how a run has ended, or how far it is. Throws if it has failed. */
+export function report({ screen, flags: { output } }: Session, run: Run): void {
+  const { kind, name, outcome, message } = runRow(run);
+  if (output) screen.data(run, output);
+  if (outcome === 'Failed') throw new Failure(`${kind} ${name} has failed: ${message}`);
+  if (!output) screen.print(wrapped(`${kind} ${name}: ${isSeen(run) ? message : 'created'}`, screen.columns));
+}
+
+async function carryOut<T extends Run>(session: Session, type: ResourceType<T>, manifest: T): Promise<void> {
+  if (session.flags['dry-run']) return printManifest(session, manifest);
+  const created = await session.client.create(type, manifest);
+  report(session, session.flags['no-wait'] ? created : await follow(session, type, created));
+}
+
+/** The store that `--store` names, or else the only one that can be meant. */
+export async function storeFor(session: Session, cluster: string): Promise<string> {
+  const [policies, stores] = await Promise.all([
+    session.visible(raftSnapshotPolicy),
+    session.visible(raftSnapshotStore),
+  ]);
+  const all = stores.map(({ metadata }) => metadata.name);
+  const { store: given } = session.flags;
+  if (given !== undefined && (all.includes(given) || session.hidden.has(raftSnapshotStore.plural))) return given;
+  if (given !== undefined) throw new Failure(`--store: ${notFound('RaftSnapshotStore', session.ref(given), stores)}`);
+  const used = new Set(policies.flatMap(({ spec }) => (spec.clusterName === cluster ? [spec.storeName] : [])));
+  const [only, ...others] = used.size > 0 ? used : all;
+  if (only === undefined)
+    throw new Failure(
+      `namespace ${session.namespace} has no RaftSnapshotStore that you may see: create one, or name it in --store`,
+    );
+  if (others.length > 0)
+    throw new UsageError(`there are several stores: name one of ${[only, ...others].join(', ')} in --store`);
+  return only;
+}
+
+export async function snapshot(session: Session, { words: [clusterName = ''] }: PluginCommand): Promise<void> {
+  await session.cluster(clusterName);
+  const spec = { clusterName, storeName: await storeFor(session, clusterName) };
+  await carryOut(session, raftSnapshot, manifestOf(session, raftSnapshot, clusterName, spec));
+}
+
+export async function compact(session: Session, { words: [clusterName = ''], flags }: PluginCommand): Promise<void> {
+  const kept = flags.keep === undefined ? undefined : parseKeep(flags.keep);
+  const cluster = await session.cluster(clusterName);
+  if (kept && !flags['dry-run']) {
+    const facts = await describeKept(session, cluster, kept);
+    tellFacts(session, 'This deletes history. It cannot be undone.', clusterName, facts);
+    // A script needs no --yes. If it was started in a terminal, it is known by its taking the output.
+    const isWatched = session.screen.canAsk && session.screen.isTerminal && process.stderr.isTTY;
+    if (isWatched && !flags.yes) await askToGoOn(session);
+  }
+  const spec = { clusterName, ...kept, defragment: { freeRatioPercent: 1, minReclaimBytes: 0 } };
+  await carryOut(session, raftCompaction, manifestOf(session, raftCompaction, clusterName, spec));
+}

@@ -1,0 +1,154 @@
+/** One command's connection to Kubernetes, and what every command looks up there. */
+import type { AnyCluster } from '../../api/cluster.ts';
+import { raftCluster } from '../../api/kinds.ts';
+import { apiVersion } from '../../api/meta.ts';
+import { clusterNames } from '../../operator/resources/names.ts';
+import { notFound } from '../../operator/resources/not-found.ts';
+import { createTransport, type Transport } from '../../kube/api-transport.ts';
+import { createClient } from '../../kube/client.ts';
+import { systemClock } from '../../kube/clock.ts';
+import type { KubeClient, Selection } from '../../kube/contract.ts';
+import { ApiError, isNotFound } from '../../kube/errors.ts';
+import { services } from '../../kube/kinds.ts';
+import { fromKubeconfig, type KubeconfigConnection } from '../../kube/kubeconfig.ts';
+import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
+import type { Named } from '../../operator/overview/shown.ts';
+import { parseRequestTimeout, pickOverrides } from './connection-flags.ts';
+import type { Flags, PluginCommand } from './plugin-flags.ts';
+import type { Screen } from './screen.ts';
+
+export const anyCluster = raftCluster as ResourceType<AnyCluster>;
+export const isForbidden = (error: unknown): boolean => error instanceof ApiError && error.status === 403;
+
+/** For a request through `Session.transport`. None of them changes an object. */
+export const patiently = { timeoutMs: 30_000, repeatable: true } as const;
+
+/** The message is all that the user sees, with the commands below it. Exit status 1. */
+export class Failure extends Error {
+  readonly commands: readonly string[];
+  constructor(message: string, ...commands: readonly string[]) {
+    super(message);
+    this.commands = commands;
+  }
+}
+
+export class Session {
+  readonly client: KubeClient;
+  /** For what is no object: logs, and the proxy to a Service. */
+  readonly transport: Transport;
+  readonly server: URL;
+  /** The name of the kubeconfig's context, or words for the pod's own account where there is none. */
+  readonly context: string;
+  /** Only the name, if there is a context. */
+  readonly contextName: string | undefined;
+  readonly namespace: string;
+  readonly flags: Flags;
+  readonly screen: Screen;
+  /** Aborts when the user ends the command. */
+  readonly signal: AbortSignal;
+  /** With these flags, kubectl reaches the same server as the same user. */
+  readonly kubectlFlags: readonly string[];
+  readonly #interruptLogin: () => void;
+
+  static async open({ flags }: Pick<PluginCommand, 'flags'>, screen: Screen, signal: AbortSignal): Promise<Session> {
+    const { kubeconfig, context, 'request-timeout': timeout } = flags;
+    const timeoutMs = timeout === undefined ? undefined : parseRequestTimeout(timeout);
+    const connection = fromKubeconfig({ kubeconfig, context, overrides: pickOverrides(flags), orPod: true, timeoutMs });
+    return new Session(connection, flags, screen, signal);
+  }
+
+  private constructor(connection: KubeconfigConnection, flags: Flags, screen: Screen, signal: AbortSignal) {
+    this.client = createClient(connection);
+    this.transport = createTransport(connection, systemClock);
+    this.server = connection.server;
+    this.context = describeContext(connection, flags);
+    this.contextName = connection.context;
+    this.namespace = flags.namespace || connection.namespace;
+    this.flags = flags;
+    this.screen = screen;
+    screen.context = flags.context;
+    this.signal = signal;
+    this.kubectlFlags = connection.kubectlFlags;
+    this.#interruptLogin = connection.interruptLogin;
+    signal.addEventListener('abort', this.#interruptLogin, { once: true });
+  }
+
+  /** Kubernetes' time, which objects have. The clock of this machine may be wrong. */
+  get now(): number {
+    // The API server tells its time in whole seconds.
+    return Date.now() - (Math.abs(this.client.aheadMs) > 2_000 ? this.client.aheadMs : 0);
+  }
+
+  ref(name: string): Named {
+    return { namespace: this.namespace, name };
+  }
+
+  /** Undefined if there is no such cluster. */
+  findCluster(name: string): Promise<Live<AnyCluster> | undefined> {
+    return this.client.find(anyCluster, this.ref(name), { signal: this.signal }).catch(explainAbsence);
+  }
+
+  async cluster(name: string): Promise<Live<AnyCluster>> {
+    const found = await this.findCluster(name);
+    if (found) return found;
+    throw new Failure(notFound('RaftCluster', this.ref(name), await this.visible(anyCluster)));
+  }
+
+  /** Without Raftsman, or without the right, this fails. */
+  async clusters(where: Selection = { namespace: this.namespace }): Promise<readonly Live<AnyCluster>[]> {
+    return (await this.client.listAll(anyCluster, { ...where, signal: this.signal }).catch(explainAbsence)).items;
+  }
+
+  /** The objects of a kind in the namespace. None if the user may not list them, or an older Raftsman lacks the kind. */
+  async visible<T extends KubeObject>(type: ResourceType<T>, where: Selection = {}): Promise<readonly Live<T>[]> {
+    try {
+      return (await this.client.listAll(type, { namespace: this.namespace, ...where, signal: this.signal })).items;
+    } catch (error) {
+      if (isForbidden(error)) this.hidden.add(type.plural);
+      else if (!isNotFound(error)) throw error;
+      return [];
+    }
+  }
+
+  /** The kinds that `visible` was not allowed to list. */
+  readonly hidden = new Set<string>();
+
+  /** An older operator would ignore the object, or refuse it with a message about something else. `what` begins a sentence. */
+  async expectNewOperator(cluster: string, what: string): Promise<void> {
+    const call = { method: 'GET', path: `/apis/${apiVersion}`, ...patiently } as const;
+    const { resources } = (await this.transport.json(call).catch(explainAbsence)) as { resources: { name: string }[] };
+    // After a step back the CRDs are newer than the operator, which writes its version on what it makes.
+    const made = await this.client.find(services, this.ref(clusterNames(cluster).client)).catch(() => undefined);
+    const isOld = /^0\.[12]\./.test(made?.metadata.labels?.['app.kubernetes.io/version'] ?? '');
+    if (isOld || !resources.some(({ name }) => name === 'raftrecoveries'))
+      throw new Failure(
+        `${what} needs Raftsman 0.3.0 or newer, and this Kubernetes has an older one: upgrade its Helm release`,
+      );
+  }
+
+  close(): void {
+    this.#interruptLogin();
+    this.client.close();
+    this.transport.close();
+  }
+}
+
+/** With --server or --cluster, the context's name alone would name the wrong Kubernetes. */
+function describeContext({ context, server }: KubeconfigConnection, flags: Flags): string {
+  if (flags.server || flags.cluster) return context ? `${context} at ${server.origin}` : server.origin;
+  return context ?? "this pod's service account";
+}
+
+function explainAbsence(error: unknown): never {
+  if (!isNotFound(error)) throw error;
+  throw new Failure(
+    'Raftsman is not installed in this Kubernetes: it has no kind RaftCluster. Check the context, or install the chart',
+    'kubectl config get-contexts',
+  );
+}
+
+/** The operator that a cluster's status names. */
+export function operatorOf({ status }: AnyCluster): Named | undefined {
+  const [namespace, name] = status?.operator?.split('/') ?? [];
+  return namespace && name ? { namespace, name } : undefined;
+}

@@ -1,0 +1,62 @@
+import { expect, test } from '@jest/globals';
+import { findMarked, hashLeasedKeys, markOf, mayEndLeases, planLeaseEnds } from '../../../src/archives/format/changed-leases.ts';
+import type { LineageOrigin } from '../../../src/base/lineage.ts';
+
+const id = '7';
+const [none, a, b] = [
+  '',
+  hashLeasedKeys([{ key: 'a', createRevision: 2 }]),
+  hashLeasedKeys([{ key: 'b', createRevision: 3 }]),
+];
+const held = (keys: string) => new Map([[id, keys]]);
+const marked = (keys: string) => new Map([...held(keys), [markOf(id), none]]);
+const ended = new Map<string, string>();
+const own: LineageOrigin = { aside: 1, until: 5 };
+const whole: LineageOrigin = { archive: { key: 'a.snap' } };
+const moment: LineageOrigin = { ...whole, until: 5 };
+
+test.each([
+  ['keeps its keys', a, { source: held(a) }, own, 'stays'],
+  ['never had a key', none, { source: held(none) }, own, 'stays'],
+  ['loses its only key', none, { source: held(a) }, own, 'is dropped'],
+  ['gains a key', a, { source: held(none) }, own, 'is marked'],
+  ['gets other keys', a, { source: held(b) }, own, 'is marked'],
+  ['had ended since the moment', a, { source: ended }, own, 'is marked'],
+  ['loses its only key by an undo', none, { source: held(none), givenUp: held(a) }, own, 'is marked'],
+  ['comes back by an undo', a, { source: held(a), givenUp: ended }, own, 'stays'],
+  ['gets its keys back before clients came in', a, { source: held(a), givenUp: marked(b) }, own, 'stays'],
+  ['was marked by the first attempt', a, { source: held(a), givenUp: marked(a) }, own, 'is marked'],
+  ['has the same keys in an archive', a, { givenUp: held(a) }, whole, 'stays'],
+  ['loses its only key by an archive', none, { givenUp: held(a) }, whole, 'is marked'],
+  ['comes back with a whole archive', a, { givenUp: ended }, whole, 'stays'],
+  ['had ended since a moment in an archive', a, { givenUp: ended }, moment, 'is marked'],
+  ['cannot be compared', a, {}, moment, 'stays'],
+] as const)('a lease that %s', (_, keys, earlier, origin, outcome) => {
+  const lineage = { number: 3, origin };
+  expect(planLeaseEnds(held(keys), earlier, lineage)).toEqual({
+    dropped: outcome === 'is dropped' ? [id] : [],
+    marks: outcome === 'is marked' ? [markOf(id)] : [],
+  });
+  if (outcome !== 'stays') expect(mayEndLeases(earlier, lineage)).toBe(true);
+});
+
+test('a lease is not marked twice', () => {
+  expect(planLeaseEnds(marked(a), { source: marked(b) }, { number: 2, origin: own })).toEqual({
+    dropped: [],
+    marks: [],
+  });
+});
+
+test('the order of keys does not count, and a key that was created again is another one', () => {
+  const [x, y] = [
+    { key: 'x', createRevision: 2 },
+    { key: 'y', createRevision: 3 },
+  ];
+  expect(hashLeasedKeys([x, y])).toBe(hashLeasedKeys([y, x]));
+  expect(hashLeasedKeys([x])).not.toBe(hashLeasedKeys([{ ...x, createRevision: 4 }]));
+});
+
+test('a mark names its lease and not the other way round, in every version', () => {
+  expect(findMarked(new Set([id, '-8', '9', markOf(id), markOf('-8'), markOf('10')]))).toEqual([id, '-8']);
+  expect(markOf(id)).toBe('6909461535120175523');
+});

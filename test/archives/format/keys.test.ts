@@ -1,0 +1,76 @@
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { beforeEach, expect, test } from '@jest/globals';
+import { keyForNew, keyOf, keysAt, keysNamed } from '../../../src/archives/format/keys.ts';
+import type { Keys } from '../../../src/archives/format/types.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { sampleState } from './samples.ts';
+
+const bytes = Buffer.from(sampleState(32));
+const [base64, hex] = [bytes.toString('base64'), bytes.toString('hex')];
+const holding = (entries: Readonly<Record<string, string | Uint8Array>>): Keys => ({
+  place: 'Secret "keys"',
+  held: async () => new Map(Object.entries(entries).map(([id, value]) => [id, Buffer.from(value as string)])),
+});
+
+test.each([
+  ['the bytes', bytes],
+  ['the bytes and a line break', Buffer.concat([bytes, Buffer.from('\n')])],
+  ['Base64', base64],
+  ['Base64 and a line break', `${base64}\n`],
+  ['Base64 from Windows', `${base64}\r\n`],
+  ['Base64 without its end', base64.replace('=', '')],
+  ['Base64 for addresses', bytes.toString('base64url')],
+  ['Base64 in quotes', `"${base64}"\n`],
+  ['hex', hex],
+  ['hex in capitals, with a line break', `${hex.toUpperCase()}\n`],
+])('a key is 32 bytes: %s', async (_, value) => {
+  expect(Buffer.from(await keyOf('k', holding({ k: value }))).equals(bytes)).toBe(true);
+});
+
+test.each([
+  ['nothing', ''],
+  ['a password', 'correct horse'],
+  ['half a key', hex.slice(0, 30)],
+  ['twice as much', hex + hex],
+  ['a PEM', `-----BEGIN PRIVATE KEY-----\n${base64}\n`],
+])('%s is no key: the error has the command that makes one', async (_, value) => {
+  await expect(keyOf('k', holding({ k: value }))).rejects.toMatchObject({
+    code: 'ARCHIVE_KEY_INVALID',
+    message: expect.stringMatching(
+      /^the key "k" in Secret "keys" is not a key: .*kubectl patch secret keys --patch "{\\"stringData\\":{\\"k\\":\\"\$\(openssl rand -base64 32\)\\"}}"$/,
+    ),
+  });
+});
+
+test('a new archive gets the requested key, or the only one', async () => {
+  expect((await keyForNew(undefined, holding({ a: base64 }))).id).toBe('a');
+  expect((await keyForNew('b', holding({ a: hex, b: base64 }))).id).toBe('b');
+  for (const [id, held, words] of [
+    [undefined, { a: hex, b: hex }, 'several keys (it has "a", "b"): say in keyId'],
+    ['c', { a: hex, b: hex }, 'keyId is "c", and Secret "keys" has no such key (it has "a", "b")'],
+    [undefined, {}, 'Secret "keys" has no key. To create a new one: kubectl patch secret'],
+  ] as const)
+    await expect(keyForNew(id, holding(held))).rejects.toMatchObject({
+      code: 'ARCHIVE_KEY_MISSING',
+      message: expect.stringContaining(words),
+    });
+});
+
+let folder: string;
+beforeEach(async () => {
+  folder = newFolder();
+});
+
+test('a folder as Kubernetes mounts a Secret, and a single file of any name', async () => {
+  await mkdir(join(folder, '..2026'));
+  await writeFile(join(folder, '..2026', 'first'), base64);
+  await symlink('..2026', join(folder, '..data'));
+  await symlink('..data/first', join(folder, 'first'));
+  expect([...((await keysAt(folder).held()) ?? [])].map(([id]) => id)).toEqual(['first']);
+  expect(await keysAt(join(folder, 'away')).held()).toBeUndefined();
+  expect(Buffer.from(await keyOf('another', await keysNamed(join(folder, 'first')))).equals(bytes)).toBe(true);
+  await expect(keyOf('another', keysAt(folder, 'Secret "s"'))).rejects.toThrow(
+    'Secret "s" does not have (it has "first")',
+  );
+});

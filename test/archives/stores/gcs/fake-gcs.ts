@@ -1,0 +1,37 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { tool } from '../../../../hack/kubernetes/go-build.ts';
+import { freePort } from '../../../setup/ports.ts';
+import { until } from '../../../setup/until.ts';
+
+/** The emulator of Google Cloud Storage on a free port of 127.0.0.1. It keeps all data in memory, and accepts any token. */
+export interface FakeGcs {
+  readonly port: number;
+  readonly endpoint: string;
+  readonly bucket: string;
+  close(): Promise<void>;
+}
+
+export async function startFakeGcs(): Promise<FakeGcs> {
+  const binary = await tool('fake-gcs-server');
+  const port = await freePort();
+  const endpoint = `http://127.0.0.1:${port}`;
+  const place = ['-scheme=http', '-host=127.0.0.1', `-port=${port}`, `-public-host=127.0.0.1:${port}`];
+  const child = spawn(binary, [...place, '-backend=memory', '-log-level=error'], { stdio: ['ignore', 'pipe', 'pipe'] });
+  let said = '';
+  for (const output of [child.stdout, child.stderr]) output.on('data', (text: Buffer) => (said += text.toString()));
+  const close = async () => {
+    if (child.exitCode !== null || child.signalCode !== null) return;
+    child.kill('SIGKILL');
+    await once(child, 'exit');
+  };
+  const bucket = 'archives';
+  const body = JSON.stringify({ name: bucket });
+  const create = async () => (await fetch(`${endpoint}/storage/v1/b?project=tests`, { method: 'POST', body })).ok;
+  await until('fake-gcs-server to create a bucket', create, {
+    check: () => {
+      if (child.exitCode !== null) throw new Error(`fake-gcs-server ended with status ${child.exitCode}: ${said}`);
+    },
+  });
+  return { port, endpoint, bucket, close };
+}

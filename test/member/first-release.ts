@@ -1,0 +1,38 @@
+/** The program of the first release. It is built from the history of this repository, once, and stays in the cache. */
+import { execFile, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdir, rename, rm, symlink } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { cacheRoot } from '../../hack/kubernetes/places.ts';
+
+const commit = 'd2f7ab2';
+const root = resolve(import.meta.dirname, '../..');
+const run = promisify(execFile);
+
+/** False in a shallow clone, which has only the newest commits. */
+export const isInHistory = spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root }).status === 0;
+
+export async function firstRelease(): Promise<string> {
+  const folder = join(cacheRoot(), `released-${commit}`);
+  const program = join(folder, 'main.mjs');
+  if (existsSync(program)) return program;
+  const aside = `${folder}.${randomBytes(4).toString('hex')}`;
+  await mkdir(aside, { recursive: true });
+  try {
+    const sources = join(aside, 'sources.tar');
+    const archive = ['archive', `--output=${sources}`, commit, 'src', 'package.json', 'esbuild.config.js'];
+    await run('git', archive, { cwd: root });
+    await run('tar', ['-xf', sources, '-C', aside]);
+    await symlink(join(root, 'node_modules'), join(aside, 'node_modules'));
+    await run(process.execPath, ['esbuild.config.js'], { cwd: aside, env: { ...process.env, NODE_OPTIONS: '' } });
+    await rename(join(aside, 'dist'), folder).catch((error: unknown) => {
+      // Another process has built it meanwhile.
+      if (!existsSync(program)) throw error;
+    });
+  } finally {
+    await rm(aside, { recursive: true, force: true });
+  }
+  return program;
+}

@@ -1,0 +1,201 @@
+/** The data of a member of the embedded engine whose cluster gets another lineage, on real files. */
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { embeddedProfile } from '../../../src/engines/embedded/embedded-profile.ts';
+import { PutRequest } from '../../../src/etcd/gen/rpc.ts';
+import { withDefaults } from '../../../src/etcd/requests.ts';
+import { type Lineage, lineageVariable, raisedAbove, tokenOf, wordsIn } from '../../../src/base/lineage.ts';
+import { createLog } from '../../../src/base/log.ts';
+import { parseFlags } from '../../../src/member/flags/node-options.ts';
+import { identityOf } from '../../../src/member/peers/member-ids.ts';
+import { makeDataDir, markRemoved, readDataDir } from '../../../src/member/start/bootstrap.ts';
+import { chooseData } from '../../../src/member/start/choose-data.ts';
+import type { Peers } from '../../../src/member/start/join.ts';
+import { lastLineOf } from '../../../src/member/start/last-words.ts';
+import { realFiles } from '../../../src/member/start/renew-data.ts';
+import { encodeEntry } from '../../../src/member/state/kv-entries.ts';
+import { type DataPaths, dataPaths } from '../../../src/member/storage/data-dir.ts';
+import { realDisk } from '../../../src/member/storage/disk.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { everyKey } from '../data.ts';
+
+const choosing: Lineage = { number: 2, members: ['m1', 'm2'], origin: { logEnd: true } };
+const surviving: Lineage = { number: 3, revision: 1_000_000, members: ['m1'], origin: { survivor: 'm1' } };
+
+function optionsOf(lineage?: Lineage, env: Record<string, string> = {}) {
+  const flags = [
+    '--name=m1',
+    `--initial-cluster-token=${tokenOf('token', lineage)}`,
+    '--initial-cluster-state=existing',
+    '--initial-cluster=m1=http://m1:2380,m2=http://m2:2380',
+    '--initial-advertise-peer-urls=http://m1:2380',
+    `--data-dir=${paths.root}`,
+  ];
+  const parsed = parseFlags(flags, lineage === undefined ? {} : { [lineageVariable]: JSON.stringify(lineage), ...env });
+  if (parsed.help) throw new Error('no help was asked for');
+  const log = createLog({ write: () => {} });
+  return { options: parsed.options, log, onDiskFailure: () => {}, onDiskWrite: () => {} };
+}
+
+const put = (key: string) =>
+  encodeEntry(
+    'put',
+    1,
+    1,
+    PutRequest.encode(withDefaults(PutRequest, { key: Buffer.from(key), value: Buffer.alloc(2_000, 'x') })).finish(),
+  );
+
+let paths: DataPaths;
+/** Two writes, each in a batch of its own. The member knows only the first one as committed. */
+beforeEach(async () => {
+  paths = dataPaths(newFolder());
+  const open = optionsOf();
+  await makeDataDir(paths, identityOf(open.options), open);
+  const { wal } = await readDataDir(paths, open);
+  const hardState = { term: 2, vote: null, commit: 1 };
+  await wal.append({ entries: [{ index: 1, term: 2, kind: 'normal', data: put('first key') }] });
+  await wal.append({ hardState, entries: [{ index: 2, term: 2, kind: 'normal', data: put('second key') }] });
+  await wal.close();
+});
+afterEach(() => rmSync(paths.root, { recursive: true, force: true }));
+
+const segment = () => join(paths.wal, readdirSync(paths.wal)[0]!);
+
+/** Changes a byte of this key in the log. */
+function damageKey(key: string): void {
+  const bytes = readFileSync(segment());
+  bytes[bytes.indexOf(key)]! ^= 0xff;
+  writeFileSync(segment(), bytes);
+}
+
+/** How long the member has waited for the others, of which none runs. */
+let waitedMs: number;
+const silent: Peers = {
+  askToJoin: () => Promise.reject(new Error('connection refused')),
+  probe: () => Promise.reject(new Error('connection refused')),
+  now: () => waitedMs,
+  wait: async (ms) => {
+    waitedMs += ms;
+  },
+};
+
+/** Resolves with the state that was made. */
+async function start(open: ReturnType<typeof optionsOf>, peers = silent) {
+  waitedMs = 0;
+  const files = realFiles(paths, open);
+  await chooseData(open.options, { disk: realDisk, log: open.log, files, peers });
+  return files.begun;
+}
+
+/** Why the member ends. It leaves its data as they are. */
+async function ends(lineage: Lineage): Promise<string> {
+  const before = readFileSync(segment());
+  const said = await start(optionsOf(lineage)).then(() => '', lastLineOf);
+  expect(readFileSync(segment()).equals(before)).toBe(true);
+  expect(readdirSync(paths.root)).toContain('member');
+  return said;
+}
+
+describe('while the survivor is chosen, a member ends', () => {
+  test('with the last entry of its log', async () => {
+    expect(wordsIn(await ends(choosing))).toEqual({ logEnd: { lineage: 1, term: 2, index: 2 } });
+  });
+
+  test('with the last whole entry, if the end of the log is torn', async () => {
+    const bytes = readFileSync(segment());
+    // The sectors behind the first one never reached the disk.
+    bytes.fill(0, Math.ceil(bytes.indexOf('second key') / 512) * 512);
+    writeFileSync(segment(), bytes);
+    expect(wordsIn(await ends(choosing))).toEqual({ logEnd: { lineage: 1, term: 2, index: 1 } });
+  });
+
+  test('with file and offset of damage', async () => {
+    damageKey('first key');
+    const damage = { file: segment(), at: expect.any(Number), why: expect.any(String) };
+    expect(wordsIn(await ends(choosing))).toEqual({ damage });
+    expect(wordsIn(await ends(surviving))).toEqual({ damage });
+  });
+
+  test('with the reason why it is no survivor', async () => {
+    expect(await ends({ ...choosing, members: ['m2'] })).toMatch(/RECOVERY_WAITS: .* with the data of m2/);
+    await markRemoved(paths);
+    expect(await ends(choosing)).toMatch(/LOG_DAMAGED: .* its member was removed/);
+  });
+});
+
+describe('the survivor', () => {
+  test('begins its new data with its whole log, at a raised revision, and keeps clients out', async () => {
+    const open = optionsOf(surviving);
+    for (const isFirst of [true, false]) {
+      const begun = await start(open);
+      expect(begun !== undefined).toBe(isFirst);
+      const { keyValues, wal, identity } = await readDataDir(paths, open, begun);
+      await wal.close();
+      expect(everyKey(keyValues).map(({ key }) => key)).toEqual(['first key', 'second key']);
+      expect([keyValues.revision, keyValues.alarms.isShut]).toEqual([1_000_000, true]);
+      expect(identity.genesis.members.map(({ name }) => name)).toEqual(['m1']);
+    }
+    expect(readdirSync(paths.root).sort()).toEqual(['before-1', 'member']);
+  });
+
+  test('begins as much above the raised revision as its log had more than the operator knew', async () => {
+    const open = optionsOf({ ...surviving, revision: raisedAbove(2, 2) });
+    const begun = await start(open);
+    const { keyValues, wal } = await readDataDir(paths, open, begun);
+    await wal.close();
+    expect(keyValues.revision).toBe(raisedAbove(2, 2) + 1);
+  });
+
+  test('is named to the others, which say how far their data reach', async () => {
+    const said = await ends({ ...surviving, members: ['m2'] });
+    expect(said).toContain('(lineage 3 begins without m1)');
+    expect(wordsIn(said)).toEqual({ old: { lineage: 1, revision: 3 } });
+  });
+});
+
+describe('a member that cannot make the new data', () => {
+  const ofArchive: Lineage = { number: 2, members: ['m1', 'm2'], origin: { archive: { key: 'a' } } };
+
+  test.each<[string, Lineage, Record<string, string>, RegExp]>([
+    ['without an archive', ofArchive, {}, /begins with an archive, and this member was given none/],
+    ['with an archive that is gone', ofArchive, { RAFTSMAN_RESTORE_ARCHIVE: 'gone.tar.gz' }, /gone\.tar\.gz/],
+    ['of a lineage that has begun', { number: 2 }, {}, /lineage 2 exists already/],
+    [
+      'out of data that were never shut',
+      { number: 2, origin: { aside: 1, until: 1 } },
+      {},
+      /before the cluster was shut/,
+    ],
+  ])('%s says within seconds that they are lost, and joins when the others let it', async (_, lineage, env, cause) => {
+    const open = optionsOf(lineage, env);
+    const said = await start(open).then(() => '', lastLineOf);
+    expect(embeddedProfile.crash(said)).toEqual({ verdict: 'lost', text: expect.stringMatching(cause) });
+    expect(waitedMs).toBeLessThan(5_000);
+    expect(readdirSync(paths.root)).toEqual(['member']);
+
+    const welcoming = { ...silent, askToJoin: async () => identityOf(open.options) };
+    await expect(start(open, welcoming)).rejects.toMatchObject({ code: 'NODE_DATA_ASIDE' });
+    await start(open, welcoming);
+    expect(readdirSync(paths.root)).toEqual(['before-1', 'member']);
+  });
+});
+
+test('a member deletes the data that its cluster’s record gives up', async () => {
+  await start(optionsOf(surviving));
+  await start(optionsOf(surviving, { RAFTSMAN_KEEP_ASIDE: '{"below":3,"keep":[1]}' }));
+  expect(readdirSync(paths.root)).toEqual(['before-1', 'member']);
+  await start(optionsOf(surviving, { RAFTSMAN_KEEP_ASIDE: '{"below":3,"keep":[]}' }));
+  expect(readdirSync(paths.root)).toEqual(['member']);
+});
+
+test.each<Lineage>([surviving, { number: 3, origin: { untouched: 1 } }])(
+  'data of version 0.1, whose ids only the flags tell, lead to %j',
+  async (lineage) => {
+    rmSync(paths.genesis);
+    const open = optionsOf(lineage);
+    const { wal, keyValues, restored } = await readDataDir(paths, open, await start(open));
+    await wal.close();
+    expect(everyKey(keyValues).length + restored.entries.length).toBe(2);
+  },
+);

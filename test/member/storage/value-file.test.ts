@@ -1,0 +1,112 @@
+import { closeSync, openSync, readdirSync, readlinkSync, writeSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { expect, test } from '@jest/globals';
+import fc from 'fast-check';
+import type { DiskRoom } from '../../../src/member/storage/disk.ts';
+import { mostBytes, ValueFile } from '../../../src/member/storage/value-file.ts';
+import { newFolder } from '../../setup/folder.ts';
+
+async function newFile(look?: () => Promise<DiskRoom>) {
+  const failures: unknown[] = [];
+  const folder = newFolder();
+  const onFailure = (error: unknown) => failures.push(error);
+  return { folder, failures, file: new ValueFile({ folder, dataBytes: 2 ** 31, onFailure, ...(look && { look }) }) };
+}
+
+function random(length: number, seed: number): Uint8Array {
+  const bytes = new Uint8Array(length);
+  for (let n = 0; n < length; n++) bytes[n] = Math.imul(n + seed, 2_654_435_761) >>> 24;
+  return bytes;
+}
+
+/** Much faster than Jest, which compares long arrays byte by byte. */
+const areSame = (some: Uint8Array, others: Uint8Array): boolean => Buffer.compare(some, others) === 0;
+
+/** The path under which this process can reach a file without a name. */
+function pathOf(folder: string): string {
+  const links = readdirSync('/proc/self/fd').map((name) => `/proc/self/fd/${name}`);
+  return links.find((link) => {
+    try {
+      return readlinkSync(link).startsWith(folder);
+    } catch {
+      return false;
+    }
+  })!;
+}
+
+test('returns any part of a written value, or all of it', async () => {
+  const { file, failures } = await newFile();
+  const part = fc.tuple(fc.integer({ min: 1, max: 200_000 }), fc.nat(), fc.nat());
+  await fc.assert(
+    fc.asyncProperty(part, async ([length, from, to]) => {
+      const bytes = random(length, from);
+      const stored = (await file.write(bytes))!;
+      const [at, end] = [from % length, to % (length + 1)].sort((a, b) => a - b) as [number, number];
+      expect(areSame(stored.read(at, end - at), bytes.subarray(at, end))).toBe(true);
+      for (let next = at; next < end; next += 999) expect(stored.read(next, 1)[0]).toBe(bytes[next]);
+      const all = new Uint8Array(length + 5);
+      stored.readAll(all);
+      expect(areSame(all.subarray(0, length), bytes)).toBe(true);
+    }),
+    { seed: 1, numRuns: 200 },
+  );
+  expect(failures).toEqual([]);
+  await file.close();
+});
+
+test('has no name, so nothing of it remains after the process', async () => {
+  const { file, folder } = await newFile();
+  await file.write(random(10, 1));
+  expect(await readdir(folder)).toEqual([]);
+  await file.close();
+});
+
+test('detects a changed byte on the disk in every read', async () => {
+  const { file, folder, failures } = await newFile();
+  const bytes = random(200_000, 1);
+  const stored = (await file.write(bytes))!;
+  const descriptor = openSync(pathOf(folder), 'r+');
+  writeSync(descriptor, Uint8Array.of(bytes[150_000]! ^ 1), 0, 1, 150_000);
+  closeSync(descriptor);
+  expect(areSame(stored.read(0, 8192), bytes.subarray(0, 8192))).toBe(true);
+  expect(() => stored.read(150_001, 1)).toThrow(/does not give back what was written/);
+  expect(() => stored.readAll(new Uint8Array(200_000))).toThrow(/checksum/);
+  expect(failures).toMatchObject([{ code: 'VALUES_UNREADABLE' }, { code: 'VALUES_UNREADABLE' }]);
+  await file.close();
+});
+
+test('accepts no value while log and snapshots need the disk, and continues when there is room', async () => {
+  const gibibyte = 2 ** 30;
+  let room: DiskRoom = { free: gibibyte / 10, total: gibibyte };
+  const { file } = await newFile(async () => room);
+  expect(await file.write(random(10, 1))).toBeUndefined();
+  room = { free: gibibyte / 2, total: gibibyte };
+  expect(await file.write(random(10, 1))).toBeDefined();
+  room = { free: 50_000, total: 100_000 };
+  expect(await file.write(random(10_000, 1))).toBeUndefined();
+  await file.close();
+  expect(await file.write(random(10, 1))).toBeUndefined();
+});
+
+test('leaves as much free space as log and snapshots need', () => {
+  const [mebibyte, gibibyte] = [2 ** 20, 2 ** 30];
+  expect(mostBytes(10 * gibibyte, 2 * gibibyte)).toBe(1.5 * gibibyte);
+  expect(mostBytes(8.5 * gibibyte, 2 * gibibyte)).toBe(128 * mebibyte);
+  expect(mostBytes(320 * mebibyte, 2 * gibibyte)).toBe(20 * mebibyte);
+  expect(mostBytes(100 * gibibyte, Number.POSITIVE_INFINITY)).toBe(128 * mebibyte);
+});
+
+test('uses the space of values again that are no longer referenced', async () => {
+  setFlagsFromString('--expose-gc');
+  const gc = runInNewContext('gc') as () => void;
+  // The disk has room for one value.
+  const { file } = await newFile(async () => ({ free: 16 * 4096, total: 16 * 4096 }));
+  expect(await file.write(random(4000, 1))).toBeDefined();
+  while ((await file.write(random(4000, 2))) === undefined) {
+    gc();
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  await file.close();
+});

@@ -1,0 +1,53 @@
+/**
+ * @needs openssl
+ */
+import { spawnSync } from 'node:child_process';
+import { expect, test } from '@jest/globals';
+import { lackingKey } from '../../../../src/operator/backups/store/encryption-keys.ts';
+import type { KubeClient } from '../../../../src/kube/contract.ts';
+import { meta, storeOf } from '../../resources/objects.ts';
+
+const good = Buffer.alloc(32, 7).toString('base64');
+const encoded = (text: string) => Buffer.from(text).toString('base64');
+/** The contents of a Secret. A key whose name begins with "bad" is a password. */
+const data = (...ids: readonly string[]) =>
+  Object.fromEntries(ids.map((id) => [id, id.startsWith('bad') ? encoded('correct horse') : encoded(good)]));
+
+test.each([
+  ['the only one', {}, ['a'], undefined],
+  ['the named one', { keyId: 'b' }, ['a', 'b'], undefined],
+  ['no Secret', {}, undefined, 'spec.encryption.secretName: Secret "keys" does not exist'],
+  ['an empty Secret', {}, [], 'spec.encryption.secretName: Secret "keys" has no key in it'],
+  ['none of that id', { keyId: 'c' }, ['a', 'b'], 'Secret "keys" has no key c: add it, or name one of a, b'],
+  ['a malformed one', {}, ['bad'], 'spec.encryption: "bad" in Secret "keys" is not a key'],
+  ['a malformed one beside a good one', { keyId: 'bad-2' }, ['a', 'bad-2'], '"bad-2" in Secret "keys" is not a key'],
+  ['several without a choice', {}, ['a', 'b'], 'spec.encryption.keyId: Secret "keys" has several keys, a, b'],
+])(
+  'the key for new archives is checked before one is taken: %s',
+  async (_, { keyId }: { keyId?: string }, ids, words) => {
+    const secret = ids && { metadata: meta('keys'), data: data(...ids) };
+    const client = { find: async () => secret } as unknown as KubeClient;
+    const store = storeOf('s', null, { volume: { claimName: 'c' }, encryption: { secretName: 'keys', keyId } });
+    const found = await lackingKey(client, store, new AbortController().signal);
+    if (words === undefined) expect(found).toBeUndefined();
+    else expect(found).toMatchObject({ code: 'STORE_KEY_ABSENT', message: expect.stringContaining(words) });
+  },
+);
+
+/** Runs the command as a shell does, with a Secret that exists already. */
+test.each([
+  [[], 'first'],
+  [['bad'], 'bad'],
+])('the command in the message adds a key to the existing Secret: %j', async (ids, id) => {
+  const secret = { metadata: meta('keys'), data: data(...ids) };
+  const find = async () => secret;
+  const store = storeOf('s', null, { volume: { claimName: 'c' }, encryption: { secretName: 'keys' } });
+  const lacking = await lackingKey({ find } as unknown as KubeClient, store, new AbortController().signal);
+  const command = /kubectl patch .*/.exec((lacking as { message: string }).message)![0];
+  const { stdout } = spawnSync('sh', ['-c', command.replace(/^kubectl .* --patch /, 'printf %s ')], {
+    encoding: 'utf8',
+  });
+  const { stringData } = JSON.parse(stdout) as { stringData: Record<string, string> };
+  Object.assign(secret.data, { [id]: encoded(stringData[id]!) });
+  expect(await lackingKey({ find } as unknown as KubeClient, store, new AbortController().signal)).toBeUndefined();
+});

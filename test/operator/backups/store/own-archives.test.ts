@@ -1,0 +1,103 @@
+/** The contents of a store between two counts, estimated from our own records. */
+import { describe, expect, test } from '@jest/globals';
+import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
+import { keyOfArchive } from '../../../../src/operator/backups/store/archive-ownership.ts';
+import { Held } from '../../../../src/operator/backups/store/own-archives.ts';
+import { keyOf, type Live } from '../../../../src/kube/objects.ts';
+import { fakeDependencies } from '../../resources/fake-dependencies.ts';
+import { condition, snapshotOf, storeOf } from '../../resources/objects.ts';
+
+const at = (hour: number) => new Date(Date.UTC(2026, 10, 22, hour));
+
+/** A snapshot of ten bytes that was taken at that hour. */
+function taken(name: string, hour: number, more: { spec?: object; metadata?: object; status?: object } = {}) {
+  const metadata = { uid: `${name}-23456789`, ...more.metadata };
+  const spec = { deletionPolicy: 'Delete', ...more.spec };
+  return snapshotOf(
+    name,
+    spec,
+    {
+      key: keyOfArchive(snapshotOf(name, spec, undefined, metadata)),
+      sizeBytes: 10,
+      completionTime: at(hour).toISOString(),
+      conditions: [condition('Complete', 'True', 'Succeeded')],
+      ...more.status,
+    },
+    metadata,
+  );
+}
+
+const [a, b, c] = [taken('a', 1), taken('b', 2), taken('c', 3)];
+const retained = taken('r', 4, { spec: { deletionPolicy: 'Retain' } });
+const found = taken('f', 1, { status: { key: 'default/c/f-0badcafe.snap' } });
+const isGoing = { deletionTimestamp: at(5).toISOString() };
+const going = taken('b', 2, { metadata: isGoing });
+const locked = taken('b', 2, {
+  metadata: isGoing,
+  status: {
+    conditions: [condition('Complete', 'True', 'Succeeded'), condition('Deleting', 'False', 'Locked')],
+  },
+});
+
+type Records = readonly Live<RaftSnapshot>[];
+
+/** Counts a store that holds two archives while the records are `then`. Returns the contents after each further step of the records. */
+function after(then: Records, ...steps: readonly Records[]) {
+  let records = then;
+  const held = new Held(fakeDependencies({ views: { snapshots: { byIndex: () => records } } }).views);
+  const store = storeOf();
+  const key = keyOf(store);
+  const counted = { sums: { count: 2, bytes: 20, newest: at(2) }, own: held.own(key, store) };
+  held.now(key, store, counted);
+  for (const step of steps) {
+    records = step;
+    held.now(key, store, counted);
+  }
+  const { count, bytes, newest } = held.now(key, store)!;
+  return [count, bytes, newest?.getUTCHours()];
+}
+
+describe('two archives were counted, and since then', () => {
+  test.each<[string, (number | undefined)[], Records, Records[]]>([
+    ['nothing changed', [2, 20, 2], [a, b], [[a, b]]],
+    ['one was added', [3, 30, 3], [a, b], [[a, b, c]]],
+    ['the newest was deleted', [1, 10, 1], [a, b], [[a]]],
+    ['both were deleted', [0, 0, undefined], [a, b], [[a], []]],
+    [
+      'one was added and deleted',
+      [2, 20, 2],
+      [a, b],
+      [
+        [a, b, c],
+        [a, b],
+      ],
+    ],
+    ['one is being deleted', [1, 10, 1], [a, b], [[a, going]]],
+    ['one is being deleted, and locked', [2, 20, 2], [a, b], [[a, locked]]],
+    [
+      'one was added, and stayed when its record was deleted',
+      [3, 30, 4],
+      [a, b],
+      [
+        [a, b, retained],
+        [a, b],
+      ],
+    ],
+    ['a record was created for an archive that existed before', [2, 20, 2], [b], [[b, found]]],
+    ['and that record was deleted', [2, 20, 2], [b], [[b, found], [b]]],
+    ['a record without an archive was created', [2, 20, 2], [a, b], [[a, b, snapshotOf('n')]]],
+  ])('%s', (_, expected, then, steps) => {
+    expect(after(then, ...steps)).toEqual(expected);
+  });
+});
+
+test('an operator that starts continues from the status that the last one wrote', () => {
+  let records: Records = [a, b];
+  const held = new Held(fakeDependencies({ views: { snapshots: { byIndex: () => records } } }).views);
+  const archives = { count: 7, bytes: 70, newestTime: at(2).toISOString() };
+  const store = { ...storeOf(), status: { archives } };
+  expect(held.now(keyOf(store), store)).toEqual({ count: 7, bytes: 70, newest: at(2) });
+  records = [a, b, c];
+  expect(held.now(keyOf(store), store)).toEqual({ count: 8, bytes: 80, newest: at(3) });
+  expect(held.now('default/other', storeOf('other'))).toBeUndefined();
+});

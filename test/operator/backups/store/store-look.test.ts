@@ -1,0 +1,40 @@
+import { afterEach, expect, test } from '@jest/globals';
+import { lookAt } from '../../../../src/operator/backups/store/store-look.ts';
+import { openStore } from '../../../../src/archives/stores/open-store.ts';
+import type { Environment, StoreSpec } from '../../../../src/archives/stores/store.ts';
+import { fakeDependencies } from '../../resources/fake-dependencies.ts';
+import { meta, storeOf } from '../../resources/objects.ts';
+import { manualClock } from '../../../kube/manual-clock.ts';
+import { closeStandIns, serveUploads } from '../../../archives/stores/s3/s3-stand-in.ts';
+
+afterEach(closeStandIns);
+
+const encoded = Buffer.from('in-tests').toString('base64');
+const secret = { metadata: meta('cred'), data: { AWS_ACCESS_KEY_ID: encoded, AWS_SECRET_ACCESS_KEY: encoded } };
+
+/** The operator's finding for a bucket whose server answers a listing, or no request at all, within the deadline. */
+async function findingOf(lists: boolean) {
+  const clock = manualClock();
+  const { endpoint } = await serveUploads(({ query }) =>
+    lists && query.has('list-type') ? undefined : () => void clock.advance(10_000),
+  );
+  const deps = {
+    ...fakeDependencies({ clock, client: { find: async () => secret } }),
+    openStore: async (spec: StoreSpec, environment: Environment) => openStore(spec, { environment }),
+  };
+  const credentialsSecret = {
+    name: 'cred',
+    accessKeyIdKey: 'AWS_ACCESS_KEY_ID',
+    secretAccessKeyKey: 'AWS_SECRET_ACCESS_KEY',
+  };
+  const store = storeOf('s', null, { s3: { bucket: 'snaps', endpoint, forcePathStyle: true, credentialsSecret } });
+  return lookAt(deps, store, 'Any', new AbortController().signal);
+}
+
+test('a bucket that lists in time is ready, however slowly its server answers about rights', async () => {
+  expect(await findingOf(true)).toMatchObject({ kind: 'ready', location: 's3://snaps' });
+});
+
+test('a bucket without an answer in time is unreachable', async () => {
+  expect(await findingOf(false)).toMatchObject({ kind: 'refused', code: 'STORE_UNREACHABLE' });
+});

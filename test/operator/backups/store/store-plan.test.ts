@@ -1,0 +1,84 @@
+import { describe, expect, test } from '@jest/globals';
+import { findCondition } from '../../../../src/api/conditions.ts';
+import { jobPace, nextLookMs, ownPace, planStore, type StoreFinding } from '../../../../src/operator/backups/store/store-plan.ts';
+import { now, storeOf } from '../../resources/objects.ts';
+
+const ready: StoreFinding = { kind: 'ready', location: 's3://snaps', notes: [] };
+const nextIn = (afterMs: number) => ({ at: new Date(now.getTime() + afterMs), afterMs });
+const plan = (finding: StoreFinding, store = storeOf('s', null), afterMs = 1_000) =>
+  planStore(store, finding, nextIn(afterMs), now);
+const statusOf = (...given: Parameters<typeof plan>) =>
+  plan(...given).find((action) => action.kind === 'status')?.status;
+const conditionOf = (...given: Parameters<typeof plan>) => findCondition(statusOf(...given)?.conditions, 'Ready');
+
+describe('a RaftSnapshotStore', () => {
+  test.each<[StoreFinding, string, string]>([
+    [{ kind: 'claimMissing', claim: 'pvc' }, 'ClaimNotFound', 'spec.volume.claimName: PersistentVolumeClaim "pvc"'],
+    [{ kind: 'claimLost', claim: 'pvc' }, 'ClaimLost', 'has lost its volume'],
+    [{ kind: 'memberDisk', claim: 'data-c-0', cluster: 'c' }, 'DiskOfMember', 'disk of a member of RaftCluster "c"'],
+    [{ kind: 'secretMissing', secret: 'cred' }, 'SecretNotFound', 'spec.s3.credentialsSecret.name: Secret "cred"'],
+    [
+      { kind: 'secretKeyMissing', secret: 'cred', keys: ['K'], field: 'accessKeyIdKey' },
+      'SecretKeyNotFound',
+      'Secret "cred" has no key K: add it, or name the one that it has in spec.s3.credentialsSecret.accessKeyIdKey',
+    ],
+    [{ kind: 'secretRefused', secret: 'cred', why: 'its type is x' }, 'SecretRefused', 'a Secret of their own'],
+    [
+      { kind: 'secretRefused', secret: 'cred', why: 'its type is x', remedy: 'kubectl label' },
+      'SecretRefused',
+      'its type is x. If they are the credentials of the store: kubectl label',
+    ],
+    [{ kind: 'refused', code: 'STORE_BUCKET_MISSING', message: 'create it' }, 'BucketNotFound', 'create it'],
+    [{ kind: 'refused', code: 'STORE_ACCESS_DENIED', message: 'no' }, 'AccessDenied', 'no'],
+    [{ kind: 'refused', code: 'STORE_ANSWER_INVALID', message: 'HTML' }, 'WrongServer', 'HTML'],
+    [{ kind: 'refused', code: 'SOMETHING', message: 'odd' }, 'CheckFailed', 'odd'],
+  ])('%j gives advice', (finding, reason, words) => {
+    expect(conditionOf(finding)).toMatchObject({ status: 'False', reason, message: expect.stringContaining(words) });
+    expect(plan(finding).at(-1)).toMatchObject({ event: { type: 'Warning', reason: 'StoreUnavailable' } });
+  });
+
+  test('that works has notes for its owner', () => {
+    expect(conditionOf({ ...ready, notes: ['it is plain http', 'label it'] })).toMatchObject({
+      status: 'True',
+      message: 's3://snaps can be used. it is plain http. label it',
+    });
+  });
+
+  test('asks about earlier archives only at the first check', () => {
+    expect(statusOf(ready)?.earlierArchives).toBe('Awaited');
+    expect(statusOf({ ...ready, notes: ['new'] }, storeOf())?.earlierArchives).toBeUndefined();
+  });
+
+  test('shows its contents until the next count', () => {
+    const contents = { count: 2, bytes: 9, pages: 1, newest: now };
+    const status = statusOf({ ...ready, contents });
+    expect(status?.archives).toEqual({ count: 2, bytes: 9, newestTime: '2026-11-22T02:14:00Z' });
+    const later = statusOf({ ...ready, notes: ['new'] }, { ...storeOf(), status });
+    expect(later?.archives).toEqual(status?.archives);
+  });
+
+  test('that is being checked is Unknown, without an event', () => {
+    expect(conditionOf({ kind: 'checking', message: 'a Job looks' })).toMatchObject({ status: 'Unknown' });
+    expect(plan({ kind: 'checking', message: 'a Job looks' }).map(({ kind }) => kind)).toEqual(['status']);
+  });
+
+  test('that works is checked at intervals, one that does not less and less often, but sooner when it is needed', () => {
+    const looks = (awaited: boolean, pace = ownPace) =>
+      [0, 1, 2, 3, 4, 9, 12, 99].map((failures) => nextLookMs(pace, failures, awaited) / 1000);
+    expect(looks(false)).toEqual([300, 1, 2, 4, 8, 256, 1200, 1200]);
+    expect(looks(true)).toEqual([300, 1, 2, 4, 8, 120, 120, 120]);
+    expect(looks(false, jobPace)).toEqual([21_600, 60, 120, 240, 480, 3600, 3600, 3600]);
+  });
+
+  test('shows the time of the next check if the wait is long', () => {
+    const missing: StoreFinding = { kind: 'secretMissing', secret: 'cred' };
+    expect(conditionOf(missing)?.message).not.toContain('next look');
+    expect(conditionOf(missing, undefined, 600_000)?.message).toContain(
+      'The next check is at 2026-11-22T02:24:00Z, or as soon as the store or what it names changes',
+    );
+  });
+
+  test('without a change sends no request and no event', () => {
+    expect(plan(ready, { ...storeOf('s', null), status: statusOf(ready)! })).toEqual([]);
+  });
+});

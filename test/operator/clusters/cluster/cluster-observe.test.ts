@@ -1,0 +1,64 @@
+/** What the controller knows of a cluster before it plans. */
+import { describe, expect, test } from '@jest/globals';
+import type { RaftClusterStatus } from '../../../../src/api/cluster.ts';
+import type { MemberViews } from '../../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import { ClusterMemory, observe } from '../../../../src/operator/clusters/cluster/cluster-observe.ts';
+import type { KubeObject, Live, ObjectRef, ResourceType } from '../../../../src/kube/objects.ts';
+import { fakeDependencies, type Given } from '../../resources/fake-dependencies.ts';
+import { clusterOf, diskOf, formedStatus, meta, view, viewsOf } from '../../resources/objects.ts';
+
+const silent: MemberViews = new Map([['c-0', { failures: 0 }]]);
+
+/** `there`: objects that no cache contains, because they do not have the operator's label. */
+function look(
+  there: readonly Live[] = [],
+  more: Given = {},
+  answers = viewsOf('c'),
+  memory = new ClusterMemory(),
+  status: RaftClusterStatus = formedStatus,
+) {
+  const find = async ({ kind }: ResourceType, { name }: ObjectRef) =>
+    there.find((object) => object.kind === kind && object.metadata.name === name);
+  const deps = fakeDependencies({ client: { find }, ...more });
+  const cluster = clusterOf('c', {}, status);
+  return observe(deps, { ask: () => answers }, memory, cluster, new AbortController().signal);
+}
+
+describe('a cluster is observed', () => {
+  test('once its members have answered or had time to, and from then on at any time', async () => {
+    const memory = new ClusterMemory();
+    expect(await look([], {}, silent, memory)).toBeUndefined();
+    expect(await look([], {}, new Map([['c-0', { failures: 2 }]]), memory)).toBeDefined();
+    expect(await look([], {}, silent, memory)).toBeDefined();
+  });
+
+  test('without a member that was just removed, although answers from before still list it', async () => {
+    const answers = viewsOf('c', 0, 3, { members: [0, 1, 2].map((at) => ({ id: `${at}a`, name: `c-${at}` })) });
+    const listed = (views?: MemberViews) => views?.get('c-0')?.status?.members.map(({ name }) => name);
+    const memory = new ClusterMemory();
+    expect(listed((await look([], {}, answers, memory))?.views)).toEqual(['c-0', 'c-1', 'c-2']);
+    memory.removed = answers.get('c-2')!.status!.memberId;
+    expect(listed((await look([], {}, answers, memory))?.views)).toEqual(['c-0', 'c-1']);
+  });
+
+  test('with every object that has the name of one of its own, whatever its owner', async () => {
+    const service: Live<KubeObject> = { apiVersion: 'v1', kind: 'Service', metadata: meta('c-peers') };
+    const observed = await look([service, diskOf('c', 1, 't')], { views: { disks: view(diskOf('c', 0, 't')) } });
+    expect(observed?.children).toEqual({ peers: service });
+    expect(observed?.foreignDisks).toEqual(['data-c-1']);
+  });
+});
+
+const busy = { waitsFor: 'c-3 has not caught up yet' };
+
+test('a step that the members refuse is tried again soon, later less often, and then reported with the reason', () => {
+  const memory = new ClusterMemory();
+  for (let tries = 1; tries < 10; tries++) expect(memory.retryMs(busy, undefined)).toBe(200);
+  expect(memory.waitsFor).toBeUndefined();
+  expect(memory.retryMs(busy, 200)).toBe(1_000);
+  expect(memory.waitsFor).toBe(busy.waitsFor);
+  expect(memory.retryMs(busy, 700)).toBe(700);
+  expect(memory.retryMs(undefined, 15_000)).toBe(15_000);
+  expect(memory.waitsFor).toBeUndefined();
+  expect(memory.retryMs(busy, undefined)).toBe(200);
+});

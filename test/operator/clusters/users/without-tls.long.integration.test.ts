@@ -1,0 +1,142 @@
+/**
+ * Clusters with users and without TLS, with a real API server and real members of both engines. The operator and its Jobs sign in with
+ * root's password. The stand-in node has no DNS for programs other than ours, so there is one member of etcd.
+ */
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { findCondition } from '../../../../src/api/conditions.ts';
+import { textAt } from '../../../../src/operator/clusters/tls/inspect-secret.ts';
+import type { Endpoint } from '../../../../src/engines/engine.ts';
+import type { EtcdClient } from '../../../../src/etcd/client.ts';
+import { authMethods } from '../../../../src/etcd/methods.ts';
+import { type Secret, secrets } from '../../../../src/kube/kinds.ts';
+import { dataAt, put } from '../../resources/data.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../../resources/plane.ts';
+import { patientClient } from '../../../etcd/client.ts';
+import { versions } from '../../../../hack/kubernetes/parts.ts';
+import { until } from '../../../setup/until.ts';
+
+let server: Plane;
+beforeAll(async () => {
+  server = await plane('users-without-tls');
+});
+afterAll(async () => {
+  await server?.stop();
+});
+
+const plain = { ...small, storage: { size: '1Gi' } };
+const succeeded = { status: 'True', reason: 'Succeeded' } as const;
+const target = { cluster: { name: 'c' } };
+const engines = [
+  { engine: { type: 'Embedded' }, replicas: 3 },
+  { engine: { type: 'Etcd', version: versions.etcd }, replicas: 1 },
+] as const;
+
+const asRoot = ({ node }: Ground, member: string, password: string): Endpoint => ({
+  url: node.endpoint(member),
+  user: { name: 'root', password },
+});
+
+async function using(endpoint: Endpoint, work: (client: EtcdClient) => Promise<unknown>): Promise<void> {
+  const client = patientClient({ endpoints: [endpoint.url], user: endpoint.user });
+  await work(client).finally(() => client.close());
+}
+
+const settled = (ground: Ground, replicas: number) =>
+  ground.until(kinds.cluster, 'c', (one) => {
+    const { conditions, readyReplicas, operation } = one?.status ?? {};
+    const [progressing, users] = ['Progressing', 'UsersReady'].map((type) => findCondition(conditions, type));
+    const isDone = progressing?.reason === 'UpToDate' && progressing.observedGeneration === one?.metadata.generation;
+    return isDone && users?.reason === 'Enabled' && readyReplicas === replicas && operation === undefined;
+  });
+
+/** Resolves to root's password. The first member is alone, so that the others join while users are on. */
+async function startWithUsers(ground: Ground, { engine, replicas }: (typeof engines)[number]): Promise<string> {
+  const { client, namespace } = ground;
+  const users = { [engine.type.toLowerCase()]: { users: { enabled: true } } };
+  await ground.create(kinds.cluster, 'c', { ...plain, replicas: 1, engine: { ...engine, ...users } });
+  const { status } = await ground.condition(kinds.cluster, 'c', 'UsersReady', {});
+  expect(findCondition(status?.conditions, 'UsersReady')?.reason).toBe('Enabled');
+  await client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { replicas } });
+  await settled(ground, replicas);
+  return textAt(await client.get(secrets, { namespace, name: 'c-root' }), 'password')!;
+}
+
+async function takeSnapshot(ground: Ground): Promise<void> {
+  await volumeStore(ground);
+  await ground.create(kinds.snapshot, 'good', { clusterName: 'c', storeName: 'archives' });
+  await ground.condition(kinds.snapshot, 'good', 'Complete', { status: 'True' });
+}
+
+test.concurrent.each(engines)(
+  '$engine.type: members join, a moment is restored, history is compacted, and a snapshot becomes a new cluster',
+  (given) =>
+    server.on(`plain-${given.engine.type.toLowerCase()}`, async (ground) => {
+      const { client, namespace, node } = ground;
+      const password = await startWithUsers(ground, given);
+      const root = asRoot(ground, 'c-0', password);
+      await using(root, (etcd) => put(etcd, 'first', 'one'));
+      const before = await dataAt(root);
+      await takeSnapshot(ground);
+      await using(root, (etcd) => etcd.deleteRange({ key: Buffer.from('first') }));
+
+      const moment = { clusterName: 'c', before: { deletionOf: 'first' } };
+      await ground.create(kinds.restore, 'oops', { source: { moment }, target });
+      await ground.condition(kinds.restore, 'oops', 'Complete', succeeded);
+      expect(await dataAt(root)).toEqual(before);
+      await expect(dataAt({ url: root.url })).rejects.toThrow(/user name is empty/);
+      await ground.create(kinds.compaction, 'tidy', {
+        clusterName: 'c',
+        keepRevisions: 1,
+        defragment: { minReclaimBytes: 1 },
+      });
+      await ground.condition(kinds.compaction, 'tidy', 'Complete', { status: 'True' });
+
+      const newCluster = { name: 'copy', spec: { ...plain, replicas: 1, engine: given.engine } };
+      await ground.create(kinds.restore, 'copy', { source: { snapshotName: 'good' }, target: { newCluster } });
+      const waiting = await ground.condition(kinds.restore, 'copy', 'Complete', { reason: 'AuthenticationRequired' });
+      expect(findCondition(waiting.status?.conditions, 'Complete')?.message).toContain(
+        `kubectl create secret generic copy-root --namespace ${namespace}`,
+      );
+      // As `--from-file` makes it of a file with one line.
+      const stringData = { password: `${password}\n` };
+      const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'copy-root', namespace }, stringData };
+      await client.create(secrets, secret as Secret);
+      await ground.condition(kinds.restore, 'copy', 'Complete', succeeded);
+      expect(await dataAt({ ...root, url: node.endpoint('copy-0') })).toEqual(before);
+      await ground.create(kinds.snapshot, 'of-copy', { clusterName: 'copy', storeName: 'archives' });
+      await ground.condition(kinds.snapshot, 'of-copy', 'Complete', { status: 'True' });
+    }),
+);
+
+test.concurrent.each(engines)(
+  '$engine.type: a snapshot in which root has an unknown password is given up at once, and is restored when the Secret has that password',
+  (given) =>
+    server.on(`older-${given.engine.type.toLowerCase()}`, async (ground) => {
+      const { client, namespace } = ground;
+      const patchSecret = (stringData: object) => client.patch(secrets, { namespace, name: 'c-root' }, { stringData });
+      const old = await startWithUsers(ground, given);
+      const [former, root] = [asRoot(ground, 'c-0', old), asRoot(ground, 'c-0', 'new')];
+      await using(former, (etcd) => put(etcd, 'first', 'one'));
+      const before = await dataAt(former);
+      await takeSnapshot(ground);
+      await ground.stopOperator();
+      const change = { name: 'root', password: 'new', hashedPassword: '' };
+      await using(former, (etcd) => etcd.call(authMethods.userChangePassword, change));
+      await patchSecret({ password: 'new' });
+      await using(root, (etcd) => put(etcd, 'second', 'two'));
+      const after = await dataAt(root);
+      await ground.startOperator();
+
+      await ground.create(kinds.restore, 'blind', { source: { snapshotName: 'good' }, target });
+      const failed = await ground.condition(kinds.restore, 'blind', 'Failed', { status: 'True' });
+      expect(findCondition(failed.status?.conditions, 'Complete')?.message).toContain('under the key old-password');
+      expect(await dataAt(root)).toEqual(after);
+
+      await patchSecret({ 'old-password': old });
+      await settled(ground, given.replicas);
+      await ground.create(kinds.restore, 'knowing', { source: { snapshotName: 'good' }, target });
+      await ground.condition(kinds.restore, 'knowing', 'Complete', succeeded);
+      expect(await dataAt(root)).toEqual(before);
+      await until(async () => (await ground.events('c')).includes('RootPasswordSet'));
+    }),
+);

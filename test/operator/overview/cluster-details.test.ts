@@ -1,0 +1,153 @@
+import { expect, test } from '@jest/globals';
+import type { RaftRestore } from '../../../src/api/restore.ts';
+import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
+import { runRow } from '../../../src/operator/overview/rows.ts';
+import { fromNow } from '../../../src/operator/overview/time-words.ts';
+import { clusterLines } from '../../../src/tools/plugin/cluster-lines.ts';
+import { clusterOf, condition, formedStatus, now, policyOf, restoreOf, snapshotOf } from '../resources/objects.ts';
+
+test('a copy stands with its original, or alone once that is gone, and a bad archive is a trouble', () => {
+  const complete = condition('Complete', 'True', 'Succeeded');
+  const ended = (hour: number, ...more: (typeof complete)[]) => ({
+    completionTime: `2026-11-22T0${hour}:00:00Z`,
+    conditions: [complete, ...more],
+  });
+  const runs = [
+    snapshotOf('old-copy', { copyOf: 'old', storeName: 'far' }, ended(2), {
+      annotations: { 'raftsman.dev/taken-at': '2026-11-22T00:00:00Z' },
+    }),
+    snapshotOf('new', {}, ended(1, condition('Verified', 'False', 'ArchiveBad', 'it is cut short'))),
+    snapshotOf('new-copy', { copyOf: 'new', storeName: 'far' }, undefined, { creationTimestamp: now.toISOString() }),
+    snapshotOf('foreign', { clusterName: 'other' }, ended(1)),
+  ];
+  expect(
+    clusterDetails(
+      clusterOf('c', {}, { ...formedStatus, lastSnapshot: { name: 'new', time: '2026-11-22T01:00:00Z' } }),
+      { runs, policies: [], stores: [] },
+      now.getTime(),
+    ),
+  ).toMatchObject({
+    state: 'Warning',
+    troubles: [
+      { message: 'RaftSnapshot "new": it is cut short', command: 'kubectl describe raftsnapshot new -n default' },
+    ],
+    snapshots: [
+      { name: 'new', copies: [{ store: 'far', outcome: 'Running' }] },
+      { name: 'old-copy', store: 'far', copies: [] },
+    ],
+    runs: [{ name: 'new-copy' }],
+  });
+});
+
+test('after a restore, the screen says what is kept aside, and which backups are from before it', () => {
+  const [since, until] = ['2026-11-22T02:00:00Z', '2026-11-22T07:14:00Z'];
+  const cluster = clusterOf(
+    'c',
+    {},
+    {
+      ...formedStatus,
+      lineage: 3,
+      lastSnapshot: { name: 'good', time: '2026-11-22T01:44:00Z', beforeRestore: true },
+      keptAside: [
+        { lineage: 1, since, record: 'RaftRecovery/night', uid: 'y', sizeBytes: 2 ** 20 },
+        { lineage: 2, since, until, record: 'RaftRestore/oops', uid: 'r', sizeBytes: 2 ** 30 },
+      ],
+      pastRestores: [
+        { name: 'oops', uid: 'r', time: since, source: '', lineage: 3, from: { lineage: 2, revision: 9 } },
+      ],
+    },
+  );
+  const conditions = [condition('Complete', 'True', 'Succeeded')];
+  const runs = [snapshotOf('oops-before', {}, { conditions, completionTime: since, givenUpBy: 'oops' })];
+  const details = clusterDetails(cluster, { runs, policies: [], stores: [] }, now.getTime());
+  const lines = clusterLines(
+    details,
+    now.getTime(),
+    { columns: 100, toned: (_, text) => text, formatCommand: String },
+    [],
+  );
+  expect(lines.slice(lines.indexOf('Snapshots')).map((line) => line.trim().replaceAll(/ {2,}/g, ' | '))).toEqual([
+    'Snapshots',
+    'oops-before | 14 minutes ago | given up',
+    'last backup: 30 minutes ago, from before the restore',
+    '',
+    'Kept aside on each volume',
+    'before RaftRestore oops | 1.0 GiB | ends in 5 hours',
+    'before RaftRecovery night | 1.0 MiB | until you confirm',
+    '',
+    'Next',
+    'in 5 hours | Last chance to undo restore oops',
+  ]);
+});
+
+test.each([
+  ['2026-11-22T02:13:59Z', 'now'],
+  ['2026-11-22T00:44:00Z', '90 minutes ago'],
+  ['2026-11-25T02:14:00Z', 'in 3 days'],
+])('%s is %s', (time, words) => {
+  expect(fromNow(time, now.getTime())).toBe(words);
+});
+
+const onScreen = (details: ReturnType<typeof clusterDetails>) =>
+  clusterLines(details, now.getTime(), { columns: 80, toned: (_, text) => text, formatCommand: String }, []);
+
+test('a cluster that is down says its cause once, and what to type stays on the screen', () => {
+  const cause = (name: string) =>
+    `pod "${name}" cannot start: ImagePullBackOff: ${'the registry refuses it, '.repeat(4)}`;
+  const members = ['c-0', 'c-1', 'c-2'].map(
+    (name) => ({ name, ready: false, state: 'Dead', obstacle: 'CannotStart', message: cause(name) }) as const,
+  );
+  const why = `0 of 3 members serve; ${members.map(({ name, message }) => `${name}: ${message}`).join('; ')}`;
+  const conditions = [
+    condition('Available', 'False', 'QuorumLost'),
+    condition('Ready', 'False', 'MembersNotReady', why),
+    condition('BackedUp', 'False', 'RunsFail', why),
+  ];
+  const waits = { conditions: [condition('Complete', 'False', 'ClusterNotReady', `it has no quorum: ${why}`)] };
+  const runs = ['a', 'b', 'c', 'd'].map((name) => snapshotOf(name, {}, waits));
+  const policies = [policyOf({}, { conditions: [condition('Degraded', 'True', 'RunsFail', why)] })];
+  const cluster = clusterOf('c', {}, { ...formedStatus, members, conditions });
+  const lines = onScreen(clusterDetails(cluster, { runs, policies, stores: [] }, now.getTime()));
+  expect(lines.join(' ').match(/ImagePullBackOff/g)).toHaveLength(1);
+  expect(lines[0]).toBe('default/c  Down: Members cannot start');
+  expect(lines.slice(-23)).toContain('  kubectl raftsman logs c -n default');
+});
+
+test('a snapshot that waits is not called running or taken, and only a good one has a command to restore it', () => {
+  const done = [condition('Complete', 'True', 'Succeeded')];
+  const runs = [
+    snapshotOf('waits', {}, { conditions: [condition('Complete', 'False', 'StoreNotReady')] }),
+    snapshotOf('good', {}, { conditions: done, completionTime: '2026-11-22T02:00:00Z', keptFor: 'last,daily,proven' }),
+  ];
+  const details = clusterDetails(clusterOf('c', {}, formedStatus), { runs, policies: [], stores: [] }, now.getTime());
+  expect(onScreen(details).map((line) => line.trim().replaceAll(/ {2,}/g, ' | '))).toEqual(
+    expect.arrayContaining([
+      'good | 14 minutes ago | complete | one of the newest, daily, last verified',
+      'waits | not taken yet | waiting',
+    ]),
+  );
+  expect(details).toMatchObject({
+    endpoints: ['http://c-client.default.svc:2379'],
+    connectCommand: 'kubectl raftsman connect c -n default',
+    snapshots: [
+      { restoreCommand: 'kubectl raftsman restore c -n default snapshot good' },
+      { restoreCommand: undefined },
+    ],
+  });
+});
+
+test.each<[string, RaftRestore['spec']['source'], RaftRestore['status']?]>([
+  ['snapshot n', { snapshotName: 'n' }, {}],
+  ['archive a/b.snap in store s', { archive: { storeName: 's', key: 'a/b.snap' } }, {}],
+  ['the newest backup of c', { newest: { storeName: 's', clusterName: 'c', verified: false } }, {}],
+  ['the data from before restore oops', { undoOf: 'oops' }, {}],
+  ['revision 7', { moment: { clusterName: 'c', revision: 7 } }, {}],
+  ['the moment before the deletion of /a', { moment: { clusterName: 'c', before: { deletionOf: '/a' } } }, {}],
+  [
+    '2026-11-22 01:00:00 UTC, which is revision 5',
+    { moment: { clusterName: 'c', time: '2026-11-22T02:00:00+01:00' } },
+    { moment: { revision: 5 } },
+  ],
+])('a restore was asked for %s', (words, source, status) => {
+  expect(runRow(restoreOf(source, status)).source).toBe(words);
+});

@@ -1,0 +1,70 @@
+import { describe, expect, test } from '@jest/globals';
+import { observeMembers } from '../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import { readJob } from '../../../src/operator/resources/job-state.ts';
+import { refusedPods, withoutPods } from '../../../src/operator/resources/refused-pods.ts';
+import { embeddedProfile } from '../../../src/engines/embedded/embedded-profile.ts';
+import type { Event } from '../../../src/kube/kinds.ts';
+import type { Live } from '../../../src/kube/objects.ts';
+import { clusterOf, failedJob, jobOf, jobPod, meta, now, ownerOf } from './objects.ts';
+
+let made = 0;
+/** An event as Kubernetes' own controllers write it. */
+const event = (reason: string, note: string, minute: number): Live<Event> => ({
+  apiVersion: 'events.k8s.io/v1',
+  kind: 'Event',
+  metadata: meta(`e${++made}`),
+  eventTime: null,
+  deprecatedLastTimestamp: `2026-11-22T02:${String(minute).padStart(2, '0')}:00Z`,
+  reason,
+  note,
+});
+const quota =
+  'exceeded quota: limits, requested: limits.memory=1Gi, used: limits.memory=8Gi, limited: limits.memory=8Gi';
+const create = (pod: string) => `create Pod ${pod} in StatefulSet c`;
+
+describe('why Kubernetes does not create a pod', () => {
+  test('is in the events of its StatefulSet, and the last event for each pod counts', () => {
+    const said = [
+      event('SuccessfulCreate', `${create('c-1')} successful`, 9),
+      event('FailedCreate', `${create('c-0')} failed error: pods "c-0" is forbidden: ${quota}`, 2),
+      event('SuccessfulCreate', `${create('c-0')} successful`, 1),
+      event('FailedCreate', `${create('c-1')} failed error: no PriorityClass with name high was found`, 9),
+      event('FailedCreate', `create Claim data-c-2 for Pod c-2 in StatefulSet c failed error: no room`, 3),
+      event('SuccessfulDelete', `delete Pod c-0 in StatefulSet c successful`, 5),
+    ];
+    expect(refusedPods('uid', said)).toEqual({
+      'c-0': `Kubernetes does not create its pod: ${quota}`,
+      'c-2': 'Kubernetes does not create its disk: no room',
+    });
+  });
+
+  test('is reported for the missing member', () => {
+    const refused = refusedPods('uid', [event('FailedCreate', `${create('c-1')} failed error: ${quota}`, 1)]);
+    const cluster = clusterOf('c');
+    const { crash } = embeddedProfile;
+    const views = new Map();
+    const members = observeMembers({ cluster, size: 3, pods: [], refusedPods: refused, views, formed: false, crash });
+    expect(members.map(({ message }) => message)).toEqual([
+      'it has no pod',
+      `Kubernetes does not create its pod: ${quota}`,
+      'it has no pod',
+    ]);
+  });
+
+  const job = jobOf('n-save', ownerOf('RaftSnapshot', 'n'));
+  const words = (pod: string) => `Error creating: pods "${pod}" is forbidden: ${quota}`;
+
+  test('is reported for a Job in the same way at every try, while it starts and when it fails', () => {
+    const first = refusedPods(job.metadata.uid, [event('FailedCreate', words('n-save-abcde'), 1)]);
+    expect(refusedPods(job.metadata.uid, [event('FailedCreate', words('n-save-fghij'), 2)])).toEqual(first);
+    const obstacle = `Kubernetes does not create its pod: ${quota}`;
+    expect(readJob(job, [], now, first)).toEqual({ kind: 'starting', obstacle });
+    const failed = jobOf('n-save', ownerOf('RaftSnapshot', 'n'), failedJob());
+    expect(readJob(failed, [], now, first)).toMatchObject({ kind: 'failed', message: expect.stringContaining(quota) });
+  });
+
+  test('is read only while a pod is missing', () => {
+    expect(withoutPods([job], [])).toEqual([job]);
+    expect(withoutPods([job], [jobPod(job, { phase: 'Pending' })])).toEqual([]);
+  });
+});

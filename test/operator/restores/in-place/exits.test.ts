@@ -1,0 +1,207 @@
+/** Each step of a restore in place ends, and leaves a cluster that serves or says what to do. */
+
+import { describe, expect, test } from '@jest/globals';
+import { findCondition, timestamp } from '../../../../src/api/conditions.ts';
+import type { Replacement } from '../../../../src/api/restore.ts';
+import type { RestoreStep } from '../../../../src/operator/resources/deadlines.ts';
+import { restoreDeadlines } from '../../../../src/operator/resources/deadlines.ts';
+import { stepOf } from '../../../../src/operator/restores/in-place/replacement-steps.ts';
+import type { ReplacedMember } from '../../../../src/operator/restores/replacement/replaced-members.ts';
+import type { AnyRestoreObserved } from '../../../../src/operator/restores/restore-plan.ts';
+import { planRestore } from '../../../../src/operator/restores/restore-plan.ts';
+import { clusterOf, condition, formedStatus, now, recoveryOf, restoreOf, settings } from '../../resources/objects.ts';
+
+const names = ['c-0', 'c-1', 'c-2'];
+const before = { lineage: 1, revision: 90, members: names };
+const restored = { number: 2, revision: 1_000_000_041, members: names, origin: { aside: 1, until: 41 } };
+const returned = { number: 3, revision: 2_000_000_090, members: names, origin: { aside: 1, until: 90 } };
+const revived = { number: 4, origin: { untouched: 1 } };
+const failure = 'it broke';
+const at = {
+  Shutting: { step: 'Shutting' },
+  Replacing: { step: 'Replacing', before, lineage: restored },
+  Comparing: { step: 'Comparing', before, lineage: restored },
+  Returning: { step: 'Returning', before, lineage: returned, failure },
+  Rechecking: { step: 'Comparing', before, lineage: returned, failure },
+  Reviving: { step: 'Returning', before, lineage: revived, failure },
+  Opening: { step: 'Opening', before, lineage: restored },
+} satisfies Record<RestoreStep, Omit<Replacement, 'since'>>;
+
+const answer = { memberId: 'a', revision: restored.revision, isShut: true, voters: 3, listed: 3, hasLeader: true };
+const runs = { status: answer, data: { hash: 7 } };
+const crashes = { hasCrashed: true, obstacle: 'no space left on device' };
+
+interface Look extends Partial<AnyRestoreObserved> {
+  readonly seconds?: number;
+  readonly members?: readonly Partial<ReplacedMember>[];
+  readonly spec?: object;
+  readonly metadata?: object;
+  readonly reason?: string;
+  readonly takesWrites?: boolean;
+  readonly compared?: number;
+}
+
+/** The next status of a restore that has been in this step for some seconds. By default no member answers. */
+function planAfter(step: RestoreStep, look: Look = {}) {
+  const {
+    seconds = 1,
+    members = [],
+    spec = {},
+    metadata,
+    reason = at[step].step,
+    takesWrites = false,
+    compared,
+    ...more
+  } = look;
+  const replacement: Replacement = {
+    ...at[step],
+    compared,
+    since: timestamp(new Date(now.getTime() - seconds * 1000)),
+  };
+  const conditions = [condition('Verified', 'True', 'Found'), condition('Complete', 'False', reason)];
+  const made = restoreOf({ snapshotName: 'n' }, { conditions, archive: { revision: 41 }, replacement });
+  const restore = {
+    ...made,
+    metadata: { ...made.metadata, ...metadata },
+    spec: { ...made.spec, target: { cluster: { name: 'c' } } },
+  };
+  const lineage = replacement.lineage?.number;
+  const operation = { type: 'Restore', holder: 'RaftRestore/r', since: replacement.since } as const;
+  const replaced = {
+    members: names.map((name, ordinal) => ({ name, lineage: lineage ?? 1, ...members[ordinal] })),
+    askedMs: seconds * 1000,
+    takesWrites,
+  };
+  const target = clusterOf('c', spec, { ...formedStatus, lineage, operation });
+  const observed = {
+    restore,
+    target,
+    replaced,
+    jobs: [],
+    pods: [],
+    disks: [],
+    inherited: [],
+    proofs: new Map(),
+    settings,
+    ...more,
+  };
+  const status = planRestore(observed, now).actions.find((action) => action.kind === 'status')!.status;
+  const complete = findCondition(status.conditions, 'Complete')!;
+  return {
+    ...status.replacement!,
+    next: status.completionTime ? complete.reason : stepOf(status.replacement!),
+    said: complete,
+  };
+}
+
+test.each(Object.entries(restoreDeadlines))('%s takes its exit after its deadline', (step, { deadlineMs, exit }) => {
+  expect(planAfter(step as RestoreStep, { seconds: 20 }).next).toBe(step);
+  expect(planAfter(step as RestoreStep, { seconds: deadlineMs / 1000 }).next).toBe(exit);
+});
+
+test('members that crash end each attempt at once, with their last words', () => {
+  const members = [runs, crashes, crashes];
+  expect(planAfter('Replacing', { members })).toMatchObject({
+    next: 'Returning',
+    failure: 'c-1, c-2 did not start: no space left on device',
+  });
+  expect(planAfter('Returning', { members })).toMatchObject({ next: 'Reviving', failure, lineage: revived });
+  expect(planAfter('Replacing', { members: [runs, runs, crashes] }).next).toBe('Comparing');
+});
+
+test('without a majority it ends with the way to a recovery', () =>
+  expect(planAfter('Reviving', { seconds: 120 }).said.message).toMatch(
+    /^it broke.*no majority.*RaftRecovery with spec: {clusterName: c}$/,
+  ));
+
+test('a recovery that waits for the lock makes it take the shortest way back, unless the members have a majority', () => {
+  const recoveries = [recoveryOf({}, { state: 'Looking' })];
+  expect(planAfter('Replacing', { seconds: 60, recoveries }).next).toBe('Reviving');
+  expect(planAfter('Reviving', { seconds: 60, recoveries }).next).toBe('Failed');
+  expect(planAfter('Replacing', { seconds: 60, recoveries, members: [{ status: answer }] }).next).toBe('Replacing');
+});
+
+test('a full quota ends it at once, and it can be undone', () => {
+  const { next, said, undoUntil } = planAfter('Opening', {
+    members: [{ status: { ...answer, isShut: false, isFull: true } }],
+  });
+  expect([next, undoUntil]).toEqual(['Failed', '2026-11-23T02:14:00Z']);
+  expect(said.message).toMatch(/hold the restored data.*create a RaftCompaction.*undoOf: r/);
+});
+
+test.each([
+  ['Shutting', 'Opening'],
+  ['Replacing', 'Returning'],
+  ['Comparing', 'Returning'],
+  ['Opening', 'Opening'],
+] as const)('deleted in %s, it goes to %s', (step, next) =>
+  expect(planAfter(step, { metadata: { deletionTimestamp: 'x' } }).next).toBe(next),
+);
+
+test('data that a client has written to, after it disarmed the alarm, are not taken back', () => {
+  const members = [{ status: { ...answer, isShut: false } }];
+  expect(planAfter('Replacing', { members, metadata: { deletionTimestamp: 'x' } })).toMatchObject({
+    next: 'Opening',
+    lineage: restored,
+  });
+});
+
+test('data that a client has written to before they were found equal are no success, and can be undone', () => {
+  const opened = { status: { ...answer, isShut: false } };
+  const members = [7, 7, 8].map((hash) => ({ ...opened, data: { hash, content: `content ${hash}` } }));
+  const { next, compared, said } = planAfter('Comparing', { members });
+  expect([next, said.message]).toEqual(['Opening', expect.stringMatching(/^the data of c-2 differ/)]);
+  expect(planAfter('Opening', { takesWrites: true, compared })).toMatchObject({
+    next: 'Failed',
+    undoUntil: '2026-11-23T02:14:00Z',
+    said: { message: expect.stringMatching(/not known to be equal.*etcdctl endpoint hashkv.*undoOf: r/) },
+  });
+});
+
+test('data of a member that does not answer and whose pod is ready are not taken back: clients may write to it', () =>
+  expect(planAfter('Replacing', { seconds: 600, members: [{ isReady: true }] }).next).toBe('Opening'));
+
+test('the time of a pause does not count', () => {
+  expect(planAfter('Replacing', { seconds: 900, spec: { paused: true } })).toMatchObject({
+    next: 'Replacing',
+    said: { reason: 'ClusterPaused' },
+  });
+  expect(planAfter('Replacing', { seconds: 900, reason: 'ClusterPaused' })).toMatchObject({
+    next: 'Replacing',
+    since: timestamp(now),
+  });
+});
+
+describe('members that began with', () => {
+  const comparing = (revisions: readonly number[], seconds = 1, member = runs) => {
+    const reports = revisions.map((authRevision, ordinal) => {
+      const begunWith = { lineage: 2, authRevision, usersOn: true };
+      return [names[ordinal]!, { freeBytes: 0, presentBytes: 0, aside: [], isOld: true, begunWith }] as const;
+    });
+    const volumes = { reports: new Map(reports), silent: names.slice(revisions.length), isPending: false };
+    return planAfter('Comparing', { members: revisions.map(() => member), volumes, seconds });
+  };
+
+  test('the same users let clients in', () =>
+    expect(comparing([5, 5, 5])).toMatchObject({ next: 'Opening', compared: 3 }));
+
+  test('different users go on without the one that lacks changes', () =>
+    expect(comparing([386, 382, 386])).toMatchObject({
+      next: 'Replacing',
+      lineage: { number: 3, members: ['c-0', 'c-2'], origin: { aside: 2, until: restored.revision } },
+      before,
+    }));
+
+  test('different users keep what a client has written after it disarmed the alarm', () => {
+    const written = { ...runs, status: { ...answer, isShut: false, revision: restored.revision + 1 } };
+    expect(comparing([386, 382, 386], 1, written)).toMatchObject({ next: 'Opening', lineage: restored, compared: 0 });
+  });
+
+  test('the same users go on without one that is late, whose users are unknown', () =>
+    expect(comparing([5, 5], 20)).toMatchObject({ next: 'Replacing', lineage: { members: ['c-0', 'c-1'] } }));
+});
+
+test('the result counts the members that were compared', () =>
+  expect(planAfter('Opening', { takesWrites: true, compared: 2 }).said.message).toMatch(
+    /^2 of the 3 members .* The others join them/,
+  ));

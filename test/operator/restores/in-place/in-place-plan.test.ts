@@ -1,0 +1,438 @@
+import { describe, expect, test } from '@jest/globals';
+import type { RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
+import { findCondition } from '../../../../src/api/conditions.ts';
+import type { RaftRestore, RaftRestoreStatus } from '../../../../src/api/restore.ts';
+import { CONFIRMED, LINEAGE } from '../../../../src/operator/resources/labels.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
+import { goalOf } from '../../../../src/operator/restores/in-place/goal.ts';
+import type { AnyRestoreObserved } from '../../../../src/operator/restores/restore-plan.ts';
+import { planRestore } from '../../../../src/operator/restores/restore-plan.ts';
+import { safetyName } from '../../../../src/operator/restores/source/safety-snapshot.ts';
+import { hashOf } from '../../../../src/operator/runtime/manifests.ts';
+import {
+  clusterOf,
+  completeJob,
+  condition,
+  diskOf,
+  endedPod,
+  failedJob,
+  formedStatus,
+  jobOf,
+  memberPod,
+  meta,
+  now,
+  ownerOf,
+  recoveryOf,
+  restoreOf,
+  settings,
+  snapshotOf,
+} from '../../resources/objects.ts';
+
+const serving: RaftClusterStatus = {
+  ...formedStatus,
+  sizeBytes: 1_000_000,
+  conditions: [condition('Available', 'True', 'QuorumServes')],
+};
+type Source = RaftRestore['spec']['source'];
+
+function restoreInto(source: Source, status?: RaftRestoreStatus, cluster: object = {}): Live<RaftRestore> {
+  const { spec, ...rest } = restoreOf(source, { orderedFor: { uid: 'uid-of-c', lineage: 1 }, ...status });
+  return { ...rest, spec: { ...spec, target: { cluster: { name: 'c', ...cluster } } } } as Live<RaftRestore>;
+}
+
+const moment: Source = { moment: { clusterName: 'c', before: { deletionOf: '/a' } } };
+
+function look(more: Partial<AnyRestoreObserved> = {}): AnyRestoreObserved {
+  return {
+    restore: restoreInto(moment),
+    target: clusterOf('c', {}, serving) as Live<RaftCluster>,
+    jobs: [],
+    pods: [],
+    disks: [],
+    inherited: [],
+    proofs: new Map(),
+    settings,
+    ...more,
+  };
+}
+
+const actionsOf = (observed: AnyRestoreObserved) => planRestore(observed, now).actions;
+const completeIn = (observed: AnyRestoreObserved) => {
+  const status = actionsOf(observed).find((action) => action.kind === 'status')?.status;
+  return findCondition(status?.conditions, 'Complete');
+};
+const target = (spec: object, status: RaftClusterStatus = serving) =>
+  ({ target: clusterOf('c', spec, status) as Live<RaftCluster> }) as const;
+
+const verified = { conditions: [condition('Verified', 'True', 'Found')], archive: { revision: 41 } };
+const disksOf = (storage: string, more: object = {}) =>
+  [0, 1, 2].map((ordinal) => ({ ...diskOf('c', ordinal, 't', true, more), status: { capacity: { storage } } }));
+const reporting = (report: object) => ({
+  reports: new Map([['c-1', { freeBytes: 2 ** 40, presentBytes: 1_000_000, aside: [], isOld: false, ...report }]]),
+  silent: [],
+  isPending: false,
+});
+
+describe('before the data of a cluster are replaced', () => {
+  test.each<[string, Partial<AnyRestoreObserved>, string, RegExp]>([
+    [
+      'there must be a cluster',
+      { target: undefined as never, restore: restoreInto(moment, { orderedFor: undefined }) },
+      'ClusterNotFound',
+      /"c" does not exist/,
+    ],
+    ['it must not be paused', target({ paused: true }), 'ClusterPaused', /goes on once it is not/],
+    ['it must run', target({ replicas: 0 }), 'ClusterHibernated', /goes on once it runs/],
+    ['it must have formed', target({}, { ...serving, formed: false }), 'ClusterNotReady', /goes on after that/],
+    [
+      'nothing else may change it',
+      target({}, { ...serving, operation: { type: 'ScaleUp', since: '2026-11-22T02:10:00Z' } }),
+      'WaitingForOperation',
+      /ScaleUp/,
+    ],
+    [
+      'it must have a majority',
+      target({}, { ...serving, conditions: [condition('Available', 'False', 'QuorumLost', '1 of 3 serve')] }),
+      'QuorumLost',
+      /1 of 3 serve.*newCluster/,
+    ],
+    [
+      'its volumes must have room for the old and the new data',
+      { restore: restoreInto(moment, verified), disks: disksOf('2Mi') },
+      'VolumesTooSmall',
+      /are free on the volume of c-0: set spec.storage.size/,
+    ],
+    [
+      'with users, they must have room to make the data twice',
+      {
+        ...target({ engine: { type: 'Etcd', etcd: { users: { enabled: true } } } }, serving),
+        restore: restoreInto(moment, verified),
+        disks: disksOf('200Mi'),
+      },
+      'VolumesTooSmall',
+      /need 278/,
+    ],
+    [
+      'a member that says that its volume is full is believed',
+      { restore: restoreInto(moment, verified), disks: disksOf('1Ti'), volumes: reporting({ freeBytes: 1_000 }) },
+      'VolumesTooSmall',
+      /are free on the volume of c-1/,
+    ],
+    [
+      'the file of an etcd must be smaller than its quota',
+      {
+        restore: restoreInto(moment, verified),
+        ...target({ engine: { type: 'Etcd', quotaBytes: 20_000_000 } }, { ...serving, sizeBytes: 21_000_000 }),
+      },
+      'QuotaTooSmall',
+      /Set spec.engine.quotaBytes/,
+    ],
+    [
+      'the members must be able to fetch the archive',
+      {
+        restore: restoreInto(
+          { snapshotName: 'n' },
+          { ...verified, archive: { revision: 41, storeName: 's', key: 'k' } },
+        ),
+      },
+      'StoreNotFound',
+      /could not fetch the archive/,
+    ],
+    [
+      'Kubernetes must accept its objects',
+      target(
+        {},
+        {
+          ...serving,
+          conditions: [...serving.conditions!, condition('Progressing', 'False', 'Refused', 'a webhook says no')],
+        },
+      ),
+      'ClusterNotReady',
+      /a webhook says no/,
+    ],
+    [
+      'a member must have served with its template',
+      { isTemplateUntried: true },
+      'WaitingForOperation',
+      /change spec back/,
+    ],
+  ])('%s', (_, more, reason, words) => {
+    const complete = completeIn(look(more));
+    expect(complete).toMatchObject({ status: 'False', reason });
+    expect(complete?.message).toMatch(words);
+    expect(complete?.message).toMatch(/will run by itself: delete it if you do not want that$/);
+  });
+
+  test.each<[string, Partial<AnyRestoreObserved>]>([
+    ['a volume of 512Mi is enough for little data', { disks: disksOf('512Mi') }],
+    [
+      'data that are given up count as room',
+      {
+        disks: disksOf('2Mi').slice(1, 2),
+        volumes: reporting({ freeBytes: 0, aside: [{ lineage: 1, bytes: 2 ** 30 }] }),
+      },
+    ],
+    [
+      'a volume counts as large as it has become since an etcd reported it',
+      { disks: disksOf('1Gi'), volumes: reporting({ freeBytes: 0, isOld: true }) },
+    ],
+    [
+      'an operation of the cluster yields after ten minutes',
+      target({}, { ...serving, operation: { type: 'ScaleUp', since: '2026-11-22T02:00:00Z' } }),
+    ],
+  ])('%s', (_, more) => {
+    expect(actionsOf(look({ restore: restoreInto(moment, verified), ...more }))).toMatchObject([
+      { kind: 'lock', operation: { holder: 'RaftRestore/r' } },
+    ]);
+  });
+
+  test('a Job looks for the moment in the members’ own history, and what it finds is recorded', () => {
+    const [, create] = actionsOf(look()).filter(({ kind }) => kind !== 'event');
+    expect(create).toMatchObject({ kind: 'createJob' });
+    expect(JSON.stringify(create)).toContain('--before-deletion-of=/a');
+    const job = jobOf('r-verify', ownerOf('RaftRestore', 'r'), completeJob);
+    const result = { key: '', revision: 41, keys: 7, hash: 'h', recordsHash: 5, oldestRevision: 3, newestRevision: 90 };
+    const pods = [endedPod(job, JSON.stringify(result))];
+    const status = actionsOf(look({ jobs: [job], pods })).find((action) => action.kind === 'status')?.status;
+    expect(status).toMatchObject({ archive: { revision: 41, keys: 7, hash: 'h' }, moment: { revision: 41 } });
+    expect(findCondition(status?.conditions, 'Verified')?.message).toMatch(/still have revision 41, with 7 keys/);
+  });
+
+  test('a cluster that is deleted in the middle holds up nothing', () => {
+    const replacement = { step: 'Replacing', since: '2026-11-22T02:14:00Z', lineage: { number: 2 } } as const;
+    const deleted = clusterOf('c', {}, serving, { deletionTimestamp: '2026-11-22T02:14:00Z' }) as Live<RaftCluster>;
+    const restore = restoreInto(moment, { replacement });
+    for (const target of [undefined as never, deleted])
+      expect(completeIn(look({ restore, target }))).toMatchObject({ reason: 'Failed' });
+  });
+
+  test('the members of one cluster cannot tell the past of another', () => {
+    const restore = restoreInto({ moment: { clusterName: 'other', last: true } });
+    expect(completeIn(look({ restore }))).toMatchObject({
+      reason: 'Rejected',
+      message: expect.stringMatching(/storeName.*other/),
+    });
+  });
+
+  test('a snapshot of the present data is taken first where a store is named for it', () => {
+    const restore = restoreInto(moment, verified, { safetyStoreName: 's' });
+    expect(actionsOf(look({ restore }))).toContainEqual(
+      expect.objectContaining({
+        kind: 'createSnapshot',
+        snapshot: expect.objectContaining({ spec: { clusterName: 'c', storeName: 's' } }),
+      }),
+    );
+    const annotations = { 'raftsman.dev/restore-uid': restore.metadata.uid };
+    const failed = { completionTime: 'x', conditions: [condition('Complete', 'False', 'Failed', 'disk full')] };
+    const safety = snapshotOf(safetyName('r'), {}, failed, { annotations });
+    expect(completeIn(look({ restore, safety }))).toMatchObject({
+      reason: 'Failed',
+      message: expect.stringMatching(/disk full/),
+    });
+  });
+
+  test('the snapshot gets another name if an earlier restore has left one', () => {
+    const restore = restoreInto(moment, verified, { safetyStoreName: 's' });
+    const [created] = actionsOf(look({ restore, isSafetyNameTaken: true })).filter(
+      (one) => one.kind === 'createSnapshot',
+    );
+    expect(created?.snapshot.metadata.name).toMatch(/^r-before-\w{5}$/);
+  });
+});
+
+const [before, after] = ['2026-11-21T23:00:00Z', '2026-11-22T01:00:00Z'];
+const pastOf = (name: string, source: Source, time = before) => ({
+  name,
+  uid: `uid-of-${name}`,
+  time,
+  source: hashOf(source),
+  lineage: 2,
+  from: { lineage: 1, revision: 90 },
+});
+const inSecond = { orderedFor: { uid: 'uid-of-c', lineage: 2 } };
+const replaced = { ...serving, lineage: 2, keptAside: [] };
+
+describe('a restore that has not begun', () => {
+  test('first records which data it was made for', () => {
+    const restore = restoreInto(moment, { orderedFor: undefined });
+    expect(actionsOf(look({ restore, ...target({}, replaced) }))).toMatchObject([{ kind: 'status', status: inSecond }]);
+  });
+
+  test('was not made for the data of a restore that has not ended', () => {
+    const more = {
+      restore: restoreInto(moment, { orderedFor: undefined }),
+      ...target({}, replaced),
+      replacedLineage: 1,
+    };
+    expect(actionsOf(look(more))).toMatchObject([{ status: { orderedFor: { lineage: 1 } } }]);
+  });
+
+  test.each<[string, Partial<AnyRestoreObserved>, RegExp]>([
+    ['its cluster was deleted', { target: undefined as never }, /was deleted while this restore waited/],
+    ['its cluster was created again', { target: clusterOf('c', {}, serving, { uid: 'other' }) }, /was deleted while/],
+    ['a recovery has begun', { recoveries: [recoveryOf({}, { startTime: after })] }, /RaftRecovery.y began while/],
+    [
+      'a recovery has run and was deleted',
+      target({}, { ...replaced, keptAside: [{ lineage: 1, since: after, record: 'RaftRecovery/gone' }] }),
+      /RaftRecovery.gone began while/,
+    ],
+    [
+      'its time is in the future',
+      { restore: restoreInto({ moment: { clusterName: 'c', time: '2026-11-22T03:14:00Z' } }) },
+      /is in the future: it is 2026-11-22T02:14:00Z now/,
+    ],
+  ])('is rejected if %s', (_, more, words) =>
+    expect(completeIn(look(more))).toMatchObject({ reason: 'Rejected', message: expect.stringMatching(words) }),
+  );
+
+  test.each<[string, RaftRestoreStatus, Partial<AnyRestoreObserved>, RegExp]>([
+    [
+      'one with its name and source has run before',
+      inSecond,
+      target({}, { ...replaced, pastRestores: [pastOf('r', moment)] }),
+      /already, at 2026-11-21/,
+    ],
+    ['the data were replaced meanwhile', {}, target({}, replaced), /while this restore waited/],
+    [
+      'another one ended after it was made',
+      inSecond,
+      target({}, { ...replaced, pastRestores: [pastOf('other', moment, after)] }),
+      /"other" has replaced/,
+    ],
+    [
+      'its cluster is newer',
+      {},
+      { target: clusterOf('c', {}, serving, { creationTimestamp: after }) },
+      /was created after this restore/,
+    ],
+  ])('asks if %s, and goes on with the answer', (_, known, more, words) => {
+    const restore = restoreInto(moment, { ...verified, ...known });
+    const { status } = actionsOf(look({ restore, ...more })).find((action) => action.kind === 'status')!;
+    const { reason, message } = findCondition(status.conditions, 'Complete')!;
+    expect([reason, message]).toEqual(['NeedsAcknowledgement', expect.stringMatching(words)]);
+    expect(message).toContain(`{"spec":{"acknowledge":"${status.acknowledge}"}}`);
+    const answering = (acknowledge?: string) =>
+      actionsOf(look({ restore: { ...restore, spec: { ...restore.spec, acknowledge } }, ...more }))[0]?.kind;
+    expect([answering('replace-000000'), answering(status.acknowledge)]).toEqual(['status', 'lock']);
+  });
+
+  test.each([
+    ['does not ask if an operator has seen it wait for a cluster that came half a minute later', '00:00:01', 'lock'],
+    ['asks if no operator looked in that time, since an earlier cluster may have been there', '00:05:00', 'status'],
+  ])('%s', (_, time, kind) => {
+    const waited = { ...condition('Complete', 'False', 'Restoring'), lastTransitionTime: `2026-11-22T${time}Z` };
+    const restore = restoreInto(moment, { ...verified, conditions: [condition('Verified', 'True', 'Found'), waited] });
+    const later = clusterOf('c', {}, serving, { creationTimestamp: '2026-11-22T00:00:30Z' });
+    expect(actionsOf(look({ restore, target: later }))[0]).toMatchObject({ kind });
+  });
+
+  test('does not ask because the clock of the operator is ahead', () => {
+    const more = {
+      ...target({}, { ...replaced, pastRestores: [pastOf('other', moment, after)] }),
+      clockAheadMs: 2 * 3_600_000,
+    };
+    expect(actionsOf(look({ restore: restoreInto(moment, { ...verified, ...inSecond }), ...more }))).toMatchObject([
+      { kind: 'lock' },
+    ]);
+  });
+
+  test('does not ask because of an earlier one with its name and another source', () => {
+    const more = target({}, { ...replaced, pastRestores: [pastOf('r', { snapshotName: 'n' })] });
+    expect(actionsOf(look({ restore: restoreInto(moment, { ...verified, ...inSecond }), ...more }))).toMatchObject([
+      { kind: 'lock' },
+    ]);
+  });
+});
+
+test('a moment that the present history lacks is looked for on a volume, and restored from the data that are kept there', () => {
+  const keptAside = [{ lineage: 1, since: after, members: ['c-1'] }];
+  const memberPods = [0, 1].map((ordinal) => ({ ...memberPod('c', ordinal), spec: { nodeName: `node-${ordinal}` } }));
+  const known = {
+    restore: restoreInto(moment, inSecond),
+    ...target({}, { ...replaced, keptAside }),
+    disks: disksOf('1Gi'),
+    memberPods,
+  };
+  const ended = (name: string, outcome: object) => {
+    const made = jobOf(name, ownerOf('RaftRestore', 'r'), 'error' in outcome ? failedJob() : completeJob);
+    const job = { ...made, metadata: { ...made.metadata, labels: { ...made.metadata.labels, [LINEAGE]: '2' } } };
+    return { jobs: [job], pods: [endedPod(job, JSON.stringify(outcome))] };
+  };
+  const missing = { error: { code: 'ARCHIVE_MOMENT_MISSING', message: 'it is not there', permanent: true } };
+  const second = JSON.stringify(actionsOf(look({ ...known, ...ended('r-verify', missing) })).at(-1));
+  for (const part of ['r-verify-3', '--aside=1', 'data-c-1', 'node-1']) expect(second).toContain(part);
+  expect(completeIn(look({ ...known, ...ended('r-verify-3', missing) }))).toMatchObject({ reason: 'Rejected' });
+
+  const result = {
+    key: '',
+    revision: 41,
+    keys: 7,
+    hash: 'h',
+    recordsHash: 5,
+    oldestRevision: 3,
+    newestRevision: 90,
+    lineage: 1,
+  };
+  const { status } = actionsOf(look({ ...known, ...ended('r-verify-3', result) })).find(
+    (one) => one.kind === 'status',
+  )!;
+  expect(goalOf({ ...look(known), ...known, restore: restoreInto(moment, status) })).toMatchObject({
+    origin: { aside: 1, until: 41 },
+    members: ['c-1'],
+  });
+});
+
+describe('an undo', () => {
+  const entry = { lineage: 1, since: after, uid: 'uid-of-first', members: ['c-0', 'c-1'] };
+  const kept = { ...replaced, keptAside: [entry], pastRestores: [pastOf('first', moment)] };
+  const undo = (more: Partial<AnyRestoreObserved>) =>
+    look({ restore: restoreInto({ undoOf: 'first' }, inSecond), ...target({}, kept), disks: disksOf('1Gi'), ...more });
+  const undone = (status: RaftRestoreStatus, more: object = {}) => ({
+    undone: { ...restoreInto(moment, status), metadata: meta('first', more) },
+  });
+
+  test('asks if other restores have followed the one that it undoes', () => {
+    const pastRestores = [...kept.pastRestores, pastOf('second', moment)];
+    expect(completeIn(undo(target({}, { ...kept, pastRestores })))).toMatchObject({
+      reason: 'NeedsAcknowledgement',
+      message: expect.stringContaining(
+        'RaftRestore "second" has replaced the data of RaftCluster "c" again after "first"',
+      ),
+    });
+  });
+
+  test('needs only the record of the cluster', () => expect(actionsOf(undo({}))).toMatchObject([{ kind: 'lock' }]));
+
+  test.each<[string, Partial<AnyRestoreObserved>, string, RegExp]>([
+    ['that never existed', target({}, replaced), 'RestoreNotFound', /RaftRestore "first" does not exist/],
+    ['that still runs', undone({ startTime: 'x' }), 'WaitingForRestore', /is undone after that/],
+    [
+      'that replaced nothing',
+      { ...target({}, replaced), ...undone({ completionTime: 'x' }) },
+      'Rejected',
+      /has not replaced the data/,
+    ],
+    [
+      'that a user has confirmed',
+      undone({ completionTime: 'x' }, { annotations: { [CONFIRMED]: 'yes' } }),
+      'Rejected',
+      /has the annotation/,
+    ],
+    ['whose data are given up', target({}, { ...kept, keptAside: [] }), 'Rejected', /do not keep the data/],
+    [
+      'that is older than all volumes',
+      { disks: disksOf('1Gi', { creationTimestamp: '2026-11-22T02:00:00Z' }) },
+      'Rejected',
+      /no volume/,
+    ],
+    [
+      'whose folder the members do not report',
+      { ...target({}, { ...kept, keptAside: [{ ...entry, members: ['c-1'] }] }), volumes: reporting({}) },
+      'Rejected',
+      /no volume/,
+    ],
+  ])('of a restore %s keeps no client out', (_, more, reason, words) => {
+    expect(completeIn(undo(more))).toMatchObject({ reason, message: expect.stringMatching(words) });
+    expect(actionsOf(undo(more)).map(({ kind }) => kind)).not.toContain('lock');
+  });
+});

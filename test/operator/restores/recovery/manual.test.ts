@@ -1,0 +1,25 @@
+/** What a person who is woken by a lost majority reads. The commands themselves are typed in test/e2e. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { parse } from 'yaml';
+
+const read = (file: string) => readFileSync(join(import.meta.dirname, '../../../..', file), 'utf8');
+const sectionOf = (file: string, heading: string) =>
+  read(file)
+    .split(/^## /m)
+    .find((one) => one.startsWith(`${heading}\n`))!;
+
+test('the alert and its runbook name both ways out, as the status does', () => {
+  const { groups } = parse(read('charts/raftsman/files/monitoring/alerts.yaml')) as {
+    groups: { rules: { alert: string; annotations: { description: string } }[] }[];
+  };
+  const alert = 'RaftClusterQuorumLost';
+  const { description } = groups.flatMap(({ rules }) => rules).find((one) => one.alert === alert)!.annotations;
+  for (const text of [description, sectionOf('docs/operations/alerts.md', alert)])
+    expect(text).toMatch(/create a RaftRecovery.*or restore a snapshot/s);
+});
+
+test('the manual has the whole recovery on one screen', () => {
+  expect(sectionOf('docs/recovery.md', 'Most members are lost').split('\n').length).toBeLessThanOrEqual(50);
+});

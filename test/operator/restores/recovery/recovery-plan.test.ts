@@ -1,0 +1,362 @@
+/** What a recovery says and does before anything is changed: each mistake and each obstacle gets words that say the next step. */
+
+import { describe, expect, test } from '@jest/globals';
+import type { AnyCluster, QuorumLoss, RaftClusterStatus } from '../../../../src/api/cluster.ts';
+import { timestamp } from '../../../../src/api/conditions.ts';
+import type { RaftRecovery, RecoveryStep } from '../../../../src/api/recovery.ts';
+import type { MemberStatus } from '../../../../src/engines/engine.ts';
+import type { Pod } from '../../../../src/kube/kinds.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
+import { planRecovery } from '../../../../src/operator/restores/recovery/recovery-plan.ts';
+import type { RecoveryObserved } from '../../../../src/operator/restores/recovery/recovery-types.ts';
+import type { ReplacedMember } from '../../../../src/operator/restores/replacement/replaced-members.ts';
+import { clusterOf, diskOf, formedStatus, memberPod, now, recoveryOf, viewsOf } from '../../resources/objects.ts';
+
+const loss: QuorumLoss = {
+  since: '2026-11-22T02:13:26Z',
+  message: 'c-0 and c-2 do not answer',
+  members: [
+    { name: 'c-0', answers: false, lastSeen: '2026-11-22T02:13:26Z' },
+    { name: 'c-1', answers: true, index: 900, hasAllUntil: '2026-11-22T02:13:22Z' },
+    { name: 'c-2', answers: false, lastSeen: '2026-11-22T02:13:26Z' },
+  ],
+};
+const lost: RaftClusterStatus = { ...formedStatus, size: 3, revision: 800, quorumLoss: loss };
+
+/** A pod on a node that Kubernetes has given up: its containers are as they were. */
+const cutOff = (ordinal: number): Live<Pod> => {
+  const pod = memberPod('c', ordinal, { ready: false });
+  const containerStatuses = [{ name: 'member', ready: true, state: { running: {} } }];
+  return { ...pod, spec: { nodeName: `node-${ordinal}` }, status: { ...pod.status, containerStatuses } };
+};
+/** A pod whose process ended, and cannot start again. */
+const ended = (ordinal: number, message: string): Live<Pod> => {
+  const pod = memberPod('c', ordinal, { ready: false });
+  const state = { waiting: { reason: 'CrashLoopBackOff' } };
+  const lastState = { terminated: { exitCode: 1, message } };
+  return { ...pod, status: { ...pod.status, containerStatuses: [{ name: 'member', state, lastState }] } };
+};
+
+const answersOf = (ordinals: readonly number[], more: Partial<MemberStatus> = {}): Map<string, MemberStatus> => {
+  const all = [...viewsOf('c')].map(([name, { status }]) => [name, { ...status!, ...more }] as const);
+  return new Map(all.filter(([name]) => ordinals.includes(Number(name.slice(2)))));
+};
+const alone = answersOf([1], { leaderId: undefined } as never);
+
+function look(more: Partial<RecoveryObserved> = {}, spec: Partial<RaftRecovery['spec']> = {}) {
+  const observed: RecoveryObserved = {
+    recovery: recoveryOf(spec),
+    cluster: clusterOf('c', {}, lost),
+    pods: [cutOff(0), memberPod('c', 1, { ready: false }), cutOff(2)],
+    answers: alone,
+    ...more,
+  };
+  const { actions } = planRecovery(observed, now);
+  const status = actions.flatMap((action) => (action.kind === 'status' ? [action.status] : []))[0];
+  const complete = status?.conditions?.find(({ type }) => type === 'Complete');
+  return { kinds: actions.map(({ kind }) => kind), status, reason: complete?.reason, message: complete?.message ?? '' };
+}
+
+describe('a cluster that has lost a majority', () => {
+  const { status, message, kinds } = look();
+  const acknowledge = status!.acknowledge!;
+
+  test('is not touched. The status says what is left, what may be lost, and which line accepts that', () => {
+    expect(kinds).toEqual(['status', 'event']);
+    expect(status).toMatchObject({
+      state: 'NeedsAcknowledgement',
+      best: 'c-1',
+      mayLose: 'writes of 4 s',
+      acknowledge: expect.stringMatching(/^lose-4s-[0-9a-f]{6}$/),
+      survivors: [{ member: 'c-1', index: 900, revision: 7 }],
+      others: [
+        { member: 'c-0', stopped: 'Unproven', node: 'node-0' },
+        { member: 'c-2', stopped: 'Unproven', node: 'node-2' },
+      ],
+    });
+    expect(message).toContain(
+      'c-1 has all that was acknowledged before 02:13:22 UTC. Writes from then to 02:13:26 may be lost',
+    );
+    expect(message).toContain('c-0 may still run on node node-0, and c-2 may still run on node node-2');
+    expect(message).toContain(
+      `kubectl patch raftrecovery y --namespace default --type merge -p '{"spec":{"acknowledge":"${acknowledge}"}}'`,
+    );
+  });
+
+  test('is locked once the very value is accepted, and no other', () => {
+    expect(look({}, { acknowledge }).kinds).toEqual(['lock']);
+    const old = look({}, { acknowledge: 'lose-4s-000000' });
+    expect([old.kinds, old.status?.acknowledge]).toEqual([['status', 'event'], acknowledge]);
+    expect(old.message).toContain('spec.acknowledge is "lose-4s-000000", which stands for other facts than these');
+  });
+
+  const [first, second, third] = loss.members as [QuorumLoss['members'][0], QuorumLoss['members'][0], never];
+  test.each<[string, Partial<RecoveryObserved>]>([
+    [
+      'the member that is left has more',
+      {
+        cluster: clusterOf(
+          'c',
+          {},
+          { ...lost, quorumLoss: { ...loss, members: [first, { ...second, index: 901 }, third] } },
+        ),
+      },
+    ],
+    [
+      'the majority was lost at another time',
+      { cluster: clusterOf('c', {}, { ...lost, quorumLoss: { ...loss, since: '2026-11-22T02:13:40Z' } }) },
+    ],
+    [
+      'a member is proven to have ended',
+      {
+        pods: [cutOff(0), ended(2, 'no data')],
+        cluster: clusterOf('c', {}, { ...lost, members: [{ name: 'c-2', ready: false, state: 'Lost' }] }),
+      },
+    ],
+    ['it is another cluster of that name', { cluster: clusterOf('c', {}, lost, { uid: 'another' }) }],
+  ])('gets another value when %s', (_, more) => {
+    expect(look(more).status?.acknowledge).toMatch(/^lose-/);
+    expect(look(more).status?.acknowledge).not.toBe(acknowledge);
+    expect(look(more, { acknowledge }).kinds).not.toContain('lock');
+  });
+
+  test('may lose an unknown amount if the operator has started since', () => {
+    const members = loss.members.map(({ name, answers }) => ({ name, answers }));
+    const { status } = look({ cluster: clusterOf('c', {}, { ...lost, quorumLoss: { message: 'x', members } }) });
+    expect(status).toMatchObject({ mayLose: 'unknown', acknowledge: expect.stringMatching(/^lose-unknown-/) });
+  });
+});
+
+const others = { ...loss, members: loss.members.map((one) => ({ ...one, answers: false })) };
+const snapshot = { name: 'nightly', time: '2026-11-22T01:00:00Z' };
+const held = { type: 'Restore', holder: 'RaftRestore/r', since: '2026-11-22T02:13:00Z' } as const;
+
+describe('a member on a dead node is no survivor, and may still run, although the last report of its kubelet says that', () => {
+  const unready = memberPod('c', 0, { ready: false });
+  const containerStatuses = [{ name: 'member', ready: false, state: { running: {} } }];
+
+  test.each<[string, Live<Pod>]>([
+    ['it waits for the others', { ...unready, status: { ...unready.status, containerStatuses } }],
+    ['it has crashed', ended(0, 'out of memory')],
+  ])('%s', (_, pod) => {
+    const pods = [{ ...pod, spec: { nodeName: 'node-0' } }, memberPod('c', 1, { ready: false }), cutOff(2)];
+    expect(look({ pods }).reason).toBe('MembersStarting');
+    const { status, message } = look({ pods, unreachable: new Set(['c-0', 'c-2']) });
+    expect(status).toMatchObject({ state: 'NeedsAcknowledgement', survivors: [{ member: 'c-1' }] });
+    expect(message).toContain('c-0 may still run on node node-0, and c-2 may still run on node node-2');
+  });
+});
+
+test('a member on a dead node may still run, although its first start once came too early', () => {
+  const lastState = { terminated: { exitCode: 1, message: 'raftsman node: NODE_DATA_LOST: its disk is empty' } };
+  const pod = cutOff(0);
+  const containerStatuses = [{ ...pod.status!.containerStatuses![0]!, lastState }];
+  const pods = [{ ...pod, status: { ...pod.status, containerStatuses } }, cutOff(2)];
+  expect(look({ pods }).message).toContain('c-0 may still run on node node-0');
+});
+
+describe('nothing is changed, and the message says the next step, if', () => {
+  test.each<[string, Partial<RecoveryObserved>, string, string]>([
+    ['a majority serves', { answers: answersOf([0, 1]) }, 'NotNeeded', 'there is nothing to recover'],
+    [
+      'the others run, and only the operator cannot reach them',
+      { pods: [memberPod('c', 0), memberPod('c', 2)] },
+      'MembersUnseen',
+      'check NetworkPolicies and certificates',
+    ],
+    [
+      'enough members are only starting',
+      { pods: [ended(0, 'out of memory')] },
+      'MembersStarting',
+      'kubectl describe raftcluster c says what they wait for',
+    ],
+    [
+      'no member has its data',
+      {
+        cluster: clusterOf('c', {}, { ...lost, quorumLoss: others, lastSnapshot: snapshot }),
+        answers: new Map(),
+        pods: [],
+      },
+      'NoSurvivor',
+      'Its newest backup is RaftSnapshot "nightly" of 2026-11-22T01:00:00Z: create a RaftRestore',
+    ],
+    [
+      'there is no such cluster',
+      { cluster: undefined, others: [clusterOf('cc')] },
+      'ClusterNotFound',
+      'did you mean "cc"?',
+    ],
+    [
+      'a restore is in progress',
+      { cluster: clusterOf('c', {}, { ...lost, operation: held }) },
+      'WaitingForOperation',
+      'RaftRestore/r is in progress for RaftCluster "c": the recovery goes on after that',
+    ],
+    [
+      'another recovery was faster',
+      { cluster: clusterOf('c', {}, { ...lost, operation: { ...held, holder: 'RaftRecovery/x' } }) },
+      'WaitingForOperation',
+      'if it is still needed',
+    ],
+    ['the cluster is paused', { cluster: clusterOf('c', { paused: true }, lost) }, 'ClusterPaused', 'set spec.paused'],
+    [
+      'the cluster hibernates',
+      { cluster: clusterOf('c', { replicas: 0 }, lost) },
+      'ClusterHibernated',
+      'spec.replicas',
+    ],
+    ['the cluster never served', { cluster: clusterOf('c', {}, {}) }, 'ClusterNotReady', 'has never served'],
+    [
+      'the operator does not run the cluster',
+      { cluster: { ...clusterOf('c'), spec: { external: {} } } as unknown as Live<AnyCluster> },
+      'ClusterIsExternal',
+      'create a RaftRestore with spec.target.newCluster',
+    ],
+    [
+      'the cluster is a Vault',
+      { cluster: { ...clusterOf('c'), spec: { external: { engine: 'Vault' } } } as unknown as Live<AnyCluster> },
+      'ClusterIsExternal',
+      'Start a new Vault, and restore the newest snapshot into it: create a RaftRestore with spec.target.cluster',
+    ],
+  ])('%s', (_, more, reason, words) => {
+    const { kinds, status, ...said } = look(more);
+    expect(kinds).toEqual(['status', 'event']);
+    expect(said.reason).toBe(reason);
+    expect(said.message).toContain(words);
+    expect(status?.acknowledge).toBeUndefined();
+  });
+
+  test('the members have only just been asked: their last answers may be older than the loss', () => {
+    const { metadata, ...rest } = recoveryOf();
+    const recovery = { ...rest, metadata: { ...metadata, creationTimestamp: '2026-11-22T02:13:55Z' } };
+    expect(look({ recovery, answers: answersOf([0, 1]) }).reason).toBe('Looking');
+  });
+
+  test('the majority comes back while the loss is being accepted: the lock is released', () => {
+    const operation = { ...held, holder: 'RaftRecovery/y' };
+    const { kinds, status } = look({
+      cluster: clusterOf('c', {}, { ...formedStatus, operation }),
+      answers: answersOf([0, 1]),
+    });
+    expect([kinds, status?.state]).toEqual([['status', 'event', 'lock'], 'NotNeeded']);
+  });
+});
+
+test.each([
+  ['at the revision that it was told, and has other data: clients are kept out', 0, 'DataDiffer'],
+  ['at a higher revision, since its log had more than it had applied: clients are let in', 2, 'Opening'],
+])('the survivor begins %s', (_, more, reason) => {
+  const since = '2026-11-22T02:13:50Z';
+  const lineage = { number: 2, revision: 1_000_000_007, members: ['c-1'], origin: { survivor: 'c-1' } };
+  const replacement = { step: 'Renewing', since, lineage, before: { lineage: 1, revision: 7, hash: 'old' } } as const;
+  const recovery = recoveryOf({}, { state: 'Renewing', startTime: since, best: 'c-1', replacement });
+  const cluster = clusterOf('c', {}, { ...lost, operation: { ...held, holder: 'RaftRecovery/y' } });
+  const alone = { memberId: '1a', isShut: true, voters: 1, listed: 1, hasLeader: true };
+  const status = { ...alone, revision: lineage.revision + more };
+  const members = [{ name: 'c-1', lineage: 2, status, data: { content: 'new' } }];
+  expect(look({ recovery, cluster, replaced: { members, askedMs: 0, takesWrites: false } }).reason).toBe(reason);
+});
+
+test('a disk without room for the new data is named, with what to do', () => {
+  const lineage = { number: 2, members: ['c-1'], origin: { survivor: 'c-1' } };
+  const replacement = {
+    step: 'Renewing',
+    since: '2026-11-22T02:13:50Z',
+    lineage,
+    before: { lineage: 1, revision: 7 },
+  } as const;
+  const recovery = recoveryOf({}, { state: 'Renewing', startTime: '2026-11-22T02:13:50Z', best: 'c-1', replacement });
+  const operation = { ...held, holder: 'RaftRecovery/y' };
+  const pods = [ended(1, 'ENOSPC: no space left on device, write')];
+  const { message } = look({ recovery, pods, cluster: clusterOf('c', {}, { ...lost, operation }) });
+  expect(message).toContain('make it larger (kubectl edit pvc data-c-1), and the recovery goes on');
+});
+
+describe('a recovery that cannot go on', () => {
+  const before = { lineage: 1, revision: 7 };
+  const choosing = { step: 'Choosing', before, lineage: { number: 2, origin: { logEnd: true } } } as const;
+  const alone = { before, lineage: { number: 3, members: ['c-1'], origin: { survivor: 'c-1' } } };
+  const planAfter = (minutes: number, step: Omit<RecoveryStep, 'since'>, members: readonly ReplacedMember[] = []) => {
+    const since = timestamp(new Date(now.getTime() - minutes * 60_000));
+    const survivors = [{ member: 'c-1' }];
+    const recovery = recoveryOf({}, { state: step.step, startTime: since, survivors, replacement: { ...step, since } });
+    const cluster = clusterOf(
+      'c',
+      {},
+      { ...lost, lineage: step.lineage?.number, operation: { ...held, holder: 'RaftRecovery/y' } },
+    );
+    return look({ recovery, cluster, replaced: { members, askedMs: minutes * 60_000, takesWrites: false } });
+  };
+
+  test('starts the untouched folders if no member has data for ten minutes, and then releases the lock', () => {
+    expect(planAfter(9, choosing).reason).toBe('NoSurvivor');
+    const { replacement } = planAfter(10, choosing).status!;
+    expect(replacement?.lineage).toEqual({ number: 3, origin: { untouched: 1 } });
+    expect(planAfter(1, replacement!)).toMatchObject({ kinds: ['status', 'event', 'lock'], reason: 'Failed' });
+  });
+
+  test('chooses again once, and then leaves the members to another recovery', () => {
+    expect(planAfter(10, { step: 'Renewing', ...alone }).status?.replacement).toMatchObject({
+      step: 'Choosing',
+      attempts: 1,
+    });
+    const { replacement } = planAfter(10, { step: 'Renewing', ...alone, attempts: 1 }).status!;
+    expect(planAfter(1, replacement!)).toMatchObject({
+      reason: 'Failed',
+      message: expect.stringContaining('No member starts until you create another RaftRecovery'),
+    });
+  });
+
+  test('ends if its survivor does not let clients in', () => {
+    expect(planAfter(1, { step: 'Opening', ...alone }).reason).toBe('Opening');
+    expect(planAfter(2, { step: 'Opening', ...alone })).toMatchObject({
+      kinds: ['status', 'event', 'lock'],
+      reason: 'Failed',
+    });
+    const status = { memberId: '1a', revision: 9, isShut: false, voters: 1, listed: 1, hasLeader: true, isFull: true };
+    expect(planAfter(0, { step: 'Opening', ...alone }, [{ name: 'c-1', lineage: 3, status }]).message).toContain(
+      'create a RaftCompaction',
+    );
+  });
+
+  test('is followed by one that does not wait for a majority that only says where its logs end', () => {
+    const words = 'LOG_ENDS: the last entry of lineage 1 has term 2 and index 900';
+    const pods = [0, 1, 2].map((ordinal) => ended(ordinal, words));
+    expect(look({ pods, answers: new Map() }).reason).toBe('NeedsAcknowledgement');
+  });
+});
+
+test('a recovery does not wait for a compaction, which cannot go on without a majority', () => {
+  const operation = { type: 'Compaction', holder: 'RaftCompaction/x', since: '2026-11-22T02:13:00Z' } as const;
+  expect(look({ cluster: clusterOf('c', {}, { ...lost, operation }) }).reason).toBe('NeedsAcknowledgement');
+});
+
+describe('members whose pods a quota refuses', () => {
+  const message = 'Kubernetes does not create its pod: exceeded quota: few';
+  const members = ['c-0', 'c-1', 'c-2'].map(
+    (name) => ({ name, ready: false, obstacle: 'PodRefused', message }) as const,
+  );
+  const disks = (isMarked: boolean) => [0, 1, 2].map((ordinal) => diskOf('c', ordinal, 'token', isMarked));
+  const two = {
+    cluster: clusterOf('c', {}, { ...lost, members: members.toSpliced(1, 1) }),
+    pods: [memberPod('c', 1, { ready: false })],
+  };
+  const quorumLoss = { ...loss, members: members.map(({ name }) => ({ name, answers: false })) };
+  const all = { cluster: clusterOf('c', {}, { ...lost, members, quorumLoss }), pods: [], answers: new Map() };
+
+  test.each([
+    ['two', two],
+    ['all', all],
+  ])('%s of them: with whole disks the recovery names the quota, and offers no loss', (_, seen) => {
+    const { reason, message, status } = look({ ...seen, disks: disks(true) });
+    expect([reason, status?.acknowledge]).toEqual(['PodsRefused', undefined]);
+    expect(message).toContain('exceeded quota: few');
+    expect(message).not.toMatch(/switch|has its data any more/);
+  });
+
+  test('with new, empty claims the recovery asks, and says that the pods do not start', () => {
+    const { reason, message } = look({ ...two, disks: disks(false) });
+    expect(reason).toBe('NeedsAcknowledgement');
+    expect(message).toContain('Kubernetes cannot start c-0 and c-2');
+  });
+});

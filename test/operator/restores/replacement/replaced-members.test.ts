@@ -1,0 +1,49 @@
+import { expect, test } from '@jest/globals';
+import { replacedMembers } from '../../../../src/operator/restores/replacement/replaced-members.ts';
+import { manualClock, settle } from '../../../kube/manual-clock.ts';
+
+test('the data of a large member are read whole, even if that takes five minutes, and only once', async () => {
+  const clock = manualClock();
+  const asked: string[] = [];
+  const engine = {
+    status: async () => ({ memberId: 'a', revision: 7, isLearner: false, alarms: [], members: [] }),
+    recordsHash: async () => ({ hash: asked.push('hash') }),
+    fingerprint: (_: unknown, __: number, { signal, timeoutMs }: { signal: AbortSignal; timeoutMs: number }) =>
+      new Promise((resolve, reject) => {
+        asked.push('whole');
+        clock.after(300_000, () => resolve({ hash: 'all keys' }));
+        clock.after(timeoutMs, reject);
+        signal.addEventListener('abort', reject);
+      }),
+  };
+  const certificates = { endpoint: () => ({ url: 'https://c-0:2379' }) };
+  const polls = replacedMembers({ clock, engine: () => engine, certificates } as never, () => {});
+  const cluster = { spec: { engine: { type: 'Etcd' } } } as never;
+  const pods = [{ metadata: { name: 'c-0', uid: 'u' } }] as never;
+  const said = () => polls.said('ns/r', { step: 'Renewing', revision: 7, isWhole: true }, cluster, pods);
+  said();
+  await settle();
+  await clock.advance(300_000);
+  expect(said().members.map(({ data }) => data?.content)).toEqual(['all keys']);
+  expect(asked).toEqual(['whole']);
+  polls.close();
+});
+
+test('a member is asked for its hash as soon as it answers, and not before, without another reconcile', async () => {
+  const clock = manualClock();
+  const asked: number[] = [];
+  const engine = {
+    status: async () => {
+      if (clock.monotonic() < 1_000) throw new Error('it still makes its data');
+      return { memberId: 'a', revision: 7, isLearner: false, alarms: [], members: [] };
+    },
+    recordsHash: async () => ({ hash: asked.push(clock.monotonic()) }),
+  };
+  const certificates = { endpoint: () => ({ url: 'https://c-0:2379' }) };
+  const polls = replacedMembers({ clock, engine: () => engine, certificates } as never, () => {});
+  const cluster = { spec: { engine: { type: 'Etcd' } } } as never;
+  polls.said('ns/r', { step: 'Replacing', revision: 7 }, cluster, [{ metadata: { name: 'c-0', uid: 'u' } }] as never);
+  await clock.advance(2_000);
+  expect(asked).toEqual([1_000]);
+  polls.close();
+});

@@ -1,0 +1,92 @@
+/** What people and tools see that wait for our objects, on a real API server, with the real kubectl. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import type { RaftCluster } from '../../../src/api/cluster.ts';
+import type { Live } from '../../../src/kube/objects.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
+import { tool } from '../../../hack/kubernetes/go-build.ts';
+import { kstatus } from './kstatus.ts';
+
+const run = promisify(execFile);
+let server: Plane;
+let program: string;
+
+beforeAll(async () => {
+  program = await tool('kubectl');
+  server = await plane('gitops');
+}, 1_200_000);
+
+afterAll(async () => {
+  await server?.stop();
+});
+
+const kubectl = async ({ namespace }: Ground, ...args: string[]): Promise<string> =>
+  (await run(program, ['--kubeconfig', server.kubeconfig, '--namespace', namespace, ...args])).stdout;
+
+describe('a run that fails', () => {
+  test('ends every wait for its end, and the wait for success fails', () =>
+    server.on('waited', async (ground) => {
+      const target = { newCluster: { name: 'd', spec: { ...small, replicas: 0 } } };
+      const ended = ['wait', '--timeout=30s', 'raftrestore/r'];
+      await ground.create(kinds.restore, 'r', { source: { archive: { storeName: 's', key: 'a.snap' } }, target });
+      const waits = [
+        kubectl(ground, ...ended, '--for=jsonpath={.status.completionTime}'),
+        kubectl(ground, ...ended, '--for=condition=Failed'),
+        kubectl(ground, ...ended, '--for=condition=Stalled'),
+      ];
+      for (const said of await Promise.all(waits)) expect(said).toContain('condition met');
+      await expect(kubectl(ground, 'wait', '--for=condition=Complete', 'raftrestore/r', '--timeout=0')).rejects.toThrow(
+        'condition not met',
+      );
+      expect(kstatus((await ground.get(kinds.restore, 'r'))!)).toBe('Failed');
+    }));
+});
+
+describe('a cluster', () => {
+  /** The type, status and last transition of each condition. */
+  const transitions = (cluster: Live<RaftCluster>) =>
+    cluster.status?.conditions?.map(
+      ({ type, status, lastTransitionTime }) => `${type} ${status} ${lastTransitionTime}`,
+    );
+
+  test('is in progress before an operator has seen it, current when it serves and when it hibernates; a restart of the operator changes nothing', () =>
+    server.on('life', async (ground) => {
+      const { client, namespace } = ground;
+      await volumeStore(ground);
+      await ground.stopOperator();
+      await ground.create(kinds.cluster, 'c', { ...small, replicas: 1 });
+      await ground.create(kinds.snapshot, 'n', { clusterName: 'c', storeName: 'archives' });
+      expect(kstatus((await ground.get(kinds.cluster, 'c'))!)).toBe('InProgress');
+      expect(kstatus((await ground.get(kinds.snapshot, 'n'))!)).toBe('InProgress');
+      await ground.startOperator();
+      const serves = await ground.until(kinds.cluster, 'c', (one) => one !== undefined && kstatus(one) === 'Current');
+      expect(serves?.status?.membersReady).toBe('1/1');
+      await kubectl(ground, 'wait', '--for=jsonpath={.status.completionTime}', 'raftsnapshot/n', '--timeout=60s');
+      expect(kstatus((await ground.get(kinds.snapshot, 'n'))!)).toBe('Current');
+
+      const before = (await ground.get(kinds.cluster, 'c'))!;
+      // The store counts its archives, so its status changes with the order below.
+      const versions = async () => [
+        (await ground.get(kinds.store, 'archives'))?.status?.conditions,
+        (await ground.get(kinds.snapshot, 'n'))?.metadata.resourceVersion,
+      ];
+      const written = await versions();
+      await ground.stopOperator();
+      await ground.startOperator();
+      // When the operator has completed this order it has reconciled every object.
+      await ground.create(kinds.snapshot, 'later', { clusterName: 'c', storeName: 'archives' });
+      await ground.condition(kinds.snapshot, 'later', 'Complete', { status: 'True' });
+      expect(transitions((await ground.get(kinds.cluster, 'c'))!)).toEqual(transitions(before));
+      expect(await versions()).toEqual(written);
+
+      await client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { replicas: 0 } });
+      const asleep = await ground.until(
+        kinds.cluster,
+        'c',
+        (one) => one?.status?.observedGeneration === one?.metadata.generation && kstatus(one!) === 'Current',
+      );
+      expect(asleep?.status).toMatchObject({ membersReady: '0/0', replicas: 0 });
+      await kubectl(ground, 'wait', '--for=condition=Ready', 'raftcluster/c', '--timeout=5s');
+    }));
+});

@@ -1,0 +1,267 @@
+/** How objects change minute by minute, and exactly which alerts must fire. */
+import type { ExternalCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
+import { raftCompactionPolicy, withDefaults } from '../../../../src/api/kinds.ts';
+import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
+import { externalStatus } from '../../../../src/operator/clusters/external/external-status.ts';
+import { type Answers, seenIn } from '../../../../src/operator/resources/external-members/external-members.ts';
+import { EngineError } from '../../../../src/base/engine-error.ts';
+import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
+import { clusterOf, condition, formedStatus, meta, policyOf, snapshotOf, storeOf } from '../../resources/objects.ts';
+
+export interface State {
+  readonly objects: readonly Live<KubeObject>[];
+  /** The pod of the operator. Without it Prometheus has no target. */
+  readonly pod?: string | undefined;
+  /** The members' answer. */
+  readonly answer?: object;
+  /** The number of failing reconciles per minute, for each controller. */
+  readonly errors?: number;
+}
+
+export interface Story {
+  /** Each state by the minute in which it begins. */
+  readonly states: Readonly<Record<number, State>>;
+  readonly fires: Readonly<Record<number, readonly string[]>>;
+}
+
+/** Prometheus' tests begin in 1970. */
+const at = (minute: number) => `${new Date(minute * 60_000).toISOString().slice(0, 19)}Z`;
+
+function cluster(status: Partial<RaftClusterStatus> = {}, down: readonly number[] = [], spec: object = {}) {
+  const quorum = down.length < 2;
+  return clusterOf('c', spec, {
+    ...formedStatus,
+    leader: 'c-0',
+    certificatesExpire: at(60 * 24 * 60),
+    conditions: [
+      condition('Available', quorum ? 'True' : 'False', 'R'),
+      condition('Ready', down.length === 0 ? 'True' : 'False', 'R'),
+      condition('CertificatesReady', 'True', 'Valid'),
+    ],
+    members: [0, 1, 2].map((ordinal) => ({ name: `c-${ordinal}`, ready: !down.includes(ordinal) })),
+    ...status,
+  });
+}
+
+/** While a RaftRestore replaces its data. */
+const keptOut = cluster(
+  {
+    conditions: [
+      ...['Available', 'Ready'].map((type) => condition(type, 'False', 'Restoring')),
+      condition('CertificatesReady', 'True', 'Valid'),
+    ],
+  },
+  [0, 1, 2],
+);
+
+const endpoints = [0, 1, 2].map((n) => `http://theirs-${n}:2379`);
+
+/** An external etcd with three members, of which these answer. */
+function theirs(...up: readonly number[]): Live<KubeObject> {
+  const members = endpoints.map((url, n) => ({ id: `${n}`, name: `theirs-${n}`, clientUrls: [url], isLearner: false }));
+  const leaderId = up.length > 1 ? `${up[0]}` : undefined;
+  const said = { clusterId: 'c1', term: 2, index: 9, revision: 5, version: '3.5.36', members, leaderId, alarms: [] };
+  const answers = endpoints.map((url, n) => [
+    url,
+    up.includes(n)
+      ? { failures: 0, at: 1, value: { ...said, memberId: `${n}`, errors: [] } }
+      : { failures: 9, at: 1, error: new EngineError('ENGINE_UNAVAILABLE', `${url}: no process listens there`) },
+  ]);
+  const cluster = {
+    apiVersion: 'raftsman.dev/v1alpha1',
+    kind: 'RaftCluster',
+    metadata: meta('theirs'),
+    spec: { external: { engine: 'Etcd', endpoints } },
+    status: { clusterId: 'c1', formed: true, size: 3 },
+  } as unknown as Live<ExternalCluster>;
+  const seen = seenIn({ endpoints, before: 'c1' }, new Map(answers as never) as Answers);
+  const { status } = externalStatus({ cluster, seen, snapshots: [], policies: [], holderEnded: false }, new Date(0));
+  return { ...cluster, status } as Live<KubeObject>;
+}
+
+const inForce = [condition('Ready', 'True', 'Scheduled')];
+const policy = (lastGood: number, consecutiveFailures = 0, more: Partial<RaftSnapshotPolicy['status']> = {}) =>
+  policyOf({}, { conditions: inForce, lastSuccessfulTime: at(lastGood), consecutiveFailures, ...more });
+
+const provenPolicy = policyOf(
+  { verification: { mode: 'Checksum' } },
+  { conditions: inForce, lastSuccessfulTime: at(100_000), verification: { lastTime: at(5) } },
+);
+
+function archiveOf(name: string, minute: number, verified: 'True' | 'False') {
+  const conditions = [condition('Complete', 'True', 'Succeeded'), condition('Verified', verified, 'R')];
+  const labels = { 'raftsman.dev/policy': 'p' };
+  return snapshotOf(name, {}, { conditions, completionTime: at(minute), key: `default/c/${name}.snap` }, { labels });
+}
+
+function compactionPolicy(consecutiveFailures: number, ready: 'True' | 'False' = 'True') {
+  return withDefaults(raftCompactionPolicy, {
+    apiVersion: 'raftsman.dev/v1alpha1',
+    kind: 'RaftCompactionPolicy',
+    metadata: meta('tidy', { creationTimestamp: at(0) }),
+    spec: { clusterName: 'c', schedule: '*/10 * * * *', keepRevisions: 1000 },
+    status: { conditions: [condition('Ready', ready, 'R')], consecutiveFailures },
+  }) as Live<KubeObject>;
+}
+
+const pod = 'raftsman-a';
+const well: State = { pod, objects: [cluster(), storeOf(), policy(100_000), compactionPolicy(0)] };
+const but = (...objects: readonly Live<KubeObject>[]): State => ({ pod, objects });
+const away: State = { objects: [] };
+const etcdOf = (...up: readonly number[]): State => ({
+  ...but(theirs(...up)),
+  answer: { sizeBytes: 20, sizeInUseBytes: 10, quotaBytes: 100 },
+});
+
+/** The states in turn, a new one every minute. */
+function inTurns(states: readonly State[], from: number, until: number): Record<number, State> {
+  return Object.fromEntries(
+    Array.from({ length: until - from }, (_, index) => [from + index, states[index % states.length]!]),
+  );
+}
+
+export const stories: Readonly<Record<string, Story>> = {
+  'nothing fires while all is well, the operator is updated and members are replaced one by one': {
+    states: {
+      0: well,
+      20: away,
+      23: { ...well, pod: 'raftsman-b' },
+      30: but(cluster({}, [2])),
+      32: well,
+      33: but(cluster({}, [1])),
+      35: well,
+      36: but(cluster({ leader: 'c-1' }, [0])),
+      38: well,
+    },
+    fires: { 10: [], 22: [], 31: [], 37: [], 90: [] },
+  },
+  'a cluster of one member is down for a moment during an update, without an alert': {
+    states: { 0: well, 10: but(cluster({}, [0, 1, 2])), 12: well },
+    fires: { 11: [], 14: [] },
+  },
+  'a lost quorum is reported within minutes, missing members after a quarter of an hour': {
+    states: { 0: well, 5: but(cluster({}, [1, 2])) },
+    fires: {
+      6: [],
+      9: ['RaftClusterQuorumLost'],
+      21: ['RaftClusterQuorumLost', 'RaftMemberDown c-1', 'RaftMemberDown c-2'],
+      36: ['RaftClusterNotReady', 'RaftClusterQuorumLost', 'RaftMemberDown c-1', 'RaftMemberDown c-2'],
+    },
+  },
+  'a restore replaces the data of a cluster: an alert fires only if clients are kept out for minutes': {
+    states: { 0: well, 5: but(keptOut), 7: well, 30: but(keptOut), 40: well },
+    fires: { 6: [], 9: [], 29: [], 34: ['RaftClusterQuorumLost'], 50: [] },
+  },
+  'members of an external etcd: one is down, then most, then all': {
+    states: { 0: etcdOf(0, 1, 2), 5: etcdOf(0, 1), 50: etcdOf(0), 60: etcdOf() },
+    fires: {
+      4: [],
+      21: ['RaftMemberDown theirs-2'],
+      54: ['RaftClusterNotReady', 'RaftClusterQuorumLost', 'RaftMemberDown theirs-2'],
+      80: ['RaftClusterNotReady', 'RaftClusterQuorumLost'],
+    },
+  },
+  'an alert stays active while the operator restarts under another name': {
+    states: {
+      0: but(cluster({}, [1, 2])),
+      10: away,
+      12: { ...but(cluster({}, [1, 2])), pod: 'raftsman-b' },
+    },
+    fires: { 9: ['RaftClusterQuorumLost'], 11: ['RaftClusterQuorumLost'], 14: ['RaftClusterQuorumLost'] },
+  },
+  'snapshots that fail: reported after two failures, then that one run is missing, then that three are': {
+    states: {
+      0: but(policy(0)),
+      10: but(policy(0, 1)),
+      20: but(policy(0, 2)),
+      30: but(policy(0, 3)),
+      110: but(policy(109, 0)),
+    },
+    fires: {
+      19: [],
+      26: ['RaftSnapshotsFail'],
+      87: ['RaftSnapshotOverdue', 'RaftSnapshotsFail'],
+      107: ['RaftSnapshotOverdue', 'RaftSnapshotsFail', 'RaftSnapshotsMissing'],
+      117: [],
+    },
+  },
+  'good snapshots that cannot be copied': {
+    states: { 0: but(policy(0, 0, { conditions: [condition('Copied', 'False', 'CopiesFail')] })) },
+    fires: { 29: [], 32: ['RaftCopiesFail'] },
+  },
+  'a suspended policy, and one whose cluster hibernates, have no missing run': {
+    states: {
+      0: but(policyOf({ suspend: true }, policy(0, 5).status)),
+      100: but(
+        cluster({}, [0, 1, 2], { replicas: 0 }),
+        policy(0, 5, { conditions: [condition('Ready', 'True', 'ClusterHibernated')] }),
+      ),
+    },
+    fires: { 99: [], 200: [] },
+  },
+  'a store that cannot be used, and a policy that begins no snapshot': {
+    states: { 0: but(storeOf('s', false), compactionPolicy(0, 'False')) },
+    fires: { 14: [], 16: ['RaftStoreNotReady'], 31: ['RaftPolicyNotReady', 'RaftStoreNotReady'] },
+  },
+  'a proof that finds an archive damaged, and no good proof for hours after': {
+    states: {
+      0: but(provenPolicy, archiveOf('a', 5, 'True')),
+      10: but(provenPolicy, archiveOf('a', 5, 'True'), archiveOf('b', 10, 'False')),
+    },
+    fires: {
+      9: [],
+      12: ['RaftArchiveDamaged'],
+      360: ['RaftArchiveDamaged'],
+      390: ['RaftArchiveDamaged', 'RaftProofOverdue'],
+    },
+  },
+  'compactions that fail': {
+    states: { 0: but(compactionPolicy(1)), 10: but(compactionPolicy(2)) },
+    fires: { 9: [], 16: ['RaftCompactionsFail'] },
+  },
+  'data near their quota, then the alarm': {
+    states: {
+      0: { ...well, answer: { sizeInUseBytes: 85, quotaBytes: 100 } },
+      20: but(cluster({ alarms: [{ type: 'NoSpace', member: 'c-1', message: '' }] })),
+    },
+    fires: { 14: [], 16: ['RaftDatabaseNearQuota'], 27: ['RaftClusterAlarm c-1'] },
+  },
+  'certificates that are not renewed': {
+    states: {
+      0: but(
+        cluster({
+          certificatesExpire: at(25 * 60),
+          conditions: [condition('CertificatesReady', 'False', 'ExpiresSoon')],
+        }),
+      ),
+    },
+    fires: {
+      29: [],
+      31: ['RaftCertificatesNotReady'],
+      66: ['RaftCertificateExpires', 'RaftCertificatesNotReady'],
+    },
+  },
+  'a policy with a field of a newer version': {
+    states: { 0: but(policyOf({ decades: 1 }, policy(100_000).status)) },
+    fires: { 59: [], 62: ['RaftSpecNotKnown'] },
+  },
+  'leaders that change often': {
+    states: {
+      0: well,
+      ...inTurns([but(cluster({ leader: 'c-1' })), but(cluster({ leader: 'c-0' }))], 5, 15),
+    },
+    fires: { 5: [], 20: ['RaftLeaderChangesOften'] },
+  },
+  'no operator': {
+    states: { 0: well, 5: away },
+    fires: { 14: [], 16: ['RaftsmanOperatorDown'] },
+  },
+  'several operators without a leader': {
+    states: { 0: { pod: 'standby', objects: [] } },
+    fires: { 9: [], 11: ['RaftsmanOperatorDown'] },
+  },
+  'an operator that cannot do its work': {
+    states: { 0: well, 10: { ...well, errors: 9 } },
+    fires: { 10: [], 80: ['RaftsmanOperatorFails'] },
+  },
+};

@@ -1,0 +1,120 @@
+/** Mutants for the rules that keep a restore from making things worse. The simulation of the operator has to catch each. */
+import type { Mutant } from './mutant.ts';
+
+const source = 'docs/internals/architecture.md';
+const checkers = ['world'] as const;
+
+export const restores: readonly Mutant[] = [
+  {
+    name: 'shut-without-asking',
+    rule: 'a restore finds out that there is no room before it keeps clients out',
+    source,
+    changes: [
+      {
+        file: 'operator/restores/in-place/in-place-plan.ts',
+        from: 'isObstacle(goal) ? goal : goalObstacle(seen, goal)',
+        to: 'isObstacle(goal) ? goal : undefined',
+      },
+    ],
+    search: ['--kind', 'shut-in-vain', '--engine', 'Etcd', '--only', 'archive'],
+    checkers,
+  },
+  {
+    name: 'step-without-a-deadline',
+    rule: 'each step of a restore takes its exit when its time is over',
+    source,
+    changes: [
+      {
+        file: 'operator/restores/in-place/replacing-data.ts',
+        from: 'ageMs >= limitMs && askedMs >= START_MS',
+        to: 'ageMs < 0',
+      },
+    ],
+    search: ['--kind', 'never-serves', '--only', 'moment,loseMachine'],
+    checkers,
+  },
+  {
+    name: 'lock-taken-from-a-restore',
+    rule: 'a restore waits while another object holds the lock',
+    source,
+    changes: [
+      {
+        file: 'operator/resources/lock.ts',
+        from: 'holder.kind === raftRestore.kind && isOwn && isOverdue ?',
+        to: 'holder.kind === raftRestore.kind ?',
+      },
+    ],
+    search: ['--kind', 'untrue-status', '--only', 'moment,archive,compact,scale,restart'],
+    checkers,
+  },
+  {
+    name: 'lineage-travels-with-spec',
+    rule: 'a template that is held back gets the lineage all the same',
+    source,
+    changes: [
+      {
+        file: 'operator/clusters/cluster/objects/cluster-objects.ts',
+        from: 'withLineageOf(template, withoutRestart(keptTemplate))',
+        to: 'withoutRestart(keptTemplate)',
+      },
+    ],
+    search: ['--kind', 'never-serves', '--only', 'moment,setFlag'],
+    checkers,
+  },
+  {
+    name: 'member-without-a-verdict',
+    rule: 'a member that cannot make the new data says so, and joins the others',
+    source,
+    changes: [
+      {
+        file: 'member/storage/lineage-folders.ts',
+        from: `if (why !== undefined) return { state: 'old', found, why };`,
+        to: 'if (why !== undefined) throw new Error(why);',
+      },
+    ],
+    search: ['--kind', 'lock-kept', '--only', 'archive,switchOff'],
+    checkers,
+  },
+  {
+    name: 'only-the-last-data-kept',
+    rule: 'members keep all data that the record of the cluster names',
+    source,
+    changes: [
+      {
+        file: 'operator/resources/kept-aside.ts',
+        from: 'keep: keep.sort((a, b) => a - b) }',
+        to: 'keep: keep.sort((a, b) => a - b).slice(-1) }',
+      },
+    ],
+    search: ['--kind', 'aside-deleted', '--only', 'moment,restart'],
+    checkers,
+  },
+  {
+    name: 'restore-outlives-its-facts',
+    rule: 'a restore that has waited while the data were replaced asks before it begins',
+    source,
+    changes: [
+      {
+        file: 'operator/restores/in-place/order.ts',
+        from: 'if (doubt === undefined || restore.spec.acknowledge === acknowledge) return undefined;',
+        to: 'if (acknowledge) return undefined;',
+      },
+    ],
+    search: ['--kind', 'other-history', '--only', 'archive,syncRestore'],
+    checkers,
+  },
+  {
+    name: 'members-begin-with-other-users',
+    rule: 'only members with the same users and roles begin a lineage together',
+    source,
+    changes: [
+      {
+        file: 'operator/restores/in-place/comparing-members.ts',
+        from: ' ?? compareUsers(underway, compared)',
+        to: '',
+      },
+    ],
+    search: ['--kind', 'writes-lost', '--engine', 'Etcd', '--only', 'moment,addRoles'],
+    checkers,
+  },
+];

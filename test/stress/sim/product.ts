@@ -1,0 +1,43 @@
+/** Loads the product under test: this repository's source, or a copy with one rule disabled. */
+import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+
+export interface Product {
+  readonly bootstrap: typeof import('../../../src/member/start/bootstrap.ts');
+  readonly channel: typeof import('../../../src/member/peers/peer-channel.ts');
+  readonly codec: typeof import('../../../src/member/peers/message-codec.ts');
+  readonly dataDir: typeof import('../../../src/member/storage/data-dir.ts');
+  readonly driver: typeof import('../../../src/member/run/raft-driver.ts');
+  readonly firstElection: typeof import('../../../src/member/run/first-election.ts');
+  readonly flags: typeof import('../../../src/member/flags/node-options.ts');
+  readonly identity: typeof import('../../../src/member/peers/member-ids.ts');
+  readonly join: typeof import('../../../src/member/start/join.ts');
+  readonly memberDriver: typeof import('../../../src/member/run/member-driver.ts');
+  readonly membership: typeof import('../../../src/member/serve/membership.ts');
+  readonly watcher: typeof import('../../../src/member/serve/watch/watcher.ts');
+  readonly watchHub: typeof import('../../../src/member/serve/watch/watch-hub.ts');
+}
+
+export const ownSource = resolve(import.meta.dirname, '../../../src');
+
+/** Must be called after the clock is installed. */
+export async function loadProduct(folder = ownSource): Promise<Product> {
+  const load = (file: string): Promise<unknown> => import(pathToFileURL(join(resolve(folder), file)).href);
+  const files = {
+    bootstrap: 'member/start/bootstrap.ts',
+    channel: 'member/peers/peer-channel.ts',
+    codec: 'member/peers/message-codec.ts',
+    dataDir: 'member/storage/data-dir.ts',
+    driver: 'member/run/raft-driver.ts',
+    firstElection: 'member/run/first-election.ts',
+    flags: 'member/flags/node-options.ts',
+    identity: 'member/peers/member-ids.ts',
+    join: 'member/start/join.ts',
+    memberDriver: 'member/run/member-driver.ts',
+    membership: 'member/serve/membership.ts',
+    watcher: 'member/serve/watch/watcher.ts',
+    watchHub: 'member/serve/watch/watch-hub.ts',
+  } satisfies Record<keyof Product, string>;
+  const loaded = Object.entries(files).map(async ([name, file]) => [name, await load(file)]);
+  return Object.fromEntries(await Promise.all(loaded)) as Product;
+}

@@ -1,0 +1,76 @@
+/** The Job controller, and the kubelets of Jobs' pods. */
+import { JOB_CONTAINER, POINTLESS } from '../../../../src/operator/resources/job-state.ts';
+import { type Job, jobs } from '../../../../src/kube/kinds.ts';
+import { controllerOf, type Live, ownedBy } from '../../../../src/kube/objects.ts';
+import type { Ground } from '../ground.ts';
+import { Life, SECOND } from '../time.ts';
+import type { ApiServer } from './api-server.ts';
+import type { Machine } from './machine.ts';
+import { type Command, commandOf, type Exit, type PodTemplate, wholePods } from './pod-spec.ts';
+import type { StatefulSets } from './stateful-sets.ts';
+
+/** `machine`: the one that the pod is bound to, for its volume. */
+export type JobProgram = (command: Command, machine: Machine | undefined) => Exit;
+
+export function runJobs(ground: Ground, api: ApiServer, sets: StatefulSets, program: JobProgram): void {
+  const { time } = ground;
+  const lives = new Map<string, Life>();
+
+  api.on(jobs, ({ type, object: job, before }) => {
+    const { name, uid } = job.metadata;
+    if (type === 'ADDED') lives.set(uid, new Life(time));
+    const life = lives.get(uid)!;
+    if (type === 'ADDED') void run(job, life);
+    if (type === 'DELETED') life.hasEnded = true;
+    const keptSeconds = expiryOf(job);
+    if (keptSeconds !== undefined && keptSeconds !== expiryOf(before))
+      life.after(keptSeconds * SECOND, () => api.delete(jobs, name));
+  });
+
+  // The kubelet of a pod that is bound to a machine confirms its end.
+  api.on(wholePods, ({ type, object: pod }) => {
+    const { name, deletionGracePeriodSeconds } = pod.metadata;
+    if (type === 'MODIFIED' && deletionGracePeriodSeconds && controllerOf(pod)?.kind === 'Job')
+      time.after(SECOND, () => api.delete(wholePods, name, { gracePeriodSeconds: 0 }));
+  });
+
+  async function run(job: Live<Job>, life: Life): Promise<void> {
+    const { backoffLimit = 6, activeDeadlineSeconds } = job.spec;
+    const tried = new Life(life);
+    life.after(Number(activeDeadlineSeconds) * SECOND, () => {
+      if (tried.hasEnded) return;
+      tried.hasEnded = true;
+      api.setStatus(jobs, job, { conditions: [{ type: 'Failed', status: 'True', reason: 'DeadlineExceeded' }] });
+    });
+    for (let tries = 0; ; tries++) {
+      await tried.pass(tries === 0 ? SECOND : 5 * SECOND * 2 ** tries);
+      const code = await runPod(job, tried, tries);
+      if (code !== 0 && !POINTLESS.includes(code) && tries < backoffLimit) continue;
+      await tried.pass(SECOND);
+      tried.hasEnded = true;
+      const conditions = [{ type: code === 0 ? 'Complete' : 'Failed', status: 'True' }];
+      return api.setStatus(jobs, job, { conditions, completionTime: code === 0 ? time.stamp() : undefined });
+    }
+  }
+
+  async function runPod(job: Live<Job>, life: Life, tries: number): Promise<number> {
+    const { metadata, spec } = job.spec['template'] as PodTemplate;
+    const name = `${job.metadata.name}-${job.metadata.uid.slice(1, 5)}${tries}`;
+    const pod = api.create(wholePods, { metadata: { ...metadata, name, ownerReferences: [ownedBy(job)] }, spec });
+    const machine = sets.machines.get(spec.nodeName ?? '');
+    while (machine && machine.state !== 'Up') await life.pass(10 * SECOND);
+    const startedAt = time.stamp();
+    const running = [{ name: JOB_CONTAINER, state: { running: { startedAt } } }];
+    api.setStatus(wholePods, pod, { phase: 'Running', podIP: '10.9.9.9', containerStatuses: running });
+    await life.pass(ground.between(500, 2500));
+    const { code: exitCode, message } = program(commandOf(api, name, spec.containers[0]!)!, machine);
+    const terminated = { exitCode, message, startedAt, finishedAt: time.stamp() };
+    const containerStatuses = [{ name: JOB_CONTAINER, state: { terminated } }];
+    api.setStatus(wholePods, pod, { phase: exitCode === 0 ? 'Succeeded' : 'Failed', containerStatuses });
+    return exitCode;
+  }
+}
+
+function expiryOf(job: Live<Job> | undefined): number | undefined {
+  return job?.status?.conditions && (job.spec['ttlSecondsAfterFinished'] as number | undefined);
+}

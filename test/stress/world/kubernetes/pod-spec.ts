@@ -1,0 +1,66 @@
+/** The parts of a pod's spec that the model obeys. */
+import { type ContainerState, configMaps, type Pod, pods } from '../../../../src/kube/kinds.ts';
+import type { ObjectMeta, ResourceType } from '../../../../src/kube/objects.ts';
+import type { ApiServer } from './api-server.ts';
+
+interface Variable {
+  readonly name: string;
+  readonly value?: string;
+  readonly valueFrom?: {
+    readonly fieldRef?: { readonly fieldPath: string };
+    readonly configMapKeyRef?: { readonly name: string; readonly key: string; readonly optional?: boolean };
+  };
+}
+
+export interface Container {
+  readonly name: string;
+  readonly image: string;
+  readonly command?: readonly string[];
+  readonly args: readonly string[];
+  readonly env?: readonly Variable[];
+  readonly lifecycle?: { readonly preStop?: { readonly sleep?: { readonly seconds: number } } };
+}
+
+export interface PodSpec {
+  readonly nodeName?: string;
+  readonly initContainers?: readonly Container[];
+  readonly containers: readonly Container[];
+}
+
+export interface PodTemplate {
+  readonly metadata: Pick<ObjectMeta, 'labels' | 'annotations'>;
+  readonly spec: PodSpec;
+}
+
+export type WholePod = Omit<Pod, 'spec'> & { readonly spec: PodSpec };
+export const wholePods = pods as ResourceType as ResourceType<WholePod>;
+
+export interface Command {
+  readonly args: readonly string[];
+  readonly env: Readonly<Record<string, string | undefined>>;
+}
+
+/** How a process ended. `message`: its termination message, or the end of its log. */
+export interface Exit {
+  readonly code: number;
+  readonly message?: string | undefined;
+}
+
+export type Terminated = NonNullable<ContainerState['terminated']>;
+
+/** Variables are read anew at each start. Undefined while a ConfigMap lacks a key that is not optional. */
+export function commandOf(api: ApiServer, pod: string, container: Container): Command | undefined {
+  const env: Record<string, string | undefined> = {};
+  const expand = (text: string) =>
+    text.replace(/\$\$|\$\((\w+)\)/g, (whole, name?: string) => (name === undefined ? '$' : (env[name] ?? whole)));
+  for (const { name, value = '', valueFrom: { fieldRef, configMapKeyRef: from } = {} } of container.env ?? []) {
+    const found = from ? api.find(configMaps, from.name)?.data?.[from.key] : fieldRef ? pod : expand(value);
+    if (found !== undefined) env[name] = found;
+    else if (!from?.optional) return undefined;
+  }
+  return { args: [...(container.command ?? []), ...container.args].map(expand), env };
+}
+
+export function flagIn({ args }: Pick<Command, 'args'>, name: string): string | undefined {
+  return args.findLast((argument) => argument.startsWith(`--${name}=`))?.slice(name.length + 3);
+}

@@ -1,0 +1,135 @@
+/** What `raftsman job` does in Jobs, and the bucket with the archives. */
+
+import { decodeTimes, joinTimes } from '../../../../src/archives/format/revision-times.ts';
+import { dataFolder } from '../../../../src/engines/member-containers.ts';
+import { profileOf } from '../../../../src/engines/register.ts';
+import { findAtTime } from '../../../../src/tools/jobs/find-moment.ts';
+import { type ArchiveResult, exitStatus, type Outcome } from '../../../../src/archives/job-result.ts';
+import { asideName } from '../../../../src/member/storage/aside-folders.ts';
+import type { Ground } from '../ground.ts';
+import type { JobProgram } from '../kubernetes/job-controller.ts';
+import type { Machine } from '../kubernetes/machine.ts';
+import { type Command, type Exit, flagIn } from '../kubernetes/pod-spec.ts';
+import type { Modelled } from '../kubernetes/volume.ts';
+import { upTo } from './history.ts';
+import { MemberData } from './member-data.ts';
+import type { Members } from './members.ts';
+import { bytesInUse, fingerprintOf, hasRevision, type State } from './state.ts';
+
+export interface Archive extends Modelled {
+  readonly state: State;
+  readonly result: ArchiveResult;
+}
+
+const coded = (code: string, message: string): Error => Object.assign(new Error(message), { code });
+
+export class Bucket {
+  isAway = false;
+  readonly archives = new Map<string, Archive>();
+
+  /** `env`: of the process that wants to reach the store. */
+  reach(env: Command['env']): Map<string, Archive> {
+    if (env['RAFTSMAN_STORE'] === undefined) throw coded('STORE_SPEC_INVALID', 'RAFTSMAN_STORE is not set');
+    if (this.isAway) throw coded('STORE_UNREACHABLE', 'the store does not answer');
+    return this.archives;
+  }
+
+  read(env: Command['env'], key: string): Archive {
+    const archive = this.reach(env).get(key);
+    if (!archive) throw coded('STORE_KEY_MISSING', `the store has no ${key}`);
+    return archive;
+  }
+}
+
+const passing = ['STORE_UNREACHABLE', 'ENGINE_UNAVAILABLE', 'ENOSPC'];
+
+/** How a verb of `raftsman job` ends after this error. */
+function exitAfter(error: unknown): Exit {
+  const { code, message } = error as NodeJS.ErrnoException;
+  if (code === undefined) throw error;
+  const permanent = !passing.includes(code);
+  const outcome: Outcome = { error: { code, message, permanent } };
+  return { code: permanent ? exitStatus.permanent : exitStatus.failed, message: JSON.stringify(outcome) };
+}
+
+export function jobPrograms({ time, story }: Ground, members: Members, bucket: Bucket): JobProgram {
+  /** Jobs reach members by their names, so also those that are not ready. */
+  function leaderData(): MemberData {
+    const leader = members.leaders().find(({ machine }) => machine.state === 'Up');
+    if (!leader) throw coded('ENGINE_UNAVAILABLE', 'no member knows a leader');
+    return leader.data;
+  }
+
+  function save(command: Command, key: string): ArchiveResult {
+    const archives = bucket.reach(command.env);
+    const { state, last, clusterId, engine, fileBytes } = leaderData();
+    const { areOn, names } = state.users;
+    const result: ArchiveResult = {
+      key,
+      index: last.index,
+      term: last.term,
+      sizeBytes: bytesInUse(state),
+      stateBytes: fileBytes,
+      dbSizeInUse: bytesInUse(state),
+      checksum: 'ab'.repeat(32),
+      ...fingerprintOf(state, state.revision),
+      createdAt: time.stamp(),
+      engine,
+      engineVersion: profileOf('Etcd').defaultVersion,
+      clusterId,
+      cluster: flagIn(command, 'cluster')!,
+      users: { enabled: areOn, root: names },
+    };
+    if (!archives.has(key)) archives.set(key, { state, result, sizeBytes: result.sizeBytes });
+    return archives.get(key)!.result;
+  }
+
+  /** A time is resolved by the samples that the operator has given to the Job. */
+  function revisionFor(command: Command, newest: number): number {
+    const [asked, at] = [flagIn(command, 'revision'), flagIn(command, 'time')];
+    if (asked !== undefined) return Number(asked);
+    if (at === undefined) throw story.lack('a moment that is neither a revision nor a time');
+    const samples = decodeTimes(flagIn(command, 'times')?.split(',').map(Number));
+    return findAtTime(joinTimes([...samples, { time: time.now(), revision: newest }], newest), Date.parse(at)).revision;
+  }
+
+  /** In the members' history, and then in the lineages that the machine keeps aside. */
+  function findMoment(command: Command, machine: Machine | undefined): Outcome {
+    const places: { readonly state: State; readonly lineage?: number }[] = [{ state: leaderData().state }];
+    for (const lineage of flagIn(command, 'aside')?.split(',').map(Number) ?? [])
+      for (const [, file] of machine!.volume.files(`${dataFolder}/${asideName(lineage)}`))
+        if (file instanceof MemberData) places.push({ state: file.state, lineage });
+    const revision = revisionFor(command, places[0]!.state.revision);
+    const { state, lineage } = places.find((place) => hasRevision(place.state, revision)) ?? {};
+    if (!state) throw coded('ARCHIVE_MOMENT_MISSING', `the members lack revision ${revision}`);
+    const range = {
+      oldestRevision: Math.max(1, state.compacted),
+      newestRevision: state.revision,
+      newerChanges: state.revision - revision,
+      lineage,
+    };
+    return { key: '', ...fingerprintOf(state, revision), recordsHash: upTo(state.history, revision).hash, ...range };
+  }
+
+  function perform(command: Command, machine: Machine | undefined): Outcome {
+    const [, verb] = command.args;
+    const key = flagIn(command, 'key') ?? '';
+    if (verb === 'save') return save(command, key);
+    if (verb === 'verify') return bucket.read(command.env, key).result;
+    if (verb === 'moment' && flagIn(command, 'endpoints') !== undefined) return findMoment(command, machine);
+    if (verb !== 'delete' && verb !== 'note' && verb !== 'check' && verb !== 'find') throw story.lack(`job ${verb}`);
+    const archives = bucket.reach(command.env);
+    if (verb === 'delete') archives.delete(key);
+    const prefix = flagIn(command, 'prefix') ?? '';
+    const found = verb === 'find' ? [...archives].findLast(([each]) => each.startsWith(prefix)) : undefined;
+    return found?.[1].result ?? { key };
+  }
+
+  return (command, machine) => {
+    try {
+      return { code: exitStatus.done, message: JSON.stringify(perform(command, machine)) };
+    } catch (error) {
+      return exitAfter(error);
+    }
+  };
+}

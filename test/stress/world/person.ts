@@ -1,0 +1,60 @@
+/** A person who does what statuses and the manual say, and nothing else. */
+import { isTrue } from '../../../src/api/conditions.ts';
+import { raftCompaction, raftRecovery, raftRestore } from '../../../src/api/kinds.ts';
+import { compact, recover } from './deeds.ts';
+import { hasEnded, stateOf } from './records.ts';
+import { type Scene, SMALL_QUOTA_BYTES } from './scene.ts';
+import { MINUTE, SECOND } from './time.ts';
+
+/** From now on, each question of a record gets an answer within seconds. */
+export function answerQuestions(scene: Scene): void {
+  const { world } = scene;
+  const { api, time, story, chance } = world;
+
+  function acknowledgeLoss(name: string): void {
+    const { spec, status } = api.find(raftRecovery, name) ?? {};
+    const { state, acknowledge, others = [] } = status ?? {};
+    if (state !== 'NeedsAcknowledgement' || acknowledge === spec?.acknowledge) return;
+    story.say(`> ${name} is acknowledged: ${acknowledge}`);
+    for (const { member } of others.filter(({ stopped }) => stopped === 'Unproven')) {
+      const machine = world.sets.machineOf(member);
+      if (!machine || !world.members.all().some((running) => running.machine === machine)) continue;
+      story.say(`>   ${machine.name} is switched off first`);
+      world.setState(machine, 'Off');
+      time.after(5 * MINUTE, () => world.setState(machine, 'Up'));
+    }
+    api.patch(raftRecovery, name, { spec: { acknowledge } });
+  }
+
+  function decideOnRestore(name: string): void {
+    const restore = api.find(raftRestore, name);
+    const { acknowledge } = restore?.status ?? {};
+    if (stateOf(restore) !== 'NeedsAcknowledgement' || acknowledge === restore?.spec.acknowledge) return;
+    const isWanted = chance.next() < 0.7;
+    story.say(`> ${name} is ${isWanted ? 'acknowledged' : 'deleted'}`);
+    if (isWanted) api.patch(raftRestore, name, { spec: { acknowledge } });
+    else api.delete(raftRestore, name);
+  }
+
+  api.on(raftRecovery, ({ object: { metadata, status } }) => {
+    if (status?.state === 'NeedsAcknowledgement')
+      time.after(world.between(SECOND, 4 * SECOND), () => acknowledgeLoss(metadata.name));
+  });
+  api.on(raftRestore, ({ object }) => {
+    if (stateOf(object) === 'NeedsAcknowledgement')
+      time.after(world.between(2 * SECOND, 20 * SECOND), () => decideOnRestore(object.metadata.name));
+  });
+}
+
+/** What the person does about a cluster that has not served for some minutes. */
+export function helpCluster(scene: Scene): void {
+  const { api, story } = scene.world;
+  const { spec, status } = scene.world.cluster() ?? {};
+  if (!status?.quorumLoss && status?.alarms?.some(({ type }) => type === 'NoSpace')) {
+    story.say('> the quota is raised, the volumes grow, and the cluster is compacted');
+    const quotaBytes = 2 * (spec?.engine.quotaBytes ?? SMALL_QUOTA_BYTES);
+    const flags = Object.fromEntries(Object.keys(spec?.engine.flags ?? {}).map((name) => [name, null]));
+    scene.editCluster({ spec: { engine: { quotaBytes, flags }, storage: { size: '4Gi' } } });
+    if (api.all(raftCompaction).every(hasEnded)) compact(scene);
+  } else if (!isTrue(status?.conditions, 'Available')) recover(scene);
+}

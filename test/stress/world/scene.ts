@@ -1,0 +1,88 @@
+/** One world with its checks, and what its users remember. Deeds act on it. */
+import type { EngineType } from '../../../src/api/engine.ts';
+import { raftCluster, raftSnapshotStore } from '../../../src/api/kinds.ts';
+import type { ResourceType } from '../../../src/kube/objects.ts';
+import { Acknowledged } from './checks/acknowledged.ts';
+import { Orders } from './checks/orders.ts';
+import { Promises } from './checks/promises.ts';
+import { Clients } from './clients.ts';
+import { narrate } from './narrate.ts';
+import { CLUSTER, STORE, World } from './world.ts';
+
+/** The cluster with which a run begins. */
+export interface Setting {
+  readonly engine: EngineType;
+  readonly size: number;
+  /** It has certificates, so its users can be turned on. */
+  readonly hasTls: boolean;
+  /** A few large writes fill its quota. */
+  readonly hasSmallQuota: boolean;
+  /** It has a maintenance window that never opens during a run. */
+  readonly hasWindow: boolean;
+}
+
+export const SMALL_QUOTA_BYTES = 64 << 20;
+
+export class Scene {
+  readonly world: World;
+  readonly orders: Orders;
+  readonly acknowledged: Acknowledged;
+  readonly promises: Promises;
+  readonly clients: Clients;
+  /** What the user wants now. The cluster has this size unless it hibernates. */
+  setting: Setting;
+  /** The user has deleted the cluster, and creates it again once it is gone. */
+  isRecreating = false;
+  /** What ends each fault, pause or hibernation that still lasts. */
+  readonly #endings = new Set<() => void>();
+  #names = 0;
+
+  constructor(seed: number, setting: Setting) {
+    const world = new World(seed);
+    narrate(world);
+    this.world = world;
+    this.setting = setting;
+    this.orders = new Orders(world);
+    this.acknowledged = new Acknowledged(world, this.orders);
+    this.promises = new Promises(world);
+    this.clients = new Clients(world, this.acknowledged);
+    world.api.create(raftSnapshotStore, { metadata: { name: STORE }, spec: { s3: { bucket: 'archives' } } });
+  }
+
+  createCluster(): void {
+    const { engine: type, size, hasTls, hasSmallQuota, hasWindow } = this.setting;
+    const spec = {
+      replicas: size,
+      engine: { type, ...(hasSmallQuota && { quotaBytes: SMALL_QUOTA_BYTES }) },
+      tls: { mode: hasTls ? 'Managed' : 'Disabled' },
+      storage: { size: '1Gi' },
+      ...(hasWindow && { maintenanceWindow: { schedule: '0 3 31 12 *' } }),
+    };
+    this.world.api.create(raftCluster, { metadata: { name: CLUSTER }, spec });
+  }
+
+  /** A merge patch. Does nothing while there is no cluster. */
+  editCluster(patch: object): void {
+    if (this.world.cluster()) this.world.api.patch(raftCluster, CLUSTER, patch);
+  }
+
+  createRecord(type: ResourceType, spec: object, name = `${type.kind.slice(4).toLowerCase()}${++this.#names}`): void {
+    this.world.story.say(`>   ${name}: ${JSON.stringify(spec)}`);
+    this.world.api.create(type, { metadata: { name }, spec });
+  }
+
+  /** Calls `end` after this time, or when all faults end. */
+  endAfter(ms: number, what: string, end: () => void): void {
+    const ending = (): void => {
+      if (!this.#endings.delete(ending)) return;
+      this.world.story.say(`> end of ${what}`);
+      end();
+    };
+    this.#endings.add(ending);
+    this.world.time.after(ms, ending);
+  }
+
+  endFaults(): void {
+    for (const ending of [...this.#endings]) ending();
+  }
+}

@@ -1,0 +1,32 @@
+import { describe, expect, test } from '@jest/globals';
+import { recoveryStatus } from '../../../src/api/recovery.ts';
+import { restoreStatus } from '../../../src/api/restore.ts';
+import type { Report } from './main.ts';
+import { expectNoFailures, runSeeds } from './process.ts';
+
+const [SEEDS, IN_ONE_TEST] = [5_000, 250];
+const firsts = Array.from({ length: SEEDS / IN_ONE_TEST }, (_, at) => 1 + at * IN_ONE_TEST);
+
+const choicesOf = (schema: unknown) => (schema as { readonly enum: readonly string[] }).enum;
+
+describe('the operator in a simulated Kubernetes', () => {
+  const reports: Report[] = [];
+
+  test.each(firsts)(`keeps its promises among users and faults: ${IN_ONE_TEST} seeds from %i on`, async (first) => {
+    const half = IN_ONE_TEST / 2;
+    const ran = (await Promise.all([runSeeds(first, half), runSeeds(first + half, half)])).flat();
+    reports.push(...ran);
+    expectNoFailures(ran);
+  });
+
+  test('these seeds have reached every step of a restore and of a recovery', () => {
+    const reached = new Set(reports.flatMap((report) => report.reached));
+    const steps = [
+      ...choicesOf(restoreStatus.properties.replacement.properties.step).map((step) => `RaftRestore ${step}`),
+      ...choicesOf(recoveryStatus.properties.replacement.properties.step).map((step) => `RaftRecovery ${step}`),
+      ...['Succeeded', 'Failed', 'Rejected'].map((end) => `RaftRestore ${end}`),
+      ...['Growing', 'NotNeeded', 'NeedsAcknowledgement'].map((state) => `RaftRecovery ${state}`),
+    ];
+    expect(steps.filter((step) => !reached.has(step))).toEqual([]);
+  });
+});

@@ -1,0 +1,135 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from '@jest/globals';
+import { openStoreFile } from '../../../src/tools/archive/store-file.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { freePort } from '../../setup/ports.ts';
+
+let folder: string;
+beforeAll(async () => {
+  folder = newFolder();
+});
+
+test('a store that names no Secret uses none, not even one without a name', async () => {
+  const manifest = join(folder, 'store.yaml');
+  const objects = [
+    { kind: 'RaftSnapshotStore', metadata: { name: 's' }, spec: { s3: { bucket: 'snapshots' } } },
+    { kind: 'Secret', metadata: { generateName: 'token-' }, stringData: { token: 'x' } },
+  ];
+  await writeFile(manifest, objects.map((object) => JSON.stringify(object)).join('\n---\n'));
+  const store = await openStoreFile({ manifest, mount: undefined }, {});
+  expect(store.location).toBe('s3://snapshots');
+  store.close();
+});
+
+const typed = `# our archives
+apiVersion: raftsman.dev/v1alpha1
+kind: RaftSnapshotStore
+metadata:
+  name: archives
+spec:
+  s3:
+    bucket: snapshots
+`;
+const json = JSON.stringify({
+  kind: 'RaftSnapshotStore',
+  metadata: { name: 'a' },
+  spec: { s3: { bucket: 'snapshots' } },
+});
+const withSecret = (data: string) =>
+  `${typed}    credentialsSecret: {name: s3}\n---\nkind: Secret\nmetadata: {name: s3}\n${data}\n`;
+const marked = (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le');
+
+test.each<[string, string | Buffer]>([
+  ['with the line ends of Windows', typed.replaceAll('\n', '\r\n')],
+  ['with a byte order mark', `\ufeff${typed}`],
+  ['in UTF-16', marked(typed)],
+  ['in UTF-16, big-endian', marked(typed).swap16()],
+  ['in UTF-16, with the line ends of Windows', marked(typed.replaceAll('\n', '\r\n'))],
+  ['as JSON', json],
+  ['as JSON of several lines', JSON.stringify(JSON.parse(json), null, 2)],
+  ['between others', `kind: Namespace\n---\n---\n${typed}---\nkind: Secret\n...\n`],
+  ['in a List', `{"kind": "List", "items": [{"kind": "Secret"}, ${json}]}`],
+  ['without an end of the last line', typed.trimEnd()],
+])('a store is found in a file %s', async (_, contents) => {
+  const manifest = join(folder, 'typed.yaml');
+  await writeFile(manifest, contents);
+  const store = await openStoreFile({ manifest, mount: undefined }, {});
+  expect(store.location).toBe('s3://snapshots');
+  store.close();
+});
+
+test.each<[string, string | Buffer, string]>([
+  ['empty', '', 'holds no object'],
+  ['white space', '\n  \n', 'holds no object'],
+  ['a comment', '# to do\n', 'holds no object'],
+  ['in UTF-16 and empty', marked(''), 'holds no object'],
+  ['another kind', 'kind: RaftCluster\n', 'has no RaftSnapshotStore, but RaftCluster'],
+  ['another case', typed.replace('RaftSnap', 'raftsnap'), 'has no RaftSnapshotStore, but raftsnapshotStore'],
+  ['a list of nothing', '{"kind": "List"}', 'holds no object'],
+  ['plain text', 'bucket snapshots', 'holds no object'],
+  ['a field twice', `${typed}    bucket: other\n`, 'Map keys must be unique at line 9'],
+  ['an alias of nothing', typed.replace('snapshots', '*bucket'), 'Unresolved alias'],
+  ['a template', typed.replace('snapshots', '{{ .Values.bucket }}'), 'spec.s3.bucket must be string'],
+  ['a Secret by its name alone', `${typed}    credentialsSecret: s3\n`, 'spec.s3.credentialsSecret must be an object'],
+  [
+    'a Secret with a number',
+    withSecret('stringData: {AWS_ACCESS_KEY_ID: 12}'),
+    'AWS_ACCESS_KEY_ID is not text: put it into',
+  ],
+  [
+    'a Secret with text in data',
+    withSecret('data: {AWS_ACCESS_KEY_ID: my-id}'),
+    'is not Base64: put text as it is into',
+  ],
+  ['a Secret without the key', withSecret('data: {id: aWQ=}'), 'the Secret "s3" has no AWS_ACCESS_KEY_ID'],
+  ['a tab', typed.replace('    bucket', '\tbucket'), 'line 8'],
+  ['no spec', typed.split('spec:')[0]!, 'spec must be an object'],
+  ['a typing error', typed.replace('bucket', 'buckets'), 'spec.s3.buckets is not a field: use bucket'],
+  ['two places', `${typed}  volume: {claimName: a}\n`, 'spec must have exactly one of'],
+])('a file without a valid store, such as %s, is refused with its name', async (_, contents, words) => {
+  const manifest = join(folder, 'typed.yaml');
+  await writeFile(manifest, contents);
+  const refused = openStoreFile({ manifest, mount: undefined }, {});
+  await expect(refused).rejects.toMatchObject({ code: expect.stringMatching(/^STORE_(SPEC_INVALID|ACCESS_DENIED)$/) });
+  await expect(refused).rejects.toThrow(manifest);
+  await expect(refused).rejects.toThrow(words);
+});
+
+test('a Secret that the file lacks is reported before credentials are looked for elsewhere', async () => {
+  const manifest = join(folder, 'typed.yaml');
+  await writeFile(manifest, `${typed}    credentialsSecret: {name: s3}\n`);
+  const notes: string[] = [];
+  (await openStoreFile({ manifest, mount: undefined }, {}, (text) => notes.push(text))).close();
+  expect(notes).toEqual([expect.stringContaining(`${manifest} names Secret "s3", but does not include it`)]);
+});
+
+test('a folder in place of the file is refused with its name', async () => {
+  await expect(openStoreFile({ manifest: folder, mount: undefined }, {})).rejects.toThrow(`${folder} is a folder`);
+});
+
+test('a private CA is read from the same file, and a damaged one is reported before any request', async () => {
+  const manifest = join(folder, 'ca.yaml');
+  const endpoint = `https://127.0.0.1:${await freePort()}`;
+  const s3 = { bucket: 'b', endpoint, forcePathStyle: true, ca: { configMap: { name: 'company' } } };
+  const objects = [
+    { kind: 'RaftSnapshotStore', metadata: { name: 's', namespace: 'a' }, spec: { s3 } },
+    { kind: 'ConfigMap', metadata: { name: 'company', namespace: 'b' }, data: { 'ca.crt': 'of another namespace' } },
+    { kind: 'ConfigMap', metadata: { name: 'company', namespace: 'a' }, data: { 'ca.crt': 'no certificate' } },
+  ];
+  const environment = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'key' };
+  const check = async (count: number) => {
+    await writeFile(
+      manifest,
+      objects
+        .slice(0, count)
+        .map((object) => JSON.stringify(object))
+        .join('\n---\n'),
+    );
+    const store = await openStoreFile({ manifest, mount: undefined }, environment);
+    await store.check().finally(() => store.close());
+  };
+  await expect(check(3)).rejects.toThrow('spec.s3.ca: ConfigMap company, key ca.crt, holds no certificate');
+  // The file may leave the ConfigMap out, since this machine may trust the CA anyway.
+  await expect(check(2)).rejects.toThrow(`no server listens at ${endpoint}`);
+});
