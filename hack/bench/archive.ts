@@ -5,10 +5,10 @@
 import { existsSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { startS3 } from '../../test/archives/stores/s3/versitygw.ts';
 import { buildOracle } from '../../test/compat/raft-snapshot/oracle.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
 import { versions } from '../kubernetes/parts.ts';
-import { startS3 } from '../../test/archives/stores/s3/versitygw.ts';
 import {
   type Beside,
   jobNiceness,

@@ -1,13 +1,13 @@
 /** A local Kubernetes with the operator, for benchmarks. They observe it through watches, so that they cause few requests. */
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { createLog } from '../../src/base/log.ts';
 import { connect } from '../../src/kube/api-connection.ts';
 import { createClient } from '../../src/kube/client.ts';
 import type { KubeClient } from '../../src/kube/contract.ts';
 import { namespaces } from '../../src/kube/kinds.ts';
 import { type KubeObject, keyOf, type Live, type Manifest, type ResourceType } from '../../src/kube/objects.ts';
 import { createReflector } from '../../src/kube/reflector.ts';
-import { createLog } from '../../src/base/log.ts';
 import { install } from '../../test/e2e/install.ts';
 import { Kubectl } from '../../test/e2e/kubectl.ts';
 import { abandonStart, startCluster } from '../kubernetes/cluster.ts';

@@ -9,8 +9,6 @@ import type { RaftCluster } from '../../src/api/cluster.ts';
 import { isTrue } from '../../src/api/conditions.ts';
 import { raftCluster } from '../../src/api/kinds.ts';
 import { apiVersion } from '../../src/api/meta.ts';
-import { secretNames } from '../../src/operator/resources/certificates.ts';
-import { podReady } from '../../src/operator/resources/pods.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
 import type { KubeClient } from '../../src/kube/contract.ts';
@@ -24,6 +22,8 @@ import {
   statefulSets,
 } from '../../src/kube/kinds.ts';
 import type { KubeObject, Live, ResourceType } from '../../src/kube/objects.ts';
+import { secretNames } from '../../src/operator/resources/certificates.ts';
+import { podReady } from '../../src/operator/resources/pods.ts';
 import { clientTls } from '../../test/e2e/target.ts';
 import { until } from '../../test/setup/until.ts';
 import { bare, type EngineName } from './bare.ts';

@@ -5,9 +5,8 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createServer } from 'node:tls';
-import { secretNames } from '../../src/operator/resources/certificates.ts';
-import { CLUSTER, isMember } from '../../src/operator/resources/labels.ts';
-import { memberHost } from '../../src/operator/resources/names.ts';
+import { createLog } from '../../src/base/log.ts';
+import { version } from '../../src/base/version.ts';
 import { AuthStatusResponse } from '../../src/etcd/gen/auth.ts';
 import { MemberListResponse, RangeResponse, ResponseHeader, StatusResponse } from '../../src/etcd/gen/rpc.ts';
 import { authMethods, methods } from '../../src/etcd/methods.ts';
@@ -19,9 +18,10 @@ import { isNotFound } from '../../src/kube/errors.ts';
 import { type Pod, pods, secrets } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { createReflector } from '../../src/kube/reflector.ts';
-import { createLog } from '../../src/base/log.ts';
 import { keyExchanges } from '../../src/member/peers/member-certificates.ts';
-import { version } from '../../src/base/version.ts';
+import { secretNames } from '../../src/operator/resources/certificates.ts';
+import { CLUSTER, isMember } from '../../src/operator/resources/labels.ts';
+import { memberHost } from '../../src/operator/resources/names.ts';
 
 export interface StandInPods {
   /** The duration of a Job, in milliseconds. */

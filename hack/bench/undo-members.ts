@@ -1,9 +1,9 @@
 /** Three members with the folders, variables and order of their pods, but without Kubernetes. They can get another state of their data. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { etcdApartMs, graceSeconds } from '../../src/operator/clusters/cluster/cluster-plan.ts';
+import { type Lineage, tokenOf } from '../../src/base/lineage.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { Endpoint, Engine } from '../../src/engines/engine.ts';
-import { type Lineage, tokenOf } from '../../src/base/lineage.ts';
+import { etcdApartMs, graceSeconds } from '../../src/operator/clusters/cluster/cluster-plan.ts';
 import { Pods } from '../../test/engines/etcd/pods.ts';
 import { TestCluster } from '../../test/member/members.ts';
 import type { EngineName } from './bare.ts';

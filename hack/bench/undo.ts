@@ -5,12 +5,12 @@
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { type Lineage, raisedAbove } from '../../src/base/lineage.ts';
 import type { Endpoint } from '../../src/engines/engine.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
-import { type Lineage, raisedAbove } from '../../src/base/lineage.ts';
+import { until } from '../../test/setup/until.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
 import { versions } from '../kubernetes/parts.ts';
-import { until } from '../../test/setup/until.ts';
 import type { EngineName } from './bare.ts';
 import { benchChangesLog } from './changes-log.ts';
 import { fill } from './database.ts';

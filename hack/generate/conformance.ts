@@ -9,7 +9,6 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
-import { allTestFiles } from '../../test/runner/suites.ts';
 import {
   differences,
   disagreements,
@@ -20,6 +19,7 @@ import {
   statements,
 } from '../../test/architecture/statements.ts';
 import { titlesIn } from '../../test/architecture/titles.ts';
+import { allTestFiles } from '../../test/runner/suites.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const document = join(root, 'docs/internals/conformance.md');

@@ -4,12 +4,12 @@
  */
 import { chmodSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { createLog } from '../../src/base/log.ts';
 import { createClient } from '../../src/kube/client.ts';
 import { isAlreadyExists } from '../../src/kube/errors.ts';
 import { persistentVolumeClaims } from '../../src/kube/kinds.ts';
 import type { KubeObject, Live, Manifest, ResourceType } from '../../src/kube/objects.ts';
 import { createReflector } from '../../src/kube/reflector.ts';
-import { createLog } from '../../src/base/log.ts';
 
 /** The settings of the program, as JSON. */
 export interface ProvisionerSettings {

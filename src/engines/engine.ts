@@ -8,8 +8,8 @@ import type { EngineType } from '../api/engine.ts';
 import type { Fingerprint } from '../archives/format/fingerprint.ts';
 import type { HeldFacts } from '../archives/format/held.ts';
 import { EngineError } from '../base/engine-error.ts';
-import type { PasswordUser } from '../etcd/client.ts';
 import type { VolumeReport } from '../base/lineage.ts';
+import type { PasswordUser } from '../etcd/client.ts';
 
 /**
  * The user name of the operator and its Jobs where members have users: the common name of their certificate. All clusters have the same, so

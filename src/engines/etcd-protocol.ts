@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type { EngineType } from '../api/cluster.ts';
 import type { Fingerprint } from '../archives/format/fingerprint.ts';
 import { EngineError, type EngineErrorCode } from '../base/engine-error.ts';
+import { shutId } from '../base/lineage.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';
 import {
@@ -13,7 +14,6 @@ import {
 } from '../etcd/gen/rpc.ts';
 import { decimalId, hexId } from '../etcd/ids.ts';
 import { methods } from '../etcd/methods.ts';
-import { shutId } from '../base/lineage.ts';
 import { digestKeys } from './digest-member.ts';
 import type {
   Alarm,

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
+import { tool } from '../../hack/kubernetes/index.ts';
 import { customResourceDefinition } from '../../src/api/crd.ts';
 import { kinds, type Manifest, type raftCluster, withDefaults } from '../../src/api/kinds.ts';
 import { group, version } from '../../src/api/meta.ts';
@@ -10,7 +11,6 @@ import type { KubeClient } from '../../src/kube/contract.ts';
 import { ApiError } from '../../src/kube/errors.ts';
 import type { KubeObject, ResourceType } from '../../src/kube/objects.ts';
 import { type ApiServer, apiServer } from '../kube/api-server.ts';
-import { tool } from '../../hack/kubernetes/index.ts';
 import { until } from '../setup/until.ts';
 import {
   cluster,

@@ -2,11 +2,11 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { stringify } from 'yaml';
+import { tool } from '../../hack/kubernetes/index.ts';
 import { type AnyKind, kinds, type Manifest, raftSnapshotPolicy, raftSnapshotStore } from '../../src/api/kinds.ts';
 import { beyond } from '../../src/api/unknown-fields.ts';
 import type { KubeObject, Live, ResourceType } from '../../src/kube/objects.ts';
 import { type ApiServer, apiServer } from '../kube/api-server.ts';
-import { tool } from '../../hack/kubernetes/index.ts';
 import { until } from '../setup/until.ts';
 import { installKinds, without } from './install-kinds.ts';
 import { examples } from './manifests.ts';

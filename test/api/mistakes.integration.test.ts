@@ -3,13 +3,13 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { tool } from '../../hack/kubernetes/index.ts';
 import { customResourceDefinition } from '../../src/api/crd.ts';
 import { kinds } from '../../src/api/kinds.ts';
 import { group } from '../../src/api/meta.ts';
 import type { Manifest, ResourceType } from '../../src/kube/objects.ts';
-import { newFolder } from '../setup/folder.ts';
 import { type ApiServer, apiServer } from '../kube/api-server.ts';
-import { tool } from '../../hack/kubernetes/index.ts';
+import { newFolder } from '../setup/folder.ts';
 import { until } from '../setup/until.ts';
 import { mistakes } from './mistakes.ts';
 

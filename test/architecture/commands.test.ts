@@ -7,10 +7,10 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { Compile } from 'typebox/schema';
 import { parse, parseAllDocuments } from 'yaml';
-import { parseArchiveCommand } from '../../src/tools/archive/archive-flags.ts';
-import { usage as jobUsage } from '../../src/tools/jobs/job-flags.ts';
 import { nodeUsage } from '../../src/member/flags/flag-table.ts';
 import { parseFlags } from '../../src/member/flags/node-options.ts';
+import { parseArchiveCommand } from '../../src/tools/archive/archive-flags.ts';
+import { usage as jobUsage } from '../../src/tools/jobs/job-flags.ts';
 import { momentIn } from '../../src/tools/plugin/moment-words.ts';
 import { isVerb, parsePluginCommand } from '../../src/tools/plugin/plugin-flags.ts';
 

@@ -1,55 +1,50 @@
 import { readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { circles, type Import, modulesBelow, neededBy, wayTo } from './modules.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const { texts, imports } = modulesBelow(join(root, 'src'));
-const tests = modulesBelow(join(root, 'test'));
+/** By their paths in the repository: tests import what `hack` builds. */
+const tests = modulesBelow(root, ['test', 'hack']);
 
-/** The room of a file is its first folder. A file in no folder is a room of its own. */
-const roomOf = (file: string) => file.split('/', 1)[0]!;
-const rooms = [...new Set([...texts.keys()].filter((file) => file.includes('/')).map(roomOf))].sort();
+const partOf = (file: string) => file.split('/', 1)[0]!;
 
-/** Files that any room may import, except for the pure rooms. They import no other file of the project. */
-const leaves = [
-  'client-tls.ts',
-  'durable-files.ts',
-  'flag-fault.ts',
-  'given-up.ts',
-  'lineage.ts',
-  'log.ts',
-  'nearest.ts',
-  'spare-memory.ts',
-  'version.ts',
-];
-const pure = ['raft', 'mvcc', 'crc', 'schedule', 'api'];
+/** The folders of these parts are rooms. Any other part is one room. */
+const withRooms = ['operator', 'member', 'archives', 'tools'];
+const depthOf = (file: string) => (withRooms.includes(partOf(file)) ? 2 : 1);
+const roomOf = (file: string) => file.split('/', depthOf(file)).join('/');
+/** A file's folder within its room. A file outside of such a folder counts as a folder of its own. */
+const folderOf = (file: string) => file.split('/', depthOf(file) + 1).join('/');
 
-/** The table of rooms in docs/internals/architecture.md. Its last column names the rooms and files that a room imports. */
-const rows = [
-  ...readFileSync(join(root, 'docs/internals/architecture.md'), 'utf8').matchAll(/^\| `(\w+)` \|.*\| `([^`|]+)` \|([^|]*)\|$/gm),
-];
-const table = new Map(
-  rows.map(([, room, , cell]) => [
-    room!,
-    [...cell!.matchAll(/`([^`]+)`/g)].flatMap(([, names]) => names!.split(' ')).sort(),
-  ]),
-);
+const folders = (of: (file: string) => string) =>
+  [...new Set([...texts.keys()].map(of))].filter((name) => !name.endsWith('.ts')).sort();
+const isBelow = (file: string, place: string) => file === place || file.startsWith(`${place}/`);
+
+const MOST_LINES = 10_000;
+/** They import no file of another room, except for checksums. */
+const pure = ['member/raft', 'member/mvcc', 'base/crc', 'operator/schedule', 'api'];
+
+/** The rows of a table in the page on the architecture, by their first cell. Each has what its other cells have in backticks. */
+function tableOf(heading: string): Map<string, string[][]> {
+  const page = readFileSync(join(root, 'docs/internals/architecture.md'), 'utf8');
+  const section = page.split(/^## /m).find((one) => one.startsWith(heading)) ?? '';
+  const namesIn = (cell: string) => [...cell.matchAll(/`([^`]+)`/g)].flatMap(([, names]) => names!.split(' '));
+  const rows = [...section.matchAll(/^\| `([\w/]+)` \|(.*)\|$/gm)];
+  return new Map(rows.map(([, name, rest]) => [name!, rest!.split('|').map(namesIn)]));
+}
+const [parts, rooms] = [tableOf('Parts'), tableOf('Rooms')];
 
 /** The imports of each file, including those of types. */
 const targetsOf = (all: readonly Pick<Import, 'file' | 'target'>[]) =>
   new Map([...Map.groupBy(all, ({ file }) => file)].map(([file, some]) => [file, some.map(({ target }) => target)]));
 
-/** A file's folder within its room. A file outside of such a folder counts as a folder of its own. */
-const folderOf = (file: string) => file.split('/', 2).join('/');
-
-const betweenFolders = imports
-  .filter(({ file, target }) => texts.has(target) && folderOf(file) !== folderOf(target))
-  .map(({ file, target }) => ({ file: folderOf(file), target: folderOf(target) }));
-
-const betweenRooms = imports
-  .filter(({ file, target }) => rooms.includes(roomOf(file)) && texts.has(target) && roomOf(file) !== roomOf(target))
-  .map(({ file, target }) => ({ file, room: roomOf(file), target }));
+const ownImports = imports.filter(({ target }) => texts.has(target));
+const between = (placeOf: (file: string) => string) =>
+  ownImports
+    .map(({ file, target }) => ({ file: placeOf(file), target: placeOf(target) }))
+    .filter(({ file, target }) => file !== target);
+const sorted = (names: readonly string[]) => [...new Set(names)].sort();
 
 /**
  * How many files of its room one has to know to follow a controller: itself, and those that it imports directly or indirectly. Lower a limit
@@ -78,28 +73,50 @@ const filesOfRestores: Readonly<Record<string, number>> = {
 };
 
 describe('rooms and their imports', () => {
-  test('a room imports exactly what the table in docs/internals/architecture.md says', () => {
-    const found = rooms.map((room) => {
-      const targets = betweenRooms
-        .filter((one) => one.room === room && !leaves.includes(one.target))
-        .map(({ target }) => (table.get(room)?.includes(target) ? target : roomOf(target)));
-      return [room, [...new Set(targets)].sort()];
+  test('a part imports exactly what the table of parts says', () => {
+    const found = folders(partOf).map((part) => {
+      const targets = ownImports.filter(({ file, target }) => partOf(file) === part && partOf(target) !== part);
+      const listed = parts.get(part)?.at(-1) ?? [];
+      return [part, sorted(targets.map(({ target }) => listed.find((place) => isBelow(target, place)) ?? target))];
     });
-    expect(Object.fromEntries(table)).toEqual(Object.fromEntries(found));
+    expect(Object.fromEntries([...parts].map(([part, cells]) => [part, sorted(cells.at(-1)!)]))).toEqual(
+      Object.fromEntries(found),
+    );
+  });
+
+  test('and only parts below it in that table, but the operator no member', () => {
+    const order = ['main.ts', ...parts.keys()];
+    const isWrong = ({ file, target }: Pick<Import, 'file' | 'target'>) =>
+      order.indexOf(target) < order.indexOf(file) || (file === 'operator' && target === 'member');
+    expect(between(partOf).filter(isWrong)).toEqual([]);
+  });
+
+  test('a room imports exactly those of its part that the table of rooms says', () => {
+    const targets = targetsOf(between(roomOf).filter(({ file, target }) => partOf(file) === partOf(target)));
+    const found = folders(roomOf).map((room) => [room, sorted((targets.get(room) ?? []).map((one) => basename(one)))]);
+    expect(Object.fromEntries([...rooms].map(([room, cells]) => [room, sorted(cells.at(-1)!)]))).toEqual(
+      Object.fromEntries(found),
+    );
   });
 
   test('each room has the file to begin with', () => {
-    expect(rows.map(([, room, file]) => `${room}/${file}`).filter((file) => !texts.has(file))).toEqual([]);
+    expect([...rooms].map(([room, [, begin]]) => `${room}/${begin}`).filter((file) => !texts.has(file))).toEqual([]);
   });
 
-  test('an import only goes down: two rooms never need each other', () => {
-    expect(
-      circles(targetsOf(betweenRooms.map(({ room, target }) => ({ file: room, target: roomOf(target) })))),
-    ).toEqual([]);
+  test(`no room has more than ${MOST_LINES} written lines`, () => {
+    const linesIn = (room: string) =>
+      [...texts]
+        .filter(([file]) => roomOf(file) === room && !isBelow(file, 'etcd/gen'))
+        .reduce((sum, [, text]) => sum + text.split('\n').length - 1, 0);
+    expect(folders(roomOf).filter((room) => linesIn(room) > MOST_LINES)).toEqual([]);
+  });
+
+  test('two rooms never need each other', () => {
+    expect(circles(targetsOf(between(roomOf)))).toEqual([]);
   });
 
   test('nor do two folders in a room', () => {
-    expect(circles(targetsOf(betweenFolders))).toEqual([]);
+    expect(circles(targetsOf(between(folderOf)))).toEqual([]);
   });
 
   test('no files import each other in a circle', () => {
@@ -111,7 +128,8 @@ describe('rooms and their imports', () => {
       imports.filter(({ file }) => file === 'operator/start/operator.ts').map(({ target }) => target),
     );
     const unlimited = [...controllers].filter(
-      (file) => /^(backups|clusters)\/.*-(controller|policy)\.ts$/.test(file) && !(file in filesToFollow),
+      (file) =>
+        /^operator\/(backups|clusters|compaction)\/.*-(controller|policy)\.ts$/.test(file) && !(file in filesToFollow),
     );
     expect(unlimited).toEqual([]);
     const targets = targetsOf(imports);
@@ -123,12 +141,10 @@ describe('rooms and their imports', () => {
     expect(counts.filter(([file, count]) => count === 0 || count > limits[file]!)).toEqual([]);
   });
 
-  test('the pure rooms import not even the leaves, and the leaves import no other room', () => {
-    const wrong = imports.filter(
-      ({ file, target }) =>
-        (leaves.includes(target) && pure.includes(roomOf(file))) || (leaves.includes(file) && texts.has(target)),
-    );
-    expect(wrong).toEqual([]);
+  test('the pure rooms import nothing but checksums', () => {
+    const isWrong = ({ file, target }: Import) =>
+      pure.some((place) => isBelow(file, place) && !isBelow(target, place) && !isBelow(target, 'base/crc'));
+    expect(ownImports.filter(isWrong)).toEqual([]);
   });
 
   test('relative imports name a file that exists, with its .ts', () => {
@@ -138,7 +154,7 @@ describe('rooms and their imports', () => {
 
   test('raft, mvcc and crc are pure: no node:*, no clock, no timer, no randomness', () => {
     const impure = [...texts]
-      .filter(([file]) => ['raft', 'mvcc', 'crc'].includes(roomOf(file)))
+      .filter(([file]) => ['member/raft', 'member/mvcc', 'base/crc'].some((place) => isBelow(file, place)))
       .flatMap(([file, text]) => {
         const code = text.replace(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
         return [
@@ -155,7 +171,7 @@ describe('rooms and their imports', () => {
       .filter(
         ({ file, target }) =>
           (target.startsWith('@kubernetes/') && roomOf(file) !== 'kube') ||
-          (target.startsWith('@aws-sdk/') && roomOf(file) !== 'stores'),
+          (target.startsWith('@aws-sdk/') && roomOf(file) !== 'archives/stores'),
       )
       .map(({ file, target }) => `${file} -> ${target}`);
     expect(wrong).toEqual([]);
@@ -179,7 +195,7 @@ describe('the tests', () => {
     wayTo(file, (other) => /\('go',|\['ci',|\(productPackages,/.test(tests.texts.get(other) ?? ''), targets);
   const named = (ending: RegExp) => [...tests.texts.keys()].filter((file) => ending.test(file));
 
-  const unit = named(/^(?!e2e\/)[^.]*(\.long|\.timed)?\.test\.ts$/);
+  const unit = named(/^(?!test\/e2e\/)[^.]*(\.long|\.timed)?\.test\.ts$/);
 
   test('that start members are called *.clusters.test.ts, so that `make test-unit` takes no minutes', () => {
     expect(unit.filter((file) => /\bTestCluster\b/.test(tests.texts.get(file)!))).toEqual([]);
@@ -202,7 +218,7 @@ describe('the tests', () => {
   test('make their folders and clients as the harness does', () => {
     const own = named(/\.test\.ts$/).filter((file) => /mkdtemp(Sync)?\(join\(tmpdir/.test(tests.texts.get(file)!));
     expect(own).toEqual([]);
-    const aboutDeadlines = /^etcd\/[^/]*$/;
+    const aboutDeadlines = /^test\/etcd\/[^/]*$/;
     const impatient = named(/\.test\.ts$/).filter((file) => /new EtcdClient\(/.test(tests.texts.get(file)!));
     expect(impatient.filter((file) => !aboutDeadlines.test(file))).toEqual([]);
   });

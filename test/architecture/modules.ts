@@ -15,10 +15,11 @@ const imported =
   /(?:^|[\s;])(?:import|export)\s(?<type>type\s)?[^'"`;]*?from\s*['"](?<from>[^'"]+)['"]|import\s*\(\s*['"](?<dynamic>[^'"]+)['"]|(?:^|\n)import\s+['"](?<bare>[^'"]+)['"]/g;
 
 /** The files below a folder, with their text and their imports. All paths are relative to the folder, with slashes. */
-export function modulesBelow(folder: string) {
+export function modulesBelow(folder: string, only: readonly string[] = ['.']) {
   const fromFolder = (path: string) => relative(folder, path).split(sep).join('/');
   const texts = new Map(
-    readdirSync(folder, { recursive: true, withFileTypes: true })
+    only
+      .flatMap((part) => readdirSync(join(folder, part), { recursive: true, withFileTypes: true }))
       .filter((entry) => entry.isFile() && entry.name.endsWith('.ts'))
       .map((entry) => join(entry.parentPath, entry.name))
       .map((path) => [fromFolder(path), readFileSync(path, 'utf8')]),

@@ -19,7 +19,7 @@ const proofs: readonly (readonly [point: string, file: string, title: string])[]
   ],
   [
     'What is fixed: pods pass Pod Security',
-    'operator/clusters/cluster/cluster-objects',
+    'operator/clusters/cluster/objects/cluster-objects',
     'no pod gets a token of the API server, root',
   ],
   [
@@ -28,14 +28,22 @@ const proofs: readonly (readonly [point: string, file: string, title: string])[]
     'the operator may create no pods, delete no Secrets and clusters',
   ],
   ['to some namespaces', 'operator/start/chart.long.integration', 'needs in the namespaces that it was told'],
-  ['to what it made itself', 'operator/start/chart.long.integration', 'out of kube-system and off what it did not make'],
-  ['`Managed` (default)', 'operator/clusters/tls/managed-certificates', 'let clients, members and peers accept each other'],
+  [
+    'to what it made itself',
+    'operator/start/chart.long.integration',
+    'out of kube-system and off what it did not make',
+  ],
+  [
+    '`Managed` (default)',
+    'operator/clusters/tls/managed-certificates',
+    'let clients, members and peers accept each other',
+  ],
   ['`CertManager`', 'operator/clusters/tls/members', 'a peer must have a member’s name'],
   ['`Secrets`', 'operator/clusters/tls/members', 'a peer must have a member’s name'],
   ['`Disabled`', 'operator/clusters/tls/members', 'members without TLS have no certificate'],
   [
     'Where the network plugin keeps NetworkPolicies',
-    'operator/clusters/cluster/protection',
+    'operator/clusters/cluster/objects/protection',
     'members accept only members of the same cluster as peers',
   ],
   ['Health, metrics and version', 'member/serve/metrics-pages', 'POST /snapshot is for the member’s own pod'],
@@ -54,7 +62,7 @@ const proofs: readonly (readonly [point: string, file: string, title: string])[]
   ['**Namespaces that share a bucket', 'operator/resources/store-access', 'are available to any namespace by default'],
   [
     'The Jobs that move archives have no token',
-    'operator/clusters/cluster/cluster-objects',
+    'operator/clusters/cluster/objects/cluster-objects',
     'no pod gets a token of the API server',
   ],
   [

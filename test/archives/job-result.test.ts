@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { Tracker, terminationMessage } from '../../src/tools/jobs/job-report.ts';
 import { type ArchiveResult, parseOutcome, parseProgress } from '../../src/archives/job-result.ts';
+import { Tracker, terminationMessage } from '../../src/tools/jobs/job-report.ts';
 
 const result: ArchiveResult = {
   key: 'ns/a.tar.gz',

@@ -4,14 +4,14 @@
 import { Resolver } from 'node:dns/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { type Cluster, startCluster } from '../../hack/kubernetes/cluster.ts';
+import { tool } from '../../hack/kubernetes/go-build.ts';
+import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { createClient } from '../../src/kube/client.ts';
 import type { KubeClient } from '../../src/kube/contract.ts';
 import { configMaps } from '../../src/kube/kinds.ts';
 import { fromKubeconfig } from '../../src/kube/kubeconfig.ts';
 import { Kubectl } from '../e2e/kubectl.ts';
-import { type Cluster, startCluster } from '../../hack/kubernetes/cluster.ts';
-import { tool } from '../../hack/kubernetes/go-build.ts';
-import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { until } from '../setup/until.ts';
 import { tried } from './engines.ts';
 import { workloads } from './kubernetes/manifests.ts';

@@ -3,10 +3,10 @@
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { etcdTools } from '../../hack/kubernetes/go-build.ts';
 import { buildProgram, perform } from '../compat/go-program.ts';
 import { type RealEtcd, startEtcd } from '../compat/real-etcd.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
-import { etcdTools } from '../../hack/kubernetes/go-build.ts';
 
 let program: string;
 let real: RealEtcd;

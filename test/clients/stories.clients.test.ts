@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, test } from '@jest/globals';
 import { buildProgram } from '../compat/go-program.ts';
-import { electionFlags, quickElections } from '../setup/elections.ts';
 import type { TestCluster } from '../member/members.ts';
+import { electionFlags, quickElections } from '../setup/elections.ts';
 import { endpointsOf, startMembers, tried } from './engines.ts';
 import { nodePackages, pythonPackages } from './packages.ts';
 import { type Teller, tell } from './story.ts';

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { etcdctl } from '../etcd/etcdctl.ts';
 import { tool } from '../../hack/kubernetes/index.ts';
+import { etcdctl } from '../etcd/etcdctl.ts';
 import { TestCluster } from '../member/members.ts';
 import { until } from '../setup/until.ts';
 

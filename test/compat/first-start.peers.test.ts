@@ -2,8 +2,8 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
-import { startMembers } from '../clients/engines.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
+import { startMembers } from '../clients/engines.ts';
 import { bytes, programIn, run, TestCluster, textOf } from '../member/members.ts';
 import { mainFile } from '../setup/program.ts';
 

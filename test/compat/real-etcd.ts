@@ -2,12 +2,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
-import type { EtcdClient } from '../../src/etcd/client.ts';
-import { electionFlags, loneElections } from '../setup/elections.ts';
-import { patientClient } from '../etcd/client.ts';
-import { newFolder } from '../setup/folder.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
 import { versions } from '../../hack/kubernetes/parts.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
+import { patientClient } from '../etcd/client.ts';
+import { electionFlags, loneElections } from '../setup/elections.ts';
+import { newFolder } from '../setup/folder.ts';
 import { freePorts } from '../setup/ports.ts';
 import { until } from '../setup/until.ts';
 

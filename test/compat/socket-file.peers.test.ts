@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { tool } from '../../hack/kubernetes/go-build.ts';
 import { startMembers } from '../clients/engines.ts';
 import { patientClient } from '../etcd/client.ts';
 import { etcdctl } from '../etcd/etcdctl.ts';
-import { tool } from '../../hack/kubernetes/go-build.ts';
 import { bytes, textOf } from '../member/members.ts';
 
 test.each(['etcd', 'embedded'] as const)('%s serves at unix:///path, also after it was killed', async (engine) => {

@@ -1,14 +1,14 @@
 /** For pages that install Raftsman: a node already has the images that they name, as if it had pulled them. */
 import { linkSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { defaultVersion } from '../../src/engines/etcd/releases.ts';
-import { version as raftsmanVersion } from '../../src/base/version.ts';
 import { type Cluster, startNode } from '../../hack/kubernetes/cluster.ts';
 import { etcdImage } from '../../hack/kubernetes/etcd-image.ts';
 import { importImage, tagImage } from '../../hack/kubernetes/image-build.ts';
 import type { EtcdVersion } from '../../hack/kubernetes/parts.ts';
 import { clusterFolder, inside } from '../../hack/kubernetes/places.ts';
 import { toStderr } from '../../hack/kubernetes/progress.ts';
+import { version as raftsmanVersion } from '../../src/base/version.ts';
+import { defaultVersion } from '../../src/engines/etcd/releases.ts';
 import { localName } from './namespace.ts';
 import { image, imageArchive } from './setup.ts';
 

@@ -2,10 +2,10 @@
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { timestamp } from '../../src/api/conditions.ts';
-import { diskNames } from '../../src/operator/resources/names.ts';
+import { shutId } from '../../src/base/lineage.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../src/etcd/gen/rpc.ts';
 import { methods } from '../../src/etcd/methods.ts';
-import { shutId } from '../../src/base/lineage.ts';
+import { diskNames } from '../../src/operator/resources/names.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';

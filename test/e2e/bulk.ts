@@ -1,7 +1,7 @@
 /** The data with which `make disasters MEGABYTES=512` fills its clusters. They are too many to keep, so their digest is compared. */
 import { createHash } from 'node:crypto';
-import type { EtcdClient } from '../../src/etcd/client.ts';
 import { fill } from '../../hack/bench/database.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
 
 export const megabytes = Number(process.env['RAFTSMAN_MEGABYTES'] || 0);
 if (!(megabytes >= 0 && megabytes <= 1024)) throw new Error('MEGABYTES must be a number up to 1024, such as 512');

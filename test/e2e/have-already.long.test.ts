@@ -5,8 +5,8 @@
 import { copyFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
-import { patientClient } from '../etcd/client.ts';
 import { s3 } from '../../hack/kubernetes/s3.ts';
+import { patientClient } from '../etcd/client.ts';
 import { differences, readData, type Written, writeData } from './data.ts';
 import { bringEtcd } from './etcd-images.ts';
 import { operatorMetrics } from './install.ts';

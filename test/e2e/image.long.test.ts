@@ -1,9 +1,9 @@
 /** Tests the image that was built from the Dockerfile. */
 import { expect, test } from '@jest/globals';
-import { version as raftsmanVersion } from '../../src/base/version.ts';
-import { newFolder } from '../setup/folder.ts';
 import { openBuildah } from '../../hack/kubernetes/buildah.ts';
 import { silent } from '../../hack/kubernetes/progress.ts';
+import { version as raftsmanVersion } from '../../src/base/version.ts';
+import { newFolder } from '../setup/folder.ts';
 import { newNamespace, removeNamespace } from './namespace.ts';
 import { image } from './setup.ts';
 

@@ -5,8 +5,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { MemberState, MemberStatus, RaftCluster } from '../../src/api/cluster.ts';
 import { findCondition, isTrue } from '../../src/api/conditions.ts';
 import { raftCluster } from '../../src/api/kinds.ts';
-import { secretNames } from '../../src/operator/resources/certificates.ts';
-import { clusterNames, ordinalOf } from '../../src/operator/resources/names.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
 import { connect } from '../../src/kube/api-connection.ts';
 import { createClient } from '../../src/kube/client.ts';
@@ -20,6 +18,8 @@ import {
   services,
 } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
+import { secretNames } from '../../src/operator/resources/certificates.ts';
+import { clusterNames, ordinalOf } from '../../src/operator/resources/names.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';

@@ -1,9 +1,9 @@
 /** Follows pages of the manual: types their commands into a shell, unchanged. */
 import { copyFileSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { newFolder } from '../setup/folder.ts';
 import { run } from '../../hack/kubernetes/command.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
+import { newFolder } from '../setup/folder.ts';
 
 const root = join(import.meta.dirname, '../..');
 

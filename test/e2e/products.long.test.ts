@@ -5,9 +5,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { productPrograms, productVersions } from '../../hack/kubernetes/products.ts';
 import { type Product, products } from '../../src/api/external.ts';
 import type { Admin } from '../engines/products/real-servers.ts';
-import { productPrograms, productVersions } from '../../hack/kubernetes/products.ts';
 import { until } from '../setup/until.ts';
 import { operatorMetrics } from './install.ts';
 import { condition, type Kubectl } from './kubectl.ts';

@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { apiVersion } from '../../src/api/meta.ts';
-import { restoredRevision } from '../../src/archives/format/restored-revision.ts';
 import type { Cluster } from '../../hack/kubernetes/cluster.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
+import { apiVersion } from '../../src/api/meta.ts';
+import { restoredRevision } from '../../src/archives/format/restored-revision.ts';
 import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
 import { newKubernetes, registry } from './anew.ts';
 import { differences, digest, readData, writeData } from './data.ts';

@@ -1,12 +1,12 @@
 /** The release that users upgrade from. Its chart and its image come from the history of this repository. */
 import { existsSync, renameSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { newFolder } from '../setup/folder.ts';
 import { baseArchive } from '../../hack/kubernetes/base-image.ts';
 import { run } from '../../hack/kubernetes/command.ts';
 import { buildImage, importImage } from '../../hack/kubernetes/image-build.ts';
 import { cacheRoot } from '../../hack/kubernetes/places.ts';
 import { toStderr } from '../../hack/kubernetes/progress.ts';
+import { newFolder } from '../setup/folder.ts';
 import { localName, root } from './namespace.ts';
 
 export const released = { version: '0.3.0', commit: 'ed1f4694' } as const;

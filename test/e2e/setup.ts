@@ -4,7 +4,6 @@
  */
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { newFolder } from '../setup/folder.ts';
 import { startCluster, stopCluster } from '../../hack/kubernetes/cluster.ts';
 import { etcdImage } from '../../hack/kubernetes/etcd-image.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
@@ -12,6 +11,7 @@ import { buildImage } from '../../hack/kubernetes/image-build.ts';
 import { versions } from '../../hack/kubernetes/parts.ts';
 import { clusterFolder } from '../../hack/kubernetes/places.ts';
 import { toStderr } from '../../hack/kubernetes/progress.ts';
+import { newFolder } from '../setup/folder.ts';
 import { until } from '../setup/until.ts';
 
 const root = join(import.meta.dirname, '../..');

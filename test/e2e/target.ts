@@ -1,7 +1,8 @@
 /** The address of a cluster and its certificates for clients, from the Secret. */
-import { secretNames } from '../../src/operator/resources/certificates.ts';
+
 import type { PasswordUser } from '../../src/etcd/client.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
+import { secretNames } from '../../src/operator/resources/certificates.ts';
 import type { Kubectl } from './kubectl.ts';
 
 export interface Target {

@@ -4,15 +4,15 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { markOf } from '../../src/archives/format/changed-leases.ts';
+import { shutId } from '../../src/base/lineage.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { Endpoint, Engine } from '../../src/engines/engine.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { methods } from '../../src/etcd/methods.ts';
 import { putOp } from '../../src/etcd/requests.ts';
-import { shutId } from '../../src/base/lineage.ts';
-import { electionFlags, quickElections } from '../setup/elections.ts';
 import { patientClient } from '../etcd/client.ts';
 import { bytes, TestCluster } from '../member/members.ts';
+import { electionFlags, quickElections } from '../setup/elections.ts';
 import { until } from '../setup/until.ts';
 import { Pods } from './etcd/pods.ts';
 

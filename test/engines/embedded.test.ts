@@ -1,6 +1,7 @@
 import { createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { verifyArchive } from '../../src/archives/format/verify.ts';
+import { version } from '../../src/base/version.ts';
 import { digestKeys } from '../../src/engines/digest-member.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import { parseEndpoints } from '../../src/engines/endpoints.ts';
@@ -9,7 +10,6 @@ import { openEngine } from '../../src/engines/register.ts';
 import { snapshotArchive } from '../../src/engines/snapshot-archive.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { etcdError } from '../../src/etcd/errors.ts';
-import { version } from '../../src/base/version.ts';
 import { collect, verdict } from '../archives/format/samples.ts';
 import { patientClient } from '../etcd/client.ts';
 import { type Single, startSingle } from '../etcd/single.ts';

@@ -1,9 +1,9 @@
 /** What pods of both engines get when their cluster has other data than its first ones, and what they do not get before. */
 import { describe, expect, test } from '@jest/globals';
+import { type Lineage, wantedLineage } from '../../src/base/lineage.ts';
 import { embeddedProfile } from '../../src/engines/embedded/embedded-profile.ts';
 import { etcdProfile } from '../../src/engines/etcd/etcd-profile.ts';
 import type { EngineProfile, Json, MemberInput } from '../../src/engines/profile.ts';
-import { type Lineage, wantedLineage } from '../../src/base/lineage.ts';
 import { logReserveBytes } from '../../src/member/serve/disk-space.ts';
 import { clusterOf } from '../operator/resources/objects.ts';
 

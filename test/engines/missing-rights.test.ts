@@ -1,10 +1,10 @@
 /** Checks which message users get if a member refuses a request, and the command that grants the right. */
 import { describe, expect, test } from '@jest/globals';
+import { issue, newAuthority } from '../../hack/kubernetes/certificates.ts';
 import { EngineError, NotAllowedError, type Unavailable } from '../../src/base/engine-error.ts';
 import type { Access } from '../../src/engines/connection-credentials.ts';
 import { whoIsRefused } from '../../src/engines/missing-rights.ts';
 import { EtcdError, type EtcdErrorCode } from '../../src/etcd/errors.ts';
-import { issue, newAuthority } from '../../hack/kubernetes/certificates.ts';
 
 const refusal = (code: EtcdErrorCode, words: string, reason?: Unavailable) =>
   new EngineError('ENGINE_FORBIDDEN', words, { cause: new EtcdError(code, 7, words), reason });

@@ -4,11 +4,11 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { profileOf } from '../../src/engines/register.ts';
-import { runPrepare } from '../../src/tools/jobs/prepare/prepare-command.ts';
-import { runNode } from '../../src/member/start/process.ts';
-import { newFolder } from '../setup/folder.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
+import { profileOf } from '../../src/engines/register.ts';
+import { runNode } from '../../src/member/start/process.ts';
+import { runPrepare } from '../../src/tools/jobs/prepare/prepare-command.ts';
+import { newFolder } from '../setup/folder.ts';
 import { Chance } from '../stress/soak/random.ts';
 import { kept } from './kept.ts';
 

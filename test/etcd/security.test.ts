@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:tls';
 import { expect, test } from '@jest/globals';
-import type { EtcdClient } from '../../src/etcd/client.ts';
 import { newAuthority } from '../../hack/kubernetes/certificates.ts';
+import type { EtcdClient } from '../../src/etcd/client.ts';
 import { clientOf, serving } from '../member/tls-files.ts';
 import { patientClient } from './client.ts';
 

@@ -2,11 +2,13 @@
  * A cluster of one member without a disk, which serves over real gRPC. Proposals are applied in order in the next turn of the event loop.
  */
 
+import { createLog } from '../../src/base/log.ts';
 import { type EtcdError, etcdError } from '../../src/etcd/errors.ts';
 import { type EtcdServer, serveEtcd } from '../../src/etcd/server.ts';
 import { defaultLimits } from '../../src/etcd/validate.ts';
-import { createLog } from '../../src/base/log.ts';
 import { defaultQuotaBytes } from '../../src/member/flags/node-options.ts';
+import { configurationOf } from '../../src/member/raft/configuration.ts';
+import { asIndex, asMemberId } from '../../src/member/raft/types.ts';
 import type { MemberDriver } from '../../src/member/run/member-driver.ts';
 import type { LeaseClock } from '../../src/member/serve/lease/lease-clock.ts';
 import { Membership } from '../../src/member/serve/membership.ts';
@@ -14,8 +16,6 @@ import { Quota } from '../../src/member/serve/quota.ts';
 import { Services } from '../../src/member/serve/services.ts';
 import { type AuthOptions, authDefaults } from '../../src/member/serve/users/user-authentication.ts';
 import { KeyValues, type KeyValuesOptions } from '../../src/member/state/kv.ts';
-import { configurationOf } from '../../src/member/raft/configuration.ts';
-import { asIndex, asMemberId } from '../../src/member/raft/types.ts';
 
 export interface Single {
   readonly keyValues: KeyValues;

@@ -3,10 +3,10 @@
  * clock in nanoseconds every few milliseconds. It exits with 3 if it loses the lease.
  */
 import { writeSync } from 'node:fs';
+import { createLog } from '../../src/base/log.ts';
 import { connect } from '../../src/kube/api-connection.ts';
 import { createClient } from '../../src/kube/client.ts';
 import { createElection, LeadershipLostError } from '../../src/kube/leader-election.ts';
-import { createLog } from '../../src/base/log.ts';
 
 const [kubeconfig = '', namespace = '', identity = ''] = process.argv.slice(2);
 const client = createClient(await connect({ kubeconfig }));

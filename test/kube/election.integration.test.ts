@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { createLog } from '../../src/base/log.ts';
 import { createRecorder } from '../../src/kube/event-recorder.ts';
 import { configMaps, events, leases } from '../../src/kube/kinds.ts';
-import { createLog } from '../../src/base/log.ts';
 import { until } from '../setup/until.ts';
 import { type ApiServer, apiServer } from './api-server.ts';
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
+import { createLog } from '../../src/base/log.ts';
 import type { KubeClient } from '../../src/kube/contract.ts';
 import { ApiError, TransportError } from '../../src/kube/errors.ts';
 import { createRecorder } from '../../src/kube/event-recorder.ts';
 import type { Event } from '../../src/kube/kinds.ts';
 import type { KubeObject, Live } from '../../src/kube/objects.ts';
-import { createLog } from '../../src/base/log.ts';
 import { manualClock } from './manual-clock.ts';
 
 /** Keeps events by name, as the server does. */

@@ -5,13 +5,13 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { issue, newAuthority } from '../../hack/kubernetes/certificates.ts';
 import { connect } from '../../src/kube/api-connection.ts';
 import { createTransport } from '../../src/kube/api-transport.ts';
 import { systemClock } from '../../src/kube/clock.ts';
 import type { Connection } from '../../src/kube/contract.ts';
 import { fromKubeconfig } from '../../src/kube/kubeconfig.ts';
 import { newFolder } from '../setup/folder.ts';
-import { issue, newAuthority } from '../../hack/kubernetes/certificates.ts';
 
 let home: string;
 let env: Record<string, string>;

@@ -1,12 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import { createLog } from '../../src/base/log.ts';
 import type { KubeClient } from '../../src/kube/contract.ts';
 import { ApiError, TransportError } from '../../src/kube/errors.ts';
 import type { Lease } from '../../src/kube/kinds.ts';
 import { createElection, LeadershipLostError } from '../../src/kube/leader-election.ts';
 import { microTime } from '../../src/kube/micro-time.ts';
 import type { Live } from '../../src/kube/objects.ts';
-import { createLog } from '../../src/base/log.ts';
 import { type ManualClock, manualClock, settle } from './manual-clock.ts';
 
 /** One object with compare-and-set: an election needs no more of the server. */

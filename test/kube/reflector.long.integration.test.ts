@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { createLog } from '../../src/base/log.ts';
 import { createClient } from '../../src/kube/client.ts';
 import type { KubeClient } from '../../src/kube/contract.ts';
 import { type ConfigMap, configMaps } from '../../src/kube/kinds.ts';
 import { compareVersions, keyOf, type Live } from '../../src/kube/objects.ts';
 import { createReflector, type ReflectorEvent } from '../../src/kube/reflector.ts';
-import { createLog } from '../../src/base/log.ts';
 import { createCache, type FilledCache } from '../../src/operator/runtime/cache.ts';
 import { until } from '../setup/until.ts';
 import { type ApiServer, apiServer } from './api-server.ts';

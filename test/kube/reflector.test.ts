@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
+import { createLog } from '../../src/base/log.ts';
 import type { KubeClient, Page, WatchEvent, WatchOptions } from '../../src/kube/contract.ts';
 import { ApiError, TransportError } from '../../src/kube/errors.ts';
 import { type ConfigMap, configMaps } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { createReflector, type ReflectorEvent } from '../../src/kube/reflector.ts';
-import { createLog } from '../../src/base/log.ts';
 import { createCache } from '../../src/operator/runtime/cache.ts';
 import { manualClock, settle } from './manual-clock.ts';
 

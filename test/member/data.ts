@@ -1,8 +1,8 @@
 /** Reads a data directory as a member does when it starts. */
 import { mkdir } from 'node:fs/promises';
+import { createLog } from '../../src/base/log.ts';
 import { RangeRequest } from '../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../src/etcd/requests.ts';
-import { createLog } from '../../src/base/log.ts';
 import { parseFlags } from '../../src/member/flags/node-options.ts';
 import { identityOf } from '../../src/member/peers/member-ids.ts';
 import { makeDataDir, readDataDir } from '../../src/member/start/bootstrap.ts';

@@ -3,11 +3,11 @@ import { expect, test } from '@jest/globals';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import { etcdProfile } from '../../src/engines/etcd/etcd-profile.ts';
 import { runJob } from '../../src/tools/jobs/job-command.ts';
-import { loneElections } from '../setup/elections.ts';
 import { Pods, volumeStore } from '../engines/etcd/pods.ts';
 import { patientClient } from '../etcd/client.ts';
 import { etcdctl } from '../etcd/etcdctl.ts';
 import { startSingle } from '../etcd/single.ts';
+import { loneElections } from '../setup/elections.ts';
 import { newFolder } from '../setup/folder.ts';
 import { openData } from './data.ts';
 

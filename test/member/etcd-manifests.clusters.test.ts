@@ -2,10 +2,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { newAuthority } from '../../hack/kubernetes/certificates.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
 import { patientClient } from '../etcd/client.ts';
 import { newFolder } from '../setup/folder.ts';
-import { newAuthority } from '../../hack/kubernetes/certificates.ts';
 import { freePorts } from '../setup/ports.ts';
 import { until } from '../setup/until.ts';
 import { bytes, spawnNode, textOf } from './members.ts';

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
+import { type Lineage, tokenOf } from '../../src/base/lineage.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { MemberArchive } from '../../src/engines/profile.ts';
 import { runJob } from '../../src/tools/jobs/job-command.ts';
-import { type Lineage, tokenOf } from '../../src/base/lineage.ts';
 import type { Members } from '../engines/lineages.ts';
 import type { TestCluster, TestMember } from './members.ts';
 

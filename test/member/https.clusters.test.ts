@@ -4,8 +4,8 @@ import { connect } from 'node:http2';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { newFolder } from '../setup/folder.ts';
 import { newAuthority } from '../../hack/kubernetes/certificates.ts';
+import { newFolder } from '../setup/folder.ts';
 import { bytes, TestCluster } from './members.ts';
 import { clientOf, MountedSecret, serving } from './tls-files.ts';
 

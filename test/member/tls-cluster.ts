@@ -1,15 +1,15 @@
 /** Three real members with TLS, and two things that happen to them while a client writes. Each resolves to the longest wait of a write. */
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
+import { newAuthority } from '../../hack/kubernetes/certificates.ts';
+import { createLog } from '../../src/base/log.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
-import { createLog } from '../../src/base/log.ts';
 import { dial, type Meeting } from '../../src/member/peers/hello.ts';
 import { Certificates } from '../../src/member/peers/member-certificates.ts';
 import { asMemberId } from '../../src/member/raft/types.ts';
 import { patientClient } from '../etcd/client.ts';
 import { newFolder } from '../setup/folder.ts';
-import { newAuthority } from '../../hack/kubernetes/certificates.ts';
 import { until } from '../setup/until.ts';
 import { bytes, TestCluster, type TestMember, type TestTls } from './members.ts';
 import { clientOf, MountedSecret, serving } from './tls-files.ts';

@@ -3,8 +3,8 @@
  */
 import { mkdir, rename, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ClientTls } from '../../src/etcd/security.ts';
 import { type Authority, issue, type Pair } from '../../hack/kubernetes/certificates.ts';
+import type { ClientTls } from '../../src/etcd/security.ts';
 
 export interface Mounted {
   readonly pair: Pair;

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, jest, test } from '@jest/globals';
-import { newFolder } from '../setup/folder.ts';
 import { ids } from '../../hack/generate/conformance.ts';
+import { newFolder } from '../setup/folder.ts';
 import Reporter from './reporter.ts';
 import { type FileResult, failuresIn } from './results.ts';
 import { allTestFiles, root } from './suites.ts';

@@ -1,10 +1,10 @@
 import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import type { EngineType } from '../../api/engine.ts';
+import { writeAll } from '../../base/durable-files.ts';
 import { expectEngine } from '../format/check.ts';
 import { openNameless, withPlace } from '../format/file.ts';
 import type { ArchiveMeta, Keys } from '../format/types.ts';
-import { writeAll } from '../../base/durable-files.ts';
 import { stateForms } from './state-forms.ts';
 import type { StateHistory } from './state-history.ts';
 import { beginningOf, verifyFound } from './verify-found.ts';

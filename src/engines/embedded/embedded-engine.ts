@@ -1,8 +1,8 @@
 import type { Fingerprint } from '../../archives/format/fingerprint.ts';
 import { EngineError } from '../../base/engine-error.ts';
+import { type VolumeReport, volumeReportFrom } from '../../base/lineage.ts';
 import { EtcdError } from '../../etcd/errors.ts';
 import { memberMethods } from '../../etcd/methods.ts';
-import { type VolumeReport, volumeReportFrom } from '../../base/lineage.ts';
 import type { CallOptions, Endpoint, OpenSnapshot, OpenSnapshotOptions } from '../engine.ts';
 import { EtcdProtocol, translate } from '../etcd-protocol.ts';
 import { steady } from '../stalled-stream.ts';

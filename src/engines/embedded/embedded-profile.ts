@@ -1,6 +1,6 @@
 import { restoredRevision } from '../../archives/format/restored-revision.ts';
-import { fetchedArchive } from '../../base/lineage.ts';
 import { nearest } from '../../base/did-you-mean.ts';
+import { fetchedArchive } from '../../base/lineage.ts';
 import { version } from '../../base/version.ts';
 import { lastLine } from '../last-log-line.ts';
 import {

@@ -2,6 +2,9 @@ import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { openNameless, piecesOf, readAt, withPlace } from '../../archives/format/file.ts';
+import { asMembers, backendFacts } from '../../archives/state/etcd/backend-file.ts';
+import { digestBackend, sealBytes } from '../../archives/state/etcd/snapshot-file.ts';
+import { heldFacts } from '../../archives/state/etcd/users-and-alarms.ts';
 import { writeAll } from '../../base/durable-files.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { EtcdError } from '../../etcd/errors.ts';
@@ -10,9 +13,6 @@ import type { SnapshotStream } from '../../etcd/snapshot-stream.ts';
 import type { CallOptions, Endpoint, OpenSnapshot, OpenSnapshotOptions } from '../engine.ts';
 import { EtcdProtocol, refused, translate } from '../etcd-protocol.ts';
 import { steady } from '../stalled-stream.ts';
-import { asMembers, backendFacts } from '../../archives/state/etcd/backend-file.ts';
-import { digestBackend, sealBytes } from '../../archives/state/etcd/snapshot-file.ts';
-import { heldFacts } from '../../archives/state/etcd/users-and-alarms.ts';
 
 const chunkBytes = 1024 * 1024;
 

@@ -1,6 +1,7 @@
 /** A member's options, from flags, variables or a configuration file: etcd's names, defaults and rules, and a few of ours. */
-import { type KeepAside, keepAsideIn, type Lineage, lineageFrom } from '../../base/lineage.ts';
+
 import { nearest } from '../../base/did-you-mean.ts';
+import { type KeepAside, keepAsideIn, type Lineage, lineageFrom } from '../../base/lineage.ts';
 import { features } from './etcd-flags.ts';
 import { parseWords, sourcesOf, type Values } from './flag-sources.ts';
 import { type FlagName, flags } from './flag-table.ts';

@@ -2,9 +2,10 @@
  * The greeting between two members. The one that dials says who it is and whom it expects. The other agrees, or says why not. Members of
  * different clusters never exchange more than this.
  */
+
+import { version } from '../../base/version.ts';
 import { isId } from '../raft/membership.ts';
 import { asMemberId, type MemberId } from '../raft/types.ts';
-import { version } from '../../base/version.ts';
 import type { Certificates } from './member-certificates.ts';
 import { genesisFrom, type MemberIdentity, peerUrlsFrom } from './member-ids.ts';
 import { levelFrom } from './member-level.ts';

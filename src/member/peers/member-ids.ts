@@ -1,8 +1,8 @@
 /** The ids of clusters and members. They are derived as in etcd, so that the same flags give the same ids. */
 import { createHash } from 'node:crypto';
+import type { NodeOptions } from '../flags/node-options.ts';
 import { compareIds, isId } from '../raft/membership.ts';
 import { asMemberId, type MemberId } from '../raft/types.ts';
-import type { NodeOptions } from '../flags/node-options.ts';
 import { knownLevel, levelFrom } from './member-level.ts';
 
 export interface ClusterMember {

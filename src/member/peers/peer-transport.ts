@@ -1,10 +1,10 @@
 /** Messages to and from the other members. What comes in is checked. What is not valid is counted, and logged once. */
 import { createServer, type Server, type Socket } from 'node:net';
-import { listenOn } from '../../etcd/listening.ts';
 import type { Log } from '../../base/log.ts';
-import type { MemberId } from '../raft/types.ts';
+import { listenOn } from '../../etcd/listening.ts';
 import { NodeError } from '../flags/node-error.ts';
 import { hostAndPort, isSecure } from '../flags/urls.ts';
+import type { MemberId } from '../raft/types.ts';
 import {
   type Answer,
   dial,

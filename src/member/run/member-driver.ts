@@ -1,12 +1,7 @@
 /** What the services need from a member: its driver, and the members to which it is connected. */
-import {
-  type Configuration,
-  type MemberId,
-  RaftError,
-  type RaftStatus,
-  type TransferFailure,
-} from '../raft/types.ts';
+
 import type { MemberIdentity } from '../peers/member-ids.ts';
+import { type Configuration, type MemberId, RaftError, type RaftStatus, type TransferFailure } from '../raft/types.ts';
 import type { Proposer } from '../state/proposer.ts';
 import type { Driver } from './raft-driver.ts';
 

@@ -3,6 +3,9 @@
  * event loop are passed to Raft together, and its commands taken once. So they share one write, and one message to each peer.
  */
 import type { Log } from '../../base/log.ts';
+import type { WireMessage } from '../peers/message-codec.ts';
+import { OnceLog } from '../peers/once-log.ts';
+import type { Outgoing } from '../peers/peer-transport.ts';
 import { Raft } from '../raft/raft.ts';
 import type {
   Configuration,
@@ -15,15 +18,12 @@ import type {
   RaftStatus,
   RestoredState,
 } from '../raft/types.ts';
-import type { FolderSnapshotStore } from '../storage/snapshots.ts';
-import type { Wal } from '../storage/wal.ts';
-import type { WireMessage } from '../peers/message-codec.ts';
-import { OnceLog } from '../peers/once-log.ts';
-import type { Outgoing } from '../peers/peer-transport.ts';
 import { Snapshots } from '../snapshots/snapshots.ts';
 import { isProposable } from '../state/entry-check.ts';
 import type { KeyValues } from '../state/kv.ts';
 import { Addresses } from '../state/member-directory.ts';
+import type { FolderSnapshotStore } from '../storage/snapshots.ts';
+import type { Wal } from '../storage/wal.ts';
 import { ApplyQueue } from './apply-queue.ts';
 import { Transfers } from './leader-transfers.ts';
 import { Reads } from './pending-reads.ts';

@@ -2,9 +2,10 @@
  * Compacts the history automatically, as etcd does. The leader compacts, and keeps a certain time or a number of revisions. Every member
  * keeps track of the time, so that a new leader can go on where the one before was.
  */
+
+import type { Log } from '../../base/log.ts';
 import { EtcdError } from '../../etcd/errors.ts';
 import { CompactionRequest } from '../../etcd/gen/rpc.ts';
-import type { Log } from '../../base/log.ts';
 import type { AutoCompaction as Settings } from '../flags/node-options.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
 import type { KeyValues } from '../state/kv.ts';

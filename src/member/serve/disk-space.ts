@@ -3,13 +3,13 @@
  * when there is room again. A write that finds the disk full all the same waits for room (ADR 10).
  */
 import type { Log } from '../../base/log.ts';
-import { defaultMaxUncommittedBytes } from '../raft/settings.ts';
-import type { DiskRoom } from '../storage/disk.ts';
-import { defaultAllocationBytes, defaultSegmentBytes, type Wal } from '../storage/wal.ts';
 import { OnceLog } from '../peers/once-log.ts';
+import { defaultMaxUncommittedBytes } from '../raft/settings.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
 import type { AlarmAction } from '../state/alarms.ts';
 import type { KeyValues } from '../state/kv.ts';
+import type { DiskRoom } from '../storage/disk.ts';
+import { defaultAllocationBytes, defaultSegmentBytes, type Wal } from '../storage/wal.ts';
 
 const checkEveryMs = 2000;
 /** Also checks after this many bytes were written to the log, which is how often the log claims room on the disk. */

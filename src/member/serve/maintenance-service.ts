@@ -1,4 +1,7 @@
 /** etcd's service `Maintenance`: status, alarms, hashes, snapshots, defragmentation and downgrades. */
+
+import type { VolumeReport } from '../../base/lineage.ts';
+import { version as raftsmanVersion } from '../../base/version.ts';
 import { EtcdError, etcdError } from '../../etcd/errors.ts';
 import {
   type AlarmMember,
@@ -13,10 +16,8 @@ import { memberMethods, methods } from '../../etcd/methods.ts';
 import { type Route, unary } from '../../etcd/routes.ts';
 import { serverStreaming } from '../../etcd/server-streaming.ts';
 import { status } from '../../etcd/status.ts';
-import type { VolumeReport } from '../../base/lineage.ts';
 import type { Snapshot } from '../mvcc/types.ts';
 import { asMemberId, type MemberId } from '../raft/types.ts';
-import { version as raftsmanVersion } from '../../base/version.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
 import type { ActiveAlarm, AlarmAction } from '../state/alarms.ts';
 import type { KeyValues } from '../state/kv.ts';

@@ -1,7 +1,7 @@
 /** The metrics at /metrics. They have etcd's names where etcd has one, and `raftsman_…` otherwise. */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
-import type { Calls } from '../../etcd/call-counts.ts';
 import { version } from '../../base/version.ts';
+import type { Calls } from '../../etcd/call-counts.ts';
 import type { MemberCertificates } from '../peers/member-certificates.ts';
 import type { PeerTraffic } from '../peers/peer-traffic.ts';
 import type { Transport } from '../peers/peer-transport.ts';

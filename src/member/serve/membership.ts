@@ -2,16 +2,17 @@
  * Changes of the membership, and transfers of leadership, for etcd's Cluster service and MoveLeader. Changes are checked as in etcd (its
  * strict-reconfig-check is always on). Works on every member; only what needs the leader's own knowledge is left to the leader.
  */
+
+import type { Log } from '../../base/log.ts';
 import { EtcdError, etcdError } from '../../etcd/errors.ts';
 import type { Member } from '../../etcd/gen/rpc.ts';
 import { decimalId } from '../../etcd/ids.ts';
 import type { SnapshotMember } from '../../etcd/maintenance-stream.ts';
-import type { Log } from '../../base/log.ts';
+import { memberUrls } from '../flags/urls.ts';
+import { memberIdOf } from '../peers/member-ids.ts';
 import { isVoter, membersOf, quorumSize } from '../raft/configuration.ts';
 import { compareIds } from '../raft/membership.ts';
 import type { ConfigurationChange, Index, MemberId } from '../raft/types.ts';
-import { memberUrls } from '../flags/urls.ts';
-import { memberIdOf } from '../peers/member-ids.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
 import type { KeyValues } from '../state/kv.ts';
 import type { MembershipAction } from '../state/member-directory.ts';

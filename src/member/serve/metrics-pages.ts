@@ -1,9 +1,9 @@
 /** Health, readiness, metrics and version over HTTP, in etcd's shapes. */
 import { BlockList } from 'node:net';
-import type { StoredSnapshotMeta } from '../storage/storage-types.ts';
 import { version } from '../../base/version.ts';
 import { NodeError } from '../flags/node-error.ts';
 import { hostAndPort } from '../flags/urls.ts';
+import type { StoredSnapshotMeta } from '../storage/storage-types.ts';
 import type { HealthSource } from './health.ts';
 import { jsonPage, type Page, type PageServer, type Pages, servePages } from './http-pages.ts';
 import { etcdApiVersion } from './maintenance-service.ts';

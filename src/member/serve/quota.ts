@@ -2,8 +2,9 @@
  * Refuses writes before space runs out (RS-24). A write that would make the state larger than the quota, or that comes while an alarm is
  * active, never reaches the log. Reads, deletes, compactions and changes of members go on.
  */
-import { etcdError } from '../../etcd/errors.ts';
+
 import type { Log } from '../../base/log.ts';
+import { etcdError } from '../../etcd/errors.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
 import type { KeyValues } from '../state/kv.ts';
 

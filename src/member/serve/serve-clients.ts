@@ -1,10 +1,10 @@
 /** Listens for clients, with TLS as the flags say. */
 import { readFile } from 'node:fs/promises';
 import type { Registry } from 'prom-client';
+import type { Log } from '../../base/log.ts';
 import type { Calls } from '../../etcd/call-counts.ts';
 import type { Route } from '../../etcd/routes.ts';
 import { type EtcdServer, serveEtcd } from '../../etcd/server.ts';
-import type { Log } from '../../base/log.ts';
 import { NodeError } from '../flags/node-error.ts';
 import type { NodeOptions } from '../flags/node-options.ts';
 import type { Certificates } from '../peers/member-certificates.ts';

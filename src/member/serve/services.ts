@@ -1,6 +1,7 @@
 /** All that a member serves to clients: the calls of the etcd protocol, and the work behind them. */
-import type { Route } from '../../etcd/routes.ts';
+
 import type { Log } from '../../base/log.ts';
+import type { Route } from '../../etcd/routes.ts';
 import type { NodeOptions } from '../flags/node-options.ts';
 import type { Transport } from '../peers/peer-transport.ts';
 import type { MemberDriver } from '../run/member-driver.ts';

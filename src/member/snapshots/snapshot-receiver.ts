@@ -4,8 +4,6 @@
  * goes on there.
  */
 import type { Log } from '../../base/log.ts';
-import type { MemberId, SnapshotMessage } from '../raft/types.ts';
-import type { SnapshotSink, StoredSnapshotMeta } from '../storage/storage-types.ts';
 import { ChannelEndedError, FrameInbox } from '../peers/frame-inbox.ts';
 import { OnceLog } from '../peers/once-log.ts';
 import { type Channel, controlOf } from '../peers/peer-channel.ts';
@@ -17,6 +15,8 @@ import {
   type SnapshotHeader,
   type TransferCounters,
 } from '../peers/snapshot-header.ts';
+import type { MemberId, SnapshotMessage } from '../raft/types.ts';
+import type { SnapshotSink, StoredSnapshotMeta } from '../storage/storage-types.ts';
 import { type Clock, realClock } from './snapshot-outbox.ts';
 
 /** How long the beginning of a broken stream is kept, in milliseconds. */

@@ -2,9 +2,7 @@
  * Sends a snapshot to one member, on connections of its own: a header, the receiver's answer from which byte on, chunks, an end, and the
  * receiver's confirmation. If a connection breaks, the next one goes on where the receiver got to.
  */
-import type { MemberId, SnapshotMessage } from '../raft/types.ts';
-import { streamChunkBytes } from '../storage/disk.ts';
-import type { OpenSnapshot } from '../storage/storage-types.ts';
+
 import { ChannelEndedError, FrameInbox } from '../peers/frame-inbox.ts';
 import { RefusedError } from '../peers/hello.ts';
 import { type Channel, controlOf } from '../peers/peer-channel.ts';
@@ -17,6 +15,9 @@ import {
   type SnapshotHeader,
   type TransferCounters,
 } from '../peers/snapshot-header.ts';
+import type { MemberId, SnapshotMessage } from '../raft/types.ts';
+import { streamChunkBytes } from '../storage/disk.ts';
+import type { OpenSnapshot } from '../storage/storage-types.ts';
 
 const pauseMs = 250;
 

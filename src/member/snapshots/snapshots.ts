@@ -3,6 +3,8 @@
  * driver passes Raft's commands here. Their results go back as events.
  */
 import type { Log } from '../../base/log.ts';
+import type { Channel } from '../peers/peer-channel.ts';
+import type { TransferCounters } from '../peers/snapshot-header.ts';
 import type { Raft } from '../raft/raft.ts';
 import {
   type HardState,
@@ -13,12 +15,10 @@ import {
   type SnapshotMessage,
   type SnapshotMeta,
 } from '../raft/types.ts';
+import type { KeyValues } from '../state/kv.ts';
 import type { FolderSnapshotStore } from '../storage/snapshots.ts';
 import type { OpenSnapshot } from '../storage/storage-types.ts';
 import type { Wal } from '../storage/wal.ts';
-import type { Channel } from '../peers/peer-channel.ts';
-import type { TransferCounters } from '../peers/snapshot-header.ts';
-import type { KeyValues } from '../state/kv.ts';
 import { realClock, SnapshotOutbox } from './snapshot-outbox.ts';
 import { SnapshotReceiver, type Verdict } from './snapshot-receiver.ts';
 import { pause, sendSnapshot } from './snapshot-sender.ts';

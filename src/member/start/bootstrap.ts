@@ -5,18 +5,9 @@
 import { basename, dirname, join } from 'node:path';
 import { firstTokenOf, type Lineage } from '../../base/lineage.ts';
 import type { Log } from '../../base/log.ts';
-import type { Restored } from '../mvcc/restore.ts';
-import { configurationOf, initialState } from '../raft/configuration.ts';
-import type { Entry, HardState, MemberId, RestoredState, SnapshotMeta } from '../raft/types.ts';
-import { type DataPaths, dataPaths } from '../storage/data-dir.ts';
-import { type Disk, realDisk } from '../storage/disk.ts';
-import { embeddedFolders, markLineage } from '../storage/lineage-folders.ts';
-import { recoverSnapshot } from '../storage/recover.ts';
-import { type FolderSnapshotStore, openSnapshotFolder } from '../storage/snapshots.ts';
-import type { Identity, SnapshotMark, UncheckedSnapshot } from '../storage/storage-types.ts';
-import { Wal, type WalInternals } from '../storage/wal.ts';
 import { NodeError } from '../flags/node-error.ts';
 import { checkInitialCluster, type NodeOptions } from '../flags/node-options.ts';
+import type { Restored } from '../mvcc/restore.ts';
 import {
   clusterIdOf,
   type Genesis,
@@ -26,10 +17,19 @@ import {
   memberIdOf,
 } from '../peers/member-ids.ts';
 import { metaOf } from '../peers/snapshot-header.ts';
+import { configurationOf, initialState } from '../raft/configuration.ts';
+import type { Entry, HardState, MemberId, RestoredState, SnapshotMeta } from '../raft/types.ts';
 import { KeyValues } from '../state/kv.ts';
 import { Addresses } from '../state/member-directory.ts';
 import { type Seed, seedFromArchive } from '../state/seed-from-archive.ts';
 import { piecesOfStored } from '../state/state-pieces.ts';
+import { type DataPaths, dataPaths } from '../storage/data-dir.ts';
+import { type Disk, realDisk } from '../storage/disk.ts';
+import { embeddedFolders, markLineage } from '../storage/lineage-folders.ts';
+import { recoverSnapshot } from '../storage/recover.ts';
+import { type FolderSnapshotStore, openSnapshotFolder } from '../storage/snapshots.ts';
+import type { Identity, SnapshotMark, UncheckedSnapshot } from '../storage/storage-types.ts';
+import { Wal, type WalInternals } from '../storage/wal.ts';
 import { markName, putAside } from './force-new-cluster.ts';
 import { removedMember } from './join.ts';
 

@@ -1,16 +1,11 @@
 /** Decides which data a member starts with, and has them made if it has none: as its cluster began, or as the others say. */
-import { dataPaths, holdsMember } from '../storage/data-dir.ts';
-import { embeddedFolders, type Made, putAside } from '../storage/lineage-folders.ts';
-import {
-  type DataFiles,
-  type Settled,
-  type StartOrder,
-  type StartPlace,
-  settleData,
-} from '../storage/settle-data.ts';
+
 import { NodeError } from '../flags/node-error.ts';
 import { checkInitialCluster, type NodeOptions } from '../flags/node-options.ts';
 import { identityOf, type MemberIdentity } from '../peers/member-ids.ts';
+import { dataPaths, holdsMember } from '../storage/data-dir.ts';
+import { embeddedFolders, type Made, putAside } from '../storage/lineage-folders.ts';
+import { type DataFiles, type Settled, type StartOrder, type StartPlace, settleData } from '../storage/settle-data.ts';
 import { placeDataDir } from './bootstrap.ts';
 import { joinCluster, type Peers, refuseWhenKnown } from './join.ts';
 

@@ -11,17 +11,17 @@
  */
 import { basename, dirname } from 'node:path';
 import type { Log } from '../../base/log.ts';
-import { configurationOf, isSoleVoter, quorumSize, votersOf } from '../raft/configuration.ts';
-import { decodeConfiguration } from '../raft/membership.ts';
-import { asIndex, asTerm, type Configuration, type RestoredState } from '../raft/types.ts';
-import { type DataPaths, holdsMember } from '../storage/data-dir.ts';
-import type { Disk } from '../storage/disk.ts';
-import { openSnapshotFolder } from '../storage/snapshots.ts';
 import { dial } from '../peers/hello.ts';
 import type { Certificates } from '../peers/member-certificates.ts';
 import { clusterIdOf, type MemberIdentity, memberIdOf } from '../peers/member-ids.ts';
 import { knownLevel } from '../peers/member-level.ts';
+import { configurationOf, isSoleVoter, quorumSize, votersOf } from '../raft/configuration.ts';
+import { decodeConfiguration } from '../raft/membership.ts';
+import { asIndex, asTerm, type Configuration, type RestoredState } from '../raft/types.ts';
 import type { KeyValues } from '../state/kv.ts';
+import { type DataPaths, holdsMember } from '../storage/data-dir.ts';
+import type { Disk } from '../storage/disk.ts';
+import { openSnapshotFolder } from '../storage/snapshots.ts';
 
 const probeTimeoutMs = 1000;
 

@@ -3,12 +3,12 @@
  * member add`), and any member tells it its id. Log and state then come from the leader.
  */
 import type { Log } from '../../base/log.ts';
-import { isVoter } from '../raft/configuration.ts';
 import { NodeError } from '../flags/node-error.ts';
 import { type NodeOptions, requestTimeoutOf } from '../flags/node-options.ts';
 import { askToJoin, dial, type JoinAnswer, type JoinRequest, RefusedError } from '../peers/hello.ts';
 import type { Certificates } from '../peers/member-certificates.ts';
 import type { MemberIdentity } from '../peers/member-ids.ts';
+import { isVoter } from '../raft/configuration.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
 import type { KeyValues } from '../state/kv.ts';
 

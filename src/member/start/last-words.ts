@@ -1,5 +1,9 @@
 /** What a member says of its data when it ends at its start, because its cluster is being recovered or has other data now. Nothing changes. */
+
+import { NodeError } from '../flags/node-error.ts';
 import { renewStore } from '../mvcc/restore.ts';
+import { decodeEntry, type EntryKind } from '../state/kv-entries.ts';
+import { piecesHere } from '../state/state-pieces.ts';
 import type { DataPaths } from '../storage/data-dir.ts';
 import { realDisk } from '../storage/disk.ts';
 import { readLog } from '../storage/replay.ts';
@@ -7,9 +11,6 @@ import { damagedLog } from '../storage/settle-data.ts';
 import { FolderSnapshotStore } from '../storage/snapshots.ts';
 import { StorageError, WalCorruptError } from '../storage/storage-errors.ts';
 import type { WalContents } from '../storage/storage-types.ts';
-import { NodeError } from '../flags/node-error.ts';
-import { decodeEntry, type EntryKind } from '../state/kv-entries.ts';
-import { piecesHere } from '../state/state-pieces.ts';
 import { holds } from './bootstrap.ts';
 
 /** Entries that may change keys. */

@@ -1,14 +1,8 @@
 /** One running member: puts its parts together, starts to serve, and stops them again. */
 
+import type { Log } from '../../base/log.ts';
 import { etcdError } from '../../etcd/errors.ts';
 import type { EtcdServer } from '../../etcd/server.ts';
-import type { Log } from '../../base/log.ts';
-import { membersOf } from '../raft/configuration.ts';
-import { type MemberId, RaftError } from '../raft/types.ts';
-import { diskRoom, realDisk } from '../storage/disk.ts';
-import { deleteExpired } from '../storage/settle-data.ts';
-import { ValueFile } from '../storage/value-file.ts';
-import { measureVolume, realMeter } from '../storage/volume-report.ts';
 import { NodeError } from '../flags/node-error.ts';
 import { type NodeOptions, requestTimeoutOf } from '../flags/node-options.ts';
 import { openTokens, type TokenKind } from '../flags/token-options.ts';
@@ -16,6 +10,8 @@ import { type MemberCertificates, openCertificates } from '../peers/member-certi
 import type { MemberIdentity } from '../peers/member-ids.ts';
 import { PeerTraffic } from '../peers/peer-traffic.ts';
 import { Transport } from '../peers/peer-transport.ts';
+import { membersOf } from '../raft/configuration.ts';
+import { type MemberId, RaftError } from '../raft/types.ts';
 import { FirstElection } from '../run/first-election.ts';
 import { type MemberDriver, memberDriverOf } from '../run/member-driver.ts';
 import { Driver } from '../run/raft-driver.ts';
@@ -29,6 +25,10 @@ import { serveClients } from '../serve/serve-clients.ts';
 import { Services } from '../serve/services.ts';
 import type { AlarmAction } from '../state/alarms.ts';
 import { ClusterLevel } from '../state/cluster-level.ts';
+import { diskRoom, realDisk } from '../storage/disk.ts';
+import { deleteExpired } from '../storage/settle-data.ts';
+import { ValueFile } from '../storage/value-file.ts';
+import { measureVolume, realMeter } from '../storage/volume-report.ts';
 import { markRemoved } from './bootstrap.ts';
 import { startOrderOf } from './choose-data.ts';
 import { answerJoin, lostMember, removedMember } from './join.ts';

@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type DataLock, type DataPaths, dataPaths, lockDataDir } from '../storage/data-dir.ts';
-import { realDisk } from '../storage/disk.ts';
 import { NodeError } from '../flags/node-error.ts';
 import type { NodeOptions } from '../flags/node-options.ts';
 import type { Certificates } from '../peers/member-certificates.ts';
+import { type DataLock, type DataPaths, dataPaths, lockDataDir } from '../storage/data-dir.ts';
+import { realDisk } from '../storage/disk.ts';
 import { type DataOptions, holds, makeDataDir, type OpenedData, readDataDir } from './bootstrap.ts';
 import { chooseData } from './choose-data.ts';
 import { applyAll, identityAlone, markName, reasonToStay, seedAlone, settleReplaced } from './force-new-cluster.ts';

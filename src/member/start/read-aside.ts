@@ -1,14 +1,14 @@
 /** Reads the data of a member that does not run on them, such as those of an earlier lineage. It changes no file. */
 import { dirname } from 'node:path';
+import { genesisFrom } from '../peers/member-ids.ts';
 import type { Entry } from '../raft/types.ts';
+import { KeyValues } from '../state/kv.ts';
+import { piecesOfStored } from '../state/state-pieces.ts';
 import { dataPaths } from '../storage/data-dir.ts';
 import { type Disk, realDisk } from '../storage/disk.ts';
 import { recoverSnapshot } from '../storage/recover.ts';
 import { readLog } from '../storage/replay.ts';
 import { FolderSnapshotStore } from '../storage/snapshots.ts';
-import { genesisFrom } from '../peers/member-ids.ts';
-import { KeyValues } from '../state/kv.ts';
-import { piecesOfStored } from '../state/state-pieces.ts';
 import { holds } from './bootstrap.ts';
 
 const refuse = () => Promise.reject(new Error('data that are kept aside are only read'));

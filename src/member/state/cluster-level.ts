@@ -8,8 +8,8 @@
  */
 import { EtcdError } from '../../etcd/errors.ts';
 import { status } from '../../etcd/status.ts';
-import type { MemberId } from '../raft/types.ts';
 import { knownLevel } from '../peers/member-level.ts';
+import type { MemberId } from '../raft/types.ts';
 import type { EntryKind } from './kv-entries.ts';
 import type { MemberDirectory } from './member-directory.ts';
 

@@ -12,8 +12,8 @@ import {
 import { decodePutRequest } from '../../etcd/put-request.ts';
 import { checkDelete, checkPut, checkTxn } from '../../etcd/validate.ts';
 import { noLease } from '../mvcc/types.ts';
-import { isId } from '../raft/membership.ts';
 import { peerUrlsFrom } from '../peers/member-ids.ts';
+import { isId } from '../raft/membership.ts';
 import { isSpaceCause } from './alarms.ts';
 import { decodeEntry, type KvEntry, plainPutIn } from './kv-entries.ts';
 import { isSignIn, isUsersChange } from './users/user-changes.ts';

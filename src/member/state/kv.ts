@@ -7,6 +7,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { KeyHash } from '../../archives/format/key-hash.ts';
+import { shutId } from '../../base/lineage.ts';
 import { asBuffer } from '../../etcd/as-buffer.ts';
 import { type EtcdError, etcdError } from '../../etcd/errors.ts';
 import {
@@ -18,7 +19,6 @@ import {
   TxnRequest,
 } from '../../etcd/gen/rpc.ts';
 import { decodePutRequest } from '../../etcd/put-request.ts';
-import { shutId } from '../../base/lineage.ts';
 import { type Restored, restoreStore } from '../mvcc/restore.ts';
 import type { ValueFile } from '../mvcc/slabs.ts';
 import { MvccStore } from '../mvcc/store.ts';
@@ -32,9 +32,9 @@ import {
   type StateHash,
   type TxnResult,
 } from '../mvcc/types.ts';
+import type { ClusterMember, Genesis } from '../peers/member-ids.ts';
 import { decodeConfiguration } from '../raft/membership.ts';
 import { asMemberId, type MemberId, type EntryKind as RaftEntryKind } from '../raft/types.ts';
-import type { ClusterMember, Genesis } from '../peers/member-ids.ts';
 import { type AlarmAction, Alarms } from './alarms.ts';
 import {
   decodeEntry,

@@ -3,10 +3,10 @@
  * changes the configuration also carries the change for this directory (`MembershipAction`).
  */
 import { etcdError } from '../../etcd/errors.ts';
-import { decodeConfiguration, isId } from '../raft/membership.ts';
-import { asMemberId, type Entry, type MemberId } from '../raft/types.ts';
 import { type ClusterMember, peerUrlsFrom } from '../peers/member-ids.ts';
 import { levelFrom } from '../peers/member-level.ts';
+import { decodeConfiguration, isId } from '../raft/membership.ts';
+import { asMemberId, type Entry, type MemberId } from '../raft/types.ts';
 import { KvError } from './kv-errors.ts';
 
 export interface KnownMember {

@@ -4,9 +4,9 @@ import type { RaftCompaction } from '../../api/compaction.ts';
 import { raftCluster, raftCompaction, raftRestore, raftSnapshot } from '../../api/kinds.ts';
 import { targetName } from '../../api/restore.ts';
 import type { ScheduledRun } from '../../api/scheduled.ts';
-import { type Dependencies, selections } from '../resources/dependencies.ts';
 import { isConflict } from '../../kube/errors.ts';
 import { type Key, keyOf, type Live } from '../../kube/objects.ts';
+import { type Dependencies, selections } from '../resources/dependencies.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,

@@ -1,8 +1,6 @@
 /** Observes a compaction: reads the caches, and asks the members if they decide what is next. */
 import { type AnyCluster, type ExternalCluster, engineTypeOf, isExternal } from '../../api/cluster.ts';
 import type { RaftCompaction } from '../../api/compaction.ts';
-import { anyCluster, type Dependencies } from '../resources/dependencies.ts';
-import { isReading } from '../resources/outcome.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { whoIsRefused } from '../../engines/missing-rights.ts';
 import { profileOf } from '../../engines/register.ts';
@@ -10,6 +8,8 @@ import { type Key, keyOf, type Live } from '../../kube/objects.ts';
 import { askMembers, type Maintained } from '../clusters/cluster/members/ask-members.ts';
 import { askExternal } from '../clusters/external/ask-external.ts';
 import { twinOf } from '../clusters/external/twin.ts';
+import { anyCluster, type Dependencies } from '../resources/dependencies.ts';
+import { isReading } from '../resources/outcome.ts';
 import { type RunMemory, refusalOf, wordsOf } from './compaction-memory.ts';
 import { type CompactionObserved, type Unable, wantsMembers } from './compaction-plan.ts';
 import { weighsFreeSpace } from './compaction-work.ts';

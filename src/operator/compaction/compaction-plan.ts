@@ -3,11 +3,11 @@
 import { type AnyCluster, hibernates, isExternal, type Operation, productOf, quotaOf } from '../../api/cluster.ts';
 import type { CompactedMember, RaftCompaction, RaftCompactionStatus } from '../../api/compaction.ts';
 import { findCondition, timestamp, upTo } from '../../api/conditions.ts';
+import type { EventInput } from '../../kube/contract.ts';
+import type { Live } from '../../kube/objects.ts';
 import type { LockAction } from '../resources/lock.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../resources/lock.ts';
 import { mayHaveRun, type Past, pastOf } from '../resources/outcome.ts';
-import type { EventInput } from '../../kube/contract.ts';
-import type { Live } from '../../kube/objects.ts';
 import type { Plan } from '../runtime/carry-out.ts';
 import { note, warning } from '../runtime/event-words.ts';
 import { same } from '../runtime/manifests.ts';

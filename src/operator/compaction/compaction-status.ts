@@ -6,8 +6,8 @@ import type {
   RaftCompactionStatus,
 } from '../../api/compaction.ts';
 import { type ConditionStatus, setRun, timestamp } from '../../api/conditions.ts';
-import { inUnits } from '../resources/units.ts';
 import type { Live } from '../../kube/objects.ts';
+import { inUnits } from '../resources/units.ts';
 import { type LiveView, type PresentMember, untouchable } from './compaction-work.ts';
 
 export interface CompactionReport {

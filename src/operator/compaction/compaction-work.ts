@@ -6,8 +6,8 @@ import type {
   RaftCompactionStatus,
 } from '../../api/compaction.ts';
 import { timestamp } from '../../api/conditions.ts';
-import { counted, inUnits } from '../resources/units.ts';
 import { type Alarm, type Member, type MemberStatus, NEAR_ENTRIES, quorumOf } from '../../engines/engine.ts';
+import { counted, inUnits } from '../resources/units.ts';
 import { currentBefore, type Samples } from './revision-history.ts';
 
 export interface PresentMember {

@@ -3,10 +3,10 @@ import { type AnyCluster, engineOf, isExternal, productOf, quotaOf } from '../..
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { isOpenBao, unmarkVersion } from '../../api/external.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
-import { CONFIRMED, isLasting, LEADER } from '../resources/labels.ts';
-import { clusterNames, schemeOf } from '../resources/names.ts';
 import { lagOf, largest, type MemberStatus } from '../../engines/engine.ts';
 import { ports } from '../../engines/member-flags.ts';
+import { CONFIRMED, isLasting, LEADER } from '../resources/labels.ts';
+import { clusterNames, schemeOf } from '../resources/names.ts';
 import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { type Health, judgeCluster, type Related } from './health.ts';
 import { clusterOf, outcomeOf, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';

@@ -2,8 +2,6 @@
 import { findCondition } from '../../api/conditions.ts';
 import { raftCluster } from '../../api/kinds.ts';
 import { locationOf } from '../../api/store.ts';
-import { anyCluster, type Views } from '../resources/dependencies.ts';
-import { FLEET, isLasting } from '../resources/labels.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
 import { othersTurn } from '../../kube/event-loop.ts';
 import { type KubeObject, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
@@ -19,6 +17,8 @@ import {
   type State,
   states,
 } from '../overview/shown.ts';
+import { anyCluster, type Views } from '../resources/dependencies.ts';
+import { FLEET, isLasting } from '../resources/labels.ts';
 import type { Latest } from '../runtime/latest.ts';
 import type { Backups, Clusters, Events, Hit, Listed } from './answers.ts';
 import type { Reader } from './readers.ts';

@@ -2,12 +2,13 @@
  * The page that shows clusters and backups. While no reader has it open, the operator only keeps a sample of each cluster a minute. The
  * rest is loaded with the first request.
  */
-import { allClusters, anyCluster, type Views } from '../resources/dependencies.ts';
+
+import type { Log } from '../../base/log.ts';
 import { largest, type MemberStatus, mostLag } from '../../engines/engine.ts';
 import type { Connection } from '../../kube/contract.ts';
 import { othersTurn } from '../../kube/event-loop.ts';
 import { type Key, keyOf } from '../../kube/objects.ts';
-import type { Log } from '../../base/log.ts';
+import { allClusters, anyCluster, type Views } from '../resources/dependencies.ts';
 import { type Clock, pause } from '../runtime/clock.ts';
 import type { Answering } from '../runtime/http.ts';
 import type { Manager } from '../runtime/runtime-types.ts';

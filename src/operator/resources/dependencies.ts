@@ -29,6 +29,8 @@ import { type RaftRestore, storeNameIn, targetName } from '../../api/restore.ts'
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { beyond, known } from '../../api/unknown-fields.ts';
+import type { OpenOptions } from '../../archives/stores/open-store.ts';
+import type { Store as ArchiveStore, Environment, StoreSpec } from '../../archives/stores/store.ts';
 import type { Engine } from '../../engines/engine.ts';
 import type { Applier } from '../../kube/apply.ts';
 import type { EventRecorder, KubeClient } from '../../kube/contract.ts';
@@ -55,8 +57,6 @@ import { Latest } from '../runtime/latest.ts';
 import { partOf } from '../runtime/part.ts';
 import type { Manager, Store } from '../runtime/runtime-types.ts';
 import { writeStatus } from '../runtime/writes.ts';
-import type { OpenOptions } from '../../archives/stores/open-store.ts';
-import type { Store as ArchiveStore, Environment, StoreSpec } from '../../archives/stores/store.ts';
 import type { ExternalPolls } from './external-members/external-polls.ts';
 import { CLUSTER, COPIED_BY, FLEET, MANAGED_SELECTOR, POLICY, PROOF, RESTORE, SNAPSHOT } from './labels.ts';
 import { briefly } from './pods.ts';

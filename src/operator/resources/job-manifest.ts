@@ -7,10 +7,10 @@ import { type AnyCluster, isExternal, type NewClusterSpec } from '../../api/clus
 import { isProduct } from '../../api/external.ts';
 import type { PodTemplate } from '../../api/pod.ts';
 import type { RaftSnapshotStoreSpec } from '../../api/store.ts';
+import type { Verb } from '../../archives/job-result.ts';
 import { credentialKeys, productKeys } from '../../engines/connection-credentials.ts';
 import { literal, progressPort } from '../../engines/member-containers.ts';
 import { audience } from '../../engines/products/product.ts';
-import type { Verb } from '../../archives/job-result.ts';
 import type { Manifest, OwnerReference } from '../../kube/objects.ts';
 import { quantity } from '../../kube/quantity.ts';
 import { hashOf } from '../runtime/manifests.ts';

@@ -2,7 +2,13 @@
  * The state of a Job, for every kind that has Jobs, and what helps a Job that is stuck. The state is that of its container
  * `job`: a sidecar may still run beside that, and a lost node reports nothing to Kubernetes. Pure.
  */
-import { type ArchiveResult, type DeleteResult, isFailure, type JobFailure, parseOutcome } from '../../archives/job-result.ts';
+import {
+  type ArchiveResult,
+  type DeleteResult,
+  isFailure,
+  type JobFailure,
+  parseOutcome,
+} from '../../archives/job-result.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import { controllerOf, type Live, type Manifest } from '../../kube/objects.ts';
 import { inShort } from '../runtime/event-words.ts';

@@ -1,6 +1,7 @@
 /** The labels and annotations of the objects that Raftsman creates. It finds the objects by them. */
-import type { KubeObject } from '../../kube/objects.ts';
+
 import { version } from '../../base/version.ts';
+import type { KubeObject } from '../../kube/objects.ts';
 
 export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 export const COMPONENT = 'app.kubernetes.io/component';

@@ -1,6 +1,7 @@
 /** The message about an object that another one names, but that does not exist. Pure. */
-import type { KubeObject, ObjectRef } from '../../kube/objects.ts';
+
 import { nearest } from '../../base/did-you-mean.ts';
+import type { KubeObject, ObjectRef } from '../../kube/objects.ts';
 
 /** Says where the object was looked for, and which existing one may be meant. `others`: existing objects, of any kind and namespace. */
 export function notFound(

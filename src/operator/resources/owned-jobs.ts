@@ -3,8 +3,8 @@
  * have their plans carried out here. What to do is decided by the pure plan of each kind.
  */
 import type { RunStatus } from '../../api/scheduled.ts';
-import { progressPort } from '../../engines/member-containers.ts';
 import { type Progress, parseProgress } from '../../archives/job-result.ts';
+import { progressPort } from '../../engines/member-containers.ts';
 import type { EventInput } from '../../kube/contract.ts';
 import { isNotFound } from '../../kube/errors.ts';
 import { type Job, jobs, type Pod, pods } from '../../kube/kinds.ts';

@@ -5,9 +5,9 @@
 import type { NewClusterSpec } from '../../api/cluster.ts';
 import type { PodTemplate } from '../../api/pod.ts';
 import type { RaftSnapshotStoreSpec } from '../../api/store.ts';
+import { secretOf } from '../../archives/stores/store-secret.ts';
 import { quantity } from '../../kube/quantity.ts';
 import { isRecord } from '../runtime/manifests.ts';
-import { secretOf } from '../../archives/stores/store-secret.ts';
 import type { PodSettings } from './restricted.ts';
 import { accessOf } from './store-access.ts';
 

@@ -4,7 +4,12 @@
  */
 import { byPlace, type RaftSnapshotStore, type RaftSnapshotStoreSpec } from '../../api/store.ts';
 import { readingsOf } from '../../archives/stores/archive-key.ts';
-import { AUTHORITIES_FOLDER, type AuthoritiesSource, authoritiesFile, sourceOf } from '../../archives/stores/authorities.ts';
+import {
+  AUTHORITIES_FOLDER,
+  type AuthoritiesSource,
+  authoritiesFile,
+  sourceOf,
+} from '../../archives/stores/authorities.ts';
 import { secretOf } from '../../archives/stores/store-secret.ts';
 import { KEYS_FOLDER, plainSpec } from '../../archives/stores/store-spec.ts';
 

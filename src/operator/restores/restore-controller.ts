@@ -5,6 +5,10 @@ import { findCondition } from '../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotStore } from '../../api/kinds.ts';
 import { type RaftRestore, storeNameIn, targetName } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { isAlreadyExists, isInvalid } from '../../kube/errors.ts';
+import { addFinalizer, hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
+import { jobs, type Pod, persistentVolumeClaims, pods } from '../../kube/kinds.ts';
+import { type Key, type KubeObject, keyBeside, keyOf, type Live, type Manifest, refOf } from '../../kube/objects.ts';
 import { goodCopies } from '../backups/snapshot/archive-readers.ts';
 import { RevisionMemory } from '../compaction/revision-history.ts';
 import { anyCluster, byLabel, type Dependencies, selections, type Views } from '../resources/dependencies.ts';
@@ -15,10 +19,6 @@ import { jobNames } from '../resources/names.ts';
 import { writeRecord } from '../resources/outcome.ts';
 import { OwnedJobs, type OwnerAction } from '../resources/owned-jobs.ts';
 import { isReadable } from '../resources/store-readiness.ts';
-import { isAlreadyExists, isInvalid } from '../../kube/errors.ts';
-import { addFinalizer, hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
-import { jobs, type Pod, persistentVolumeClaims, pods } from '../../kube/kinds.ts';
-import { type Key, type KubeObject, keyBeside, keyOf, type Live, type Manifest, refOf } from '../../kube/objects.ts';
 import { messageOf } from '../runtime/event-words.ts';
 import {
   type ControllerDefinition,

@@ -2,8 +2,8 @@
 import { productOf } from '../../api/cluster.ts';
 import { findCondition, type Observation, setCondition, setRun, timestamp } from '../../api/conditions.ts';
 import type { RaftRestore, RaftRestoreStatus, Replacement, Sending } from '../../api/restore.ts';
-import { expiries } from '../resources/job-state.ts';
 import type { Live } from '../../kube/objects.ts';
+import { expiries } from '../resources/job-state.ts';
 import { note, warning } from '../runtime/event-words.ts';
 import { same } from '../runtime/manifests.ts';
 import type { Archive, RestoreAction, RestoreObserved, RestorePlan } from './restore-types.ts';

@@ -5,12 +5,12 @@ import type { Product } from '../../api/external.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
-import type { JobsObserved } from '../resources/job-state.ts';
-import type { LockAction } from '../resources/lock.ts';
-import type { OwnerAction } from '../resources/owned-jobs.ts';
 import type { Progress } from '../../archives/job-result.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Live, Manifest } from '../../kube/objects.ts';
+import type { JobsObserved } from '../resources/job-state.ts';
+import type { LockAction } from '../resources/lock.ts';
+import type { OwnerAction } from '../resources/owned-jobs.ts';
 import type { Plan } from '../runtime/carry-out.ts';
 
 /** What all kinds of restores know. The folder of each kind adds its own facts. */

@@ -1,8 +1,8 @@
+import type { Log } from '../../base/log.ts';
 import { ApiError, isConflict, namespaceEnds } from '../../kube/errors.ts';
 import { othersTurn } from '../../kube/event-loop.ts';
 import type { Key, KubeObject, Live } from '../../kube/objects.ts';
 import { keyOf } from '../../kube/objects.ts';
-import type { Log } from '../../base/log.ts';
 import type { Clock } from './clock.ts';
 import type { RuntimeMetrics } from './metrics.ts';
 import { createQueue, type WorkQueue } from './queue.ts';

@@ -1,8 +1,8 @@
+import type { Log } from '../../base/log.ts';
 import type { KubeClient, Selection } from '../../kube/contract.ts';
 import { createElection, type Election } from '../../kube/leader-election.ts';
 import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import { createReflector, type Reflector } from '../../kube/reflector.ts';
-import type { Log } from '../../base/log.ts';
 import { createCache, type FilledCache, severalIn } from './cache.ts';
 import { type Clock, pause, systemClock } from './clock.ts';
 import { type Controller, createController } from './controller.ts';

@@ -6,10 +6,11 @@
  *
  * The pods of one installation agree on a leader by a Lease of their own. Only the pod that leads takes part here.
  */
+
+import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../kube/contract.ts';
 import { ApiError, isAlreadyExists } from '../../kube/errors.ts';
 import { leases } from '../../kube/kinds.ts';
-import type { Log } from '../../base/log.ts';
 import { createClaims } from './claims.ts';
 import { type Clock, pause } from './clock.ts';
 import { createTenure, type Tenure } from './tenure.ts';

@@ -1,7 +1,7 @@
+import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../kube/contract.ts';
 import { createElection, type ElectionOptions } from '../../kube/leader-election.ts';
 import type { ObjectRef } from '../../kube/objects.ts';
-import type { Log } from '../../base/log.ts';
 import { type Clock, pause } from './clock.ts';
 
 export interface TenureOptions

@@ -5,11 +5,11 @@ import { parseArgs } from 'node:util';
 import { faultIn } from '../../api/check-schema.ts';
 import { engineTypes } from '../../api/engine.ts';
 import { type PodTemplate, podTemplate } from '../../api/pod.ts';
+import { nearest } from '../../base/did-you-mean.ts';
+import { flagFault } from '../../base/flag-errors.ts';
+import { profileOf } from '../../engines/register.ts';
 import type { StoreSecrets } from '../backups/store/store-credentials.ts';
 import type { PodSettings } from '../resources/restricted.ts';
-import { profileOf } from '../../engines/register.ts';
-import { flagFault } from '../../base/flag-errors.ts';
-import { nearest } from '../../base/did-you-mean.ts';
 
 /** The Lease that every installation of the first version uses. */
 export const RELEASED_LEASE = 'raftsman-operator';

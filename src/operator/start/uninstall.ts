@@ -4,7 +4,7 @@
  */
 import { raftSnapshot } from '../../api/kinds.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
-import { ARCHIVE_FINALIZER } from '../backups/store/archive-ownership.ts';
+import { createLog, type Log } from '../../base/log.ts';
 import { connect } from '../../kube/api-connection.ts';
 import { createClient } from '../../kube/client.ts';
 import { type Clock, pause, systemClock } from '../../kube/clock.ts';
@@ -14,7 +14,7 @@ import { hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
 import { type Lease, leases } from '../../kube/kinds.ts';
 import { microTime } from '../../kube/micro-time.ts';
 import type { Live, ObjectRef } from '../../kube/objects.ts';
-import { createLog, type Log } from '../../base/log.ts';
+import { ARCHIVE_FINALIZER } from '../backups/store/archive-ownership.ts';
 import { isRefusal } from '../runtime/refusals.ts';
 import { EVERYWHERE_LEASE, NAMESPACE_LEASE, PATIENCE } from '../runtime/responsibility.ts';
 import { OperatorUsageError, parseOperatorFlags, RELEASED_LEASE } from './operator-flags.ts';

@@ -2,8 +2,8 @@ import { parseArgs } from 'node:util';
 import { products } from '../../api/external.ts';
 import { type SourceKind, sourceKinds } from '../../archives/format/sources/source.ts';
 import { type Compression, compressions } from '../../archives/format/types.ts';
-import { flagFault } from '../../base/flag-errors.ts';
 import { nearest } from '../../base/did-you-mean.ts';
+import { flagFault } from '../../base/flag-errors.ts';
 import type { ListCommand } from './list.ts';
 
 /** How many archives `list` shows. People do not read longer lists. */

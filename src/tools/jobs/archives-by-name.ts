@@ -2,8 +2,9 @@
  * Finds archives by the name of the object that they were taken for: `PREFIX`, eight hexadecimal digits of its UID, `.snap`.
  * An object that comes back from a backup has another UID. It finds here what was taken under its name.
  */
-import type { Log } from '../../base/log.ts';
+
 import { type Store, StoreError } from '../../archives/stores/store.ts';
+import type { Log } from '../../base/log.ts';
 
 const ending = /^[0-9a-f]{8}\.snap$/;
 /** The most keys that a message names. */

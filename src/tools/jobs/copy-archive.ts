@@ -4,9 +4,9 @@ import type { Expectation } from '../../archives/format/check.ts';
 import { checksumOf } from '../../archives/format/checksum.ts';
 import { decrypted, encrypted } from '../../archives/format/encryption.ts';
 import { ArchiveError, type ArchiveKey, type Keys } from '../../archives/format/types.ts';
+import type { ArchiveResult } from '../../archives/job-result.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import { expectStored, verify, type Work } from './job-verbs.ts';
-import type { ArchiveResult } from '../../archives/job-result.ts';
 import { writeOnce } from './write-once.ts';
 
 export interface CopyWork extends Work {

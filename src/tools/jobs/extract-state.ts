@@ -1,10 +1,10 @@
 import type { FileHandle } from 'node:fs/promises';
 import { type Expectation, expectArchive } from '../../archives/format/check.ts';
 import { ArchiveError, type ArchiveMeta, type ArchiveSummary, type Keys } from '../../archives/format/types.ts';
-import { writeAll } from '../../base/durable-files.ts';
 import { changeFor, isChanged, type StateChange } from '../../archives/state/convert-state.ts';
 import { verifyFound } from '../../archives/state/verify-found.ts';
 import type { Store } from '../../archives/stores/store.ts';
+import { writeAll } from '../../base/durable-files.ts';
 import type { Tracker } from './job-report.ts';
 
 export interface Extraction {

@@ -3,12 +3,12 @@ import { timestamp } from '../../api/conditions.ts';
 import { expectRevision, type History } from '../../archives/format/moment.ts';
 import { firstSeen, type RevisionTimes, resolveTime } from '../../archives/format/revision-times.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
+import type { MomentResult } from '../../archives/job-result.ts';
 import { type DigestOptions, inTurns } from '../../archives/state/digest/digest-file.ts';
-import { type Deletion, describeUnreadable, KeyDeletions } from '../../engines/key-deletions.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
 import { timeOf } from '../../archives/stores/parse-answers.ts';
+import { type Deletion, describeUnreadable, KeyDeletions } from '../../engines/key-deletions.ts';
 import type { Flags } from './job-flags.ts';
-import type { MomentResult } from '../../archives/job-result.ts';
 
 export type Moment =
   | { readonly kind: 'revision'; readonly revision: number }

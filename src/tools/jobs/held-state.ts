@@ -5,8 +5,8 @@ import { isTaken } from '../../archives/format/check.ts';
 import { openNameless, readAt, withPlace } from '../../archives/format/file.ts';
 import type { HeldFacts } from '../../archives/format/held.ts';
 import type { ArchiveMeta } from '../../archives/format/types.ts';
-import { writeAll } from '../../base/durable-files.ts';
 import { type StateForm, stateForms } from '../../archives/state/state-forms.ts';
+import { writeAll } from '../../base/durable-files.ts';
 
 /**
  * Finds out what an archive does not say about its state: archives of Raftsman 0.1.0 say less. For that, the state is kept in

@@ -3,12 +3,12 @@ import { IsDateTime } from 'typebox/format';
 import { engineTypes } from '../../api/engine.ts';
 import { products } from '../../api/external.ts';
 import { decodeTimes, type RevisionTimes } from '../../archives/format/revision-times.ts';
-import { progressPort } from '../../engines/member-containers.ts';
+import type { Verb } from '../../archives/job-result.ts';
+import { timeOf } from '../../archives/stores/parse-answers.ts';
+import { nearest } from '../../base/did-you-mean.ts';
 import { flagFault } from '../../base/flag-errors.ts';
 import { parseRestores } from '../../base/given-up.ts';
-import { nearest } from '../../base/did-you-mean.ts';
-import { timeOf } from '../../archives/stores/parse-answers.ts';
-import type { Verb } from '../../archives/job-result.ts';
+import { progressPort } from '../../engines/member-containers.ts';
 
 export const usage = `usage: raftsman job VERB [flags]        what the operator runs in the pods of Jobs
 

@@ -1,6 +1,5 @@
 import { writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
-import type { Log } from '../../base/log.ts';
 import {
   type DeleteResult,
   type JobFailure,
@@ -9,6 +8,7 @@ import {
   type Progress,
   terminationMessageLimit,
 } from '../../archives/job-result.ts';
+import type { Log } from '../../base/log.ts';
 
 /** The progress of a job, for its progress server. */
 export class Tracker {

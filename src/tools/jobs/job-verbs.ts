@@ -15,21 +15,21 @@ import {
   type Packing,
   type TakenFacts,
 } from '../../archives/format/types.ts';
-import { writeAll } from '../../base/durable-files.ts';
-import type { EngineError } from '../../base/engine-error.ts';
+import type { ArchiveResult, DeleteResult, Phase } from '../../archives/job-result.ts';
 import { changeFor, isChanged, type StateChange } from '../../archives/state/convert-state.ts';
-import type { Endpoint, Engine } from '../../engines/engine.ts';
-import { archiveOfAny } from '../../engines/snapshot-archive.ts';
 import { beginningOf, verifyFound } from '../../archives/state/verify-found.ts';
-import type { Log } from '../../base/log.ts';
 import { contentsOf } from '../../archives/stores/namespace-contents.ts';
 import { packed } from '../../archives/stores/packed-archives.ts';
 import { type Store, type StoredObject, StoreError } from '../../archives/stores/store.ts';
+import { writeAll } from '../../base/durable-files.ts';
+import type { EngineError } from '../../base/engine-error.ts';
+import type { Log } from '../../base/log.ts';
+import type { Endpoint, Engine } from '../../engines/engine.ts';
+import { archiveOfAny } from '../../engines/snapshot-archive.ts';
 import { onlyNamed } from './archives-by-name.ts';
 import { extractState } from './extract-state.ts';
 import { HeldState } from './held-state.ts';
 import type { Tracker } from './job-report.ts';
-import type { ArchiveResult, DeleteResult, Phase } from '../../archives/job-result.ts';
 
 /** What each verb works with. */
 export interface Work {

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { EngineType } from '../../api/engine.ts';
 import { openNameless } from '../../archives/format/file.ts';
-import { writeAll } from '../../base/durable-files.ts';
-import { databaseIn } from './prepare/etcd-damage.ts';
 import { stateForms } from '../../archives/state/state-forms.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
+import { writeAll } from '../../base/durable-files.ts';
 import { asideName } from '../../member/storage/aside-folders.ts';
+import { databaseIn } from './prepare/etcd-damage.ts';
 
 export interface AsideState {
   readonly history: StateHistory;

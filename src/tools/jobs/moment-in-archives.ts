@@ -6,12 +6,12 @@ import { expectEngine, timesIn } from '../../archives/format/check.ts';
 import { readMeta } from '../../archives/format/file.ts';
 import { joinTimes, type RevisionTime } from '../../archives/format/revision-times.ts';
 import { ArchiveError, type ArchiveMeta } from '../../archives/format/types.ts';
+import type { ArchiveResult } from '../../archives/job-result.ts';
 import { stateForms } from '../../archives/state/state-forms.ts';
 import { type Known, survey } from '../../archives/stores/survey-archives.ts';
 import { factsAt, type Moment, missing, narrowMoment } from './find-moment.ts';
 import { verify, type Work } from './job-verbs.ts';
 import { isBad, mostRead, mostSeen, newestFirst } from './newest-archive.ts';
-import type { ArchiveResult } from '../../archives/job-result.ts';
 
 export interface MomentWork extends Omit<Work, 'key'> {
   /** `namespace/cluster/`. */

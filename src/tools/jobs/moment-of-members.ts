@@ -2,12 +2,13 @@
 import { tmpdir } from 'node:os';
 import { joinTimes, type RevisionTimes } from '../../archives/format/revision-times.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
+import type { MomentResult } from '../../archives/job-result.ts';
+import type { StateHistory } from '../../archives/state/state-history.ts';
+import type { Log } from '../../base/log.ts';
 import { readEndpoints } from '../../engines/endpoints.ts';
 import type { Engine } from '../../engines/engine.ts';
 import { type MemberState, openMemberState } from '../../engines/member-state.ts';
 import { openEngine } from '../../engines/register.ts';
-import type { StateHistory } from '../../archives/state/state-history.ts';
-import type { Log } from '../../base/log.ts';
 import {
   collectFacts,
   describeSpan,
@@ -21,7 +22,6 @@ import {
 import { asideFrom, type Flags, timesFrom } from './job-flags.ts';
 import type { Tracker } from './job-report.ts';
 import { type AsideState, openAside } from './moment-aside.ts';
-import type { MomentResult } from '../../archives/job-result.ts';
 
 interface Place {
   readonly tracker: Tracker;

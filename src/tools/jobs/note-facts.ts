@@ -1,11 +1,17 @@
 /** Writes and deletes the facts beside an archive. A Job that has done its work does not fail because of them. */
 import { isProduct } from '../../api/external.ts';
 import { inHex } from '../../archives/format/checksum.ts';
-import type { Log } from '../../base/log.ts';
-import { type ArchiveFacts, deleteFacts, parseFacts, readFacts, writeFacts } from '../../archives/stores/archive-facts.ts';
-import { StoreError } from '../../archives/stores/store.ts';
-import type { Work } from './job-verbs.ts';
 import { type ArchiveResult, type DeleteResult, isArchiveResult } from '../../archives/job-result.ts';
+import {
+  type ArchiveFacts,
+  deleteFacts,
+  parseFacts,
+  readFacts,
+  writeFacts,
+} from '../../archives/stores/archive-facts.ts';
+import { StoreError } from '../../archives/stores/store.ts';
+import type { Log } from '../../base/log.ts';
+import type { Work } from './job-verbs.ts';
 
 /** Called after an archive was written or read whole. The credentials may be valid for archives only. */
 export async function noteFacts(

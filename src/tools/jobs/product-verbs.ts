@@ -21,8 +21,11 @@ import {
 } from '../../archives/format/types.ts';
 import { isGzip, unpacked } from '../../archives/format/unpack.ts';
 import { verifyArchive } from '../../archives/format/verify.ts';
+import { type ArchiveResult, type Comparison, type KeyringComparison, NOT_SENT } from '../../archives/job-result.ts';
+import type { Store } from '../../archives/stores/store.ts';
 import { writeAll } from '../../base/durable-files.ts';
 import { EngineError } from '../../base/engine-error.ts';
+import type { Log } from '../../base/log.ts';
 import { accessIn, identitiesIn } from '../../engines/connection-credentials.ts';
 import { givenIn, parseEndpoints } from '../../engines/endpoints.ts';
 import { Connections } from '../../engines/products/connections.ts';
@@ -31,12 +34,9 @@ import { inSpec } from '../../engines/products/product.ts';
 import { archiveOfServers } from '../../engines/products/sent-archive.ts';
 import { Servers, serves } from '../../engines/products/servers.ts';
 import { NotDecryptedError, type Trial, tryArchive } from '../../engines/products/throw-away.ts';
-import type { Log } from '../../base/log.ts';
-import type { Store } from '../../archives/stores/store.ts';
 import type { Env } from './command-io.ts';
 import type { Flags } from './job-flags.ts';
 import { expectStored, resultOf, type Work } from './job-verbs.ts';
-import { type ArchiveResult, type Comparison, type KeyringComparison, NOT_SENT } from '../../archives/job-result.ts';
 
 export type ProductWork = Work & { readonly expected: Expectation & { readonly engine: Product }; readonly log: Log };
 

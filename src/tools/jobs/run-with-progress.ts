@@ -1,6 +1,6 @@
 import type { Server } from 'node:http';
-import { progressPort } from '../../engines/member-containers.ts';
 import type { Log } from '../../base/log.ts';
+import { progressPort } from '../../engines/member-containers.ts';
 import type { Env } from './command-io.ts';
 import { serveProgress, Tracker } from './job-report.ts';
 

@@ -1,17 +1,17 @@
 /** `raftsman job save`: the only verb that connects to members, so that the others do not load the code for that. */
 import { isProduct } from '../../api/external.ts';
 import type { Expectation } from '../../archives/format/check.ts';
+import type { ArchiveResult } from '../../archives/job-result.ts';
+import type { Store } from '../../archives/stores/store.ts';
+import type { Log } from '../../base/log.ts';
 import { readEndpoints } from '../../engines/endpoints.ts';
 import { whoIsRefused } from '../../engines/missing-rights.ts';
 import { openEngine } from '../../engines/register.ts';
-import type { Log } from '../../base/log.ts';
-import type { Store } from '../../archives/stores/store.ts';
 import { refuseOthers } from './archives-by-name.ts';
 import type { Env } from './command-io.ts';
 import { type Flags, timesFrom } from './job-flags.ts';
 import { save, type Work } from './job-verbs.ts';
 import { noteFacts, withNoted } from './note-facts.ts';
-import type { ArchiveResult } from '../../archives/job-result.ts';
 import { packingFrom } from './store-from-env.ts';
 import { writeOnce } from './write-once.ts';
 

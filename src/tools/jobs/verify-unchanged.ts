@@ -4,10 +4,10 @@ import { inBase64 } from '../../archives/format/checksum.ts';
 import { readMeta } from '../../archives/format/file.ts';
 import { Received } from '../../archives/format/received.ts';
 import { ArchiveError, type ArchiveMeta, type ArchiveSummary } from '../../archives/format/types.ts';
+import type { ArchiveResult } from '../../archives/job-result.ts';
 import { changeFor } from '../../archives/state/convert-state.ts';
 import { HeldState } from './held-state.ts';
 import { resultOf, verify } from './job-verbs.ts';
-import type { ArchiveResult } from '../../archives/job-result.ts';
 
 /**
  * As `verify`, for an archive whose checksum was recorded when it was written. If the checksum is the same, so is the

@@ -3,9 +3,9 @@
  * over. The first archive that is whole stays, since its checksum is recorded, and both pods report that one.
  */
 import type { Expectation } from '../../archives/format/check.ts';
+import type { ArchiveResult } from '../../archives/job-result.ts';
 import { type Store, type StoredObject, StoreError } from '../../archives/stores/store.ts';
 import { savedBefore, type Work } from './job-verbs.ts';
-import type { ArchiveResult } from '../../archives/job-result.ts';
 
 /** `write` gets a `put` that stores nothing if another pod has written the archive meanwhile. It is not called if a good archive exists. */
 export async function writeOnce(

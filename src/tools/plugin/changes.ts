@@ -1,11 +1,6 @@
 /** `changes`: which keys were put and deleted since the last compaction, from a snapshot that a member sends. It prints no values. */
 import { isExternal, productOf, type RaftCluster } from '../../api/cluster.ts';
 import { joinTimes } from '../../archives/format/revision-times.ts';
-import type { Bound } from '../archive/archive-flags.ts';
-import { listChanges, spanOf, type WantedChanges } from '../archive/list-changes.ts';
-import { rootSecretName, secretsOf } from '../../operator/resources/certificates.ts';
-import { schemeOf } from '../../operator/resources/names.ts';
-import { decodeRecord, recordRefOf } from '../../operator/resources/revision-record.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { textOf } from '../../engines/connection-credentials.ts';
 import type { Endpoint } from '../../engines/engine.ts';
@@ -14,6 +9,11 @@ import { openEngine } from '../../engines/register.ts';
 import { isNotFound } from '../../kube/errors.ts';
 import { configMaps, secrets } from '../../kube/kinds.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
+import { rootSecretName, secretsOf } from '../../operator/resources/certificates.ts';
+import { schemeOf } from '../../operator/resources/names.ts';
+import { decodeRecord, recordRefOf } from '../../operator/resources/revision-record.ts';
+import type { Bound } from '../archive/archive-flags.ts';
+import { listChanges, spanOf, type WantedChanges } from '../archive/list-changes.ts';
 import { chooseLayout } from './change-layouts.ts';
 import { MemberForward, readCertificates } from './member-forward.ts';
 import { durationIn, momentIn } from './moment-words.ts';

@@ -1,6 +1,5 @@
 /** One cluster as lines for a terminal. Pure. */
 import { raftSnapshot } from '../../api/kinds.ts';
-import { inUnits } from '../../operator/resources/units.ts';
 import {
   type ClusterDetails,
   type ClusterRow,
@@ -11,6 +10,7 @@ import {
   type State,
 } from '../../operator/overview/shown.ts';
 import { fromNow } from '../../operator/overview/time-words.ts';
+import { inUnits } from '../../operator/resources/units.ts';
 import { explained, plain, type Screen, type Tone, tabled, wrapped } from './screen.ts';
 
 const MOST_SNAPSHOTS = 3;

@@ -2,8 +2,8 @@
 import type { AnyCluster } from '../../api/cluster.ts';
 import type { RaftCompactionSpec } from '../../api/compaction.ts';
 import { firstSeen, reachedAt } from '../../archives/format/revision-times.ts';
-import { counted } from '../../operator/resources/units.ts';
 import type { Live } from '../../kube/objects.ts';
+import { counted } from '../../operator/resources/units.ts';
 import { describeTime, type Fact } from './consent.ts';
 import { durationIn, formatDuration, parseCount } from './moment-words.ts';
 import { readRevisionRecord } from './revision-lookup.ts';

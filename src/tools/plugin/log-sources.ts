@@ -1,11 +1,11 @@
 /** Finds all that concerns a cluster and has something to say: members, Jobs, the operator and events. */
 import { createInterface } from 'node:readline';
 import type { AnyCluster } from '../../api/cluster.ts';
-import { CLUSTER } from '../../operator/resources/labels.ts';
 import { pathOf } from '../../kube/client.ts';
 import { type Event, events, type Pod, pods } from '../../kube/kinds.ts';
 import type { KubeObject, Live } from '../../kube/objects.ts';
 import { clusterOf } from '../../operator/overview/rows.ts';
+import { CLUSTER } from '../../operator/resources/labels.ts';
 import { operatorOf, patiently, type Session } from './session.ts';
 import { surroundings } from './status.ts';
 

@@ -1,6 +1,7 @@
 /** Reads a moment as people say it. It never guesses: a wrong guess would drop writes. Pure, but for the zone of this machine. */
-import { counted } from '../../operator/resources/units.ts';
+
 import { nearest } from '../../base/did-you-mean.ts';
+import { counted } from '../../operator/resources/units.ts';
 import {
   DAY_MS,
   findTimes,

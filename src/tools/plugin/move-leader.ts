@@ -1,7 +1,7 @@
 /** `move-leader`: names a member in the cluster's annotation until that member leads. */
 import { isExternal } from '../../api/cluster.ts';
-import { LEADER } from '../../operator/resources/labels.ts';
 import { pause, systemClock } from '../../kube/clock.ts';
+import { LEADER } from '../../operator/resources/labels.ts';
 import { toAppliedManifest } from './applied-manifest.ts';
 import type { PluginCommand } from './plugin-flags.ts';
 import { anyCluster, Failure, type Session } from './session.ts';

@@ -1,8 +1,8 @@
 /** The commands of `kubectl raftsman` and their flags: one table, from which the help and the completion come too. Pure. */
 import { parseArgs } from 'node:util';
 import { raftCluster, raftSnapshotStore } from '../../api/kinds.ts';
-import { flagFault } from '../../base/flag-errors.ts';
 import { nearest } from '../../base/did-you-mean.ts';
+import { flagFault } from '../../base/flag-errors.ts';
 import { connectionFlags } from './connection-flags.ts';
 import { type DataFormat, dataFormats } from './data-formats.ts';
 import { MOMENTS } from './moment-words.ts';

@@ -4,12 +4,12 @@ import { raftCompaction, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } f
 import { apiVersion } from '../../api/meta.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
 import type { RaftRestore } from '../../api/restore.ts';
-import { notFound } from '../../operator/resources/not-found.ts';
 import { pause, systemClock } from '../../kube/clock.ts';
 import { ApiError, TransportError } from '../../kube/errors.ts';
 import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import { kubectlCommand, namedAs } from '../../operator/overview/cluster-state.ts';
 import { outcomeOf, type Run, runRow } from '../../operator/overview/rows.ts';
+import { notFound } from '../../operator/resources/not-found.ts';
 import { askToGoOn, tellFacts } from './consent.ts';
 import { describeKept, parseKeep } from './kept-history.ts';
 import type { PluginCommand } from './plugin-flags.ts';

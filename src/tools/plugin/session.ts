@@ -2,8 +2,6 @@
 import type { AnyCluster } from '../../api/cluster.ts';
 import { raftCluster } from '../../api/kinds.ts';
 import { apiVersion } from '../../api/meta.ts';
-import { clusterNames } from '../../operator/resources/names.ts';
-import { notFound } from '../../operator/resources/not-found.ts';
 import { createTransport, type Transport } from '../../kube/api-transport.ts';
 import { createClient } from '../../kube/client.ts';
 import { systemClock } from '../../kube/clock.ts';
@@ -13,6 +11,8 @@ import { services } from '../../kube/kinds.ts';
 import { fromKubeconfig, type KubeconfigConnection } from '../../kube/kubeconfig.ts';
 import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import type { Named } from '../../operator/overview/shown.ts';
+import { clusterNames } from '../../operator/resources/names.ts';
+import { notFound } from '../../operator/resources/not-found.ts';
 import { parseRequestTimeout, pickOverrides } from './connection-flags.ts';
 import type { Flags, PluginCommand } from './plugin-flags.ts';
 import type { Screen } from './screen.ts';

@@ -1,10 +1,10 @@
 /** The most needed commands of etcdctl, for machines that lack it. It takes the same variables, and prints keys and members in the same way. */
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { nearest } from '../../base/did-you-mean.ts';
+import { flagFault } from '../../base/flag-errors.ts';
 import { EtcdClient } from '../../etcd/client.ts';
 import { EtcdError } from '../../etcd/errors.ts';
-import { flagFault } from '../../base/flag-errors.ts';
-import { nearest } from '../../base/did-you-mean.ts';
 import { Failure } from './session.ts';
 
 const usage = [

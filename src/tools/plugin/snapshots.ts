@@ -2,14 +2,14 @@
 
 import { raftSnapshot } from '../../api/kinds.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
-import { isLasting } from '../../operator/resources/labels.ts';
-import { inUnits } from '../../operator/resources/units.ts';
 import { isNotFound } from '../../kube/errors.ts';
 import { keyBeside } from '../../kube/objects.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { snapshotRows } from '../../operator/overview/rows.ts';
 import { describeKept, type SnapshotRow } from '../../operator/overview/shown.ts';
 import { fromNow } from '../../operator/overview/time-words.ts';
+import { isLasting } from '../../operator/resources/labels.ts';
+import { inUnits } from '../../operator/resources/units.ts';
 import { describeOutcome } from './cluster-lines.ts';
 import { type Column, describeEmptyList, formatList, listSelected } from './lists.ts';
 import type { PluginCommand } from './plugin-flags.ts';

@@ -8,8 +8,6 @@ import {
   raftSnapshotPolicy,
   raftSnapshotStore,
 } from '../../api/kinds.ts';
-import { isLasting } from '../../operator/resources/labels.ts';
-import { inUnits } from '../../operator/resources/units.ts';
 import { pause, systemClock } from '../../kube/clock.ts';
 import { TransportError } from '../../kube/errors.ts';
 import { keyBeside, keyOf } from '../../kube/objects.ts';
@@ -17,6 +15,8 @@ import { clusterDetails, clusterLine, type Surroundings } from '../../operator/o
 import { byUrgency } from '../../operator/overview/cluster-state.ts';
 import { type ClusterDetails, type ClusterRow, describeState } from '../../operator/overview/shown.ts';
 import { fromNow } from '../../operator/overview/time-words.ts';
+import { isLasting } from '../../operator/resources/labels.ts';
+import { inUnits } from '../../operator/resources/units.ts';
 import { clusterLines, lastSnapshotWords } from './cluster-lines.ts';
 import { describeEmptyList, formatList, listSelected } from './lists.ts';
 import type { PluginCommand } from './plugin-flags.ts';

@@ -4,8 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 import { stringify } from 'yaml';
-import { CLUSTER } from '../../operator/resources/labels.ts';
-import { counted } from '../../operator/resources/units.ts';
+import { version } from '../../base/version.ts';
 import {
   configMaps,
   jobs,
@@ -15,7 +14,8 @@ import {
   statefulSets,
 } from '../../kube/kinds.ts';
 import type { KubeObject, ResourceType } from '../../kube/objects.ts';
-import { version } from '../../base/version.ts';
+import { CLUSTER } from '../../operator/resources/labels.ts';
+import { counted } from '../../operator/resources/units.ts';
 import { withoutPasswords, withoutSecrets } from './bundle-secrets.ts';
 import { byTime, concerned, type LogLine, lastLines } from './log-sources.ts';
 import type { PluginCommand } from './plugin-flags.ts';

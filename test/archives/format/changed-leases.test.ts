@@ -1,5 +1,11 @@
 import { expect, test } from '@jest/globals';
-import { findMarked, hashLeasedKeys, markOf, mayEndLeases, planLeaseEnds } from '../../../src/archives/format/changed-leases.ts';
+import {
+  findMarked,
+  hashLeasedKeys,
+  markOf,
+  mayEndLeases,
+  planLeaseEnds,
+} from '../../../src/archives/format/changed-leases.ts';
 import type { LineageOrigin } from '../../../src/base/lineage.ts';
 
 const id = '7';

@@ -1,7 +1,13 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { decodeMeta, encodeMeta } from '../../../src/archives/format/meta.ts';
-import { decodeTimes, encodeTimes, type RevisionTime, reachedAt, thinTimes } from '../../../src/archives/format/revision-times.ts';
+import {
+  decodeTimes,
+  encodeTimes,
+  type RevisionTime,
+  reachedAt,
+  thinTimes,
+} from '../../../src/archives/format/revision-times.ts';
 import { sampleMeta } from './samples.ts';
 
 const at = (seconds: number, revision: number): RevisionTime => ({ time: seconds * 1000, revision });

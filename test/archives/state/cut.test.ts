@@ -4,18 +4,18 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { KeyHash } from '../../../src/archives/format/key-hash.ts';
-import { writeAll } from '../../../src/base/durable-files.ts';
 import { openEmbeddedHistory } from '../../../src/archives/state/embedded/embedded-history.ts';
 import { EtcdFile } from '../../../src/archives/state/embedded/etcd-file.ts';
-import { cutDatabase } from '../../../src/tools/jobs/prepare/cut-database.ts';
 import { openEtcdHistory } from '../../../src/archives/state/etcd/etcd-history.ts';
 import type { StateHistory } from '../../../src/archives/state/state-history.ts';
+import { writeAll } from '../../../src/base/durable-files.ts';
 import { restoreStore } from '../../../src/member/mvcc/restore.ts';
 import { MvccStore } from '../../../src/member/mvcc/store.ts';
 import { readEtcdState } from '../../../src/member/state/etcd-state.ts';
-import { sampleMeta } from '../format/samples.ts';
-import { newFolder } from '../../setup/folder.ts';
+import { cutDatabase } from '../../../src/tools/jobs/prepare/cut-database.ts';
 import { all, anyDelete, anyPut, anyTxn, hashOf, put, range } from '../../member/mvcc/operations.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { sampleMeta } from '../format/samples.ts';
 
 const folder = newFolder();
 

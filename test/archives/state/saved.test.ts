@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import type { Fingerprint } from '../../../src/archives/format/fingerprint.ts';
+import { parseOutcome } from '../../../src/archives/job-result.ts';
 import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
-import { parseOutcome } from '../../../src/archives/job-result.ts';
-import { archive } from '../../tools/archive/run.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { saveAs } from '../../etcd/saved.ts';
 import { startSingle } from '../../etcd/single.ts';
-import { newFolder } from '../../setup/folder.ts';
 import { everyKey, openData } from '../../member/data.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { archive } from '../../tools/archive/run.ts';
 
 const folder = newFolder();
 

@@ -4,19 +4,19 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import { etcdVersions, oldestEtcd } from '../../../hack/kubernetes/parts.ts';
 import { checksumOf } from '../../../src/archives/format/checksum.ts';
 import type { Fingerprint } from '../../../src/archives/format/fingerprint.ts';
 import { ArchiveError, type ArchiveMeta, type TakenFacts } from '../../../src/archives/format/types.ts';
-import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { verifyFound } from '../../../src/archives/state/verify-found.ts';
-import { archive } from '../../tools/archive/run.ts';
+import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { buildProgram, perform } from '../../compat/go-program.ts';
+import { Pods, volumeStore } from '../../engines/etcd/pods.ts';
+import { SecuredEtcd } from '../../engines/etcd/secured.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { etcdctl } from '../../etcd/etcdctl.ts';
 import { newFolder } from '../../setup/folder.ts';
-import { etcdVersions, oldestEtcd } from '../../../hack/kubernetes/parts.ts';
-import { Pods, volumeStore } from '../../engines/etcd/pods.ts';
-import { SecuredEtcd } from '../../engines/etcd/secured.ts';
+import { archive } from '../../tools/archive/run.ts';
 
 const [newest, , five, seven] = etcdVersions;
 

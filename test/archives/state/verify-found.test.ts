@@ -9,8 +9,8 @@ import { ArchiveError } from '../../../src/archives/format/types.ts';
 import { Seal } from '../../../src/archives/state/etcd/snapshot-file.ts';
 import { openFoundFile } from '../../../src/archives/state/foreign/found-file.ts';
 import { verifyFound } from '../../../src/archives/state/verify-found.ts';
-import { archiveOf, goodPieces } from '../format/samples.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { archiveOf, goodPieces } from '../format/samples.ts';
 
 async function verdict(bytes: Uint8Array): Promise<string> {
   try {

@@ -3,11 +3,11 @@
  * written, and with what readers and watchers saw.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { createLog } from '../../../src/base/log.ts';
 import type { KubeClient } from '../../../src/kube/contract.ts';
 import { type ConfigMap, configMaps } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { createReflector } from '../../../src/kube/reflector.ts';
-import { createLog } from '../../../src/base/log.ts';
 import { until } from '../../setup/until.ts';
 import { Churn } from './churn.ts';
 import { PrintedWatch } from './printed-watch.ts';

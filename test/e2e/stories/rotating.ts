@@ -1,10 +1,10 @@
 import type { X509Certificate } from 'node:crypto';
 import { connect } from 'node:tls';
 import { expect, test } from '@jest/globals';
+import type { ClientTls } from '../../../src/etcd/security.ts';
 import { SPREAD_MS } from '../../../src/operator/clusters/tls/authority.ts';
 import { certificatesOf } from '../../../src/operator/clusters/tls/inspect-secret.ts';
 import { secretNames } from '../../../src/operator/resources/certificates.ts';
-import type { ClientTls } from '../../../src/etcd/security.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { patienceMs } from '../../setup/until.ts';
 import { type Day, storyMs } from '../day.ts';

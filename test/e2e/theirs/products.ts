@@ -1,10 +1,10 @@
 /** One server of Vault, Nomad or Consul in a namespace, with the names that the charts of Vault and Consul give. */
 import { basename } from 'node:path';
+import { productImage } from '../../../hack/kubernetes/products.ts';
+import { toStderr } from '../../../hack/kubernetes/progress.ts';
 import type { Product } from '../../../src/api/external.ts';
 import { dialects } from '../../../src/engines/products/servers.ts';
 import { Admin, argumentsOf, configOf } from '../../engines/products/real-servers.ts';
-import { productImage } from '../../../hack/kubernetes/products.ts';
-import { toStderr } from '../../../hack/kubernetes/progress.ts';
 import type { Kubectl } from '../kubectl.ts';
 import { kubeconfig } from '../namespace.ts';
 import { localNode } from './local.ts';

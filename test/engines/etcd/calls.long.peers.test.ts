@@ -1,12 +1,12 @@
 /** Tests the engine's calls to real etcds that do not concern data: test writes, downgrades and keepalives. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
+import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
+import { versions } from '../../../hack/kubernetes/parts.ts';
 import type { DowngradeAction, Endpoint } from '../../../src/engines/engine.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { collect } from '../../archives/format/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
-import { versions } from '../../../hack/kubernetes/parts.ts';
 import { SecuredEtcd, type SecuredOptions } from './secured.ts';
 
 const MiB = 1024 * 1024;

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
 import { until } from '../../setup/until.ts';
 import { Pods } from './pods.ts';
 

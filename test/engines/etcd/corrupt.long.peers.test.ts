@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
+import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
 import type { MemberStatus } from '../../../src/engines/engine.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { patientClient } from '../../etcd/client.ts';
-import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
 import { until } from '../../setup/until.ts';
 import { Pods } from './pods.ts';
 

@@ -3,9 +3,9 @@ import { expect, test } from '@jest/globals';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { archiveOfAny } from '../../../src/engines/snapshot-archive.ts';
 import { resultOf } from '../../../src/tools/jobs/job-verbs.ts';
-import { electionFlags, quickElections } from '../../setup/elections.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { PeerProxy } from '../../member/proxy.ts';
+import { electionFlags, quickElections } from '../../setup/elections.ts';
 import { until } from '../../setup/until.ts';
 import { SecuredEtcd } from './secured.ts';
 

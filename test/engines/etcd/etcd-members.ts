@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect } from '@jest/globals';
-import type { MemberArchive } from '../../../src/engines/profile.ts';
 import { type Lineage, volumeReportIn } from '../../../src/base/lineage.ts';
+import type { MemberArchive } from '../../../src/engines/profile.ts';
 import type { Members } from '../lineages.ts';
 import type { Pods } from './pods.ts';
 

@@ -1,8 +1,8 @@
 /** Changes of users and roles pass the alarm that keeps clients out. So etcds that end one after the other begin with different ones. */
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { authMethods } from '../../../src/etcd/methods.ts';
 import { compareBeginnings, isSameBeginning, raisedAbove, volumeReportIn } from '../../../src/base/lineage.ts';
+import { authMethods } from '../../../src/etcd/methods.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { bytes, textOf } from '../../member/members.ts';
 import { until } from '../../setup/until.ts';

@@ -1,13 +1,13 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import { etcdTools } from '../../../hack/kubernetes/go-build.ts';
 import type { RaftClusterSpec } from '../../../src/api/cluster.ts';
 import { flagsFor, unknownIn } from '../../../src/engines/etcd/flag-names.ts';
 import { flagProblems } from '../../../src/engines/owned-flags.ts';
 import { profileOf } from '../../../src/engines/register.ts';
 import { parseVersion } from '../../../src/engines/versions.ts';
 import { clusterOf } from '../../operator/resources/objects.ts';
-import { etcdTools } from '../../../hack/kubernetes/go-build.ts';
 
 const versions = ['3.5.36', '3.6.17', '3.7.4'] as const;
 /** The flags in `etcd --help`, without those that the operator refuses. */

@@ -5,9 +5,9 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { type EtcdVersion, oldestEtcd } from '../../../hack/kubernetes/parts.ts';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { jobsOf } from '../../tools/jobs/store-jobs.ts';
-import { type EtcdVersion, oldestEtcd } from '../../../hack/kubernetes/parts.ts';
 import { SecuredEtcd } from './secured.ts';
 
 const all: readonly EtcdVersion[] = [oldestEtcd, '3.5.36', '3.6.8', '3.6.17', '3.7.4'];

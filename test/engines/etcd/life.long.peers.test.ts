@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
+import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { verdict } from '../../archives/format/samples.ts';
-import { quickElections } from '../../setup/elections.ts';
 import { patientClient } from '../../etcd/client.ts';
+import { quickElections } from '../../setup/elections.ts';
 import { newFolder } from '../../setup/folder.ts';
-import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
 import { Pods, volumeStore } from './pods.ts';
 
 const quiet = { stdout: () => {}, stderr: () => {} };

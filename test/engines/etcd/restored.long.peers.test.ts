@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { type EtcdVersion, etcdVersions } from '../../../hack/kubernetes/parts.ts';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { newFolder } from '../../setup/folder.ts';
-import { type EtcdVersion, etcdVersions } from '../../../hack/kubernetes/parts.ts';
 import { until } from '../../setup/until.ts';
 import { Pods, volumeStore } from './pods.ts';
 

@@ -1,13 +1,13 @@
 /** Tests real etcds with users: what they report to whom, how the operator becomes a user, and that it can do its work then. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import type { EtcdVersion } from '../../../hack/kubernetes/parts.ts';
+import { etcdVersions, oldestEtcd } from '../../../hack/kubernetes/parts.ts';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { OPERATOR_USER } from '../../../src/engines/engine.ts';
 import { lettingIn } from '../../../src/engines/missing-rights.ts';
 import { snapshotArchive } from '../../../src/engines/snapshot-archive.ts';
 import { collect } from '../../archives/format/samples.ts';
-import type { EtcdVersion } from '../../../hack/kubernetes/parts.ts';
-import { etcdVersions, oldestEtcd } from '../../../hack/kubernetes/parts.ts';
 import { SecuredEtcd } from './secured.ts';
 
 const forbidden = { code: 'ENGINE_FORBIDDEN', reason: undefined };

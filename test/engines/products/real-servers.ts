@@ -3,10 +3,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { productPrograms } from '../../../hack/kubernetes/products.ts';
 import type { Product } from '../../../src/api/external.ts';
 import { dialects } from '../../../src/engines/products/servers.ts';
 import { newFolder } from '../../setup/folder.ts';
-import { productPrograms } from '../../../hack/kubernetes/products.ts';
 import { freePorts } from '../../setup/ports.ts';
 import { until } from '../../setup/until.ts';
 

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { connect as connectSecurely, createServer as createSecureServer } from 'node:tls';
 import { afterEach, expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
 import { Calls } from '../../../src/etcd/call-counts.ts';
 import { RangeRequest } from '../../../src/etcd/gen/rpc.ts';
 import { flag, frameType, setting, settingsPayload, uint32 } from '../../../src/etcd/http2/frames.ts';
@@ -18,7 +19,6 @@ import { withDefaults } from '../../../src/etcd/requests.ts';
 import { stream, unary } from '../../../src/etcd/routes.ts';
 import type { EtcdServerOptions } from '../../../src/etcd/server.ts';
 import { Unread } from '../../../src/etcd/unread.ts';
-import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
 import {
   answerTo,
   ask,

@@ -6,7 +6,15 @@ import { pathOf } from '../../../hack/kubernetes/api.ts';
 import { parseLdd } from '../../../hack/kubernetes/base-image.ts';
 import { startTimeOf } from '../../../hack/kubernetes/command.ts';
 import { compileSettings, diskComplaint, goComplaint } from '../../../hack/kubernetes/go-settings.ts';
-import { etcdPart, etcdPrograms, etcdVersions, type GoPart, goParts, oldestEtcd, partOf } from '../../../hack/kubernetes/parts.ts';
+import {
+  etcdPart,
+  etcdPrograms,
+  etcdVersions,
+  type GoPart,
+  goParts,
+  oldestEtcd,
+  partOf,
+} from '../../../hack/kubernetes/parts.ts';
 import { isClusterName } from '../../../hack/kubernetes/places.ts';
 import { progressTo } from '../../../hack/kubernetes/progress.ts';
 import { machineComplaint } from '../../../hack/kubernetes/sandbox.ts';

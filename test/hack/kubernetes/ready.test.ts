@@ -4,9 +4,9 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { newFolder } from '../../setup/folder.ts';
 import { progressTo } from '../../../hack/kubernetes/progress.ts';
 import { chosenRelease, reasonOf, unpackReady } from '../../../hack/kubernetes/ready.ts';
+import { newFolder } from '../../setup/folder.ts';
 
 describe('a prebuilt Kubernetes', () => {
   const before = process.env['XDG_CACHE_HOME'];

@@ -6,13 +6,13 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { join } from 'node:path';
 import { connect as connectSecurely, type TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { newAuthority as authorityOfOperator, issueLeaf } from '../../../src/operator/clusters/tls/x509.ts';
+import { type Authority, issue, newAuthority, type Pair } from '../../../hack/kubernetes/certificates.ts';
 import { createLog } from '../../../src/base/log.ts';
 import type { TlsFiles } from '../../../src/member/flags/tls-flags.ts';
 import { Certificates } from '../../../src/member/peers/member-certificates.ts';
 import { dialUrl, secureServer } from '../../../src/member/peers/tls-connections.ts';
+import { newAuthority as authorityOfOperator, issueLeaf } from '../../../src/operator/clusters/tls/x509.ts';
 import { newFolder } from '../../setup/folder.ts';
-import { type Authority, issue, newAuthority, type Pair } from '../../../hack/kubernetes/certificates.ts';
 import { until } from '../../setup/until.ts';
 import { MountedSecret, serving } from '../tls-files.ts';
 

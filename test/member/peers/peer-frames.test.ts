@@ -10,7 +10,13 @@ import {
   frameOf,
   maxFrameBytes,
 } from '../../../src/member/peers/peer-frames.ts';
-import { asIndex, asMemberId, asTerm, type ConfigurationChange, type Proposal } from '../../../src/member/raft/types.ts';
+import {
+  asIndex,
+  asMemberId,
+  asTerm,
+  type ConfigurationChange,
+  type Proposal,
+} from '../../../src/member/raft/types.ts';
 
 const seeded = { seed: 20261122, numRuns: 300 };
 const from = asMemberId('a1');

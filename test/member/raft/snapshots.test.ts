@@ -2,7 +2,13 @@ import { describe, expect, test } from '@jest/globals';
 import { configurationOf } from '../../../src/member/raft/configuration.ts';
 import { encodeConfiguration } from '../../../src/member/raft/membership.ts';
 import type { Raft } from '../../../src/member/raft/raft.ts';
-import { asIndex, asTerm, type Configuration, type Entry, type SnapshotMessage } from '../../../src/member/raft/types.ts';
+import {
+  asIndex,
+  asTerm,
+  type Configuration,
+  type Entry,
+  type SnapshotMessage,
+} from '../../../src/member/raft/types.ts';
 import { a, append, b, c, cluster, entry, member, persist, receive } from './single.ts';
 
 describe('snapshots', () => {

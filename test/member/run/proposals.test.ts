@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { type EtcdError, etcdError } from '../../../src/etcd/errors.ts';
+import { asIndex, asMemberId, asTerm } from '../../../src/member/raft/types.ts';
 import { Reads } from '../../../src/member/run/pending-reads.ts';
 import { Proposals } from '../../../src/member/run/proposals.ts';
-import { asIndex, asMemberId, asTerm } from '../../../src/member/raft/types.ts';
 
 function newProposals() {
   const world = { now: 0, leader: true, stepped: [] as number[], lost: [] as string[], answered: new Set<string>() };

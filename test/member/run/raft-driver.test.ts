@@ -1,15 +1,15 @@
 /** The driver with a real core and a real state. The disk never waits, and the test plays the other member. */
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { createLog } from '../../../src/base/log.ts';
 import { etcdError } from '../../../src/etcd/errors.ts';
 import { PutRequest } from '../../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../../src/etcd/requests.ts';
-import { createLog } from '../../../src/base/log.ts';
 import type { WireMessage } from '../../../src/member/peers/message-codec.ts';
 import type { Transport } from '../../../src/member/peers/peer-transport.ts';
-import { Driver } from '../../../src/member/run/raft-driver.ts';
-import { KeyValues } from '../../../src/member/state/kv.ts';
 import { configurationOf, initialState } from '../../../src/member/raft/configuration.ts';
 import { asIndex, asMemberId, asTerm, type MemberId, type Message } from '../../../src/member/raft/types.ts';
+import { Driver } from '../../../src/member/run/raft-driver.ts';
+import { KeyValues } from '../../../src/member/state/kv.ts';
 import type { FolderSnapshotStore } from '../../../src/member/storage/snapshots.ts';
 import type { Wal } from '../../../src/member/storage/wal.ts';
 

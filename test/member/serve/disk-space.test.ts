@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { type EtcdError, etcdError } from '../../../src/etcd/errors.ts';
+import { asMemberId } from '../../../src/member/raft/types.ts';
 import { DiskSpace, logReserveBytes } from '../../../src/member/serve/disk-space.ts';
 import { KeyValues } from '../../../src/member/state/kv.ts';
-import { asMemberId } from '../../../src/member/raft/types.ts';
 import { memoryLog } from '../memory-log.ts';
 
 const mebibyte = 1 << 20;

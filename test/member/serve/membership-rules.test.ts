@@ -1,12 +1,8 @@
 /** Tests the rules of the membership service. The test plays the driver. */
 import { describe, expect, test } from '@jest/globals';
+import { createLog } from '../../../src/base/log.ts';
 import { type EtcdError, etcdError } from '../../../src/etcd/errors.ts';
 import { decimalId } from '../../../src/etcd/ids.ts';
-import { createLog } from '../../../src/base/log.ts';
-import type { MemberDriver } from '../../../src/member/run/member-driver.ts';
-import { Membership } from '../../../src/member/serve/membership.ts';
-import { KeyValues } from '../../../src/member/state/kv.ts';
-import { encodeContext } from '../../../src/member/state/member-directory.ts';
 import { configurationOf } from '../../../src/member/raft/configuration.ts';
 import { changed, encodeConfiguration } from '../../../src/member/raft/membership.ts';
 import {
@@ -17,6 +13,10 @@ import {
   type ProgressStatus,
   type TransferFailure,
 } from '../../../src/member/raft/types.ts';
+import type { MemberDriver } from '../../../src/member/run/member-driver.ts';
+import { Membership } from '../../../src/member/serve/membership.ts';
+import { KeyValues } from '../../../src/member/state/kv.ts';
+import { encodeContext } from '../../../src/member/state/member-directory.ts';
 
 const self = asMemberId('a');
 const [b, c] = [asMemberId('b'), asMemberId('c')];

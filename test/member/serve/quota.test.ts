@@ -11,11 +11,11 @@ import {
 } from '../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../src/etcd/methods.ts';
 import { deleteOp, putOp, rangeOp, withDefaults } from '../../../src/etcd/requests.ts';
+import { asMemberId, type MemberId } from '../../../src/member/raft/types.ts';
 import { Quota } from '../../../src/member/serve/quota.ts';
 import { KeyValues } from '../../../src/member/state/kv.ts';
 import { encodeEntry } from '../../../src/member/state/kv-entries.ts';
 import { putCost, txnCost } from '../../../src/member/state/kv-messages.ts';
-import { asMemberId, type MemberId } from '../../../src/member/raft/types.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';
 import { memoryLog } from '../memory-log.ts';

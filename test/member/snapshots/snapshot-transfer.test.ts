@@ -6,6 +6,7 @@ import { RefusedError } from '../../../src/member/peers/hello.ts';
 import { Channel, controlOf } from '../../../src/member/peers/peer-channel.ts';
 import { frameOf } from '../../../src/member/peers/peer-frames.ts';
 import { chunkType, type TransferCounters } from '../../../src/member/peers/snapshot-header.ts';
+import { asIndex, asMemberId, asTerm, type SnapshotMessage } from '../../../src/member/raft/types.ts';
 import {
   keepSpoolMs,
   type ReceiverOptions,
@@ -13,7 +14,6 @@ import {
   type Verdict,
 } from '../../../src/member/snapshots/snapshot-receiver.ts';
 import { type SendOptions, sendSnapshot } from '../../../src/member/snapshots/snapshot-sender.ts';
-import { asIndex, asMemberId, asTerm, type SnapshotMessage } from '../../../src/member/raft/types.ts';
 import { type FolderSnapshotStore, openSnapshotFolder } from '../../../src/member/storage/snapshots.ts';
 import type { OpenSnapshot } from '../../../src/member/storage/storage-types.ts';
 import { newFolder } from '../../setup/folder.ts';

@@ -13,15 +13,6 @@ import { RefusedError } from '../../../src/member/peers/hello.ts';
 import { Channel, controlOf } from '../../../src/member/peers/peer-channel.ts';
 import { frameOf } from '../../../src/member/peers/peer-frames.ts';
 import { chunkType } from '../../../src/member/peers/snapshot-header.ts';
-import { ApplyQueue } from '../../../src/member/run/apply-queue.ts';
-import type { MemberDriver } from '../../../src/member/run/member-driver.ts';
-import { maintenanceRoutes } from '../../../src/member/serve/maintenance-service.ts';
-import type { Membership } from '../../../src/member/serve/membership.ts';
-import type { Quota } from '../../../src/member/serve/quota.ts';
-import { accessOf } from '../../../src/member/serve/user-access.ts';
-import { Snapshots } from '../../../src/member/snapshots/snapshots.ts';
-import { KeyValues } from '../../../src/member/state/kv.ts';
-import { encodeEntry } from '../../../src/member/state/kv-entries.ts';
 import { configurationOf, initialState } from '../../../src/member/raft/configuration.ts';
 import { Raft } from '../../../src/member/raft/raft.ts';
 import {
@@ -35,6 +26,15 @@ import {
   type RaftEvent,
   type SnapshotMessage,
 } from '../../../src/member/raft/types.ts';
+import { ApplyQueue } from '../../../src/member/run/apply-queue.ts';
+import type { MemberDriver } from '../../../src/member/run/member-driver.ts';
+import { maintenanceRoutes } from '../../../src/member/serve/maintenance-service.ts';
+import type { Membership } from '../../../src/member/serve/membership.ts';
+import type { Quota } from '../../../src/member/serve/quota.ts';
+import { accessOf } from '../../../src/member/serve/user-access.ts';
+import { Snapshots } from '../../../src/member/snapshots/snapshots.ts';
+import { KeyValues } from '../../../src/member/state/kv.ts';
+import { encodeEntry } from '../../../src/member/state/kv-entries.ts';
 import { openSnapshotFolder } from '../../../src/member/storage/snapshots.ts';
 import { Wal } from '../../../src/member/storage/wal.ts';
 import { newFolder } from '../../setup/folder.ts';

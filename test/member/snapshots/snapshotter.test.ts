@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
-import { type Positions, Snapshotter, type SnapshotterOptions } from '../../../src/member/snapshots/snapshotter.ts';
 import { leastGrowth } from '../../../src/member/raft/compaction.ts';
 import { asIndex, asTerm, type Index, RaftError, type SnapshotMeta } from '../../../src/member/raft/types.ts';
+import { type Positions, Snapshotter, type SnapshotterOptions } from '../../../src/member/snapshots/snapshotter.ts';
 import type { StoredSnapshotMeta } from '../../../src/member/storage/storage-types.ts';
 import { memoryLog } from '../memory-log.ts';
 

@@ -2,11 +2,11 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { type Lineage, lineageVariable, raisedAbove, tokenOf, wordsIn } from '../../../src/base/lineage.ts';
+import { createLog } from '../../../src/base/log.ts';
 import { embeddedProfile } from '../../../src/engines/embedded/embedded-profile.ts';
 import { PutRequest } from '../../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../../src/etcd/requests.ts';
-import { type Lineage, lineageVariable, raisedAbove, tokenOf, wordsIn } from '../../../src/base/lineage.ts';
-import { createLog } from '../../../src/base/log.ts';
 import { parseFlags } from '../../../src/member/flags/node-options.ts';
 import { identityOf } from '../../../src/member/peers/member-ids.ts';
 import { makeDataDir, markRemoved, readDataDir } from '../../../src/member/start/bootstrap.ts';

@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { shutId } from '../../../src/base/lineage.ts';
 import type { EtcdError } from '../../../src/etcd/errors.ts';
 import {
   CompactionRequest,
@@ -10,14 +11,13 @@ import {
   TxnRequest,
 } from '../../../src/etcd/gen/rpc.ts';
 import { deleteOp, putOp, withDefaults } from '../../../src/etcd/requests.ts';
-import { shutId } from '../../../src/base/lineage.ts';
+import { configurationOf } from '../../../src/member/raft/configuration.ts';
+import { encodeConfiguration } from '../../../src/member/raft/membership.ts';
+import { asMemberId } from '../../../src/member/raft/types.ts';
 import { type AlarmAction, Alarms } from '../../../src/member/state/alarms.ts';
 import { KeyValues } from '../../../src/member/state/kv.ts';
 import { type EntryKind, encodeEntry } from '../../../src/member/state/kv-entries.ts';
 import { encodeContext } from '../../../src/member/state/member-directory.ts';
-import { configurationOf } from '../../../src/member/raft/configuration.ts';
-import { encodeConfiguration } from '../../../src/member/raft/membership.ts';
-import { asMemberId } from '../../../src/member/raft/types.ts';
 import { ValueFile } from '../../../src/member/storage/value-file.ts';
 import { newFolder } from '../../setup/folder.ts';
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import { genesisFrom } from '../../../src/member/peers/member-ids.ts';
+import { asMemberId, type MemberId } from '../../../src/member/raft/types.ts';
 import { ClusterLevel } from '../../../src/member/state/cluster-level.ts';
 import { KeyValues } from '../../../src/member/state/kv.ts';
 import type { EntryKind } from '../../../src/member/state/kv-entries.ts';
 import { encodeEntry } from '../../../src/member/state/kv-entries.ts';
 import { MemberDirectory } from '../../../src/member/state/member-directory.ts';
-import { asMemberId, type MemberId } from '../../../src/member/raft/types.ts';
 
 const [a, b, c] = ['a', 'b', 'c'].map(asMemberId) as [MemberId, MemberId, MemberId];
 const genesis = [a, b, c].map((id) => ({ id, name: `m-${id}`, peerUrls: [`http://${id}:1`] }));

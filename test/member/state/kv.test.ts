@@ -2,9 +2,9 @@ import { describe, expect, test } from '@jest/globals';
 import { etcdError } from '../../../src/etcd/errors.ts';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, TxnRequest } from '../../../src/etcd/gen/rpc.ts';
 import { putOp, withDefaults } from '../../../src/etcd/requests.ts';
+import { asMemberId } from '../../../src/member/raft/types.ts';
 import { KeyValues } from '../../../src/member/state/kv.ts';
 import { type EntryKind, encodeEntry } from '../../../src/member/state/kv-entries.ts';
-import { asMemberId } from '../../../src/member/raft/types.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const putBytes = (key: string, value: string): Uint8Array =>

@@ -1,4 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
+import { configurationOf } from '../../../src/member/raft/configuration.ts';
+import { encodeConfiguration } from '../../../src/member/raft/membership.ts';
+import { asIndex, asMemberId, asTerm } from '../../../src/member/raft/types.ts';
 import {
   Addresses,
   decodeContext,
@@ -6,9 +9,6 @@ import {
   MemberDirectory,
   type MembershipAction,
 } from '../../../src/member/state/member-directory.ts';
-import { configurationOf } from '../../../src/member/raft/configuration.ts';
-import { encodeConfiguration } from '../../../src/member/raft/membership.ts';
-import { asIndex, asMemberId, asTerm } from '../../../src/member/raft/types.ts';
 
 const [a, b, c] = ['a', 'b', 'c'].map(asMemberId) as [
   ReturnType<typeof asMemberId>,

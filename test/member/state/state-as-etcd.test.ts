@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { Bolt } from '../../../src/archives/format/etcd/bolt.ts';
-import { crc32c } from '../../../src/base/crc/crc32c.ts';
 import { backendFacts } from '../../../src/archives/state/etcd/backend-file.ts';
 import { heldFacts } from '../../../src/archives/state/etcd/users-and-alarms.ts';
+import { crc32c } from '../../../src/base/crc/crc32c.ts';
 import { MvccStore } from '../../../src/member/mvcc/store.ts';
 import { readEtcdState } from '../../../src/member/state/etcd-state.ts';
 import { etcdFileOf } from '../../../src/member/state/state-as-etcd.ts';
 import { newFolder } from '../../setup/folder.ts';
-import { anyDelete, anyPut, anyTxn, bytes, hashOf, put } from '../mvcc/operations.ts';
 import { everyKey } from '../data.ts';
+import { anyDelete, anyPut, anyTxn, bytes, hashOf, put } from '../mvcc/operations.ts';
 
 const folder = newFolder();
 

@@ -4,7 +4,13 @@
  * operations, so that a test can ask later what a crash before any of them would have left.
  */
 import { basename, dirname } from 'node:path';
-import { type AppendFile, type Disk, type DiskRoom, type NewFile, streamChunkBytes } from '../../../src/member/storage/disk.ts';
+import {
+  type AppendFile,
+  type Disk,
+  type DiskRoom,
+  type NewFile,
+  streamChunkBytes,
+} from '../../../src/member/storage/disk.ts';
 import {
   type Change,
   type Fate,

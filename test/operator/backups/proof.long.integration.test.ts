@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
-import { POLICY, PROOF, VERIFY } from '../../../src/operator/resources/labels.ts';
 import { persistentVolumeClaims, secrets } from '../../../src/kube/kinds.ts';
 import type { Live, Manifest, ResourceType } from '../../../src/kube/objects.ts';
+import { POLICY, PROOF, VERIFY } from '../../../src/operator/resources/labels.ts';
+import { until } from '../../setup/until.ts';
 import { clientOf, put } from '../resources/data.ts';
 import { createClaim, type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';
-import { until } from '../../setup/until.ts';
 
 const resourceQuotas: ResourceType<Manifest> = {
   group: '',

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
-import { ARCHIVE_FINALIZER } from '../../../src/operator/backups/store/archive-ownership.ts';
-import { MADE_AT, OUTCOME } from '../../../src/operator/resources/outcome.ts';
 import { jobs, namespaces } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import { ARCHIVE_FINALIZER } from '../../../src/operator/backups/store/archive-ownership.ts';
+import { MADE_AT, OUTCOME } from '../../../src/operator/resources/outcome.ts';
 import { releaseAll } from '../../../src/operator/start/uninstall.ts';
+import { until } from '../../setup/until.ts';
 import { clientOf, put } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
-import { until } from '../../setup/until.ts';
 
 let server: Plane;
 beforeAll(async () => {

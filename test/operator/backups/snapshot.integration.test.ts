@@ -3,11 +3,11 @@ import { existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } fr
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { restoredRevision } from '../../../src/archives/format/restored-revision.ts';
-import { ARCHIVE_FINALIZER } from '../../../src/operator/backups/store/archive-ownership.ts';
 import { jobs, namespaces, persistentVolumeClaims, secrets, statefulSets } from '../../../src/kube/kinds.ts';
+import { ARCHIVE_FINALIZER } from '../../../src/operator/backups/store/archive-ownership.ts';
+import { until } from '../../setup/until.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { createClaim, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
-import { until } from '../../setup/until.ts';
 
 let server: Plane;
 beforeAll(async () => {

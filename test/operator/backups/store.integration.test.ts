@@ -6,14 +6,14 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
-import { isReadable } from '../../../src/operator/resources/store-readiness.ts';
+import { factsText } from '../../../src/archives/stores/archive-facts.ts';
 import { jobs, type Pod, persistentVolumeClaims, pods, secrets } from '../../../src/kube/kinds.ts';
 import { controllerOf } from '../../../src/kube/objects.ts';
+import { isReadable } from '../../../src/operator/resources/store-readiness.ts';
 import { systemClock } from '../../../src/operator/runtime/clock.ts';
-import { factsText } from '../../../src/archives/stores/archive-facts.ts';
-import { createClaim, type Ground, kinds, type Plane, plane } from '../resources/plane.ts';
 import { mountDisk } from '../../setup/mounts.ts';
 import { until } from '../../setup/until.ts';
+import { createClaim, type Ground, kinds, type Plane, plane } from '../resources/plane.ts';
 
 let server: Plane;
 const buckets: Server[] = [];

@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
-import { FORMED, TOKEN } from '../../../src/operator/resources/labels.ts';
 import {
   configMaps,
   networkPolicies,
@@ -13,9 +12,10 @@ import {
   statefulSets,
 } from '../../../src/kube/kinds.ts';
 import type { Manifest, ResourceType } from '../../../src/kube/objects.ts';
+import { FORMED, TOKEN } from '../../../src/operator/resources/labels.ts';
+import { until } from '../../setup/until.ts';
 import { clientOf, put, valueAt } from '../resources/data.ts';
 import { kinds, type Plane, plane, small } from '../resources/plane.ts';
-import { until } from '../../setup/until.ts';
 
 let server: Plane;
 beforeAll(async () => {

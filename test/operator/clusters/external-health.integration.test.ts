@@ -1,7 +1,7 @@
 /** `status.health` of a cluster whose members the operator does not run. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { kinds, type Plane, plane } from '../resources/plane.ts';
 import { freePort } from '../../setup/ports.ts';
+import { kinds, type Plane, plane } from '../resources/plane.ts';
 
 let server: Plane;
 beforeAll(async () => {

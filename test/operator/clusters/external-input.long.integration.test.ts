@@ -2,12 +2,12 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { findCondition } from '../../../src/api/conditions.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
-import { SecuredEtcd } from '../../engines/etcd/secured.ts';
 import { issue } from '../../../hack/kubernetes/certificates.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
+import { SecuredEtcd } from '../../engines/etcd/secured.ts';
 import { TestCluster } from '../../member/members.ts';
 import { until } from '../../setup/until.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 import { credentials } from './external/credentials.ts';
 import { type SharedAddress, sharedAddress } from './external/shared-address.ts';
 

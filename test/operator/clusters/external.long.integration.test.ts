@@ -1,17 +1,17 @@
 /** External clusters of each version and kind: what the operator observes, and what it can do with them. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { POLICY } from '../../../src/operator/resources/labels.ts';
-import type { Endpoint } from '../../../src/engines/engine.ts';
-import { pods, services, statefulSets } from '../../../src/kube/kinds.ts';
-import { dataAt, everythingOf, put } from '../resources/data.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
-import { SecuredEtcd, type SecuredOptions } from '../../engines/etcd/secured.ts';
-import { patientClient } from '../../etcd/client.ts';
 import { issue } from '../../../hack/kubernetes/certificates.ts';
 import { oldestEtcd } from '../../../hack/kubernetes/parts.ts';
+import type { Endpoint } from '../../../src/engines/engine.ts';
+import { pods, services, statefulSets } from '../../../src/kube/kinds.ts';
+import { POLICY } from '../../../src/operator/resources/labels.ts';
+import { SecuredEtcd, type SecuredOptions } from '../../engines/etcd/secured.ts';
+import { patientClient } from '../../etcd/client.ts';
 import { TestCluster } from '../../member/members.ts';
-import { seriesOf } from '../start/metrics/caches.ts';
 import { until } from '../../setup/until.ts';
+import { dataAt, everythingOf, put } from '../resources/data.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
+import { seriesOf } from '../start/metrics/caches.ts';
 import { credentials } from './external/credentials.ts';
 import { sharedAddress } from './external/shared-address.ts';
 

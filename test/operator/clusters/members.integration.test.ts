@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
-import { MEMBER } from '../../../src/operator/resources/labels.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { type Event, events, persistentVolumeClaims, statefulSets } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import { MEMBER } from '../../../src/operator/resources/labels.ts';
+import { until } from '../../setup/until.ts';
 import { clientOf, put, valueAt } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';
-import { until } from '../../setup/until.ts';
 
 /** Two members start one after the other. Each is a process that compiles TypeScript, on a machine that may be busy. */
 

@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { ExternalCluster, RaftClusterStatus } from '../../../src/api/cluster.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
+import type { Live } from '../../../src/kube/objects.ts';
 import { externalStatus } from '../../../src/operator/clusters/external/external-status.ts';
 import { seenIn } from '../../../src/operator/resources/external-members/external-members.ts';
-import type { Live } from '../../../src/kube/objects.ts';
-import { formedStatus, meta, now } from '../resources/objects.ts';
 import { Pods } from '../../engines/etcd/pods.ts';
 import { until } from '../../setup/until.ts';
+import { formedStatus, meta, now } from '../resources/objects.ts';
 import { viewsFrom } from './cluster/members/real-members.ts';
 import { actionsOf, running } from './cluster/scene.ts';
 

@@ -12,9 +12,9 @@ import {
   storageClasses,
 } from '../../../src/kube/kinds.ts';
 import type { Live, Manifest } from '../../../src/kube/objects.ts';
+import { until } from '../../setup/until.ts';
 import { clientOf, put, valueAt } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';
-import { until } from '../../setup/until.ts';
 
 let server: Plane;
 beforeAll(async () => {

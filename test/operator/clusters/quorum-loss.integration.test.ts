@@ -4,9 +4,9 @@ import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { persistentVolumeClaims, pods } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import { until } from '../../setup/until.ts';
 import { clientOf, put, valueAt } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';
-import { until } from '../../setup/until.ts';
 
 let server: Plane;
 beforeAll(async () => {

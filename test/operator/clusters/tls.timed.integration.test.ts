@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { certificatesOf, textAt } from '../../../src/operator/clusters/tls/inspect-secret.ts';
 import { EtcdError } from '../../../src/etcd/errors.ts';
 import { pods, secrets } from '../../../src/kube/kinds.ts';
-import { put } from '../resources/data.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
+import { certificatesOf, textAt } from '../../../src/operator/clusters/tls/inspect-secret.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { until } from '../../setup/until.ts';
+import { put } from '../resources/data.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 
 import { certificatesReady, DAY, freshClient, MINUTE, secretOf, shown } from './tls/served.ts';
 

@@ -2,14 +2,14 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { isTrue } from '../../../src/api/conditions.ts';
+import { pods, statefulSets } from '../../../src/kube/kinds.ts';
 import { BEFORE_VERSION } from '../../../src/operator/resources/labels.ts';
 import { podReady } from '../../../src/operator/resources/pods.ts';
-import { pods, statefulSets } from '../../../src/kube/kinds.ts';
 import { Clients } from '../../clients/clients.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
-import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { until } from '../../setup/until.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 
 let server: Plane;
 beforeAll(async () => {

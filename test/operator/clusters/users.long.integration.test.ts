@@ -1,15 +1,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { textAt } from '../../../src/operator/clusters/tls/inspect-secret.ts';
-import { lettingIn } from '../../../src/engines/missing-rights.ts';
-import { pods, secrets } from '../../../src/kube/kinds.ts';
-import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
-import { etcdctl } from '../../etcd/etcdctl.ts';
-import { newFolder } from '../../setup/folder.ts';
 import { etcdTools } from '../../../hack/kubernetes/go-build.ts';
 import { versions } from '../../../hack/kubernetes/parts.ts';
+import { lettingIn } from '../../../src/engines/missing-rights.ts';
+import { pods, secrets } from '../../../src/kube/kinds.ts';
+import { textAt } from '../../../src/operator/clusters/tls/inspect-secret.ts';
+import { etcdctl } from '../../etcd/etcdctl.ts';
+import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
+import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
 
 const one = { replicas: 1, storage: { size: '64Mi' } };
 const engines = [

@@ -2,14 +2,14 @@
 import { expect, test } from '@jest/globals';
 import { raftCompaction } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
-import { act } from '../../../src/operator/compaction/compaction-actions.ts';
-import { RunMemory } from '../../../src/operator/compaction/compaction-memory.ts';
-import type { CompactionSeen } from '../../../src/operator/compaction/compaction-observe.ts';
-import type { CompactionAction } from '../../../src/operator/compaction/compaction-plan.ts';
 import { EngineError } from '../../../src/base/engine-error.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import { ApiError } from '../../../src/kube/errors.ts';
 import type { KubeObject, Live } from '../../../src/kube/objects.ts';
+import { act } from '../../../src/operator/compaction/compaction-actions.ts';
+import { RunMemory } from '../../../src/operator/compaction/compaction-memory.ts';
+import type { CompactionSeen } from '../../../src/operator/compaction/compaction-observe.ts';
+import type { CompactionAction } from '../../../src/operator/compaction/compaction-plan.ts';
 import { contextOf, fakeDependencies } from '../resources/fake-dependencies.ts';
 import { clusterOf, formedStatus, meta } from '../resources/objects.ts';
 

@@ -1,9 +1,9 @@
 /** What is remembered of a run between two reconciles. */
 import { describe, expect, test } from '@jest/globals';
-import { RunMemory } from '../../../src/operator/compaction/compaction-memory.ts';
-import type { CompactionStep } from '../../../src/operator/compaction/compaction-work.ts';
 import { EngineError } from '../../../src/base/engine-error.ts';
 import type { MemberStatus } from '../../../src/engines/engine.ts';
+import { RunMemory } from '../../../src/operator/compaction/compaction-memory.ts';
+import type { CompactionStep } from '../../../src/operator/compaction/compaction-work.ts';
 
 const step: CompactionStep = { kind: 'compact', revision: 7, said: '' };
 const away = new EngineError('ENGINE_UNAVAILABLE', 'no answer');

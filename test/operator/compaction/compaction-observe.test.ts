@@ -2,22 +2,13 @@
 import { expect, test } from '@jest/globals';
 import { raftCompaction, withDefaults } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
+import { EngineError } from '../../../src/base/engine-error.ts';
+import type { Engine } from '../../../src/engines/engine.ts';
 import { RunMemory } from '../../../src/operator/compaction/compaction-memory.ts';
 import { observe } from '../../../src/operator/compaction/compaction-observe.ts';
 import { RevisionMemory } from '../../../src/operator/compaction/revision-history.ts';
-import { EngineError } from '../../../src/base/engine-error.ts';
-import type { Engine } from '../../../src/engines/engine.ts';
 import { fakeDependencies } from '../resources/fake-dependencies.ts';
-import {
-  clusterOf,
-  formedStatus,
-  listOf,
-  memberPod,
-  meta,
-  snapshotOf,
-  view,
-  viewsOf,
-} from '../resources/objects.ts';
+import { clusterOf, formedStatus, listOf, memberPod, meta, snapshotOf, view, viewsOf } from '../resources/objects.ts';
 
 /** Reconciles a cluster of three members once. */
 async function look(views: object = {}, engine: Partial<Engine> = {}, work: object = { keepRevisions: 1 }) {

@@ -4,6 +4,8 @@ import type { RaftCompaction, RaftCompactionStatus } from '../../../src/api/comp
 import { findCondition, timestamp } from '../../../src/api/conditions.ts';
 import { raftCompaction, withDefaults } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
+import type { MemberStatus } from '../../../src/engines/engine.ts';
+import type { Live } from '../../../src/kube/objects.ts';
 import {
   type CompactionObserved,
   planCompaction,
@@ -12,8 +14,6 @@ import {
 import type { CompactionStep, LiveView } from '../../../src/operator/compaction/compaction-work.ts';
 import { sampleOf } from '../../../src/operator/compaction/revision-history.ts';
 import { isReading, OUTCOME, outcomeOf } from '../../../src/operator/resources/outcome.ts';
-import type { MemberStatus } from '../../../src/engines/engine.ts';
-import type { Live } from '../../../src/kube/objects.ts';
 import { clusterOf, condition, formedStatus, meta, snapshotOf, now as start } from '../resources/objects.ts';
 
 const MiB = 1024 * 1024;

@@ -1,10 +1,10 @@
 /** Compactions and their policies with a real API server, and real members on a stand-in node. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
-import { everythingOf } from '../resources/data.ts';
-import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { until } from '../../setup/until.ts';
+import { everythingOf } from '../resources/data.ts';
+import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';
 
 let server: Plane;
 beforeAll(async () => {

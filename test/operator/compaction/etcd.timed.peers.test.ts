@@ -3,16 +3,16 @@ import { describe, expect, test } from '@jest/globals';
 import type { RaftCompaction, RaftCompactionStatus } from '../../../src/api/compaction.ts';
 import { raftCompaction, withDefaults } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
+import type { Live } from '../../../src/kube/objects.ts';
 import type { LiveMembers } from '../../../src/operator/clusters/cluster/members/ask-members.ts';
 import { performStep } from '../../../src/operator/compaction/compaction-actions.ts';
 import { planCompaction } from '../../../src/operator/compaction/compaction-plan.ts';
-import type { Live } from '../../../src/kube/objects.ts';
 import { systemClock } from '../../../src/operator/runtime/clock.ts';
 import { verdict } from '../../archives/format/samples.ts';
 import { Clients } from '../../clients/clients.ts';
-import { clusterOf, formedStatus, meta } from '../resources/objects.ts';
 import { Pods } from '../../engines/etcd/pods.ts';
 import { patientClient } from '../../etcd/client.ts';
+import { clusterOf, formedStatus, meta } from '../resources/objects.ts';
 
 const MiB = 1024 * 1024;
 

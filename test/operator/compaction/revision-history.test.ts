@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { AnyCluster } from '../../../src/api/cluster.ts';
 import type { RaftCompaction, RaftCompactionPolicy } from '../../../src/api/compaction.ts';
+import type { Live } from '../../../src/kube/objects.ts';
 import { compactionRuns } from '../../../src/operator/backups/policy/compaction-policy.ts';
 import {
   currentBefore,
@@ -11,7 +12,6 @@ import {
   since,
   thin,
 } from '../../../src/operator/compaction/revision-history.ts';
-import type { Live } from '../../../src/kube/objects.ts';
 
 const at = (seconds: number) => new Date(Date.UTC(2026, 10, 22) + seconds * 1000);
 const sample = (seconds: number, revision: number) => sampleOf(revision, at(seconds));

@@ -1,14 +1,14 @@
 import { expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../../src/api/cluster.ts';
-import { openRevisionMemory, RevisionSampler } from '../../../src/operator/compaction/revision-sampler.ts';
+import { createLog } from '../../../src/base/log.ts';
 import type { MemberStatus } from '../../../src/engines/engine.ts';
-import { findAtTime } from '../../../src/tools/jobs/find-moment.ts';
 import type { ConfigMap } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { createLog } from '../../../src/base/log.ts';
-import { fakeDependencies } from '../resources/fake-dependencies.ts';
+import { openRevisionMemory, RevisionSampler } from '../../../src/operator/compaction/revision-sampler.ts';
+import { findAtTime } from '../../../src/tools/jobs/find-moment.ts';
 import { manualClock } from '../../kube/manual-clock.ts';
 import { namespaceIsTerminating } from '../../kube/terminating.ts';
+import { fakeDependencies } from '../resources/fake-dependencies.ts';
 
 /** An operator with one cluster, whose member is asked every three seconds. */
 function world(spec: object = {}) {

@@ -3,10 +3,10 @@ import { deepEqual, equal } from 'node:assert/strict';
 import { networkInterfaces } from 'node:os';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { secrets } from '../../../src/kube/kinds.ts';
+import { startS3 } from '../../archives/stores/s3/versitygw.ts';
+import { patientClient } from '../../etcd/client.ts';
 import { dataAt } from '../resources/data.ts';
 import { type Ground, kinds, plane, small } from '../resources/plane.ts';
-import { patientClient } from '../../etcd/client.ts';
-import { startS3 } from '../../archives/stores/s3/versitygw.ts';
 import { here, podNetwork } from './pods.ts';
 
 const addresses = Object.values(networkInterfaces()).flatMap((each) => each ?? []);

@@ -4,10 +4,10 @@ import fc from 'fast-check';
 import type { MemberStatus, RaftClusterStatus } from '../../../src/api/cluster.ts';
 import { type Condition, timestamp } from '../../../src/api/conditions.ts';
 import type { RaftRestore } from '../../../src/api/restore.ts';
-import { PROOF, SKIP_SNAPSHOTS } from '../../../src/operator/resources/labels.ts';
 import { clusterDetails, clusterLine } from '../../../src/operator/overview/cluster-details.ts';
 import { changesHealth, recordHealth } from '../../../src/operator/overview/health.ts';
 import type { Policy, Run } from '../../../src/operator/overview/rows.ts';
+import { PROOF, SKIP_SNAPSHOTS } from '../../../src/operator/resources/labels.ts';
 import { clusterOf, condition, formedStatus, now, policyOf, restoreOf, snapshotOf } from '../resources/objects.ts';
 
 const ago = (minutes: number) => timestamp(new Date(now.getTime() - minutes * 60_000));

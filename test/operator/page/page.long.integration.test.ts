@@ -12,24 +12,24 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 import { apiVersion } from '../../../src/api/meta.ts';
-import { LEADER } from '../../../src/operator/resources/labels.ts';
+import { createLog } from '../../../src/base/log.ts';
 import { createTransport } from '../../../src/kube/api-transport.ts';
 import { createClient } from '../../../src/kube/client.ts';
 import { leases, namespaces, pods } from '../../../src/kube/kinds.ts';
 import type { KubeObject, Live, ResourceType } from '../../../src/kube/objects.ts';
-import { createLog } from '../../../src/base/log.ts';
-import { createOperator } from '../../../src/operator/start/operator.ts';
 import { type Answer, type History, TOKEN_HEADER } from '../../../src/operator/page/answers.ts';
 import { SAMPLE_MS } from '../../../src/operator/page/recent-samples.ts';
-import { tokensOf } from '../../../src/tools/plugin/ui.ts';
+import { LEADER } from '../../../src/operator/resources/labels.ts';
 import { systemClock } from '../../../src/operator/runtime/clock.ts';
 import type { LeaderOptions } from '../../../src/operator/runtime/runtime-types.ts';
-import { adjustableClock, createClaim, kinds, type Plane, plane, small } from '../resources/plane.ts';
-import { type StandInNode, standInNode } from '../resources/stand-in-node.ts';
+import { createOperator } from '../../../src/operator/start/operator.ts';
+import { tokensOf } from '../../../src/tools/plugin/ui.ts';
 import { runPrometheus } from '../../e2e/company/prometheus.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { freePort } from '../../setup/ports.ts';
 import { until } from '../../setup/until.ts';
+import { adjustableClock, createClaim, kinds, type Plane, plane, small } from '../resources/plane.ts';
+import { type StandInNode, standInNode } from '../resources/stand-in-node.ts';
 import { openTab, startChromium, type Tab } from './browser.ts';
 
 const files = join(process.env['RAFTSMAN_TEST_BUNDLE']!, 'page/');
@@ -91,7 +91,9 @@ const shows = (what: string, check: () => Promise<void>) => until(what, () => ch
 const heading = ({ page }: Tab, name: string) => page.getByRole('heading', { name, level: 1 }).waitFor();
 
 async function photograph({ page }: Tab, name: string, fullPage = false): Promise<void> {
-  const path = process.env['UPDATE_GOLDEN'] ? resolve(import.meta.dirname, `../../../docs/page/${name}.png`) : undefined;
+  const path = process.env['UPDATE_GOLDEN']
+    ? resolve(import.meta.dirname, `../../../docs/page/${name}.png`)
+    : undefined;
   await page.screenshot({ path, fullPage });
 }
 

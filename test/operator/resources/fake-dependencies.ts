@@ -2,13 +2,14 @@
  * The dependencies of controllers, for tests without an API server. A test gives the parts that it needs. The others exist and do nothing:
  * caches are empty, events are ignored, and the clock stands still.
  */
-import type { Dependencies, Views } from '../../../src/operator/resources/dependencies.ts';
-import { Certificates } from '../../../src/operator/resources/tls-state.ts';
-import { UsersState } from '../../../src/operator/resources/users-state.ts';
+
+import { createLog } from '../../../src/base/log.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import type { Applier } from '../../../src/kube/apply.ts';
 import type { EventRecorder, KubeClient } from '../../../src/kube/contract.ts';
-import { createLog } from '../../../src/base/log.ts';
+import type { Dependencies, Views } from '../../../src/operator/resources/dependencies.ts';
+import { Certificates } from '../../../src/operator/resources/tls-state.ts';
+import { UsersState } from '../../../src/operator/resources/users-state.ts';
 import type { Manager, ReconcileContext } from '../../../src/operator/runtime/runtime-types.ts';
 import { manualClock } from '../../kube/manual-clock.ts';
 import { now, settings, view } from './objects.ts';

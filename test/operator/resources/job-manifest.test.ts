@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import type { PodTemplate } from '../../../src/api/pod.ts';
+import type { Pod } from '../../../src/kube/kinds.ts';
+import type { Live } from '../../../src/kube/objects.ts';
 import { jobManifest } from '../../../src/operator/resources/job-manifest.ts';
 import { readJob } from '../../../src/operator/resources/job-state.ts';
 import { obstacleOf } from '../../../src/operator/resources/pods.ts';
-import type { Pod } from '../../../src/kube/kinds.ts';
-import type { Live } from '../../../src/kube/objects.ts';
 import {
   archiveResult,
   checksumHex,

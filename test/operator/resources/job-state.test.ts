@@ -1,10 +1,10 @@
 /** The state of a Job whose status does not tell: from its container `job`, its pod's deadline, and its template. */
 import { describe, expect, test } from '@jest/globals';
+import type { Job, Pod } from '../../../src/kube/kinds.ts';
+import type { Live, Manifest } from '../../../src/kube/objects.ts';
 import { jobManifest } from '../../../src/operator/resources/job-manifest.ts';
 import { expiries, isAtWork, lookAgainMs, readJob, remedy } from '../../../src/operator/resources/job-state.ts';
 import type { RefusedPods } from '../../../src/operator/resources/refused-pods.ts';
-import type { Job, Pod } from '../../../src/kube/kinds.ts';
-import type { Live, Manifest } from '../../../src/kube/objects.ts';
 import { archiveResult, completeJob, failedJob, jobOf, jobPod, now, ownerOf, settings, storeOf } from './objects.ts';
 
 const owner = ownerOf('RaftSnapshot', 'n');

@@ -3,10 +3,10 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../../src/api/cluster.ts';
 import type { RaftRestore } from '../../../src/api/restore.ts';
+import type { Live } from '../../../src/kube/objects.ts';
 import type { Remembered } from '../../../src/operator/resources/kept-aside.ts';
 import { keepingOrder, keptAside, pastRestores } from '../../../src/operator/resources/kept-aside.ts';
 import { CONFIRMED } from '../../../src/operator/resources/labels.ts';
-import type { Live } from '../../../src/kube/objects.ts';
 import { clusterOf, condition, formedStatus, now, recoveryOf, restoreOf } from './objects.ts';
 
 const [earlier, soon, inAMonth] = ['2026-11-22T01:00:00Z', '2026-11-22T03:00:00Z', '2026-12-22T01:00:00Z'];

@@ -2,9 +2,9 @@
 import { expect, test } from '@jest/globals';
 import { raftCompaction } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
+import type { Live } from '../../../src/kube/objects.ts';
 import { clusterController } from '../../../src/operator/clusters/cluster/cluster-controller.ts';
 import { holderEnded } from '../../../src/operator/resources/lock.ts';
-import type { Live } from '../../../src/kube/objects.ts';
 import { fakeDependencies } from './fake-dependencies.ts';
 import { clusterOf, formedStatus, meta, view } from './objects.ts';
 

@@ -16,12 +16,21 @@ import type { RaftRecovery } from '../../../src/api/recovery.ts';
 import type { RaftRestore } from '../../../src/api/restore.ts';
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../src/api/store.ts';
-import type { MemberViews } from '../../../src/operator/clusters/cluster/members/cluster-members.ts';
-import { CLUSTER, COMPONENT, FORMED, KEPT, MANAGED_BY, MEMBER, TEMPLATE, TOKEN } from '../../../src/operator/resources/labels.ts';
 import { embeddedProfile } from '../../../src/engines/embedded/embedded-profile.ts';
 import type { Member } from '../../../src/engines/engine.ts';
 import type { Job, PersistentVolumeClaim, Pod } from '../../../src/kube/kinds.ts';
 import { keyOf, type Live, type OwnerReference } from '../../../src/kube/objects.ts';
+import type { MemberViews } from '../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import {
+  CLUSTER,
+  COMPONENT,
+  FORMED,
+  KEPT,
+  MANAGED_BY,
+  MEMBER,
+  TEMPLATE,
+  TOKEN,
+} from '../../../src/operator/resources/labels.ts';
 
 export const now = new Date('2026-11-22T02:14:00Z');
 export const settings = { image: 'raftsman:test', imagePullPolicy: 'IfNotPresent' } as const;

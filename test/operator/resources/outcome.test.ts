@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import { raftCompaction, withDefaults } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
 import type { RaftSnapshotStatus } from '../../../src/api/snapshot.ts';
+import type { Live } from '../../../src/kube/objects.ts';
 import {
   mayHaveRun,
   type OnceRecord,
@@ -12,7 +13,6 @@ import {
   pastOf,
   provenOutcome,
 } from '../../../src/operator/resources/outcome.ts';
-import type { Live } from '../../../src/kube/objects.ts';
 import { condition, meta, restoreOf, snapshotOf } from './objects.ts';
 
 const seeded = { seed: 20261217, numRuns: 3000 };

@@ -1,12 +1,12 @@
 /** What the controllers of snapshots, restores and proofs learn of the Jobs of an object, and what they remember of refused ones. */
 import { expect, test } from '@jest/globals';
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
-import type { Dependencies } from '../../../src/operator/resources/dependencies.ts';
-import { runningPods } from '../../../src/operator/resources/job-state.ts';
-import { OwnedJobs } from '../../../src/operator/resources/owned-jobs.ts';
 import { progressPort } from '../../../src/engines/member-containers.ts';
 import { ApiError } from '../../../src/kube/errors.ts';
 import { keyOf, type Live } from '../../../src/kube/objects.ts';
+import type { Dependencies } from '../../../src/operator/resources/dependencies.ts';
+import { runningPods } from '../../../src/operator/resources/job-state.ts';
+import { OwnedJobs } from '../../../src/operator/resources/owned-jobs.ts';
 import { manualClock } from '../../kube/manual-clock.ts';
 import { contextOf, fakeDependencies, type Given } from './fake-dependencies.ts';
 import { completeJob, jobOf, jobPod, now, ownerOf, snapshotOf, view } from './objects.ts';

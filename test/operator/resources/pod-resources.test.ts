@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
+import { ownedBy } from '../../../src/kube/objects.ts';
 import { memberTemplate } from '../../../src/operator/clusters/cluster/objects/member-template.ts';
 import { jobManifest } from '../../../src/operator/resources/job-manifest.ts';
 import { jobResources } from '../../../src/operator/resources/pod-resources.ts';
-import { ownedBy } from '../../../src/kube/objects.ts';
 import { clusterOf, ownerOf, settings, storeOf } from './objects.ts';
 
 describe('the resources of a Job', () => {

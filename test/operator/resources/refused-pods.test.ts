@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
-import { observeMembers } from '../../../src/operator/clusters/cluster/members/cluster-members.ts';
-import { readJob } from '../../../src/operator/resources/job-state.ts';
-import { refusedPods, withoutPods } from '../../../src/operator/resources/refused-pods.ts';
 import { embeddedProfile } from '../../../src/engines/embedded/embedded-profile.ts';
 import type { Event } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import { observeMembers } from '../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import { readJob } from '../../../src/operator/resources/job-state.ts';
+import { refusedPods, withoutPods } from '../../../src/operator/resources/refused-pods.ts';
 import { clusterOf, failedJob, jobOf, jobPod, meta, now, ownerOf } from './objects.ts';
 
 let made = 0;

@@ -1,11 +1,11 @@
 /** Replaces kubelet's volumes of Secrets: their files exist before a pod starts, and change with the Secrets. */
 import { mkdirSync, mkdtempSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { createLog } from '../../../src/base/log.ts';
 import type { KubeClient } from '../../../src/kube/contract.ts';
 import { type Pod, type Secret, secrets } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { createReflector } from '../../../src/kube/reflector.ts';
-import { createLog } from '../../../src/base/log.ts';
 
 interface Volume {
   readonly name: string;

@@ -6,6 +6,7 @@ import type { AnyCluster } from '../../../src/api/cluster.ts';
 import type { RaftCompaction } from '../../../src/api/compaction.ts';
 import { raftCompaction, raftCompactionPolicy, withDefaults } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
+import type { KubeObject, Live } from '../../../src/kube/objects.ts';
 import { compactionRuns } from '../../../src/operator/backups/policy/compaction-policy.ts';
 import { clusterObstacle } from '../../../src/operator/backups/policy/policy-controller.ts';
 import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts';
@@ -17,7 +18,6 @@ import type { ClusterObserved } from '../../../src/operator/clusters/cluster/clu
 import { planCluster } from '../../../src/operator/clusters/cluster/cluster-plan.ts';
 import { type CompactionObserved, planCompaction } from '../../../src/operator/compaction/compaction-plan.ts';
 import { compactionStatus, completed } from '../../../src/operator/compaction/compaction-status.ts';
-import type { KubeObject, Live } from '../../../src/kube/objects.ts';
 import { planRecovery } from '../../../src/operator/restores/recovery/recovery-plan.ts';
 import type { RecoveryObserved } from '../../../src/operator/restores/recovery/recovery-types.ts';
 import type { AnyRestoreObserved } from '../../../src/operator/restores/restore-plan.ts';

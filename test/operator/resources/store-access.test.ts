@@ -2,6 +2,8 @@ import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
 import type { RaftSnapshotStoreStatus } from '../../../src/api/store.ts';
+import type { Verb } from '../../../src/archives/job-result.ts';
+import { parseStoreSpec } from '../../../src/archives/stores/store-spec.ts';
 import { snapshotObstacle } from '../../../src/operator/backups/policy/snapshot-policy.ts';
 import { planSnapshot } from '../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import { readCheck } from '../../../src/operator/backups/store/store-check.ts';
@@ -9,10 +11,13 @@ import { readTrust } from '../../../src/operator/backups/store/store-look.ts';
 import { planStore } from '../../../src/operator/backups/store/store-plan.ts';
 import { jobManifest } from '../../../src/operator/resources/job-manifest.ts';
 import { readJob } from '../../../src/operator/resources/job-state.ts';
-import { storeEnvironment, storeMounts, storeVolumes, whyUnreadable } from '../../../src/operator/resources/store-access.ts';
+import {
+  storeEnvironment,
+  storeMounts,
+  storeVolumes,
+  whyUnreadable,
+} from '../../../src/operator/resources/store-access.ts';
 import { asChecked, isReadable, isUsable } from '../../../src/operator/resources/store-readiness.ts';
-import type { Verb } from '../../../src/archives/job-result.ts';
-import { parseStoreSpec } from '../../../src/archives/stores/store-spec.ts';
 import { fakeDependencies } from './fake-dependencies.ts';
 import {
   clusterOf,

@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { SNAPSHOT, VERIFY } from '../../../src/operator/resources/labels.ts';
 import { type Job, jobs, namespaces, type Pod, pods } from '../../../src/kube/kinds.ts';
 import type { Live, Manifest, ResourceType } from '../../../src/kube/objects.ts';
+import { SNAPSHOT, VERIFY } from '../../../src/operator/resources/labels.ts';
 import { until } from '../../setup/until.ts';
 import { type Ground, kinds, type Plane, plane, small, volumeStore } from './plane.ts';
 

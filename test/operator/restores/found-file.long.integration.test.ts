@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { everythingOf, put } from '../resources/data.ts';
-import { kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
+import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
 import { Pods } from '../../engines/etcd/pods.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { etcdctl } from '../../etcd/etcdctl.ts';
-import { etcdVersions } from '../../../hack/kubernetes/parts.ts';
+import { everythingOf, put } from '../resources/data.ts';
+import { kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 
 const [, , older] = etcdVersions;
 

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { RaftRecovery } from '../../../src/api/recovery.ts';
 import { pods } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import { until } from '../../setup/until.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';
-import { until } from '../../setup/until.ts';
 
 let server: Plane;
 beforeAll(async () => {

@@ -5,14 +5,14 @@
  * @needs root conda go
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { textAt } from '../../../src/operator/clusters/tls/inspect-secret.ts';
+import { versions } from '../../../hack/kubernetes/parts.ts';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { secrets } from '../../../src/kube/kinds.ts';
+import { textAt } from '../../../src/operator/clusters/tls/inspect-secret.ts';
+import { patientClient } from '../../etcd/client.ts';
+import { until } from '../../setup/until.ts';
 import { dataAt, put } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';
-import { patientClient } from '../../etcd/client.ts';
-import { versions } from '../../../hack/kubernetes/parts.ts';
-import { until } from '../../setup/until.ts';
 
 let server: Plane;
 beforeAll(async () => {

@@ -1,12 +1,12 @@
 /** A cluster goes back to a time, with a real API server and a real member. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { timestamp } from '../../../src/api/conditions.ts';
-import { decodeRecord, recordRefOf } from '../../../src/operator/resources/revision-record.ts';
 import { configMaps } from '../../../src/kube/kinds.ts';
-import { dataAt, put } from '../resources/data.ts';
-import { kinds, type Plane, plane, small } from '../resources/plane.ts';
+import { decodeRecord, recordRefOf } from '../../../src/operator/resources/revision-record.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { until } from '../../setup/until.ts';
+import { dataAt, put } from '../resources/data.ts';
+import { kinds, type Plane, plane, small } from '../resources/plane.ts';
 
 let server: Plane;
 beforeAll(async () => {

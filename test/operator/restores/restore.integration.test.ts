@@ -5,9 +5,9 @@ import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/etcd/gen/rpc.t
 import { methods } from '../../../src/etcd/methods.ts';
 import { jobs } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import { patientClient } from '../../etcd/client.ts';
 import { clientOf, everythingOf, put, valueAt } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
-import { patientClient } from '../../etcd/client.ts';
 
 let server: Plane;
 beforeAll(async () => {

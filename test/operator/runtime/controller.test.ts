@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
+import { createLog } from '../../../src/base/log.ts';
 import { ApiError } from '../../../src/kube/errors.ts';
 import { type ConfigMap, configMaps, type Secret, secrets } from '../../../src/kube/kinds.ts';
 import type { KubeObject, Live } from '../../../src/kube/objects.ts';
-import { createLog } from '../../../src/base/log.ts';
 import { createCache } from '../../../src/operator/runtime/cache.ts';
 import { createController } from '../../../src/operator/runtime/controller.ts';
 import { createMetrics } from '../../../src/operator/runtime/metrics.ts';

@@ -3,8 +3,8 @@ import { type Pod, pods } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { createCache } from '../../../src/operator/runtime/cache.ts';
 import { Latest } from '../../../src/operator/runtime/latest.ts';
-import { meta } from '../resources/objects.ts';
 import { manualClock } from '../../kube/manual-clock.ts';
+import { meta } from '../resources/objects.ts';
 
 const at = (resourceVersion: string, uid = 'u') =>
   ({ apiVersion: 'v1', kind: 'Pod', metadata: meta('a', { resourceVersion, uid }), spec: {} }) as Live<Pod>;

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { createLog } from '../../../src/base/log.ts';
 import { createApplier } from '../../../src/kube/apply.ts';
 import { createClient } from '../../../src/kube/client.ts';
 import { type ConfigMap, configMaps, leases, type Secret, secrets } from '../../../src/kube/kinds.ts';
 import { keyOf, type Live, ownedBy, refOf } from '../../../src/kube/objects.ts';
-import { createLog } from '../../../src/base/log.ts';
 import { createManager } from '../../../src/operator/runtime/manager.ts';
 import type { LeaderOptions } from '../../../src/operator/runtime/runtime-types.ts';
 import { type ApiServer, apiServer } from '../../kube/api-server.ts';

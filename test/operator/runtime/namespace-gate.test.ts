@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
+import { createLog } from '../../../src/base/log.ts';
 import type { EventRecorder } from '../../../src/kube/contract.ts';
 import { configMaps } from '../../../src/kube/kinds.ts';
-import { createLog } from '../../../src/base/log.ts';
 import { NamespaceGate } from '../../../src/operator/runtime/namespace-gate.ts';
 import type { Responsibility } from '../../../src/operator/runtime/responsibility.ts';
 import type { Manager, ReconcileContext } from '../../../src/operator/runtime/runtime-types.ts';

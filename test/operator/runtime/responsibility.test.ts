@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import { createLog } from '../../../src/base/log.ts';
 import type { KubeClient, WatchEvent } from '../../../src/kube/contract.ts';
 import { ApiError, TransportError } from '../../../src/kube/errors.ts';
 import type { Lease } from '../../../src/kube/kinds.ts';
 import { keyOf, type Live, type ObjectRef } from '../../../src/kube/objects.ts';
-import { createLog } from '../../../src/base/log.ts';
 import { createResponsibility } from '../../../src/operator/runtime/responsibility.ts';
 import { type ManualClock, manualClock, settle } from '../../kube/manual-clock.ts';
 

@@ -1,6 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { decide, maxRunNameLength, parseSchedule, runName, type Situation } from '../../../src/operator/schedule/index.ts';
+import {
+  decide,
+  maxRunNameLength,
+  parseSchedule,
+  runName,
+  type Situation,
+} from '../../../src/operator/schedule/index.ts';
 
 const at = (text: string) => new Date(text);
 

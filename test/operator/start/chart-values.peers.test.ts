@@ -9,9 +9,9 @@ import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { Document, parse, parseAllDocuments, stringify } from 'yaml';
+import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { podTemplate } from '../../../src/api/pod.ts';
 import { newFolder } from '../../setup/folder.ts';
-import { tool } from '../../../hack/kubernetes/go-build.ts';
 
 const run = promisify(execFile);
 const chart = join(resolve(import.meta.dirname, '../../..'), 'charts/raftsman');

@@ -3,22 +3,29 @@ import { execFile } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { copyName } from '../../../src/operator/backups/policy/copies-plan.ts';
-import { POLICY } from '../../../src/operator/resources/labels.ts';
+import { tool } from '../../../hack/kubernetes/go-build.ts';
+import { createLog } from '../../../src/base/log.ts';
+import { version as raftsmanVersion } from '../../../src/base/version.ts';
 import { createClient } from '../../../src/kube/client.ts';
 import type { Connection, KubeClient } from '../../../src/kube/contract.ts';
-import { type ConfigMap, configMaps, type Lease, leases, networkPolicies, statefulSets } from '../../../src/kube/kinds.ts';
+import {
+  type ConfigMap,
+  configMaps,
+  type Lease,
+  leases,
+  networkPolicies,
+  statefulSets,
+} from '../../../src/kube/kinds.ts';
 import type { KubeObject, Manifest, ResourceType } from '../../../src/kube/objects.ts';
-import { createLog } from '../../../src/base/log.ts';
-import { createOperator } from '../../../src/operator/start/operator.ts';
+import { copyName } from '../../../src/operator/backups/policy/copies-plan.ts';
+import { POLICY } from '../../../src/operator/resources/labels.ts';
 import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../../src/operator/runtime/responsibility.ts';
-import { version as raftsmanVersion } from '../../../src/base/version.ts';
+import { createOperator } from '../../../src/operator/start/operator.ts';
 import { crds, installKinds } from '../../api/install-kinds.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { until } from '../../setup/until.ts';
 import { type Ground, kinds, type Plane, patience, plane, small, volumeStore } from '../resources/plane.ts';
 import { noting, type Rule, rightsIn } from '../resources/used-rights.ts';
-import { newFolder } from '../../setup/folder.ts';
-import { tool } from '../../../hack/kubernetes/go-build.ts';
-import { until } from '../../setup/until.ts';
 
 const run = promisify(execFile);
 const chart = join(resolve(import.meta.dirname, '../../..'), 'charts/raftsman');

@@ -2,10 +2,10 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { tool } from '../../../hack/kubernetes/go-build.ts';
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
-import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { kstatus } from './kstatus.ts';
 
 const run = promisify(execFile);

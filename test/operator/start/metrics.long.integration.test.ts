@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { apiVersion } from '../../../src/api/meta.ts';
-import { POLICY } from '../../../src/operator/resources/labels.ts';
 import { jobs } from '../../../src/kube/kinds.ts';
+import { POLICY } from '../../../src/operator/resources/labels.ts';
+import { until } from '../../setup/until.ts';
 import { clientOf, put } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
-import { until } from '../../setup/until.ts';
 import { seriesOf } from './metrics/caches.ts';
 import { promtool } from './metrics/promtool.ts';
 

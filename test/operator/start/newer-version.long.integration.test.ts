@@ -2,12 +2,12 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
 import { POLICY } from '../../../src/operator/resources/labels.ts';
 import { installKinds, without } from '../../api/install-kinds.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
-import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { until } from '../../setup/until.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 
 let server: Plane;
 let kubectl: string;

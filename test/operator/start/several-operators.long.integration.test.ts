@@ -1,17 +1,17 @@
 /** Several installations of the operator that watch the same objects. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { ARCHIVE_FINALIZER } from '../../../src/operator/backups/store/archive-ownership.ts';
+import { createLog } from '../../../src/base/log.ts';
 import { createClient } from '../../../src/kube/client.ts';
 import { type Event, events, leases, statefulSets } from '../../../src/kube/kinds.ts';
 import type { ObjectRef } from '../../../src/kube/objects.ts';
-import { createLog } from '../../../src/base/log.ts';
+import { ARCHIVE_FINALIZER } from '../../../src/operator/backups/store/archive-ownership.ts';
+import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../../src/operator/runtime/responsibility.ts';
 import { createOperator } from '../../../src/operator/start/operator.ts';
 import { letGo } from '../../../src/operator/start/uninstall.ts';
-import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../../src/operator/runtime/responsibility.ts';
-import { kinds, type Plane, patience, plane, small } from '../resources/plane.ts';
-import { type StandInNode, standInNode } from '../resources/stand-in-node.ts';
 import { type FaultProxy, faultProxy } from '../../kube/fault-proxy.ts';
 import { until } from '../../setup/until.ts';
+import { kinds, type Plane, patience, plane, small } from '../resources/plane.ts';
+import { type StandInNode, standInNode } from '../resources/stand-in-node.ts';
 
 let server: Plane;
 let installations: Installation[] = [];

@@ -2,14 +2,14 @@
 
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { RaftRestore, Replacement } from '../../../src/api/restore.ts';
+import type { Outcome } from '../../../src/archives/job-result.ts';
+import type { Engine } from '../../../src/engines/engine.ts';
+import type { KubeObject, Live } from '../../../src/kube/objects.ts';
 import { keptAside, pastRestores } from '../../../src/operator/resources/kept-aside.ts';
 import { LINEAGE, objectLabels } from '../../../src/operator/resources/labels.ts';
 import { holderEnded, replacementOf } from '../../../src/operator/resources/lock.ts';
-import type { Engine } from '../../../src/engines/engine.ts';
-import type { Outcome } from '../../../src/archives/job-result.ts';
-import type { KubeObject, Live } from '../../../src/kube/objects.ts';
-import { condition, diskOf, formedStatus, memberPod, viewsOf } from '../resources/objects.ts';
 import type { ManualClock } from '../../kube/manual-clock.ts';
+import { condition, diskOf, formedStatus, memberPod, viewsOf } from '../resources/objects.ts';
 import type { ApiServer } from './api-server.ts';
 
 const ACTS_MS = 500;

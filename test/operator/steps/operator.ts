@@ -1,23 +1,23 @@
 /** The operator's controllers of archives, with an API server in memory. They end at a given write. */
 import type { ExternalCluster } from '../../../src/api/cluster.ts';
-import { fleetPolicyController } from '../../../src/operator/backups/policy/fleet-controller.ts';
-import { snapshotPolicyController } from '../../../src/operator/backups/policy/snapshot-policy.ts';
-import { snapshotController } from '../../../src/operator/backups/snapshot/snapshot-controller.ts';
-import { createViews, type Dependencies } from '../../../src/operator/resources/dependencies.ts';
+import { createLog } from '../../../src/base/log.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import { createApplier } from '../../../src/kube/apply.ts';
 import type { EventRecorder } from '../../../src/kube/contract.ts';
 import type { KubeObject, Live, ResourceType } from '../../../src/kube/objects.ts';
-import { createLog } from '../../../src/base/log.ts';
+import { fleetPolicyController } from '../../../src/operator/backups/policy/fleet-controller.ts';
+import { snapshotPolicyController } from '../../../src/operator/backups/policy/snapshot-policy.ts';
+import { snapshotController } from '../../../src/operator/backups/snapshot/snapshot-controller.ts';
+import { createViews, type Dependencies } from '../../../src/operator/resources/dependencies.ts';
 import { type Polled, recoveryController } from '../../../src/operator/restores/recovery/recovery-controller.ts';
 import { restoreController } from '../../../src/operator/restores/restore-controller.ts';
 import { createCache, type FilledCache } from '../../../src/operator/runtime/cache.ts';
 import { type Controller, createController } from '../../../src/operator/runtime/controller.ts';
 import { createMetrics } from '../../../src/operator/runtime/metrics.ts';
 import type { CacheOptions, ControllerDefinition, Manager } from '../../../src/operator/runtime/runtime-types.ts';
+import type { ManualClock } from '../../kube/manual-clock.ts';
 import { fakeDependencies } from '../resources/fake-dependencies.ts';
 import { settings } from '../resources/objects.ts';
-import type { ManualClock } from '../../kube/manual-clock.ts';
 import type { ApiServer } from './api-server.ts';
 
 /** The delay of its caches. */

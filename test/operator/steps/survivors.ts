@@ -2,12 +2,12 @@
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { timestamp } from '../../../src/api/conditions.ts';
 import type { RaftRecovery } from '../../../src/api/recovery.ts';
-import { LINEAGE } from '../../../src/operator/resources/labels.ts';
+import { wordsOf } from '../../../src/base/lineage.ts';
 import type { Engine, MemberStatus } from '../../../src/engines/engine.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { wordsOf } from '../../../src/base/lineage.ts';
-import { condition, formedStatus, listOf, memberPod, namespace, viewsOf } from '../resources/objects.ts';
+import { LINEAGE } from '../../../src/operator/resources/labels.ts';
 import type { ManualClock } from '../../kube/manual-clock.ts';
+import { condition, formedStatus, listOf, memberPod, namespace, viewsOf } from '../resources/objects.ts';
 import type { ApiServer } from './api-server.ts';
 
 const ACTS_MS = 2_000;

@@ -1,10 +1,10 @@
 /** A world in which the operator ends at a given write, and another one starts with empty caches. */
 import { type Condition, findCondition } from '../../../src/api/conditions.ts';
-import { isMember } from '../../../src/operator/resources/labels.ts';
 import type { Job } from '../../../src/kube/kinds.ts';
 import { controllerOf, type KubeObject, type Live } from '../../../src/kube/objects.ts';
-import { namespace, storeOf } from '../resources/objects.ts';
+import { isMember } from '../../../src/operator/resources/labels.ts';
 import { manualClock } from '../../kube/manual-clock.ts';
+import { namespace, storeOf } from '../resources/objects.ts';
 import { ApiServer } from './api-server.ts';
 import { Nodes } from './nodes.ts';
 import { Operator } from './operator.ts';

@@ -10,7 +10,11 @@ export const leases: readonly Mutant[] = [
     rule: 'the end of a lease counts only in the term of the leader that decided it',
     source,
     changes: [
-      { file: 'member/state/kv.ts', from: 'if (expired.term !== term) return;', to: 'if (expired.term > term) return;' },
+      {
+        file: 'member/state/kv.ts',
+        from: 'if (expired.term !== term) return;',
+        to: 'if (expired.term > term) return;',
+      },
     ],
     checkers,
   },

@@ -17,7 +17,9 @@ export const membership: readonly Mutant[] = [
     name: 'change-before-the-own-term',
     rule: 'no change before the leader has committed an entry of its term',
     source: 'raft-dev 2015, RS-13',
-    changes: [{ file: 'member/raft/serving.ts', from: `if (!core.committedInTerm) return 'termNotCommitted';`, to: '' }],
+    changes: [
+      { file: 'member/raft/serving.ts', from: `if (!core.committedInTerm) return 'termNotCommitted';`, to: '' },
+    ],
     checkers: coreAlone,
   },
   {

@@ -71,7 +71,12 @@ export default { ...config.projects[0], testTimeout: config.testTimeout, rootDir
 const tests = [
   ...['test/member/raft', 'test/member/storage', 'test/member/mvcc', 'test/etcd/single.ts'],
   ...['test/member/serve/lease', 'test/member/manual-clock.ts', 'test/member/serve/watch'],
-  ...['test/operator/restores/recovery', 'test/operator/resources/objects.ts', 'test/stress/soak/random.ts', 'test/stress/world'],
+  ...[
+    'test/operator/restores/recovery',
+    'test/operator/resources/objects.ts',
+    'test/stress/soak/random.ts',
+    'test/stress/world',
+  ],
 ];
 
 export interface Copy {

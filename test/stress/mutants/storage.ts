@@ -69,7 +69,11 @@ export const storage: readonly Mutant[] = [
     rule: 'a file that is shorter than it was is damage, not an end',
     source: 'RS-21',
     changes: [
-      { file: 'member/storage/segment.ts', from: '  checkLength(path, file, head, at);\n', to: '  void checkLength;\n' },
+      {
+        file: 'member/storage/segment.ts',
+        from: '  checkLength(path, file, head, at);\n',
+        to: '  void checkLength;\n',
+      },
     ],
     checkers: ['log'],
   },
@@ -90,7 +94,9 @@ export const storage: readonly Mutant[] = [
     name: 'read-and-not-durable',
     rule: 'what a dead process wrote may be readable and still be lost: it is written again',
     source: 'D1, RA-17',
-    changes: [{ file: 'member/storage/wal.ts', from: '      await file.write(lastWrite.bytes, lastWrite.at);\n', to: '' }],
+    changes: [
+      { file: 'member/storage/wal.ts', from: '      await file.write(lastWrite.bytes, lastWrite.at);\n', to: '' },
+    ],
     checkers,
   },
   {

@@ -5,8 +5,8 @@
  * before it.
  */
 import { CompactionRequest, DeleteRangeRequest, PutRequest, TxnRequest } from '../../../src/etcd/gen/rpc.ts';
-import { decodeEntry } from '../../../src/member/state/kv-entries.ts';
 import type { Entry } from '../../../src/member/raft/types.ts';
+import { decodeEntry } from '../../../src/member/state/kv-entries.ts';
 import type { Call } from './plan.ts';
 import { Violation } from './violation.ts';
 

@@ -3,7 +3,14 @@
  * about it. Majorities are counted in the simplest way, from the contents of the disks.
  */
 import { decodeConfiguration, equalConfigurations } from '../../../src/member/raft/membership.ts';
-import type { Configuration, Entry, Message, RaftCommand, RaftStatus, SnapshotMeta } from '../../../src/member/raft/types.ts';
+import type {
+  Configuration,
+  Entry,
+  Message,
+  RaftCommand,
+  RaftStatus,
+  SnapshotMeta,
+} from '../../../src/member/raft/types.ts';
 import type { SnapshotMark } from '../../../src/member/storage/storage-types.ts';
 import { isConfiguration, majorities } from '../../member/raft/majorities.ts';
 import type { CoreLog } from './core-log.ts';

@@ -1,17 +1,18 @@
 /**
  * One member of a simulated cluster. It consists of the product's own parts, connected as in member/start/member.ts, on a simulated machine.
  */
-import { etcdError } from '../../../src/etcd/errors.ts';
+
 import type { Log, Pairs } from '../../../src/base/log.ts';
+import { etcdError } from '../../../src/etcd/errors.ts';
 import type { NodeOptions } from '../../../src/member/flags/node-options.ts';
 import type { MemberIdentity } from '../../../src/member/peers/member-ids.ts';
 import type { Outgoing } from '../../../src/member/peers/peer-transport.ts';
+import type { MemberId, RaftCommand } from '../../../src/member/raft/types.ts';
 import type { MemberDriver } from '../../../src/member/run/member-driver.ts';
 import type { Driver } from '../../../src/member/run/raft-driver.ts';
 import type { Membership } from '../../../src/member/serve/membership.ts';
 import type { OpenedData } from '../../../src/member/start/bootstrap.ts';
 import type { KeyValues } from '../../../src/member/state/kv.ts';
-import type { MemberId, RaftCommand } from '../../../src/member/raft/types.ts';
 import type { DataPaths } from '../../../src/member/storage/data-dir.ts';
 import { MemoryDisk } from '../../member/storage/memory-disk.ts';
 import { Life } from './clock.ts';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
+import { seedOfCommit } from '../../setup/seeds.ts';
 import { mutants } from '../mutants/all.ts';
 import { copyOf } from '../mutants/mutant.ts';
-import { seedOfCommit } from '../../setup/seeds.ts';
 import { sim } from './process.ts';
 import { expectPromisesKept } from './promises.ts';
 

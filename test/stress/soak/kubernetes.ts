@@ -3,16 +3,16 @@
  * written. If an object is lost or stale, it exits with 1 and keeps the logs.
  */
 import { parseArgs } from 'node:util';
-import { createClient } from '../../../src/kube/client.ts';
-import { namespaces } from '../../../src/kube/kinds.ts';
-import { fromKubeconfig } from '../../../src/kube/kubeconfig.ts';
-import { StorageMembers } from '../../clients/kubernetes/storage.ts';
-import { Trial } from '../../clients/kubernetes/trial.ts';
 import { startCluster, stopCluster } from '../../../hack/kubernetes/cluster.ts';
 import { Failure } from '../../../hack/kubernetes/failure.ts';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { clusterFolder } from '../../../hack/kubernetes/places.ts';
 import { toStderr } from '../../../hack/kubernetes/progress.ts';
+import { createClient } from '../../../src/kube/client.ts';
+import { namespaces } from '../../../src/kube/kinds.ts';
+import { fromKubeconfig } from '../../../src/kube/kubeconfig.ts';
+import { StorageMembers } from '../../clients/kubernetes/storage.ts';
+import { Trial } from '../../clients/kubernetes/trial.ts';
 
 const { values } = parseArgs({ options: { minutes: { type: 'string' }, seed: { type: 'string' } } });
 const minutes = Number(values.minutes ?? 10);

@@ -4,10 +4,6 @@
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { embedded, etcd } from '../../e2e/engines.ts';
-import { install, systemNamespace } from '../../e2e/install.ts';
-import { Kubectl } from '../../e2e/kubectl.ts';
-import { example } from '../../e2e/namespace.ts';
 import { abandonStart, startCluster, stopCluster } from '../../../hack/kubernetes/cluster.ts';
 import { etcdImage } from '../../../hack/kubernetes/etcd-image.ts';
 import { Failure } from '../../../hack/kubernetes/failure.ts';
@@ -15,6 +11,10 @@ import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { buildImage } from '../../../hack/kubernetes/image-build.ts';
 import { versions } from '../../../hack/kubernetes/parts.ts';
 import { toStderr } from '../../../hack/kubernetes/progress.ts';
+import { embedded, etcd } from '../../e2e/engines.ts';
+import { install, systemNamespace } from '../../e2e/install.ts';
+import { Kubectl } from '../../e2e/kubectl.ts';
+import { example } from '../../e2e/namespace.ts';
 import { type Done, Life } from './life.ts';
 import { Chance } from './random.ts';
 

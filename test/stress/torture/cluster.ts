@@ -1,9 +1,9 @@
 /** All members: forms the cluster, observes it, and changes it through the Cluster API as an operator does. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Member as Listed } from '../../../src/etcd/gen/rpc.ts';
 import type { Lineage } from '../../../src/base/lineage.ts';
-import type { Chance } from '../soak/random.ts';
+import type { Member as Listed } from '../../../src/etcd/gen/rpc.ts';
 import { until } from '../../setup/until.ts';
+import type { Chance } from '../soak/random.ts';
 import type { Place } from './load.ts';
 import { compile, Member } from './member.ts';
 import type { Network } from './network.ts';

@@ -4,9 +4,9 @@ import { closeSync, mkdirSync, openSync, rmSync, statfsSync, writeFileSync } fro
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { EtcdClient } from '../../../src/etcd/client.ts';
-import { keepAsideVariable, type Lineage, lineageVariable, tokenOf } from '../../../src/base/lineage.ts';
 import { run, tail } from '../../../hack/kubernetes/command.ts';
+import { keepAsideVariable, type Lineage, lineageVariable, tokenOf } from '../../../src/base/lineage.ts';
+import { EtcdClient } from '../../../src/etcd/client.ts';
 import { Lock } from './lock.ts';
 import type { Network } from './network.ts';
 

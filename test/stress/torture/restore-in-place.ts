@@ -4,9 +4,9 @@
  * last time while clients are kept out, and the cluster then has the contents that they had at the chosen revision.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { type Lineage, raisedAbove } from '../../../src/base/lineage.ts';
 import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';
 import { EtcdError } from '../../../src/etcd/errors.ts';
-import { type Lineage, raisedAbove } from '../../../src/base/lineage.ts';
 import type { Chance } from '../soak/random.ts';
 import type { Cluster } from './cluster.ts';
 import type { Contents, Groups } from './groups.ts';

@@ -1,7 +1,7 @@
 /** What users do, at any moment. */
 import { raftCluster, raftCompaction, raftRecovery, raftRestore, raftSnapshot } from '../../../src/api/kinds.ts';
-import { CONFIRMED, RESTART } from '../../../src/operator/resources/labels.ts';
 import { persistentVolumeClaims } from '../../../src/kube/kinds.ts';
+import { CONFIRMED, RESTART } from '../../../src/operator/resources/labels.ts';
 import type { Chance } from '../soak/random.ts';
 import { hasEnded, recordKinds } from './records.ts';
 import { type Scene, SMALL_QUOTA_BYTES } from './scene.ts';

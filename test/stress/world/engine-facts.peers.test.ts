@@ -10,10 +10,10 @@ import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts
 import type { Endpoint, Engine } from '../../../src/engines/engine.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { authMethods } from '../../../src/etcd/methods.ts';
-import { electionFlags, quickElections } from '../../setup/elections.ts';
 import { Pods } from '../../engines/etcd/pods.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { bytes, TestCluster } from '../../member/members.ts';
+import { electionFlags, quickElections } from '../../setup/elections.ts';
 import { until } from '../../setup/until.ts';
 import { Ground } from './ground.ts';
 import { Machine } from './kubernetes/machine.ts';

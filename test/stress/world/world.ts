@@ -1,8 +1,8 @@
 /** The model put together, with the whole real operator in it. */
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { raftCluster } from '../../../src/api/kinds.ts';
-import type { Live } from '../../../src/kube/objects.ts';
 import { createLog } from '../../../src/base/log.ts';
+import type { Live } from '../../../src/kube/objects.ts';
 import { createOperator } from '../../../src/operator/start/operator.ts';
 import { Ground } from './ground.ts';
 import { ApiLink, openClient } from './kubernetes/api-client.ts';

@@ -1,7 +1,7 @@
 /** `raftsman archive log` beside a real etcd, whose watch tells the same changes. */
 import { expect, test } from '@jest/globals';
-import { startEtcd } from '../../compat/real-etcd.ts';
 import { writeHistory } from '../../archives/state/random-history.ts';
+import { startEtcd } from '../../compat/real-etcd.ts';
 import { archive } from './run.ts';
 
 test('lists what a watch from the last compaction on is told, by members that run and by their archive', async () => {

@@ -1,10 +1,10 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { parseArchiveCommand } from '../../../src/tools/archive/archive-flags.ts';
-import { keyText } from '../../../src/tools/archive/change-lines.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { methods } from '../../../src/etcd/methods.ts';
+import { parseArchiveCommand } from '../../../src/tools/archive/archive-flags.ts';
+import { keyText } from '../../../src/tools/archive/change-lines.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { saveAs } from '../../etcd/saved.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';

@@ -6,13 +6,13 @@ import { createServer, request } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
+import { productPrograms } from '../../../hack/kubernetes/products.ts';
 import { type Product, products } from '../../../src/api/external.ts';
 import { startFront } from '../../engines/products/front.ts';
 import { RealServer } from '../../engines/products/real-servers.ts';
-import { newFolder } from '../../setup/folder.ts';
-import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
-import { productPrograms } from '../../../hack/kubernetes/products.ts';
 import { run } from '../../member/members.ts';
+import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
 
 type Env = Record<string, string>;

@@ -3,8 +3,8 @@ import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { S3Store } from '../../../src/archives/stores/s3/s3.ts';
 import { sampleState, stream, written } from '../../archives/format/samples.ts';
-import { newFolder } from '../../setup/folder.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
+import { newFolder } from '../../setup/folder.ts';
 import { archive } from './run.ts';
 
 const folder = newFolder();

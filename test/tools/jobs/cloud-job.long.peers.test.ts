@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Environment, StoreSpec } from '../../../src/archives/stores/store.ts';
-import { type Single, startSingle } from '../../etcd/single.ts';
-import { newFolder } from '../../setup/folder.ts';
 import { startAzurite } from '../../archives/stores/azure/azurite.ts';
 import { startFakeGcs } from '../../archives/stores/gcs/fake-gcs.ts';
 import { startGoogleTokens } from '../../archives/stores/gcs/google-tokens.ts';
+import { type Single, startSingle } from '../../etcd/single.ts';
+import { newFolder } from '../../setup/folder.ts';
 import { fill, jobsOf } from './store-jobs.ts';
 
 let member: Single;

@@ -2,13 +2,13 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 import type { TakenFacts } from '../../../src/archives/format/types.ts';
-import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { type ArchiveResult, type Outcome, parseOutcome } from '../../../src/archives/job-result.ts';
 import { S3Store } from '../../../src/archives/stores/s3/s3.ts';
+import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { collect, sampleMeta, sampleState, stream, written } from '../../archives/format/samples.ts';
-import { newFolder } from '../../setup/folder.ts';
 import { type CuttingProxy, startCuttingProxy } from '../../archives/stores/cutting-proxy.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
+import { newFolder } from '../../setup/folder.ts';
 import { startRefusingFront } from './refusing-front.ts';
 
 /** A server with credentials of its own, and a proxy in front of it whose connections can break. */

@@ -2,12 +2,12 @@ import { mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promi
 import { dirname, join } from 'node:path';
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
 import type { TakenFacts } from '../../../src/archives/format/types.ts';
-import { copy as copyArchive } from '../../../src/tools/jobs/copy-archive.ts';
-import { runJob } from '../../../src/tools/jobs/job-command.ts';
-import { Tracker } from '../../../src/tools/jobs/job-report.ts';
 import { type ArchiveResult, type Outcome, parseOutcome } from '../../../src/archives/job-result.ts';
 import { environmentOf } from '../../../src/archives/stores/source-and-target.ts';
 import { VolumeStore } from '../../../src/archives/stores/volume/volume.ts';
+import { copy as copyArchive } from '../../../src/tools/jobs/copy-archive.ts';
+import { runJob } from '../../../src/tools/jobs/job-command.ts';
+import { Tracker } from '../../../src/tools/jobs/job-report.ts';
 import { hex, mixedState, sampleMeta, written } from '../../archives/format/samples.ts';
 import { newFolder } from '../../setup/folder.ts';
 

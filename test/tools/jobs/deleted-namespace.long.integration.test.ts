@@ -8,18 +8,18 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import type { EngineType } from '../../../src/api/engine.ts';
-import type { EtcdClient } from '../../../src/etcd/client.ts';
-import type { MomentResult } from '../../../src/archives/job-result.ts';
-import { archive } from '../archive/run.ts';
-import { patientClient } from '../../etcd/client.ts';
-import { newFolder } from '../../setup/folder.ts';
 import { type Cluster, startCluster } from '../../../hack/kubernetes/cluster.ts';
 import type { StartStorage } from '../../../hack/kubernetes/control-plane-parts.ts';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { raftsmanInside } from '../../../hack/kubernetes/own-programs.ts';
 import { cachedInside, inside } from '../../../hack/kubernetes/places.ts';
 import { startPart } from '../../../hack/kubernetes/sandbox.ts';
+import type { EngineType } from '../../../src/api/engine.ts';
+import type { MomentResult } from '../../../src/archives/job-result.ts';
+import type { EtcdClient } from '../../../src/etcd/client.ts';
+import { patientClient } from '../../etcd/client.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { archive } from '../archive/run.ts';
 import { jobsOf, type StoreJob } from './store-jobs.ts';
 
 const encryption = {

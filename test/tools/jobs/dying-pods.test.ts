@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { runArchiveJob } from '../../../src/tools/jobs/archive-command.ts';
 import { type ArchiveResult, type Outcome, parseOutcome } from '../../../src/archives/job-result.ts';
 import { parseFacts } from '../../../src/archives/stores/archive-facts.ts';
+import { runArchiveJob } from '../../../src/tools/jobs/archive-command.ts';
 import { hex } from '../../archives/format/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';

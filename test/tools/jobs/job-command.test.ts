@@ -8,8 +8,6 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/g
 import { inHex } from '../../../src/archives/format/checksum.ts';
 import { verifyArchiveFile } from '../../../src/archives/format/file.ts';
 import type { TakenFacts } from '../../../src/archives/format/types.ts';
-import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';
-import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import {
   type ArchiveResult,
   type JobFailure,
@@ -18,6 +16,8 @@ import {
   parseProgress,
 } from '../../../src/archives/job-result.ts';
 import { version } from '../../../src/base/version.ts';
+import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';
+import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { archiveOf, goodPieces, hex, sampleState, written } from '../../archives/format/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';

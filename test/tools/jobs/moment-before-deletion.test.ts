@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { encryptedObject, jsonObject, protobufObject } from '../../archives/format/kubernetes-values.ts';
-import { archive } from '../archive/run.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { saveAs } from '../../etcd/saved.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { archive } from '../archive/run.ts';
 import { jobsOf, type StoreJob } from './store-jobs.ts';
 
 let folder: string;

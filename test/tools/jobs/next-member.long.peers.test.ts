@@ -2,14 +2,14 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { parseOutcome } from '../../../src/archives/job-result.ts';
+import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { sampleState } from '../../archives/format/samples.ts';
-import { archive } from '../archive/run.ts';
 import { Pods } from '../../engines/etcd/pods.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { archive } from '../archive/run.ts';
 import { startDyingWay } from './dying-way.ts';
 
 let embedded: Single;

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import type { ExternalCluster } from '../../../src/api/cluster.ts';
 import type { Product } from '../../../src/api/external.ts';
-import { ProductPolls } from '../../../src/operator/resources/external-members/product-polls.ts';
+import type { ArchiveResult, JobFailure } from '../../../src/archives/job-result.ts';
 import type { EndpointTls } from '../../../src/engines/engine.ts';
 import type { Identity } from '../../../src/engines/products/product.ts';
-import type { ArchiveResult, JobFailure } from '../../../src/archives/job-result.ts';
 import { systemClock } from '../../../src/kube/clock.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import { ProductPolls } from '../../../src/operator/resources/external-members/product-polls.ts';
+import { run } from '../../member/members.ts';
 import { meta } from '../../operator/resources/objects.ts';
 import { newFolder } from '../../setup/folder.ts';
-import { run } from '../../member/members.ts';
 import { until } from '../../setup/until.ts';
 
 export const folder = newFolder();

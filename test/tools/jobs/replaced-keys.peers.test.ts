@@ -3,10 +3,10 @@ import { ListMultipartUploadsCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { S3Store } from '../../../src/archives/stores/s3/s3.ts';
 import type { S3Credentials } from '../../../src/archives/stores/store.ts';
-import { type Single, startSingle } from '../../etcd/single.ts';
-import { newFolder } from '../../setup/folder.ts';
 import { type MoodyFront, startMoodyFront } from '../../archives/stores/moody-front.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
+import { type Single, startSingle } from '../../etcd/single.ts';
+import { newFolder } from '../../setup/folder.ts';
 import { fill, jobsOf, type StoreJob } from './store-jobs.ts';
 
 let member: Single;

@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
-import { refuseOthers } from '../../../src/tools/jobs/archives-by-name.ts';
 import type { ArchiveResult } from '../../../src/archives/job-result.ts';
-import type { Log } from '../../../src/base/log.ts';
 import { S3Store } from '../../../src/archives/stores/s3/s3.ts';
+import type { Log } from '../../../src/base/log.ts';
+import { refuseOthers } from '../../../src/tools/jobs/archives-by-name.ts';
 import { stream } from '../../archives/format/samples.ts';
-import { type Single, startSingle } from '../../etcd/single.ts';
-import { newFolder } from '../../setup/folder.ts';
 import { type CuttingProxy, startCuttingProxy } from '../../archives/stores/cutting-proxy.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
+import { type Single, startSingle } from '../../etcd/single.ts';
+import { newFolder } from '../../setup/folder.ts';
 import { startRefusingFront } from './refusing-front.ts';
 import { fill, jobsOf, type StoreJob } from './store-jobs.ts';
 

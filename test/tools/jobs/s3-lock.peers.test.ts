@@ -13,9 +13,9 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { ArchiveResult } from '../../../src/archives/job-result.ts';
 import { S3Store } from '../../../src/archives/stores/s3/s3.ts';
 import { sampleState, stream } from '../../archives/format/samples.ts';
+import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';
 import { newFolder } from '../../setup/folder.ts';
-import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
 import { fill, jobsOf, type StoreJob } from './store-jobs.ts';
 
 /** Buckets with locks. By default, each object is locked for a day. One server keeps versions, and one does not. */

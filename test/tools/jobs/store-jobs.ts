@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { type Outcome, parseOutcome } from '../../../src/archives/job-result.ts';
 import type { Environment, StoreSpec } from '../../../src/archives/stores/store.ts';
+import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { sampleState } from '../../archives/format/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
 import type { Single } from '../../etcd/single.ts';

@@ -1,18 +1,18 @@
 /** The commands that create or change objects, against a real API server. The tests write each status in the operator's place. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { LEADER } from '../../../src/operator/resources/labels.ts';
-import { encodeRecord } from '../../../src/operator/resources/revision-record.ts';
 import { configMaps, services } from '../../../src/kube/kinds.ts';
 import type { ResourceType } from '../../../src/kube/objects.ts';
+import { LEADER } from '../../../src/operator/resources/labels.ts';
+import { encodeRecord } from '../../../src/operator/resources/revision-record.ts';
 import { moveLeader } from '../../../src/tools/plugin/move-leader.ts';
 import { recover } from '../../../src/tools/plugin/recover.ts';
 import { restore } from '../../../src/tools/plugin/restore.ts';
 import { compact, snapshot, stamp } from '../../../src/tools/plugin/runs.ts';
 import { Failure } from '../../../src/tools/plugin/session.ts';
 import { UsageError } from '../../../src/tools/plugin/usage.ts';
-import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
 import { condition, LONG_AGO, Place, small } from '../../operator/page/world.ts';
+import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
 import { until } from '../../setup/until.ts';
 import { type Command, external, kubeconfigWith, serving, start, type Typing } from './typing.ts';
 

@@ -6,14 +6,14 @@ import { text } from 'node:stream/consumers';
 import { stripVTControlCharacters } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { raftRecovery } from '../../../src/api/kinds.ts';
-import { encodeRecord } from '../../../src/operator/resources/revision-record.ts';
 import { configMaps } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
-import { describeQuestion } from '../../../src/tools/plugin/runs.ts';
+import { encodeRecord } from '../../../src/operator/resources/revision-record.ts';
 import { planQuestion } from '../../../src/operator/restores/recovery/asking.ts';
 import { howToAcknowledge } from '../../../src/operator/restores/restore-status.ts';
-import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
+import { describeQuestion } from '../../../src/tools/plugin/runs.ts';
 import { condition, LONG_AGO, Place, small } from '../../operator/page/world.ts';
+import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
 import { compiled } from '../../setup/program.ts';
 import { serving } from './typing.ts';
 

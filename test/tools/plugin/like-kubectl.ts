@@ -10,10 +10,10 @@ import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import { stringify } from 'yaml';
-import { apiVersion } from '../../../src/api/meta.ts';
-import { newFolder } from '../../setup/folder.ts';
 import { issue, newAuthority } from '../../../hack/kubernetes/certificates.ts';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
+import { apiVersion } from '../../../src/api/meta.ts';
+import { newFolder } from '../../setup/folder.ts';
 import { compiled } from '../../setup/program.ts';
 
 const oneFile = join(process.env['RAFTSMAN_TEST_BUNDLE']!, 'kubectl-raftsman');

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { type PluginCommand, parsePluginCommand } from '../../../src/tools/plugin/plugin-flags.ts';
 import { Screen } from '../../../src/tools/plugin/screen.ts';
 import { Session } from '../../../src/tools/plugin/session.ts';
-import { newFolder } from '../../setup/folder.ts';
 import type { ApiServer } from '../../kube/api-server.ts';
 import type { Place } from '../../operator/page/world.ts';
+import { newFolder } from '../../setup/folder.ts';
 
 /** Keeps what a person would read, and gives that person's answers. */
 export class KeptScreen extends Screen {

@@ -7,14 +7,14 @@ import { delimiter, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
+import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { pods, services } from '../../../src/kube/kinds.ts';
 import { Failure } from '../../../src/tools/plugin/session.ts';
 import { ui } from '../../../src/tools/plugin/ui.ts';
-import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
-import { newFolder } from '../../setup/folder.ts';
-import { tool } from '../../../hack/kubernetes/go-build.ts';
 import { type Served, servePage } from '../../operator/page/served.ts';
 import { type Account, Place, small } from '../../operator/page/world.ts';
+import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
+import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
 import { kubeconfigWith, start } from './typing.ts';
 

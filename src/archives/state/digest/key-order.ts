@@ -4,8 +4,8 @@
  */
 import { readSync, writeSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
-import { openNameless, withPlace } from '../../format/file.ts';
 import { EngineError } from '../../../base/engine-error.ts';
+import { openNameless, withPlace } from '../../format/file.ts';
 import type { KeySort, Place } from './key-sort.ts';
 
 const headBytes = 16;

@@ -4,10 +4,10 @@
  */
 import type { FileHandle } from 'node:fs/promises';
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
-import { revisionKey } from '../../format/etcd/backend-writer.ts';
-import { readWhole } from '../../format/read-whole.ts';
 import { crc32c } from '../../../base/crc/crc32c.ts';
 import { EngineError } from '../../../base/engine-error.ts';
+import { revisionKey } from '../../format/etcd/backend-writer.ts';
+import { readWhole } from '../../format/read-whole.ts';
 import {
   type DigestedRecord,
   type DigestOptions,

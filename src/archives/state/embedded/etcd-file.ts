@@ -7,11 +7,11 @@
  */
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
+import { writeAll } from '../../../base/durable-files.ts';
 import { type Beside, makeBuckets, revisionKey, writeBeside } from '../../format/etcd/backend-writer.ts';
 import { BoltWriter } from '../../format/etcd/bolt-writer.ts';
 import { piecesOf } from '../../format/file.ts';
 import { ArchiveError, type ArchiveMeta } from '../../format/types.ts';
-import { writeAll } from '../../../base/durable-files.ts';
 import { type Change, type StateHeader, StateReader } from './state-reader.ts';
 
 /** As `member/mvcc/leases.ts` writes it. */

@@ -2,9 +2,10 @@
  * Reads what `etcdctl snapshot save` wrote from members of Raftsman 0.2.0 and before: the state in the engine's own form. The state has a
  * checksum of its own, whether etcdctl's follows or not.
  */
+
+import { crc32c } from '../../../base/crc/crc32c.ts';
 import { piecesOf } from '../../format/file.ts';
 import { ArchiveError, type ArchiveMeta } from '../../format/types.ts';
-import { crc32c } from '../../../base/crc/crc32c.ts';
 import { type Examined, metaOfFound } from '../etcd/snapshot-file.ts';
 import { digestState } from './embedded-history.ts';
 import { type StateHeader, StateReader } from './state-reader.ts';

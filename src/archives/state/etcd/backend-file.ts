@@ -1,8 +1,9 @@
 /** Reads etcd's backend file, as a member sends it. */
+
+import { EngineError } from '../../../base/engine-error.ts';
 import { type BackendFacts, factsIn } from '../../format/etcd/backend-facts.ts';
 import type { ReadAt } from '../../format/etcd/bolt.ts';
 import { ArchiveError } from '../../format/types.ts';
-import { EngineError } from '../../../base/engine-error.ts';
 
 /** Makes an EngineError of the error about a damaged file, so that the next member is asked. */
 export async function asMembers<T>(reading: Promise<T>): Promise<T> {

@@ -1,10 +1,10 @@
 import type { FileHandle } from 'node:fs/promises';
+import { crc32c } from '../../../base/crc/crc32c.ts';
 import { historyIn } from '../../format/etcd/backend-facts.ts';
 import { Bolt, corrupt } from '../../format/etcd/bolt.ts';
 import { RecordView } from '../../format/etcd/record-view.ts';
 import { readRecords, revisionBytes, type StoredRecord } from '../../format/etcd/records.ts';
 import { readAt } from '../../format/file.ts';
-import { crc32c } from '../../../base/crc/crc32c.ts';
 import { inTurns } from '../digest/digest-file.ts';
 import { Positions } from '../digest/positions.ts';
 import type { StateHistory } from '../state-history.ts';

@@ -4,12 +4,12 @@
  */
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
+import { EngineError } from '../../../base/engine-error.ts';
 import { Bolt, corrupt, type ReadAt } from '../../format/etcd/bolt.ts';
 import { RecordView } from '../../format/etcd/record-view.ts';
 import { type Pages, readRecords, type StoredRecord } from '../../format/etcd/records.ts';
 import { readAt } from '../../format/file.ts';
 import { ArchiveError, type ArchiveMeta, type TakenFacts } from '../../format/types.ts';
-import { EngineError } from '../../../base/engine-error.ts';
 import { type DigestOptions, digestFile, type ReadRecords } from '../digest/digest-file.ts';
 import { backendFacts } from './backend-file.ts';
 import { heldFacts } from './users-and-alarms.ts';

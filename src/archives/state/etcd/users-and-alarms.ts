@@ -3,10 +3,10 @@
  * it.
  */
 import { BinaryReader } from '@bufbuild/protobuf/wire';
-import { Bolt, type Bucket, type ReadAt } from '../../format/etcd/bolt.ts';
-import type { HeldAlarm, HeldFacts, HeldUsers } from '../../format/held.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { hexId } from '../../../etcd/ids.ts';
+import { Bolt, type Bucket, type ReadAt } from '../../format/etcd/bolt.ts';
+import type { HeldAlarm, HeldFacts, HeldUsers } from '../../format/held.ts';
 import { asMembers } from './backend-file.ts';
 
 const root = 'root';

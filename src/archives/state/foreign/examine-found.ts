@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
+import { writeAll } from '../../../base/durable-files.ts';
 import { checksumOf } from '../../format/checksum.ts';
 import { readAt, withPlace } from '../../format/file.ts';
 import { ArchiveError, type ArchiveSummary, type VerifyOptions } from '../../format/types.ts';
-import { writeAll } from '../../../base/durable-files.ts';
 import { examineState } from '../embedded/saved-file.ts';
 import { examine, Seal } from '../etcd/snapshot-file.ts';
 import type { Form } from './found-form.ts';

@@ -4,14 +4,14 @@ import { places } from '../../../api/store.ts';
 import type { AzureSpec } from '../../../api/store-azure.ts';
 import type { TokenSource } from '../access-token.ts';
 import { checkPrefix } from '../archive-key.ts';
-import { type AzureAccess, azureAccess } from './azure-credentials.ts';
-import { azureCode, elementOf, translateAzure } from './azure-errors.ts';
 import { type Answer, Exchange, type ExchangeOptions, type Outgoing } from '../http-exchange.ts';
 import { timeOf } from '../parse-answers.ts';
 import { type Found, type Headers, RemoteStore, type UploadOptions } from '../remote-store.ts';
 import { type Environment, type StoreCallOptions, type StoredObject, StoreError } from '../store.ts';
 import { notLockable, type Operation } from '../store-operation.ts';
 import { sendInParts } from '../upload-parts.ts';
+import { type AzureAccess, azureAccess } from './azure-credentials.ts';
+import { azureCode, elementOf, translateAzure } from './azure-errors.ts';
 
 /** Bytes of one block, and how many are sent at once. With the block that is being filled, this is the memory that an upload takes. */
 const blockSize = 8 * 1024 * 1024;

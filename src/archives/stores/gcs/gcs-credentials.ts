@@ -1,9 +1,9 @@
 /** Access tokens for Google Cloud Storage: from a file with credentials, or from the workload identity that GKE gives the pod. */
 import { createPrivateKey, type KeyObject, sign } from 'node:crypto';
 import { askForToken, denied, form, readCredentials, type TokenSource, tokenIn } from '../access-token.ts';
-import { type ExternalAccount, federated } from './gcs-federation.ts';
 import { type Environment, StoreError } from '../store.ts';
 import { bareText, credentialsIn } from '../store-secret.ts';
+import { type ExternalAccount, federated } from './gcs-federation.ts';
 
 const scope = 'https://www.googleapis.com/auth/devstorage.read_write';
 const advice = 'give the whole JSON key file of a service account';

@@ -4,15 +4,15 @@ import { places } from '../../../api/store.ts';
 import type { GcsSpec } from '../../../api/store-gcs.ts';
 import { KeptToken, type TokenSource } from '../access-token.ts';
 import { checkPrefix } from '../archive-key.ts';
-import { googleTokens } from './gcs-credentials.ts';
-import { translateGcs } from './gcs-errors.ts';
-import { sendToSession } from './gcs-upload.ts';
 import { type Answer, Exchange, type ExchangeOptions, type Outgoing } from '../http-exchange.ts';
 import { jsonOf, timeOf } from '../parse-answers.ts';
 import { type Found, type Headers, RemoteStore, type UploadOptions } from '../remote-store.ts';
 import { type Environment, type StoreCallOptions, type StoredObject, StoreError } from '../store.ts';
 import { notLockable, type Operation } from '../store-operation.ts';
 import { sendInParts } from '../upload-parts.ts';
+import { googleTokens } from './gcs-credentials.ts';
+import { translateGcs } from './gcs-errors.ts';
+import { sendToSession } from './gcs-upload.ts';
 
 /** Bytes of one part, a multiple of 256 KiB. The next part is collected while one is sent, so an upload takes the memory of two. */
 const partSize = 8 * 1024 * 1024;

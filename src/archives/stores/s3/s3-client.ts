@@ -4,11 +4,11 @@ import { Agent as HttpsAgent } from 'node:https';
 import type { S3Client } from '@aws-sdk/client-s3';
 import type { S3Spec } from '../../../api/store.ts';
 import { readAuthorities, sourceOf, trusting } from '../authorities.ts';
-import { serverOf } from './s3-errors.ts';
-import { guardExchanges, type Patience } from './s3-exchange.ts';
 import type { S3Credentials } from '../store.ts';
 import { proxyFrom } from '../store-proxy.ts';
 import { attempts } from '../store-transfer.ts';
+import { serverOf } from './s3-errors.ts';
+import { guardExchanges, type Patience } from './s3-exchange.ts';
 
 const connectionTimeoutMs = 5_000;
 

@@ -1,10 +1,10 @@
 import type { S3Spec } from '../../../api/store.ts';
-import { busy, denied, held, type Meaning, meanings, policy } from './s3-answers.ts';
-import { comeBack } from './s3-exchange.ts';
 import { StoreError, type StoreErrorCode } from '../store.ts';
 import { type Attempt, failure, type Operation } from '../store-operation.ts';
 import { proxyName } from '../store-proxy.ts';
 import { isBusy, isLasting, retryAfter, silence } from '../store-transfer.ts';
+import { busy, denied, held, type Meaning, meanings, policy } from './s3-answers.ts';
+import { comeBack } from './s3-exchange.ts';
 
 /** The fields of the SDK's errors that are used here. */
 export interface S3Failure {

@@ -4,10 +4,10 @@
  * unfinished uploads under its key.
  */
 import type { PutObjectCommandInput, S3Client } from '@aws-sdk/client-s3';
-import { listable, type Sdk } from './s3-client.ts';
-import type { S3Failure } from './s3-errors.ts';
 import { StoreError } from '../store.ts';
 import { sendInParts } from '../upload-parts.ts';
+import { listable, type Sdk } from './s3-client.ts';
+import type { S3Failure } from './s3-errors.ts';
 
 export interface Connection {
   readonly sdk: Sdk;

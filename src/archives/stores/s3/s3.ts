@@ -5,6 +5,9 @@ import { checkPrefix } from '../archive-key.ts';
 import type { Probes } from '../credential-rights.ts';
 import { type Found, type Headers, RemoteStore, stoppedOr, type UploadOptions } from '../remote-store.ts';
 import { startIn } from '../resume-reading.ts';
+import { type S3Credentials, type StoreCallOptions, type StoredObject, StoreError } from '../store.ts';
+import { type Attempt, notLockable, type Operation, stopped } from '../store-operation.ts';
+import { readArchive } from '../store-transfer.ts';
 import { type ClientOptions, listable, openClient } from './s3-client.ts';
 import { isBroken, isLocked, serverOf, translateS3 } from './s3-errors.ts';
 import { type Patience, patience } from './s3-exchange.ts';
@@ -20,9 +23,6 @@ import {
   said,
   uploadParts,
 } from './s3-upload.ts';
-import { type S3Credentials, type StoreCallOptions, type StoredObject, StoreError } from '../store.ts';
-import { type Attempt, notLockable, type Operation, stopped } from '../store-operation.ts';
-import { readArchive } from '../store-transfer.ts';
 
 /** Bytes of one part, and how many are sent at once: together the memory that an upload takes. */
 const partSize = 8 * 1024 * 1024;

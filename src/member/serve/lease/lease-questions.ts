@@ -6,9 +6,9 @@
  *     {"answers": [[7, 60], [9, -1], [8, null]]}               null: the member that was asked does not lead
  */
 import type { LeaseId } from '../../mvcc/types.ts';
-import type { MemberId } from '../../raft/types.ts';
 import { type Channel, controlOf } from '../../peers/peer-channel.ts';
 import { FrameError } from '../../peers/peer-frames.ts';
+import type { MemberId } from '../../raft/types.ts';
 import type { LeaseQuestion } from './lessor.ts';
 
 /** More than this waits only if the other member does not read. */

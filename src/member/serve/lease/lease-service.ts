@@ -1,5 +1,6 @@
 /** `Lease` of the etcd protocol: granted and revoked through the log, kept alive by the leader's clock. */
 import { randomBytes } from 'node:crypto';
+import type { Log } from '../../../base/log.ts';
 import { etcdError } from '../../../etcd/errors.ts';
 import {
   LeaseGrantRequest,
@@ -13,7 +14,6 @@ import {
 } from '../../../etcd/gen/rpc.ts';
 import { methods } from '../../../etcd/methods.ts';
 import { type Caller, type Route, type StreamingCall, stream, unary } from '../../../etcd/routes.ts';
-import type { Log } from '../../../base/log.ts';
 import { type Key, type LeaseId, noLease } from '../../mvcc/types.ts';
 import type { Channel } from '../../peers/peer-channel.ts';
 import type { Transport } from '../../peers/peer-transport.ts';

@@ -1,4 +1,6 @@
 /** etcd's Auth service. */
+
+import { version } from '../../../base/version.ts';
 import { EtcdError, etcdError } from '../../../etcd/errors.ts';
 import type { Permission_Type, Permission as PermissionMessage } from '../../../etcd/gen/permission.ts';
 import { type ResponseHeader, StatusResponse } from '../../../etcd/gen/rpc.ts';
@@ -7,7 +9,6 @@ import { passDoorMetadata } from '../../../etcd/pass-door.ts';
 import { withDefaults } from '../../../etcd/requests.ts';
 import { type Caller, type Route, unary } from '../../../etcd/routes.ts';
 import { status } from '../../../etcd/status.ts';
-import { version } from '../../../base/version.ts';
 import type { MemberDriver } from '../../run/member-driver.ts';
 import type { KeyValues } from '../../state/kv.ts';
 import { keyOf } from '../../state/kv-messages.ts';

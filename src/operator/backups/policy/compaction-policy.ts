@@ -6,11 +6,11 @@ import type { RaftCompaction, RaftCompactionPolicy } from '../../../api/compacti
 import { timestamp } from '../../../api/conditions.ts';
 import { raftCluster, raftCompaction, raftCompactionPolicy } from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';
+import { keyBeside, type Live } from '../../../kube/objects.ts';
 import { merge, past, runSamples, since, thin } from '../../compaction/revision-history.ts';
 import { allClusters, anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { CLUSTER, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { MADE_AT } from '../../resources/outcome.ts';
-import { keyBeside, type Live } from '../../../kube/objects.ts';
 import type { ControllerDefinition } from '../../runtime/runtime-types.ts';
 import { keptRun } from './kept-runs.ts';
 import { clusterObstacle, clusterWatch, policyController } from './policy-controller.ts';

@@ -2,9 +2,9 @@
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { raftCluster, raftSnapshotPolicy } from '../../../api/kinds.ts';
 import { type AnySnapshotPolicy, type FleetPolicy, isFleet, type RaftSnapshotPolicy } from '../../../api/policy.ts';
+import { type Key, keyOf, type Live, type ResourceType, refOf } from '../../../kube/objects.ts';
 import { allClusters, byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { FLEET } from '../../resources/labels.ts';
-import { type Key, keyOf, type Live, type ResourceType, refOf } from '../../../kube/objects.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
 import { same } from '../../runtime/manifests.ts';
 import {

@@ -6,10 +6,10 @@ import { apiVersion } from '../../../api/meta.ts';
 import type { FleetPolicy, RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../../api/policy.ts';
 import { maxPolicyName } from '../../../api/scheduled.ts';
 import { selects } from '../../../api/selector.ts';
+import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
 import { troubleOf } from '../../clusters/cluster/cluster-backups.ts';
 import { CLUSTER, FLEET, MANAGED_BY, PROOF, SKIP_SNAPSHOTS } from '../../resources/labels.ts';
 import { counted } from '../../resources/units.ts';
-import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
 import { same } from '../../runtime/manifests.ts';
 import { hasSlept, no, policyStatus, type Trouble, type Verdict, yes } from './policy-status.ts';
 

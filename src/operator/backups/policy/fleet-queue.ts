@@ -5,9 +5,9 @@
  */
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { type Key, keyOf, type Live, type Manifest } from '../../../kube/objects.ts';
 import { byLabel, type Dependencies } from '../../resources/dependencies.ts';
 import { FLEET, POLICY } from '../../resources/labels.ts';
-import { type Key, keyOf, type Live, type Manifest } from '../../../kube/objects.ts';
 import { delayMsOf } from './delay.ts';
 import { ended } from './policy-failures.ts';
 

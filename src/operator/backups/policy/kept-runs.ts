@@ -3,11 +3,11 @@ import { findCondition } from '../../../api/conditions.ts';
 import type { RetentionSpec } from '../../../api/retention.ts';
 import type { ScheduledRun } from '../../../api/scheduled.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { SCHEDULED_AT } from '../../resources/labels.ts';
+import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
+import { SCHEDULED_AT } from '../../resources/labels.ts';
 import { isAhead, type Kept, periodRules, type Retention, zoneOf } from '../../schedule/index.ts';
-import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { ended, good } from './policy-failures.ts';
 
 /** `failed`: how many failed runs to keep. Throws `ScheduleError` if there are periods and the time zone is unknown. */

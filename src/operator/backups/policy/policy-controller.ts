@@ -2,9 +2,6 @@
 import { type AnyCluster, hibernates, isExternal, type RaftCluster } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RunStatus, ScheduledPolicy, ScheduledRun } from '../../../api/scheduled.ts';
-import { byLabel, type Dependencies, type Selections, selections } from '../../resources/dependencies.ts';
-import { POLICY } from '../../resources/labels.ts';
-import { notFound } from '../../resources/not-found.ts';
 import { isAlreadyExists } from '../../../kube/errors.ts';
 import {
   type Key,
@@ -15,6 +12,9 @@ import {
   type ResourceType,
   refOf,
 } from '../../../kube/objects.ts';
+import { byLabel, type Dependencies, type Selections, selections } from '../../resources/dependencies.ts';
+import { POLICY } from '../../resources/labels.ts';
+import { notFound } from '../../resources/not-found.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
 import type { Latest } from '../../runtime/latest.ts';
 import { isRefusal, Refusals } from '../../runtime/refusals.ts';

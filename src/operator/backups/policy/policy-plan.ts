@@ -1,8 +1,8 @@
 /** Plans what to do for a policy now, and when to look again. It works for any kind of run. Pure. */
 import { findCondition, timestamp } from '../../../api/conditions.ts';
 import type { ScheduledPolicy, ScheduledPolicyStatus, ScheduledRun } from '../../../api/scheduled.ts';
-import { counted } from '../../resources/units.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { counted } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import {

@@ -2,8 +2,9 @@
  * Whether the clock can be trusted when it says that an archive is old. A clock that is set ahead, or is wrong after the
  * machine wakes, is usually corrected within minutes. Archives deleted by then would not come back.
  */
-import type { KubeClient } from '../../../kube/contract.ts';
+
 import type { Log } from '../../../base/log.ts';
+import type { KubeClient } from '../../../kube/contract.ts';
 import type { Clock } from '../../runtime/clock.ts';
 
 /** The clock is trusted if it was not set for this long. */

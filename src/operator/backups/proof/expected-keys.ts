@@ -1,7 +1,7 @@
 /** Compares the keys that a policy expects in its archives with those that were counted. Pure. */
 import type { Verification } from '../../../api/verification.ts';
-import { counted } from '../../resources/units.ts';
 import type { Wanted } from '../../../engines/count-keys.ts';
+import { counted } from '../../resources/units.ts';
 
 type Expected = NonNullable<Verification['expect']>;
 

@@ -5,11 +5,11 @@
 import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import type { Live } from '../../../kube/objects.ts';
 import { PROVING } from '../../resources/dependencies.ts';
 import { PROOF } from '../../resources/labels.ts';
 import { readySince } from '../../resources/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
-import type { Live } from '../../../kube/objects.ts';
 import { MOST_MS, retryDelay } from '../../runtime/retry.ts';
 import { heldUp, isBad, isGood, lacksKeys, says } from './proof-conditions.ts';
 import { notingJob, ownRestore, proofRestore, withoutJobs, withoutRestore } from './proof-jobs.ts';

@@ -1,10 +1,10 @@
 /** The conditions and events of a proof, while it runs and when it ends. Pure. */
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import type { Live } from '../../../kube/objects.ts';
 import { PROVING } from '../../resources/dependencies.ts';
 import { expiries } from '../../resources/job-state.ts';
 import { storeFor } from '../../resources/store-readiness.ts';
-import type { Live } from '../../../kube/objects.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { missingKeys } from './expected-keys.ts';

@@ -1,6 +1,9 @@
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { countKeys } from '../../../engines/count-keys.ts';
+import { jobs, persistentVolumeClaims, pods } from '../../../kube/kinds.ts';
+import { type Key, keyBeside, keyOf, type Live, refOf } from '../../../kube/objects.ts';
 import {
   anyCluster,
   byLabel,
@@ -12,9 +15,6 @@ import {
 import { isMember, POLICY, PROOF } from '../../resources/labels.ts';
 import { proofName } from '../../resources/names.ts';
 import { OwnedJobs } from '../../resources/owned-jobs.ts';
-import { countKeys } from '../../../engines/count-keys.ts';
-import { jobs, persistentVolumeClaims, pods } from '../../../kube/kinds.ts';
-import { type Key, keyBeside, keyOf, type Live, refOf } from '../../../kube/objects.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { Polls } from '../../runtime/polls.ts';
 import {

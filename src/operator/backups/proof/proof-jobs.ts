@@ -2,13 +2,13 @@
 import { isProduct } from '../../../api/external.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import type { Verb } from '../../../archives/job-result.ts';
+import { factsText } from '../../../archives/stores/archive-facts.ts';
+import { checksumFlag, keyFlag, literal } from '../../../engines/member-containers.ts';
+import { controllerOf, type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
 import { type JobServer, jobManifest } from '../../resources/job-manifest.ts';
 import { MANAGED_BY, PROOF } from '../../resources/labels.ts';
 import { proofName } from '../../resources/names.ts';
-import { checksumFlag, keyFlag, literal } from '../../../engines/member-containers.ts';
-import type { Verb } from '../../../archives/job-result.ts';
-import { controllerOf, type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
-import { factsText } from '../../../archives/stores/archive-facts.ts';
 import { wantedKeys } from './expected-keys.ts';
 import type { ProofAction, ProofObserved } from './proof-types.ts';
 import { podsOfProof, throwAwayServer, throwAwaySpec } from './throw-away-cluster.ts';

@@ -3,10 +3,10 @@
 import { isProduct } from '../../../api/external.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { ProofMode } from '../../../api/verification.ts';
+import type { Live } from '../../../kube/objects.ts';
 import { expiries } from '../../resources/job-state.ts';
 import { VERIFY } from '../../resources/labels.ts';
 import { storeFor } from '../../resources/store-readiness.ts';
-import type { Live } from '../../../kube/objects.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { reading } from './proof-by-reading.ts';
 import { restoring } from './proof-by-restore.ts';

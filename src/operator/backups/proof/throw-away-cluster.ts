@@ -7,11 +7,11 @@ import { isOpenBao, type Product, unmarkVersion } from '../../../api/external.ts
 import type { PodTemplate } from '../../../api/pod.ts';
 import type { AsWritten } from '../../../api/schema.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import type { JobServer } from '../../resources/job-manifest.ts';
-import { mergePodTemplates } from '../../resources/pod-template-merge.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
+import type { JobServer } from '../../resources/job-manifest.ts';
+import { mergePodTemplates } from '../../resources/pod-template-merge.ts';
 import type { ProofObserved } from './proof-types.ts';
 
 const GIBIBYTE = 2 ** 30;

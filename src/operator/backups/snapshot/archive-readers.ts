@@ -2,9 +2,9 @@
 import { isTrue } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
 import type { Views } from '../../resources/dependencies.ts';
 import { isReading } from '../../resources/outcome.ts';
-import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
 
 /** Whether a restore reads the snapshot's archive, or is about to. */
 export function isBeingRestored({ restores, snapshots }: Views, key: Key): boolean {

@@ -4,13 +4,13 @@
  * running when such a snapshot is deleted, the archive stays in the store.
  */
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { anyCluster, type Dependencies } from '../../resources/dependencies.ts';
-import { isAtWork } from '../../resources/job-state.ts';
+import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists } from '../../../kube/errors.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
 import { type Job, jobs } from '../../../kube/kinds.ts';
 import { type Key, keyOf, type Live, ownedBy, refOf } from '../../../kube/objects.ts';
-import type { Log } from '../../../base/log.ts';
+import { anyCluster, type Dependencies } from '../../resources/dependencies.ts';
+import { isAtWork } from '../../resources/job-state.ts';
 import { isRefusal } from '../../runtime/refusals.ts';
 import type { ReconcileResult } from '../../runtime/runtime-types.ts';
 import { ARCHIVE_FINALIZER, isHeldBack, owesDeletion } from '../store/archive-ownership.ts';

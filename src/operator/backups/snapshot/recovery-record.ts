@@ -5,17 +5,17 @@
  */
 import { findCondition, timestamp } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { isArchiveResult } from '../../../archives/job-result.ts';
+import { timeOf } from '../../../archives/stores/parse-answers.ts';
+import { hasFinalizer } from '../../../kube/finalizers.ts';
+import type { Live } from '../../../kube/objects.ts';
 import { cureOf, currentJob, remedy } from '../../resources/job-state.ts';
 import { POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { isAsMade, mayHaveRun } from '../../resources/outcome.ts';
 import { readySince } from '../../resources/store-readiness.ts';
-import { isArchiveResult } from '../../../archives/job-result.ts';
-import { hasFinalizer } from '../../../kube/finalizers.ts';
-import type { Live } from '../../../kube/objects.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { runName } from '../../schedule/index.ts';
-import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { ARCHIVE_FINALIZER, keyOfArchive } from '../store/archive-ownership.ts';
 import { findJob } from './snapshot-jobs.ts';
 import { storeOf } from './snapshot-obstacles.ts';

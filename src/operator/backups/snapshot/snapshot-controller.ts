@@ -4,6 +4,10 @@ import { findCondition } from '../../../api/conditions.ts';
 import { raftCluster, raftSnapshot, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { namespaceEnds } from '../../../kube/errors.ts';
+import { addFinalizer, hasFinalizer, removeFinalizer } from '../../../kube/finalizers.ts';
+import { configMaps, jobs, pods } from '../../../kube/kinds.ts';
+import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { RevisionMemory } from '../../compaction/revision-history.ts';
 import {
   allClusters,
@@ -18,10 +22,6 @@ import { SNAPSHOT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { writeRecord } from '../../resources/outcome.ts';
 import { OwnedJobs } from '../../resources/owned-jobs.ts';
-import { namespaceEnds } from '../../../kube/errors.ts';
-import { addFinalizer, hasFinalizer, removeFinalizer } from '../../../kube/finalizers.ts';
-import { configMaps, jobs, pods } from '../../../kube/kinds.ts';
-import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,

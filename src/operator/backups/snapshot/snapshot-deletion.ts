@@ -4,13 +4,13 @@
  */
 import { findCondition, setCondition, timestamp } from '../../../api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
+import { hasFinalizer } from '../../../kube/finalizers.ts';
+import type { Pod } from '../../../kube/kinds.ts';
+import type { Live } from '../../../kube/objects.ts';
 import { cureOf, currentJob, isAtWork, remedy } from '../../resources/job-state.ts';
 import { jobNames } from '../../resources/names.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { isFull, isUsable, readySince, whyNotReady } from '../../resources/store-readiness.ts';
-import { hasFinalizer } from '../../../kube/finalizers.ts';
-import type { Pod } from '../../../kube/kinds.ts';
-import type { Live } from '../../../kube/objects.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { isAhead } from '../../schedule/index.ts';

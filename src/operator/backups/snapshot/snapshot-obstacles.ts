@@ -3,11 +3,11 @@ import { type AnyCluster, type ExternalCluster, isExternal } from '../../../api/
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { quorumOf } from '../../../engines/engine.ts';
+import type { Live } from '../../../kube/objects.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { whyUnreadable } from '../../resources/store-access.ts';
 import { type StoreFound, storeFor } from '../../resources/store-readiness.ts';
-import { quorumOf } from '../../../engines/engine.ts';
-import type { Live } from '../../../kube/objects.ts';
 import type { SnapshotObserved } from './snapshot-types.ts';
 
 export interface Missing {

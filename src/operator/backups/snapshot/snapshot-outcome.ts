@@ -1,8 +1,8 @@
 /** The conditions of a snapshot that waits or runs, and the ways in which it can end. Pure. */
 import { findCondition, timestamp } from '../../../api/conditions.ts';
+import type { ArchiveResult, Progress } from '../../../archives/job-result.ts';
 import { expiries } from '../../resources/job-state.ts';
 import { counted, entries } from '../../resources/units.ts';
-import type { ArchiveResult, Progress } from '../../../archives/job-result.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { keyOfArchive } from '../store/archive-ownership.ts';

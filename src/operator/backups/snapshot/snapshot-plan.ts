@@ -1,19 +1,19 @@
 /** Plans what to do for a RaftSnapshot, and in which order. Pure. */
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
+import { isArchiveResult } from '../../../archives/job-result.ts';
+import { timeOf } from '../../../archives/stores/parse-answers.ts';
+import { givenUpBy, restoresOf } from '../../../base/given-up.ts';
+import { hasFinalizer } from '../../../kube/finalizers.ts';
+import type { Job } from '../../../kube/kinds.ts';
+import type { Live, Manifest } from '../../../kube/objects.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../resources/job-state.ts';
 import { TAKEN_AT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { type Past, pastOf } from '../../resources/outcome.ts';
 import { readySince } from '../../resources/store-readiness.ts';
-import { givenUpBy, restoresOf } from '../../../base/given-up.ts';
-import { isArchiveResult } from '../../../archives/job-result.ts';
-import { hasFinalizer } from '../../../kube/finalizers.ts';
-import type { Job } from '../../../kube/kinds.ts';
-import type { Live, Manifest } from '../../../kube/objects.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { nextTry } from '../../runtime/retry.ts';
-import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { ARCHIVE_FINALIZER, FOUND_BY, isHeldBack, keyOfArchive } from '../store/archive-ownership.ts';
 import { planEarlier } from './recovery-record.ts';
 import { planDeletion } from './snapshot-deletion.ts';

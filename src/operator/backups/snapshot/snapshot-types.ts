@@ -3,10 +3,10 @@ import type { AnyCluster } from '../../../api/cluster.ts';
 import type { RevisionSample } from '../../../api/compaction.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import type { JobsObserved } from '../../resources/job-state.ts';
-import type { OwnerAction } from '../../resources/owned-jobs.ts';
 import type { Progress } from '../../../archives/job-result.ts';
 import type { Live } from '../../../kube/objects.ts';
+import type { JobsObserved } from '../../resources/job-state.ts';
+import type { OwnerAction } from '../../resources/owned-jobs.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 
 export interface SnapshotObserved extends JobsObserved {

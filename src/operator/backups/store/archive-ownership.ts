@@ -2,12 +2,12 @@
 import { raftSnapshot } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { archiveKey } from '../../resources/names.ts';
-import type { PodSettings } from '../../resources/restricted.ts';
+import { heldAs } from '../../../archives/stores/survey-archives.ts';
 import type { KubeClient } from '../../../kube/contract.ts';
 import { addFinalizer } from '../../../kube/finalizers.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { heldAs } from '../../../archives/stores/survey-archives.ts';
+import { archiveKey } from '../../resources/names.ts';
+import type { PodSettings } from '../../resources/restricted.ts';
 
 /** The key under which a snapshot writes its archive. */
 export function keyOfArchive({ metadata, spec }: Live<RaftSnapshot>): string {

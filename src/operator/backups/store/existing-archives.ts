@@ -8,16 +8,16 @@ import { raftSnapshot } from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import type { ArchiveFacts } from '../../../archives/stores/archive-facts.ts';
+import { dueAt, type Known } from '../../../archives/stores/survey-archives.ts';
+import type { Log } from '../../../base/log.ts';
+import { isAlreadyExists, isInvalid } from '../../../kube/errors.ts';
+import type { Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { MADE_AT, OUTCOME, outcomeOf, provenOutcome } from '../../resources/outcome.ts';
 import { counted } from '../../resources/units.ts';
-import { isAlreadyExists, isInvalid } from '../../../kube/errors.ts';
-import type { Live } from '../../../kube/objects.ts';
-import type { Log } from '../../../base/log.ts';
 import { runName } from '../../schedule/index.ts';
-import type { ArchiveFacts } from '../../../archives/stores/archive-facts.ts';
-import { dueAt, type Known } from '../../../archives/stores/survey-archives.ts';
 import { ARCHIVE_FINALIZER, FOUND_BY, isHeldBack } from './archive-ownership.ts';
 
 /** Whether no operator has checked the store yet: the API server fills in generation 0. */

@@ -5,8 +5,8 @@
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import type { Views } from '../../resources/dependencies.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
+import type { Views } from '../../resources/dependencies.ts';
 import { keyOfArchive, ownsArchive } from './archive-ownership.ts';
 import type { Sums } from './store-plan.ts';
 

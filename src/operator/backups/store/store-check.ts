@@ -4,9 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { jobManifest } from '../../resources/job-manifest.ts';
-import type { JobState } from '../../resources/job-state.ts';
-import type { PodSettings } from '../../resources/restricted.ts';
+import { unpacked } from '../../../archives/stores/packed-archives.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import {
   controllerOf,
@@ -17,7 +15,9 @@ import {
   type Manifest,
   ownedBy,
 } from '../../../kube/objects.ts';
-import { unpacked } from '../../../archives/stores/packed-archives.ts';
+import { jobManifest } from '../../resources/job-manifest.ts';
+import type { JobState } from '../../resources/job-state.ts';
+import type { PodSettings } from '../../resources/restricted.ts';
 import { awaitedSince } from './existing-archives.ts';
 import type { StoreFinding } from './store-plan.ts';
 

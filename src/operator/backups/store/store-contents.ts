@@ -3,12 +3,12 @@
  * the less often it is counted.
  */
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import type { Dependencies } from '../../resources/dependencies.ts';
-import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
-import { Polls } from '../../runtime/polls.ts';
 import { type Contents, contentsOf } from '../../../archives/stores/namespace-contents.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import { type Held as HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
+import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { Polls } from '../../runtime/polls.ts';
 import { keyOfArchive } from './archive-ownership.ts';
 import { awaitedSince } from './existing-archives.ts';
 import type { Counted, Held, OwnArchives } from './own-archives.ts';

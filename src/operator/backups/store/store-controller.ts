@@ -3,12 +3,13 @@
 import { raftRestore, raftSnapshot, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore, type RaftSnapshotStoreStatus } from '../../../api/store.ts';
+import { secretOf } from '../../../archives/stores/store-secret.ts';
+import { jobs } from '../../../kube/kinds.ts';
+import { type Key, type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
 import { type Dependencies, selections } from '../../resources/dependencies.ts';
 import { accessOf, trustOf } from '../../resources/store-access.ts';
 import { isUsable } from '../../resources/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
-import { jobs } from '../../../kube/kinds.ts';
-import { type Key, type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
 import { messageOf, note } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { Polls } from '../../runtime/polls.ts';
@@ -20,7 +21,6 @@ import {
   watch,
 } from '../../runtime/runtime-types.ts';
 import { writeStatus } from '../../runtime/writes.ts';
-import { secretOf } from '../../../archives/stores/store-secret.ts';
 import { keysReferences } from './encryption-keys.ts';
 import { awaitedSince, returnRecords } from './existing-archives.ts';
 import { type Counted, Held } from './own-archives.ts';

@@ -3,11 +3,11 @@
  * credentials are sent. Pure.
  */
 
-import { MANAGED_BY } from '../../resources/labels.ts';
-import type { Secret } from '../../../kube/kinds.ts';
-import type { Live } from '../../../kube/objects.ts';
 import type { Environment } from '../../../archives/stores/store.ts';
 import { bareText, type StoreSecret } from '../../../archives/stores/store-secret.ts';
+import type { Secret } from '../../../kube/kinds.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { MANAGED_BY } from '../../resources/labels.ts';
 
 /** Label of a Secret: `"true"` says that its keys are the credentials of a store, whatever their names. */
 export const STORE_CREDENTIALS = 'raftsman.dev/store-credentials';

@@ -2,12 +2,12 @@
 
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { locationOf, type RaftSnapshotStore } from '../../../api/store.ts';
+import { jobs } from '../../../kube/kinds.ts';
+import { controllerOf, type Key, keyOf, type Live, refOf } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { cureOf, readJob, remedy } from '../../resources/job-state.ts';
 import { actForOwner } from '../../resources/owned-jobs.ts';
 import { PodRefusals, withoutPods } from '../../resources/refused-pods.ts';
-import { jobs } from '../../../kube/kinds.ts';
-import { controllerOf, type Key, keyOf, type Live, refOf } from '../../../kube/objects.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { isRefusal } from '../../runtime/refusals.ts';
 import type { ReconcileContext, ReconcileResult } from '../../runtime/runtime-types.ts';

@@ -1,16 +1,16 @@
 /** Checks a store from the operator: the objects that it names in Kubernetes, and a bucket with the store's own credentials. */
 import { locationOf, placeOf, type RaftSnapshotStore } from '../../../api/store.ts';
-import type { Dependencies } from '../../resources/dependencies.ts';
-import { CLUSTER } from '../../resources/labels.ts';
-import { accessOf, trustOf } from '../../resources/store-access.ts';
-import type { KubeClient } from '../../../kube/contract.ts';
-import { configMaps, persistentVolumeClaims, secrets } from '../../../kube/kinds.ts';
-import { keyOf, type Live } from '../../../kube/objects.ts';
-import { messageOf } from '../../runtime/event-words.ts';
 import type { AuthoritiesSource } from '../../../archives/stores/authorities.ts';
 import type { Environment, Store } from '../../../archives/stores/store.ts';
 import { secretOf } from '../../../archives/stores/store-secret.ts';
 import { plainSpec } from '../../../archives/stores/store-spec.ts';
+import type { KubeClient } from '../../../kube/contract.ts';
+import { configMaps, persistentVolumeClaims, secrets } from '../../../kube/kinds.ts';
+import { keyOf, type Live } from '../../../kube/objects.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { CLUSTER } from '../../resources/labels.ts';
+import { accessOf, trustOf } from '../../resources/store-access.ts';
+import { messageOf } from '../../runtime/event-words.ts';
 import { lackingKey } from './encryption-keys.ts';
 import { judgeSecret, labelLine, type StoreSecrets } from './store-credentials.ts';
 import type { StoreFinding } from './store-plan.ts';

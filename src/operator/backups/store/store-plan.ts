@@ -1,12 +1,18 @@
 /** Turns the result of a check into the condition of a RaftSnapshotStore, and says when to check again. Pure. */
-import { type ConditionStatus, findCondition, setCondition, setUnfinished, timestamp } from '../../../api/conditions.ts';
+import {
+  type ConditionStatus,
+  findCondition,
+  setCondition,
+  setUnfinished,
+  timestamp,
+} from '../../../api/conditions.ts';
 import { placeOf, type RaftSnapshotStore, type RaftSnapshotStoreStatus } from '../../../api/store.ts';
-import { SPEC_NOT_KNOWN, whyUnprotected } from '../../resources/store-readiness.ts';
+import type { Contents } from '../../../archives/stores/namespace-contents.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { SPEC_NOT_KNOWN, whyUnprotected } from '../../resources/store-readiness.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
-import type { Contents } from '../../../archives/stores/namespace-contents.ts';
 import { isNew } from './existing-archives.ts';
 import type { SecretVerdict } from './store-credentials.ts';
 

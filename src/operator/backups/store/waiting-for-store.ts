@@ -1,8 +1,8 @@
 /** Finds out which objects still need a store: a store that does not work is checked again as soon as another object needs it. */
 import { type RaftRestore, storeNameIn } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import type { Views } from '../../resources/dependencies.ts';
 import { type Key, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
+import type { Views } from '../../resources/dependencies.ts';
 
 export class Awaited {
   readonly #views: Views;

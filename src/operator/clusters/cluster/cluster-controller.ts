@@ -13,9 +13,6 @@ import {
 import { isFleet, type RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftRecovery } from '../../../api/recovery.ts';
 import { type RaftRestore, targetName } from '../../../api/restore.ts';
-import { byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
-import { CLUSTER, CONFIRMED, isMember } from '../../resources/labels.ts';
-import { PodRefusals, shortOfPods } from '../../resources/refused-pods.ts';
 import type { MemberStatus } from '../../../engines/engine.ts';
 import { isConflict, isNotFound } from '../../../kube/errors.ts';
 import {
@@ -29,6 +26,9 @@ import {
 } from '../../../kube/kinds.ts';
 import { type Key, type KubeObject, keyOf, type Manifest, type ResourceType, refOf } from '../../../kube/objects.ts';
 import { changesHealth, changesProblem } from '../../overview/health.ts';
+import { byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
+import { CLUSTER, CONFIRMED, isMember } from '../../resources/labels.ts';
+import { PodRefusals, shortOfPods } from '../../resources/refused-pods.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -42,14 +42,14 @@ import {
 } from '../../runtime/runtime-types.ts';
 import { WakeUps } from '../../runtime/wake-ups.ts';
 import { writeStatus } from '../../runtime/writes.ts';
-import { MemberPolls, type Postponed } from './members/ask-members.ts';
 import { troubleOf } from './cluster-backups.ts';
-import { statusesIn, unreachableIn } from './members/cluster-members.ts';
 import type { ClusterObserved, Part } from './cluster-observe.ts';
 import { ClusterMemory, observe, partsOf } from './cluster-observe.ts';
 import { type ClusterAction, planCluster } from './cluster-plan.ts';
-import { UpdatingClusters } from './updates/operator-update.ts';
+import { MemberPolls, type Postponed } from './members/ask-members.ts';
+import { statusesIn, unreachableIn } from './members/cluster-members.ts';
 import { endPods, performStep, proveSize } from './perform-step.ts';
+import { UpdatingClusters } from './updates/operator-update.ts';
 
 export const CLUSTER_CONTROLLER = 'cluster';
 

@@ -1,23 +1,23 @@
 /** Decides what the operator does to a cluster now: one thing at a time, and nothing if the cluster is blocked. Pure. */
 
 import type { QuorumLoss, RaftCluster } from '../../../api/cluster.ts';
+import { knowsLeader } from '../../../engines/engine.ts';
+import { profileOf } from '../../../engines/register.ts';
 import { LEADER, TEMPLATE } from '../../resources/labels.ts';
 import { foreignLock } from '../../resources/lock.ts';
 import { diskOf } from '../../resources/names.ts';
 import type { UsersReport } from '../../resources/users-state.ts';
-import { knowsLeader } from '../../../engines/engine.ts';
-import { profileOf } from '../../../engines/register.ts';
 import { type ClusterFacts, objectsInput } from './cluster-facts.ts';
 import { recordIn, withoutOldMarks } from './cluster-lineage.ts';
-import type { MemberObserved } from './members/cluster-members.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
-import { foreignDisk } from './objects/cluster-ownership.ts';
 import type { Blocked, Work } from './cluster-step.ts';
-import { planUpdate, type UpdatePlan } from './updates/cluster-update.ts';
-import { planDisks } from './objects/disks.ts';
-import { wantedOf } from './objects/member-template.ts';
+import type { MemberObserved } from './members/cluster-members.ts';
 import { type MembershipPlan, newcomersOf, planMembership } from './members/membership.ts';
 import { isFrozen, proofOfQuorum, quorumLoss, unfit } from './members/quorum.ts';
+import { foreignDisk } from './objects/cluster-ownership.ts';
+import { planDisks } from './objects/disks.ts';
+import { wantedOf } from './objects/member-template.ts';
+import { planUpdate, type UpdatePlan } from './updates/cluster-update.ts';
 import { templateAnnotations } from './updates/template-revision.ts';
 
 /** How often to look again at something that no watch reports. */

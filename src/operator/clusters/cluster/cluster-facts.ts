@@ -1,25 +1,25 @@
 /** Facts derived from a cluster's objects and its members' answers, before anything is decided. Pure. */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
-import { DISK, identityOf, ordinalOf } from '../../resources/names.ts';
-import { isReadable, whyNotReady } from '../../resources/store-readiness.ts';
+import type { Lineage } from '../../../base/lineage.ts';
 import { type Member, type MemberStatus, quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { PersistentVolumeClaim } from '../../../kube/kinds.ts';
 import { type Live, ownedBy } from '../../../kube/objects.ts';
-import type { Lineage } from '../../../base/lineage.ts';
+import { DISK, identityOf, ordinalOf } from '../../resources/names.ts';
+import { isReadable, whyNotReady } from '../../resources/store-readiness.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
 import { lineageOf, superseded, withoutOldMarks } from './cluster-lineage.ts';
-import { type MemberObserved, type MemberViews, observeMembers } from './members/cluster-members.ts';
-import type { ClusterInput } from './objects/cluster-objects.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
-import { type Ownership, ownershipOf } from './objects/cluster-ownership.ts';
 import type { Blocked } from './cluster-step.ts';
-import { bornWith } from './objects/disks.ts';
-import { beforeOf } from './updates/first-version.ts';
+import { type MemberObserved, type MemberViews, observeMembers } from './members/cluster-members.ts';
 import { mayHold } from './members/listed-members.ts';
+import type { ClusterInput } from './objects/cluster-objects.ts';
+import { type Ownership, ownershipOf } from './objects/cluster-ownership.ts';
+import { bornWith } from './objects/disks.ts';
 import type { Bootstrap } from './objects/member-template.ts';
 import { leadership } from './shared-status.ts';
+import { beforeOf } from './updates/first-version.ts';
 
 export interface ClusterFacts {
   readonly ownership: Ownership;

@@ -1,10 +1,10 @@
-import { lineageOn, MEMBER } from '../../resources/labels.ts';
-import type { WantedData } from '../../resources/lock.ts';
+import { type Lineage, lineageFrom, lineageVariable } from '../../../base/lineage.ts';
 import type { Json } from '../../../engines/profile.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kinds.ts';
 import type { KubeObject, Live } from '../../../kube/objects.ts';
-import { type Lineage, lineageFrom, lineageVariable } from '../../../base/lineage.ts';
+import { lineageOn, MEMBER } from '../../resources/labels.ts';
+import type { WantedData } from '../../resources/lock.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 
 type LineageInput = Pick<ClusterObserved, 'cluster' | 'children' | 'disks' | 'replacement'>;

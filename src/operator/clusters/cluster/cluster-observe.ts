@@ -7,17 +7,6 @@ import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import type { Dependencies, Views } from '../../resources/dependencies.ts';
-import type { Replacers } from '../../resources/kept-aside.ts';
-import { replacersOf } from '../../resources/kept-aside.ts';
-import { CLUSTER, isMember } from '../../resources/labels.ts';
-import { holderEnded, replacementOf, type WantedData } from '../../resources/lock.ts';
-import { clusterNames, diskNames } from '../../resources/names.ts';
-import type { RefusedPods } from '../../resources/refused-pods.ts';
-import { findRelated } from '../../resources/related.ts';
-import type { PodSettings } from '../../resources/restricted.ts';
-import type { TlsState } from '../../resources/tls-state.ts';
-import type { UsersReport } from '../../resources/users-state.ts';
 import {
   type ConfigMap,
   configMaps,
@@ -33,14 +22,25 @@ import {
 } from '../../../kube/kinds.ts';
 import { type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
 import type { Related } from '../../overview/health.ts';
+import type { Dependencies, Views } from '../../resources/dependencies.ts';
+import type { Replacers } from '../../resources/kept-aside.ts';
+import { replacersOf } from '../../resources/kept-aside.ts';
+import { CLUSTER, isMember } from '../../resources/labels.ts';
+import { holderEnded, replacementOf, type WantedData } from '../../resources/lock.ts';
+import { clusterNames, diskNames } from '../../resources/names.ts';
+import type { RefusedPods } from '../../resources/refused-pods.ts';
+import { findRelated } from '../../resources/related.ts';
+import type { PodSettings } from '../../resources/restricted.ts';
+import type { TlsState } from '../../resources/tls-state.ts';
+import type { UsersReport } from '../../resources/users-state.ts';
 import type { Latest } from '../../runtime/latest.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
 import { isRefusal } from '../../runtime/refusals.ts';
 import type { LastHeard, MemberPolls, Postponed } from './members/ask-members.ts';
 import type { MemberView, MemberViews } from './members/cluster-members.ts';
+import { STEP_RETRY_MS } from './members/membership.ts';
 import type { ClusterObjects } from './objects/cluster-objects.ts';
 import { classesToGrow, isUnbound } from './objects/disks.ts';
-import { STEP_RETRY_MS } from './members/membership.ts';
 import type { Pace } from './updates/operator-update.ts';
 
 export type Part = keyof ClusterObjects;

@@ -2,36 +2,36 @@
 
 import type { Operation, RaftCluster, RaftClusterStatus } from '../../../api/cluster.ts';
 import { findCondition, upTo } from '../../../api/conditions.ts';
-import { keepingOrder, keptAside, nextExpiryMs, pastRestores } from '../../resources/kept-aside.ts';
-import { ASKED, FORMED, KEPT, LINEAGE, MEMBER, TOKEN } from '../../resources/labels.ts';
-import { foreignLock } from '../../resources/lock.ts';
-import { DISK, ordinalOf } from '../../resources/names.ts';
-import { podEnded } from '../../resources/pods.ts';
+import type { Lineage } from '../../../base/lineage.ts';
 import type { Json } from '../../../engines/profile.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kinds.ts';
 import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../../kube/objects.ts';
-import type { Lineage } from '../../../base/lineage.ts';
 import { recordHealth } from '../../overview/health.ts';
+import { keepingOrder, keptAside, nextExpiryMs, pastRestores } from '../../resources/kept-aside.ts';
+import { ASKED, FORMED, KEPT, LINEAGE, MEMBER, TOKEN } from '../../resources/labels.ts';
+import { foreignLock } from '../../resources/lock.ts';
+import { DISK, ordinalOf } from '../../resources/names.ts';
+import { podEnded } from '../../resources/pods.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { type Decision, decide, RECHECK_MS } from './cluster-decision.ts';
 import { type ClusterFacts, factsOf, objectsInput, type Start } from './cluster-facts.ts';
 import { makes, superseded } from './cluster-lineage.ts';
-import type { ClusterInput } from './objects/cluster-objects.ts';
-import { type ClusterObjects, clusterObjects } from './objects/cluster-objects.ts';
 import { type ClusterObserved, PARTS, type Part } from './cluster-observe.ts';
-import { isDisk } from './objects/cluster-ownership.ts';
 import type { StatusInput } from './cluster-status.ts';
 import { clusterStatus, REOPENS_MS } from './cluster-status.ts';
 import type { ClusterStep, Work } from './cluster-step.ts';
-import { isUnbound } from './objects/disks.ts';
 import { type DiskMark, mayGo } from './members/listed-members.ts';
 import { newcomersOf } from './members/membership.ts';
-import type { OperatorUpdate } from './updates/operator-update.ts';
 import { WAKES_MS } from './members/quorum.ts';
+import type { ClusterInput } from './objects/cluster-objects.ts';
+import { type ClusterObjects, clusterObjects } from './objects/cluster-objects.ts';
+import { isDisk } from './objects/cluster-ownership.ts';
+import { isUnbound } from './objects/disks.ts';
 import { clusterEvents, type StatusReport, worthWriting } from './shared-status.ts';
+import type { OperatorUpdate } from './updates/operator-update.ts';
 
 /**
  * The cluster owns the disks that are deleted with it. The StatefulSet does not, because then all disks would go when a user deletes the

@@ -9,22 +9,20 @@ import {
   upTo,
 } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
-import { lineageOn, memberSelector, RESTORE_REVISION } from '../../resources/labels.ts';
-import { podReady } from '../../resources/pods.ts';
-import type { CertificatesReport } from '../../resources/tls-state.ts';
 import { knowsLeader, type Member, quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { lineageOn, memberSelector, RESTORE_REVISION } from '../../resources/labels.ts';
+import { podReady } from '../../resources/pods.ts';
+import type { CertificatesReport } from '../../resources/tls-state.ts';
 import { backedUp, findDueTime, lastSnapshot, nextSnapshot } from './cluster-backups.ts';
-import { isPrepared, type MemberObserved } from './members/cluster-members.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked, Waiting } from './cluster-step.ts';
-import { largestDisk } from './objects/disks.ts';
+import { isPrepared, type MemberObserved } from './members/cluster-members.ts';
 import { strangerWords } from './members/listed-members.ts';
-import type { OperatorUpdate } from './updates/operator-update.ts';
-import { windowProblem } from './updates/operator-update.ts';
 import { isBeingReplaced, isHopeless, isStuck, proofOfQuorum } from './members/quorum.ts';
+import { largestDisk } from './objects/disks.ts';
 import {
   alarmsOf,
   defined,
@@ -35,6 +33,8 @@ import {
   SEE_READY,
   type StatusReport,
 } from './shared-status.ts';
+import type { OperatorUpdate } from './updates/operator-update.ts';
+import { windowProblem } from './updates/operator-update.ts';
 
 export interface StatusInput {
   readonly observed: ClusterObserved;

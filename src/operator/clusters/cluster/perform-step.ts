@@ -6,10 +6,6 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { raftSnapshot } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import type { Dependencies } from '../../resources/dependencies.ts';
-import { LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
-import { clusterNames, diskOf, identityOf } from '../../resources/names.ts';
-import { endsOf, podReady } from '../../resources/pods.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { type CallOptions, NEAR_ENTRIES, quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -17,12 +13,22 @@ import type { EventInput } from '../../../kube/contract.ts';
 import { isAlreadyExists, isConflict, isNotFound } from '../../../kube/errors.ts';
 import { type PersistentVolumeClaim, persistentVolumeClaims, pods, statefulSets } from '../../../kube/kinds.ts';
 import { keyBeside, keyOf, type Live, type ObjectRef, refOf } from '../../../kube/objects.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
+import { clusterNames, diskOf, identityOf } from '../../resources/names.ts';
+import { endsOf, podReady } from '../../resources/pods.ts';
 import { pause } from '../../runtime/clock.ts';
 import { messageOf, note } from '../../runtime/event-words.ts';
-import { ASK_TIMEOUT_MS, askMembers, CHANGE_TIMEOUT_MS, type LiveMembers, type Postponed } from './members/ask-members.ts';
-import { leadsAlone } from './members/cluster-members.ts';
 import type { EndPods } from './cluster-plan.ts';
 import type { ClusterStep, Newcomer } from './cluster-step.ts';
+import {
+  ASK_TIMEOUT_MS,
+  askMembers,
+  CHANGE_TIMEOUT_MS,
+  type LiveMembers,
+  type Postponed,
+} from './members/ask-members.ts';
+import { leadsAlone } from './members/cluster-members.ts';
 import { type Held, heldOn, markFor, strangersIn, strangerWords } from './members/listed-members.ts';
 
 /** `already`: there was nothing left to do. */

@@ -1,9 +1,9 @@
 /** What the statuses of all RaftClusters have in common, whether the operator runs their members or not, and the events of a change. Pure. */
 import type { Alarm, MemberStatus as ListedMember, RaftClusterStatus } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
-import { listedMember } from '../../resources/units.ts';
 import { knowsLeader, type MemberStatus } from '../../../engines/engine.ts';
 import type { EventInput } from '../../../kube/contract.ts';
+import { listedMember } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 

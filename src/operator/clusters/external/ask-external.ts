@@ -1,8 +1,8 @@
 /** Asks the members of an external cluster for their present state, in order to compact or defragment them. */
 import type { ExternalCluster } from '../../../api/cluster.ts';
-import type { ExternalPolls } from '../../resources/external-members/external-polls.ts';
 import { type Endpoint, type Engine, knowsLeader } from '../../../engines/engine.ts';
 import type { Live } from '../../../kube/objects.ts';
+import type { ExternalPolls } from '../../resources/external-members/external-polls.ts';
 import { inOrder, type Maintained, type Postponed, type Present } from '../cluster/members/ask-members.ts';
 
 const ASK_TIMEOUT_MS = 2_000;

@@ -8,13 +8,13 @@ import {
   raftSnapshotPolicy,
 } from '../../../api/kinds.ts';
 import { targetName } from '../../../api/restore.ts';
-import { type Dependencies, externalCluster, selections, writeClusterStatus } from '../../resources/dependencies.ts';
-import { holderEnded } from '../../resources/lock.ts';
-import { findRelated } from '../../resources/related.ts';
 import type { MemberStatus } from '../../../engines/engine.ts';
 import { isConflict } from '../../../kube/errors.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type ResourceType, refOf } from '../../../kube/objects.ts';
 import { changesHealth, changesProblem, recordHealth } from '../../overview/health.ts';
+import { type Dependencies, externalCluster, selections, writeClusterStatus } from '../../resources/dependencies.ts';
+import { holderEnded } from '../../resources/lock.ts';
+import { findRelated } from '../../resources/related.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,

@@ -11,12 +11,12 @@ import {
 } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import type { ExternalMember, Seen } from '../../resources/external-members/external-members.ts';
-import { foreignLock } from '../../resources/lock.ts';
 import { knowsLeader } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live } from '../../../kube/objects.ts';
+import type { ExternalMember, Seen } from '../../resources/external-members/external-members.ts';
+import { foreignLock } from '../../resources/lock.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { backedUp, lastSnapshot, nextSnapshot } from '../cluster/cluster-backups.ts';
 import { alarmsOf, type Cures, leadership, roleOf, SEE_READY, type StatusReport } from '../cluster/shared-status.ts';

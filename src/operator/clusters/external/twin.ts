@@ -1,8 +1,8 @@
 /** Finds RaftClusters with the same members: under two locks these would be compacted and defragmented at the same time. */
 import { type AnyCluster, type ExternalCluster, isExternal } from '../../../api/cluster.ts';
+import { keyOf, type Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { areSame } from '../../resources/external-members/external-answers.ts';
-import { keyOf, type Live } from '../../../kube/objects.ts';
 
 export interface Twin {
   /** `namespace/name` */

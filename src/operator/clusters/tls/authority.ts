@@ -4,8 +4,8 @@
  */
 import type { KeyObject } from 'node:crypto';
 import type { TlsSpec } from '../../../api/tls.ts';
-import type { Role } from '../../resources/certificates.ts';
 import type { Secret } from '../../../kube/kinds.ts';
+import type { Role } from '../../resources/certificates.ts';
 import { certificatesOf, stamp, textAt } from './inspect-secret.ts';
 import { belongsTo, privateKeyOf } from './parsed-certificates.ts';
 import type { Lifetime, Pair } from './x509.ts';

@@ -2,12 +2,12 @@
 import { isIP } from 'node:net';
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
-import type { Role } from '../../resources/certificates.ts';
-import { secretNames } from '../../resources/certificates.ts';
-import { KEPT, objectLabels, ownerlessLabels } from '../../resources/labels.ts';
 import type { Condition } from '../../../kube/kinds.ts';
 import type { KubeObject, Live, Manifest, ResourceType } from '../../../kube/objects.ts';
 import { ownedBy } from '../../../kube/objects.ts';
+import type { Role } from '../../resources/certificates.ts';
+import { secretNames } from '../../resources/certificates.ts';
+import { KEPT, objectLabels, ownerlessLabels } from '../../resources/labels.ts';
 import { leafOf } from './certificate-names.ts';
 
 interface Certificate extends KubeObject {

@@ -3,11 +3,11 @@
  * serve with one. This detects files that the kubelet has not updated yet, or that a process has not read.
  */
 import type { RaftCluster } from '../../../api/cluster.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import type { Key, Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { isMember } from '../../resources/labels.ts';
 import { type Credentials, endpointOf } from '../../resources/tls-state.ts';
-import { EngineError } from '../../../base/engine-error.ts';
-import type { Key, Live } from '../../../kube/objects.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { Polls } from '../../runtime/polls.ts';
 

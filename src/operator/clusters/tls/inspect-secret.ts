@@ -1,7 +1,7 @@
 /** Checks the certificates in a Secret, and says what is wrong with them. Pure. */
 import type { X509Certificate } from 'node:crypto';
-import type { Role } from '../../resources/certificates.ts';
 import type { Secret } from '../../../kube/kinds.ts';
+import type { Role } from '../../resources/certificates.ts';
 import { belongsTo, certificateOf, issued, privateKeyOf } from './parsed-certificates.ts';
 
 /** What a Secret of a role holds, as PEM. */

@@ -1,9 +1,9 @@
 /** Plans what the operator's own CA of a cluster issues next. Pure. */
 import type { X509Certificate } from 'node:crypto';
 import type { TlsSpec } from '../../../api/tls.ts';
-import { type Role, secretNames } from '../../resources/certificates.ts';
 import { commonNameOf } from '../../../engines/missing-rights.ts';
 import type { Secret } from '../../../kube/kinds.ts';
+import { type Role, secretNames } from '../../resources/certificates.ts';
 import {
   type Authorities,
   type Authority,

@@ -1,11 +1,11 @@
 /** Observes a cluster's certificates, and obtains them in the way that spec.tls.mode names. */
 import type { RaftCluster } from '../../../api/cluster.ts';
-import { type Role, roles, secretNames, secretsOf } from '../../resources/certificates.ts';
-import type { Dependencies } from '../../resources/dependencies.ts';
-import { memberHost, memberNames } from '../../resources/names.ts';
 import { isNotFound } from '../../../kube/errors.ts';
 import { type Secret, secrets } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, keyOf, type Live, type ObjectRef } from '../../../kube/objects.ts';
+import { type Role, roles, secretNames, secretsOf } from '../../resources/certificates.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { memberHost, memberNames } from '../../resources/names.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { isRefusal } from '../../runtime/refusals.ts';
 import type { Cache } from '../../runtime/runtime-types.ts';

@@ -1,17 +1,17 @@
 /** Turns the users of a cluster of etcd on and off, and makes the operator one of them. */
 import { randomBytes } from 'node:crypto';
 import type { RaftCluster } from '../../../api/cluster.ts';
-import { rootSecretName, secretNames, secretsOf } from '../../resources/certificates.ts';
-import type { Dependencies } from '../../resources/dependencies.ts';
-import { isMember, KEPT, ownerlessLabels } from '../../resources/labels.ts';
-import { endpointOf } from '../../resources/tls-state.ts';
-import type { UsersReport } from '../../resources/users-state.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { textOf } from '../../../engines/connection-credentials.ts';
 import type { CallOptions, Endpoint, EngineUsers, NewUser } from '../../../engines/engine.ts';
 import { isAlreadyExists } from '../../../kube/errors.ts';
 import { type Secret, secrets } from '../../../kube/kinds.ts';
 import { keyOf, type Live } from '../../../kube/objects.ts';
+import { rootSecretName, secretNames, secretsOf } from '../../resources/certificates.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { isMember, KEPT, ownerlessLabels } from '../../resources/labels.ts';
+import { endpointOf } from '../../resources/tls-state.ts';
+import type { UsersReport } from '../../resources/users-state.ts';
 import { note } from '../../runtime/event-words.ts';
 import { encode, lifetimeOf, readAuthority } from '../tls/authority.ts';
 import { textAt } from '../tls/inspect-secret.ts';

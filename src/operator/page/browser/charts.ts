@@ -1,8 +1,8 @@
 /** Drawings over time: size, lag and leader of a cluster, and its snapshots. Each says in words what it shows. */
 import { html, nothing, svg } from 'lit-html';
-import { counted, inUnits } from '../../resources/units.ts';
 import type { SnapshotRow } from '../../overview/shown.ts';
 import { fromNow, spanWords } from '../../overview/time-words.ts';
+import { counted, inUnits } from '../../resources/units.ts';
 import type { History, Sample } from '../answers.ts';
 import { remark, type Shown } from './parts.ts';
 

@@ -1,6 +1,5 @@
 /** One cluster: first what is wrong and what is going on, then its members and its backups. */
 import { html, nothing } from 'lit-html';
-import { inUnits } from '../../resources/units.ts';
 import {
   type ClusterDetails,
   describeKept,
@@ -10,6 +9,7 @@ import {
   type SnapshotRow,
   type Trouble,
 } from '../../overview/shown.ts';
+import { inUnits } from '../../resources/units.ts';
 import type { Events, History } from '../answers.ts';
 import { historyCharts, timeline } from './charts.ts';
 import {

@@ -1,7 +1,6 @@
 /** The pieces that several views have. lit-html writes every value as text, so a name or a message is never markup. */
 import { html, nothing, type TemplateResult } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
-import { inUnits } from '../../resources/units.ts';
 import {
   describeState,
   type Named,
@@ -12,6 +11,7 @@ import {
   type StoreRow,
 } from '../../overview/shown.ts';
 import { fromNow } from '../../overview/time-words.ts';
+import { inUnits } from '../../resources/units.ts';
 
 export type Shown = TemplateResult | string | typeof nothing;
 

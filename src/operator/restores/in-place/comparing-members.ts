@@ -1,7 +1,7 @@
 /** Whether the members that have started with new data all have the same, right ones. Pure. */
 
-import { quorumOf } from '../../../engines/engine.ts';
 import { compareBeginnings, isSameBeginning, raisedAbove } from '../../../base/lineage.ts';
+import { quorumOf } from '../../../engines/engine.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestorePlan } from '../restore-types.ts';

@@ -5,9 +5,9 @@
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { targetName } from '../../../api/restore.ts';
-import { releaseLock } from '../../resources/lock.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { releaseLock } from '../../resources/lock.ts';
 import { planEnd, planWait, restoreStatus } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { phrasesOfExisting } from '../restore-types.ts';

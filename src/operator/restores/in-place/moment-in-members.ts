@@ -2,15 +2,15 @@
 
 import type { Moment } from '../../../api/restore.ts';
 import { targetName } from '../../../api/restore.ts';
+import type { MomentResult } from '../../../archives/job-result.ts';
+import type { KubeObject } from '../../../kube/objects.ts';
+import { ownedBy } from '../../../kube/objects.ts';
 import type { JobInput } from '../../resources/job-manifest.ts';
 import { currentJob, expiries } from '../../resources/job-state.ts';
 import { LINEAGE } from '../../resources/labels.ts';
 import { diskOf, jobNames } from '../../resources/names.ts';
 import { podReady } from '../../resources/pods.ts';
 import { counted } from '../../resources/units.ts';
-import type { MomentResult } from '../../../archives/job-result.ts';
-import type { KubeObject } from '../../../kube/objects.ts';
-import { ownedBy } from '../../../kube/objects.ts';
 import { planEnd, planProgress, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { membersJob } from '../source/source-jobs.ts';

@@ -4,6 +4,9 @@ import type { RaftCluster } from '../../../api/cluster.ts';
 import { hibernates, isExternal, quotaOf } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { targetName } from '../../../api/restore.ts';
+import { profileOf } from '../../../engines/register.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { quantity } from '../../../kube/quantity.ts';
 import { lastLineageOf } from '../../resources/kept-aside.ts';
 import { CONFIRMED } from '../../resources/labels.ts';
 import { lockedAgainst } from '../../resources/lock.ts';
@@ -11,9 +14,6 @@ import { diskOf, memberNames } from '../../resources/names.ts';
 import { storeFor } from '../../resources/store-readiness.ts';
 import { inUnits } from '../../resources/units.ts';
 import { wantsUsers } from '../../resources/users-state.ts';
-import { profileOf } from '../../../engines/register.ts';
-import type { Live } from '../../../kube/objects.ts';
-import { quantity } from '../../../kube/quantity.ts';
 import type { Goal, Obstacle, WithCluster } from './in-place-types.ts';
 
 /** Reasons of `Progressing` with which the operator cannot give the members new pods, or cannot ask them. */

@@ -2,8 +2,8 @@
 
 import { timestamp, upTo } from '../../../api/conditions.ts';
 import type { Replacement } from '../../../api/restore.ts';
-import type { RestoreStep } from '../../resources/deadlines.ts';
 import { raisedAbove } from '../../../base/lineage.ts';
+import type { RestoreStep } from '../../resources/deadlines.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestoreFacts } from '../restore-status.ts';

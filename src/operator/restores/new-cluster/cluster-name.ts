@@ -3,9 +3,9 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
+import type { Live } from '../../../kube/objects.ts';
 import { RESTORE, RESTORE_UID } from '../../resources/labels.ts';
 import { DISK, ordinalOf } from '../../resources/names.ts';
-import type { Live } from '../../../kube/objects.ts';
 import type { RestoreObserved } from '../restore-types.ts';
 import { newClusterOf } from './new-cluster-types.ts';
 export interface Taken {

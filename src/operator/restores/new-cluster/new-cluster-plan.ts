@@ -4,15 +4,15 @@ import type { NewClusterSpec, RaftCluster } from '../../../api/cluster.ts';
 import { type Condition, findCondition, isTrue } from '../../../api/conditions.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../../api/restore.ts';
-import { expiries } from '../../resources/job-state.ts';
-import { PROOF, RESTORE, RESTORE_REVISION, RESTORE_UID } from '../../resources/labels.ts';
-import { memberNames } from '../../resources/names.ts';
-import { counted, listedMember } from '../../resources/units.ts';
 import { OPERATOR_USER } from '../../../engines/engine.ts';
 import { lettingIn } from '../../../engines/missing-rights.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import { ownedBy } from '../../../kube/objects.ts';
+import { expiries } from '../../resources/job-state.ts';
+import { PROOF, RESTORE, RESTORE_REVISION, RESTORE_UID } from '../../resources/labels.ts';
+import { memberNames } from '../../resources/names.ts';
+import { counted, listedMember } from '../../resources/units.ts';
 import { note } from '../../runtime/event-words.ts';
 import {
   allBytesOf,

@@ -5,13 +5,13 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import type { Fingerprint } from '../../../archives/format/fingerprint.ts';
-import type { Dependencies } from '../../resources/dependencies.ts';
-import { memberNames } from '../../resources/names.ts';
-import { podReady } from '../../resources/pods.ts';
 import type { Alarm, Endpoint, Engine, MemberStatus } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { memberNames } from '../../resources/names.ts';
+import { podReady } from '../../resources/pods.ts';
 import { type Answer, Polls, type Question } from '../../runtime/polls.ts';
 import { refusalOf, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
 import { compare, serves } from './new-cluster-plan.ts';

@@ -3,12 +3,12 @@
 import type { ExternalCluster } from '../../../api/cluster.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import type { JobInput } from '../../resources/job-manifest.ts';
-import { jobManifest } from '../../resources/job-manifest.ts';
-import { RESTORE } from '../../resources/labels.ts';
 import { checksumFlag, keyFlag } from '../../../engines/member-containers.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import { ownedBy } from '../../../kube/objects.ts';
+import type { JobInput } from '../../resources/job-manifest.ts';
+import { jobManifest } from '../../resources/job-manifest.ts';
+import { RESTORE } from '../../resources/labels.ts';
 import type { VerifyInput } from '../source/source-jobs.ts';
 export interface ServersInput
   extends Pick<VerifyInput, 'name' | 'store' | 'settings'>,

@@ -3,16 +3,16 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { raftCluster, raftRecovery } from '../../../api/kinds.ts';
 import type { RaftRecovery } from '../../../api/recovery.ts';
-import { allClusters, anyCluster, byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
-import { CLUSTER, isMember } from '../../resources/labels.ts';
-import { holdsLock, REPLACING_FINALIZER, releaseLock, writeLock } from '../../resources/lock.ts';
-import { writeRecord } from '../../resources/outcome.ts';
 import type { MemberStatus } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { isConflict } from '../../../kube/errors.ts';
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../../kube/finalizers.ts';
 import { type Pod, pods } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
+import { allClusters, anyCluster, byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
+import { CLUSTER, isMember } from '../../resources/labels.ts';
+import { holdsLock, REPLACING_FINALIZER, releaseLock, writeLock } from '../../resources/lock.ts';
+import { writeRecord } from '../../resources/outcome.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
 import { Polls } from '../../runtime/polls.ts';
 import {

@@ -7,11 +7,11 @@
 
 import { hibernates, isExternal, productOf, type RaftCluster } from '../../../api/cluster.ts';
 import type { RaftRecovery } from '../../../api/recovery.ts';
+import { knowsLeader, quorumOf } from '../../../engines/engine.ts';
+import type { Live } from '../../../kube/objects.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources/lock.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { mayHaveRun, pastOf } from '../../resources/outcome.ts';
-import { knowsLeader, quorumOf } from '../../../engines/engine.ts';
-import type { Live } from '../../../kube/objects.ts';
 import { note } from '../../runtime/event-words.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
 import { begin, planNextStep, unrecoveredLineage } from './recovering.ts';

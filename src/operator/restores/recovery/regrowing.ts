@@ -3,13 +3,13 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftRecoveryStatus, ReturnedMember } from '../../../api/recovery.ts';
+import { type LastWords, wordsIn } from '../../../base/lineage.ts';
+import type { Pod } from '../../../kube/kinds.ts';
+import type { Live } from '../../../kube/objects.ts';
 import { lineageOn } from '../../resources/labels.ts';
 import { releaseLock } from '../../resources/lock.ts';
 import { endsOf } from '../../resources/pods.ts';
 import { counted } from '../../resources/units.ts';
-import type { Pod } from '../../../kube/kinds.ts';
-import type { Live } from '../../../kube/objects.ts';
-import { type LastWords, wordsIn } from '../../../base/lineage.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { LOOK_AGAIN_MS } from './asking.ts';
 import { planStatus } from './recovery-status.ts';

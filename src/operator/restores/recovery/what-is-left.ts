@@ -3,13 +3,13 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { timestamp } from '../../../api/conditions.ts';
 import type { OtherMember, RaftRecoveryStatus, Survivor } from '../../../api/recovery.ts';
-import { MEMBER } from '../../resources/labels.ts';
-import { diskOf } from '../../resources/names.ts';
-import { endsOf, podReady } from '../../resources/pods.ts';
 import type { EngineProfile } from '../../../engines/profile.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { MEMBER } from '../../resources/labels.ts';
+import { diskOf } from '../../resources/names.ts';
+import { endsOf, podReady } from '../../resources/pods.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import type { RecoveryObserved } from './recovery-types.ts';
 

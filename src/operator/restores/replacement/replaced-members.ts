@@ -4,12 +4,12 @@
  */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
-import type { Dependencies } from '../../resources/dependencies.ts';
-import { lineageOn } from '../../resources/labels.ts';
-import { obstacleOf, podReady } from '../../resources/pods.ts';
 import { type Endpoint, type Engine, knowsLeader, type MemberStatus } from '../../../engines/engine.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import { lineageOn } from '../../resources/labels.ts';
+import { obstacleOf, podReady } from '../../resources/pods.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { type Answer, Polls } from '../../runtime/polls.ts';
 

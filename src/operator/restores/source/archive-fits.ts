@@ -5,13 +5,13 @@
 
 import type { NewClusterSpec } from '../../../api/cluster.ts';
 import { quotaOf } from '../../../api/cluster.ts';
-import { rootSecretName } from '../../resources/certificates.ts';
-import { inUnits } from '../../resources/units.ts';
 import { OPERATOR_USER } from '../../../engines/engine.ts';
 import { lettingIn } from '../../../engines/missing-rights.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { orderedVersion } from '../../../engines/versions.ts';
 import { quantity } from '../../../kube/quantity.ts';
+import { rootSecretName } from '../../resources/certificates.ts';
+import { inUnits } from '../../resources/units.ts';
 import type { RestoreTarget } from '../restore-types.ts';
 
 /** What an archive holds, as its verification found it. Older Jobs did not look for all of these fields. */

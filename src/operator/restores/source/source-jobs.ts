@@ -4,13 +4,13 @@ import type { AnyCluster, RaftCluster } from '../../../api/cluster.ts';
 import type { RevisionSample } from '../../../api/compaction.ts';
 import type { Moment, RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { restoresFlag } from '../../../base/given-up.ts';
+import { checksumFlag, keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
+import type { Live, Manifest, OwnerReference } from '../../../kube/objects.ts';
 import { clientUrls } from '../../resources/client-urls.ts';
 import { type JobInput, jobManifest } from '../../resources/job-manifest.ts';
 import { LINEAGE, RESTORE } from '../../resources/labels.ts';
 import type { PodSettings } from '../../resources/restricted.ts';
-import { checksumFlag, keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
-import { restoresFlag } from '../../../base/given-up.ts';
-import type { Live, Manifest, OwnerReference } from '../../../kube/objects.ts';
 import type { RestoreTarget } from '../restore-types.ts';
 
 export interface VerifyInput {

@@ -6,6 +6,8 @@
 import { findCondition } from '../../../api/conditions.ts';
 import type { Moment, RaftRestoreStatus } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { type ArchiveResult, isArchiveResult, type Progress } from '../../../archives/job-result.ts';
+import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
 import { archiveFacts } from '../../backups/snapshot/snapshot-status.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../resources/job-state.ts';
 import { PROOF } from '../../resources/labels.ts';
@@ -13,8 +15,6 @@ import { jobNames } from '../../resources/names.ts';
 import { accessOf, whyUnreadable } from '../../resources/store-access.ts';
 import { storeFor } from '../../resources/store-readiness.ts';
 import { counted, heldWords } from '../../resources/units.ts';
-import { type ArchiveResult, isArchiveResult, type Progress } from '../../../archives/job-result.ts';
-import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
 import { planEnd, planProgress, planWait, refuseArchive, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
 import type { Archive, RestoreAction, RestoreObserved, RestorePlan, RestoreTarget } from '../restore-types.ts';

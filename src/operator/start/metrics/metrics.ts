@@ -8,11 +8,11 @@ import { isTrue } from '../../../api/conditions.ts';
 import { type RaftRestore, targetName } from '../../../api/restore.ts';
 import type { ScheduledPolicy, ScheduledRun } from '../../../api/scheduled.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { type MemberStatus, mostLag } from '../../../engines/engine.ts';
+import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { good } from '../../backups/policy/policy-failures.ts';
 import type { Views } from '../../resources/dependencies.ts';
 import { isLasting } from '../../resources/labels.ts';
-import { type MemberStatus, mostLag } from '../../../engines/engine.ts';
-import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import type { Latest } from '../../runtime/latest.ts';
 import type { Cache } from '../../runtime/runtime-types.ts';
 import {

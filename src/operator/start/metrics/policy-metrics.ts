@@ -3,10 +3,10 @@ import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { ScheduledPolicy, ScheduledRun } from '../../../api/scheduled.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { Live } from '../../../kube/objects.ts';
 import { dueByNumber } from '../../backups/policy/choose-archive.ts';
 import { delayMsOf } from '../../backups/policy/delay.ts';
 import { hasArchive, VERIFIED } from '../../backups/proof/proof-status.ts';
-import type { Live } from '../../../kube/objects.ts';
 import { nextAfter, parseSchedule, readSchedule, ScheduleError } from '../../schedule/index.ts';
 import { between, holds, type Measure, secondsOf } from './measures.ts';
 

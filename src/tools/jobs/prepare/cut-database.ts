@@ -5,8 +5,8 @@ import { BoltWriter } from '../../../archives/format/etcd/bolt-writer.ts';
 import { readAt } from '../../../archives/format/file.ts';
 import { expectRevision, unknownLeaseSeconds } from '../../../archives/format/moment.ts';
 import { inTurns } from '../../../archives/state/digest/digest-file.ts';
-import type { StateHistory } from '../../../archives/state/state-history.ts';
 import { openEtcdHistory } from '../../../archives/state/etcd/etcd-history.ts';
+import type { StateHistory } from '../../../archives/state/state-history.ts';
 
 /**
  * Takes etcd's database file back to an earlier revision, in place: removes the changes after `until`. Users, members and alarms stay as they

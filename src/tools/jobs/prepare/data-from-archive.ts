@@ -2,12 +2,12 @@
 import { dirname } from 'node:path';
 import { withPlace } from '../../../archives/format/file.ts';
 import { syncedMeanwhile } from '../../../base/durable-files.ts';
-import { makeMember, type NewMember } from './new-member.ts';
 import type { Log } from '../../../base/log.ts';
 import type { Env } from '../command-io.ts';
 import { extractState } from '../extract-state.ts';
 import { attended } from '../run-with-progress.ts';
 import { keysFrom, storeFrom } from '../store-from-env.ts';
+import { makeMember, type NewMember } from './new-member.ts';
 
 export interface RestoreOrder extends NewMember {
   readonly key: string;

@@ -13,12 +13,12 @@ import { type LeaseEntry, leaseEntry, writeLeases } from '../../../archives/form
 import { Bolt } from '../../../archives/format/etcd/bolt.ts';
 import { BoltWriter } from '../../../archives/format/etcd/bolt-writer.ts';
 import { readAt } from '../../../archives/format/file.ts';
+import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { openEtcdHistory } from '../../../archives/state/etcd/etcd-history.ts';
 import type { Lineage } from '../../../base/lineage.ts';
 import type { Log } from '../../../base/log.ts';
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
 import { leasesIn } from './cut-database.ts';
 import { databaseIn } from './etcd-damage.ts';
-import { openEtcdHistory } from '../../../archives/state/etcd/etcd-history.ts';
 
 /** Folders of data, as `Earlier` describes them. They stay as they are. */
 export type EarlierFolders = { readonly [Which in keyof Earlier]?: string | undefined };

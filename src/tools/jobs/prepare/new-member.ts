@@ -10,10 +10,10 @@ import { Bolt } from '../../../archives/format/etcd/bolt.ts';
 import { BoltWriter } from '../../../archives/format/etcd/bolt-writer.ts';
 import { readAt } from '../../../archives/format/file.ts';
 import { restoredRevision } from '../../../archives/format/restored-revision.ts';
-import { writeAll } from '../../../base/durable-files.ts';
-import { AlarmType } from '../../../etcd/gen/rpc.ts';
-import { shutId } from '../../../base/lineage.ts';
 import { backendFacts } from '../../../archives/state/etcd/backend-file.ts';
+import { writeAll } from '../../../base/durable-files.ts';
+import { shutId } from '../../../base/lineage.ts';
+import { AlarmType } from '../../../etcd/gen/rpc.ts';
 import { cutDatabase } from './cut-database.ts';
 import { type FirstMembers, firstIndex, firstLog, firstSnapshot, firstTerm, memberText } from './first-log.ts';
 

@@ -1,7 +1,7 @@
 /** `raftsman job prepare`. */
 import { basename, dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { NewMember } from './new-member.ts';
+import { exitStatus } from '../../../archives/job-result.ts';
 import {
   describeVolume,
   keepAsideIn,
@@ -15,9 +15,9 @@ import { findGivenUp } from '../../../member/storage/given-up-data.ts';
 import type { Made, MemberFolders } from '../../../member/storage/lineage-folders.ts';
 import { measureVolume } from '../../../member/storage/volume-report.ts';
 import type { Env, Output } from '../command-io.ts';
+import type { NewMember } from './new-member.ts';
 import { prepare } from './prepare.ts';
 import { type PrepareMachine, realMachine } from './prepare-machine.ts';
-import { exitStatus } from '../../../archives/job-result.ts';
 
 const prepareFlags = {
   'data-dir': { type: 'string' },

@@ -2,12 +2,6 @@
 import { open, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncFolder } from '../../../base/durable-files.ts';
-import { endChangedLeases } from './end-leases.ts';
-import { damageIn } from './etcd-damage.ts';
-import { DamagedLog } from './etcd-log.ts';
-import type { NewMember } from './new-member.ts';
-import { isShut, readUsers, renewMember } from './renew-member.ts';
-import { continueAlone, readSurvivor } from './survivor.ts';
 import type { Log } from '../../../base/log.ts';
 import { type Disk, realDisk } from '../../../member/storage/disk.ts';
 import type { FirstUsers } from '../../../member/storage/lineage-folders.ts';
@@ -15,7 +9,13 @@ import { type DataFiles, damagedLog } from '../../../member/storage/settle-data.
 import { type Meter, realMeter } from '../../../member/storage/volume-report.ts';
 import type { Env } from '../command-io.ts';
 import type { RestoreOrder } from './data-from-archive.ts';
+import { endChangedLeases } from './end-leases.ts';
+import { damageIn } from './etcd-damage.ts';
+import { DamagedLog } from './etcd-log.ts';
+import type { NewMember } from './new-member.ts';
+import { isShut, readUsers, renewMember } from './renew-member.ts';
 import { awaitEarlier } from './start-order.ts';
+import { continueAlone, readSurvivor } from './survivor.ts';
 
 /** The functions that know etcd's files. Each takes a folder of data. */
 export interface EtcdFiles extends Required<Omit<DataFiles, 'make'>> {

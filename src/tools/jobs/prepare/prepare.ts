@@ -6,7 +6,13 @@
 import { join } from 'node:path';
 import type { Log } from '../../../base/log.ts';
 import type { Disk } from '../../../member/storage/disk.ts';
-import { beginEmpty, listIfThere, type Make, type MemberFolders, putAside } from '../../../member/storage/lineage-folders.ts';
+import {
+  beginEmpty,
+  listIfThere,
+  type Make,
+  type MemberFolders,
+  putAside,
+} from '../../../member/storage/lineage-folders.ts';
 import {
   deleteExpired,
   hasExpired,

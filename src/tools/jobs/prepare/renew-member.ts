@@ -6,12 +6,12 @@ import { Bolt, corrupt, mostLeasePages, type ReadAt } from '../../../archives/fo
 import { readRecords, revisionBytes, type StoredRecord } from '../../../archives/format/etcd/records.ts';
 import { readAt } from '../../../archives/format/file.ts';
 import { restoredRevision } from '../../../archives/format/restored-revision.ts';
+import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { heldFacts } from '../../../archives/state/etcd/users-and-alarms.ts';
 import { syncedMeanwhile } from '../../../base/durable-files.ts';
 import { type BegunWith, shutId } from '../../../base/lineage.ts';
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
 import { damageIn, databaseIn } from './etcd-damage.ts';
 import { makeMember, type NewMember } from './new-member.ts';
-import { heldFacts } from '../../../archives/state/etcd/users-and-alarms.ts';
 
 /**
  * `from` and `into` are data folders; the old one stays as it is. `until`: the revision whose state the new data have. Resolves to why the

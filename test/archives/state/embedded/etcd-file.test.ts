@@ -7,18 +7,18 @@ import { promisify } from 'node:util';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { Bolt } from '../../../../src/archives/format/etcd/bolt.ts';
-import { crc32c } from '../../../../src/base/crc/crc32c.ts';
 import { EtcdFile } from '../../../../src/archives/state/embedded/etcd-file.ts';
 import { backendFacts } from '../../../../src/archives/state/etcd/backend-file.ts';
+import { crc32c } from '../../../../src/base/crc/crc32c.ts';
 import { MvccStore } from '../../../../src/member/mvcc/store.ts';
 import { readEtcdState } from '../../../../src/member/state/etcd-state.ts';
 import type { KeyValues } from '../../../../src/member/state/kv.ts';
 import { Users } from '../../../../src/member/state/users/users.ts';
+import { everyKey } from '../../../member/data.ts';
+import { anyDelete, anyPut, anyTxn, bytes, del, hashOf, one, put } from '../../../member/mvcc/operations.ts';
+import { newFolder } from '../../../setup/folder.ts';
 import type { MemoryInUse } from '../../format/memory.ts';
 import { sampleMeta } from '../../format/samples.ts';
-import { newFolder } from '../../../setup/folder.ts';
-import { anyDelete, anyPut, anyTxn, bytes, del, hashOf, one, put } from '../../../member/mvcc/operations.ts';
-import { everyKey } from '../../../member/data.ts';
 
 const folder = newFolder();
 

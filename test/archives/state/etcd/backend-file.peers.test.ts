@@ -2,12 +2,12 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { BackendFacts } from '../../../../src/archives/format/etcd/backend-facts.ts';
 import { Bolt } from '../../../../src/archives/format/etcd/bolt.ts';
-import { EngineError } from '../../../../src/base/engine-error.ts';
 import { backendFacts } from '../../../../src/archives/state/etcd/backend-file.ts';
-import { collect } from '../../format/samples.ts';
-import { loneElections } from '../../../setup/elections.ts';
-import { patientClient } from '../../../etcd/client.ts';
+import { EngineError } from '../../../../src/base/engine-error.ts';
 import { Pods } from '../../../engines/etcd/pods.ts';
+import { patientClient } from '../../../etcd/client.ts';
+import { loneElections } from '../../../setup/elections.ts';
+import { collect } from '../../format/samples.ts';
 
 const reading = (file: Uint8Array) => async (position: number, length: number) =>
   file.subarray(position, position + length);

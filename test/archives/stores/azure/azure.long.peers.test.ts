@@ -7,12 +7,12 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/gl
 import type { AzureSpec } from '../../../../src/api/store.ts';
 import { AzureStore } from '../../../../src/archives/stores/azure/azure.ts';
 import type { Environment } from '../../../../src/archives/stores/store.ts';
-import { collect, sampleState, stream, verdict } from '../../format/samples.ts';
 import { freePort } from '../../../setup/ports.ts';
-import { type Azurite, startAzurite } from './azurite.ts';
+import { collect, sampleState, stream, verdict } from '../../format/samples.ts';
 import { everyStore } from '../contract.ts';
 import { type CuttingProxy, startCuttingProxy } from '../cutting-proxy.ts';
 import { startSmallPages } from '../small-pages.ts';
+import { type Azurite, startAzurite } from './azurite.ts';
 
 const mebibyte = 1024 * 1024;
 let azurite: Azurite;

@@ -5,14 +5,14 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/gl
 import type { GcsSpec } from '../../../../src/api/store.ts';
 import { GcsStore } from '../../../../src/archives/stores/gcs/gcs.ts';
 import { metadataServer } from '../../../../src/archives/stores/gcs/gcs-credentials.ts';
-import { sampleState, stream, verdict } from '../../format/samples.ts';
 import { freePort } from '../../../setup/ports.ts';
+import { sampleState, stream, verdict } from '../../format/samples.ts';
 import { everyStore } from '../contract.ts';
 import { type CuttingProxy, startCuttingProxy } from '../cutting-proxy.ts';
+import { startSmallPages } from '../small-pages.ts';
 import { type FakeGcs, startFakeGcs } from './fake-gcs.ts';
 import { type Right, startGcsRights } from './gcs-rights.ts';
 import { startGoogleTokens } from './google-tokens.ts';
-import { startSmallPages } from '../small-pages.ts';
 
 const mebibyte = 1024 * 1024;
 let google: FakeGcs;

@@ -3,13 +3,13 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:https';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { issueLeaf, newAuthority } from '../../../../src/operator/clusters/tls/x509.ts';
-import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { parseOutcome } from '../../../../src/archives/job-result.ts';
 import { S3Store } from '../../../../src/archives/stores/s3/s3.ts';
 import { proxyFrom } from '../../../../src/archives/stores/store-proxy.ts';
-import { sampleState, stream } from '../../format/samples.ts';
+import { issueLeaf, newAuthority } from '../../../../src/operator/clusters/tls/x509.ts';
+import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { newFolder } from '../../../setup/folder.ts';
+import { sampleState, stream } from '../../format/samples.ts';
 import { type ConnectProxy, startConnectProxy } from '../connect-proxy.ts';
 import { listing } from './s3-stand-in.ts';
 

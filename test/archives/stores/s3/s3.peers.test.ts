@@ -4,8 +4,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/gl
 import type { S3Spec } from '../../../../src/api/store.ts';
 import { S3Store } from '../../../../src/archives/stores/s3/s3.ts';
 import { patience } from '../../../../src/archives/stores/s3/s3-exchange.ts';
-import { collect, sampleState, stream, verdict } from '../../format/samples.ts';
 import { freePort } from '../../../setup/ports.ts';
+import { collect, sampleState, stream, verdict } from '../../format/samples.ts';
 import { everyStore } from '../contract.ts';
 import { type CuttingProxy, startCuttingProxy } from '../cutting-proxy.ts';
 import { type S3Server, startS3 } from './versitygw.ts';

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { S3Credentials } from '../../../../src/archives/stores/store.ts';
 import { tool } from '../../../../hack/kubernetes/go-build.ts';
+import type { S3Credentials } from '../../../../src/archives/stores/store.ts';
 import { freePort } from '../../../setup/ports.ts';
 import { until } from '../../../setup/until.ts';
 

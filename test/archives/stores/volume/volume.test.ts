@@ -3,8 +3,8 @@ import { chmod, mkdir, readdir, rename, symlink, utimes, writeFile } from 'node:
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import { VolumeStore } from '../../../../src/archives/stores/volume/volume.ts';
-import { collect, sampleState, stream, verdict } from '../../format/samples.ts';
 import { newFolder } from '../../../setup/folder.ts';
+import { collect, sampleState, stream, verdict } from '../../format/samples.ts';
 import { everyStore } from '../contract.ts';
 
 let mount: string;

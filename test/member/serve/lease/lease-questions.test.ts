@@ -1,9 +1,9 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { Channel } from '../../../../src/member/peers/peer-channel.ts';
+import { asMemberId } from '../../../../src/member/raft/types.ts';
 import { Asking, answerOn } from '../../../../src/member/serve/lease/lease-questions.ts';
 import type { LeaseQuestion } from '../../../../src/member/serve/lease/lessor.ts';
-import { asMemberId } from '../../../../src/member/raft/types.ts';
 import { freePorts } from '../../../setup/ports.ts';
 
 const leader = asMemberId('1');

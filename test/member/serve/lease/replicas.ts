@@ -2,10 +2,10 @@
  * Members that share one log, without network and disk. The test decides which one leads, which ones know that, and what their clocks say.
  */
 import { createLog } from '../../../../src/base/log.ts';
+import { asMemberId, type EntryKind } from '../../../../src/member/raft/types.ts';
 import { LeaseCounters } from '../../../../src/member/serve/lease/lease-counters.ts';
 import { type LeaseQuestion, Lessor } from '../../../../src/member/serve/lease/lessor.ts';
 import { KeyValues } from '../../../../src/member/state/kv.ts';
-import { asMemberId, type EntryKind } from '../../../../src/member/raft/types.ts';
 import { ManualClock } from '../../manual-clock.ts';
 
 export const electionMs = 1000;

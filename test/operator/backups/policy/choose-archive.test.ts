@@ -2,8 +2,8 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
 import type { PolicyProofs } from '../../../../src/api/verification.ts';
-import { chooseArchive } from '../../../../src/operator/backups/policy/choose-archive.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
+import { chooseArchive } from '../../../../src/operator/backups/policy/choose-archive.ts';
 import { condition, now, policyOf, snapshotOf } from '../../resources/objects.ts';
 
 type Verdict = 'True' | 'False' | 'Unknown' | undefined;

@@ -3,14 +3,14 @@ import { describe, expect, test } from '@jest/globals';
 import { timestamp } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotPolicyStatus } from '../../../../src/api/policy.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
+import { createLog } from '../../../../src/base/log.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
 import { failuresOf } from '../../../../src/operator/backups/policy/policy-failures.ts';
 import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.ts';
 import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { Steadiness } from '../../../../src/operator/backups/policy/steadiness.ts';
-import type { Live } from '../../../../src/kube/objects.ts';
-import { createLog } from '../../../../src/base/log.ts';
-import { condition, policyOf, snapshotOf } from '../../resources/objects.ts';
 import { Chance } from '../../../stress/soak/random.ts';
+import { condition, policyOf, snapshotOf } from '../../resources/objects.ts';
 
 const quiet = createLog({ write: () => {} });
 const MINUTE = 60_000;

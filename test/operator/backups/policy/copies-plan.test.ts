@@ -2,9 +2,9 @@ import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../../../src/api/policy.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
 import { copyManifest, copyName, planCopies } from '../../../../src/operator/backups/policy/copies-plan.ts';
 import type { ObservedCopies, Refused, Step } from '../../../../src/operator/backups/policy/policy-types.ts';
-import type { Live } from '../../../../src/kube/objects.ts';
 import { condition, now, policyOf, snapshotOf } from '../../resources/objects.ts';
 
 type Snapshot = Live<RaftSnapshot>;

@@ -5,17 +5,17 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { timestamp } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
-import { fleetPolicyController } from '../../../../src/operator/backups/policy/fleet-controller.ts';
-import { snapshotPolicyController } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
-import { createViews, type Dependencies } from '../../../../src/operator/resources/dependencies.ts';
+import { createLog } from '../../../../src/base/log.ts';
 import { createApplier } from '../../../../src/kube/apply.ts';
 import { createClient } from '../../../../src/kube/client.ts';
 import type { KubeObject, Live, ResourceType } from '../../../../src/kube/objects.ts';
-import { createLog } from '../../../../src/base/log.ts';
+import { fleetPolicyController } from '../../../../src/operator/backups/policy/fleet-controller.ts';
+import { snapshotPolicyController } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
+import { createViews, type Dependencies } from '../../../../src/operator/resources/dependencies.ts';
 import { createManager } from '../../../../src/operator/runtime/manager.ts';
+import { until } from '../../../setup/until.ts';
 import { condition } from '../../resources/objects.ts';
 import { adjustableClock, kinds, type Plane, plane } from '../../resources/plane.ts';
-import { until } from '../../../setup/until.ts';
 
 let server: Plane;
 beforeAll(async () => {

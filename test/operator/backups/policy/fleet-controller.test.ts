@@ -5,11 +5,11 @@ import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { FleetPolicy, RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
 import { type FleetObserved, partName, planFleet } from '../../../../src/operator/backups/policy/fleet-plan.ts';
 import { FleetQueues } from '../../../../src/operator/backups/policy/fleet-queue.ts';
 import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.ts';
 import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
-import type { Live } from '../../../../src/kube/objects.ts';
 import { maxRunNameLength, runName } from '../../../../src/operator/schedule/index.ts';
 import { clusterOf, condition, now, policyOf } from '../../resources/objects.ts';
 

@@ -3,19 +3,19 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { findCondition, timestamp } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
+import { createLog } from '../../../../src/base/log.ts';
+import type { KubeClient } from '../../../../src/kube/contract.ts';
+import { type KubeObject, keyOf, type Live, type ResourceType } from '../../../../src/kube/objects.ts';
 import { fleetPolicyController } from '../../../../src/operator/backups/policy/fleet-controller.ts';
 import { snapshotPolicyController } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { createViews, type Dependencies } from '../../../../src/operator/resources/dependencies.ts';
-import type { KubeClient } from '../../../../src/kube/contract.ts';
-import { type KubeObject, keyOf, type Live, type ResourceType } from '../../../../src/kube/objects.ts';
-import { createLog } from '../../../../src/base/log.ts';
 import type { FilledCache } from '../../../../src/operator/runtime/cache.ts';
 import { createController } from '../../../../src/operator/runtime/controller.ts';
 import { createManager } from '../../../../src/operator/runtime/manager.ts';
 import { createMetrics } from '../../../../src/operator/runtime/metrics.ts';
 import type { ControllerDefinition } from '../../../../src/operator/runtime/runtime-types.ts';
-import { clusterOf, condition, formedStatus, policyOf, storeOf } from '../../resources/objects.ts';
 import { manualClock } from '../../../kube/manual-clock.ts';
+import { clusterOf, condition, formedStatus, policyOf, storeOf } from '../../resources/objects.ts';
 
 const minuteMs = 60_000;
 /** The duration of each snapshot. */

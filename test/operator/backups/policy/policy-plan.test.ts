@@ -4,10 +4,15 @@ import { findCondition, timestamp } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../../src/api/store.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
 import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.ts';
 import type { PolicyObserved } from '../../../../src/operator/backups/policy/policy-types.ts';
-import { lacksRoom, snapshotObstacle, snapshotRuns, wantsRoom } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
-import type { Live } from '../../../../src/kube/objects.ts';
+import {
+  lacksRoom,
+  snapshotObstacle,
+  snapshotRuns,
+  wantsRoom,
+} from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { clusterOf, condition, formedStatus, policyOf, snapshotOf, storeOf } from '../../resources/objects.ts';
 
 /** The policy in these tables was created at 00:00 and is due every ten minutes. */

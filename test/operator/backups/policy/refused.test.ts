@@ -4,14 +4,14 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import { raftSnapshot, raftSnapshotPolicy } from '../../../../src/api/kinds.ts';
 import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
-import { policyController } from '../../../../src/operator/backups/policy/policy-controller.ts';
-import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { ApiError } from '../../../../src/kube/errors.ts';
 import { keyOf, type Live } from '../../../../src/kube/objects.ts';
-import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
-import { condition, policyOf, snapshotOf } from '../../resources/objects.ts';
+import { policyController } from '../../../../src/operator/backups/policy/policy-controller.ts';
+import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { type ManualClock, manualClock } from '../../../kube/manual-clock.ts';
 import { namespaceIsTerminating } from '../../../kube/terminating.ts';
+import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
+import { condition, policyOf, snapshotOf } from '../../resources/objects.ts';
 
 let policy: Live<RaftSnapshotPolicy>;
 let made: Live<RaftSnapshot>[];

@@ -2,9 +2,9 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
 import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.ts';
 import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
-import type { Live } from '../../../../src/kube/objects.ts';
 import { condition, policyOf, snapshotOf } from '../../resources/objects.ts';
 
 const now = new Date('2026-11-22T12:00:00Z');

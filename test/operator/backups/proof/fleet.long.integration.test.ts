@@ -12,13 +12,13 @@ import { type Condition, findCondition, isTrue, timestamp } from '../../../../sr
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import { secrets } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
+import { type S3Server, startS3 } from '../../../archives/stores/s3/versitygw.ts';
+import { TestCluster } from '../../../member/members.ts';
+import { until } from '../../../setup/until.ts';
 import { put } from '../../resources/data.ts';
 import { type Ground, kinds, type Plane, plane } from '../../resources/plane.ts';
-import { TestCluster } from '../../../member/members.ts';
 import { seriesOf } from '../../start/metrics/caches.ts';
 import { type Promtool, promtool } from '../../start/metrics/promtool.ts';
-import { type S3Server, startS3 } from '../../../archives/stores/s3/versitygw.ts';
-import { until } from '../../../setup/until.ts';
 
 let server: Plane;
 let s3: S3Server;

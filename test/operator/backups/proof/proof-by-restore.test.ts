@@ -2,10 +2,10 @@
 import { describe, expect, test } from '@jest/globals';
 import { raftRestore, withDefaults } from '../../../../src/api/kinds.ts';
 import type { RaftRestore } from '../../../../src/api/restore.ts';
-import type { ProofObserved } from '../../../../src/operator/backups/proof/proof-types.ts';
-import { PROOF } from '../../../../src/operator/resources/labels.ts';
 import { rangeOf } from '../../../../src/engines/count-keys.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
+import type { ProofObserved } from '../../../../src/operator/backups/proof/proof-types.ts';
+import { PROOF } from '../../../../src/operator/resources/labels.ts';
 import { checksumHex, clusterOf, condition, meta, ownerOf, policyOf } from '../../resources/objects.ts';
 import { archived, facts, planned } from './planned.ts';
 

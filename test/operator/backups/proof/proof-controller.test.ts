@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { Places } from '../../../../src/operator/backups/proof/proof-controller.ts';
 import type { Key } from '../../../../src/kube/objects.ts';
+import { Places } from '../../../../src/operator/backups/proof/proof-controller.ts';
 
 const keys = ['a', 'b', 'c', 'd', 'e'].map((name) => `n/${name}` as Key);
 const [a, b, c, d, e] = keys as [Key, Key, Key, Key, Key];

@@ -1,10 +1,10 @@
 /** How the archive of one snapshot is proven, as a table of states and actions. */
 import { describe, expect, test } from '@jest/globals';
 import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
 import type { ProofObserved } from '../../../../src/operator/backups/proof/proof-types.ts';
 import { VERIFY } from '../../../../src/operator/resources/labels.ts';
 import { proofName } from '../../../../src/operator/resources/names.ts';
-import type { Live } from '../../../../src/kube/objects.ts';
 import {
   archiveResult,
   checksumHex,

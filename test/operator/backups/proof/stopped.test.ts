@@ -6,11 +6,11 @@ import { raftRestore, withDefaults } from '../../../../src/api/kinds.ts';
 import type { RaftRestore } from '../../../../src/api/restore.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import type { ProofMode } from '../../../../src/api/verification.ts';
+import type { Job, Pod } from '../../../../src/kube/kinds.ts';
+import type { Live, Manifest } from '../../../../src/kube/objects.ts';
 import { planProof } from '../../../../src/operator/backups/proof/proof-plan.ts';
 import type { ProofAction } from '../../../../src/operator/backups/proof/proof-types.ts';
 import { PROOF, VERIFY } from '../../../../src/operator/resources/labels.ts';
-import type { Job, Pod } from '../../../../src/kube/kinds.ts';
-import type { Live, Manifest } from '../../../../src/kube/objects.ts';
 import {
   archiveResult,
   checksumHex,

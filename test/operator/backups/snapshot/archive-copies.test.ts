@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
 import { ARCHIVE_FINALIZER } from '../../../../src/operator/backups/store/archive-ownership.ts';
-import type { Live } from '../../../../src/kube/objects.ts';
 import { expectGolden } from '../../resources/golden.ts';
 import {
   checksumHex,

@@ -1,8 +1,8 @@
 /** Retention keeps an archive that a restore reads, also when the restore names no RaftSnapshot. */
 import { expect, test } from '@jest/globals';
 import type { RaftRestore, RaftRestoreStatus } from '../../../../src/api/restore.ts';
-import { snapshotPolicyController } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { keyOf } from '../../../../src/kube/objects.ts';
+import { snapshotPolicyController } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
 import {
   clusterOf,

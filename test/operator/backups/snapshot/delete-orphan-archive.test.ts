@@ -1,12 +1,12 @@
 /** In the operator's own namespace snapshots have no finalizer. Their archives are deleted afterwards. */
 import { beforeEach, expect, test } from '@jest/globals';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
+import { ApiError } from '../../../../src/kube/errors.ts';
+import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
 import { Departed } from '../../../../src/operator/backups/snapshot/delete-orphan-archive.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import { ARCHIVE_FINALIZER } from '../../../../src/operator/backups/store/archive-ownership.ts';
 import type { Dependencies } from '../../../../src/operator/resources/dependencies.ts';
-import { ApiError } from '../../../../src/kube/errors.ts';
-import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import {
   clusterOf,

@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
+import type { Job, Pod } from '../../../../src/kube/kinds.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotAction } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
 import { ARCHIVE_FINALIZER } from '../../../../src/operator/backups/store/archive-ownership.ts';
-import type { Job, Pod } from '../../../../src/kube/kinds.ts';
-import type { Live } from '../../../../src/kube/objects.ts';
 import {
   archiveResult,
   clusterOf,

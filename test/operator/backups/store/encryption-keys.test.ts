@@ -3,8 +3,8 @@
  */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from '@jest/globals';
-import { lackingKey } from '../../../../src/operator/backups/store/encryption-keys.ts';
 import type { KubeClient } from '../../../../src/kube/contract.ts';
+import { lackingKey } from '../../../../src/operator/backups/store/encryption-keys.ts';
 import { meta, storeOf } from '../../resources/objects.ts';
 
 const good = Buffer.alloc(32, 7).toString('base64');

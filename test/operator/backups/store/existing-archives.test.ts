@@ -1,15 +1,15 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { RaftSnapshotStore } from '../../../../src/api/store.ts';
+import type { ArchiveFacts } from '../../../../src/archives/stores/archive-facts.ts';
+import { pack, unpack } from '../../../../src/archives/stores/packed-archives.ts';
+import { heldAs } from '../../../../src/archives/stores/survey-archives.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
 import { ownsArchive } from '../../../../src/operator/backups/store/archive-ownership.ts';
 import { recordOf } from '../../../../src/operator/backups/store/existing-archives.ts';
 import { POLICY } from '../../../../src/operator/resources/labels.ts';
 import { pastOf } from '../../../../src/operator/resources/outcome.ts';
-import type { Live } from '../../../../src/kube/objects.ts';
 import { runName } from '../../../../src/operator/schedule/index.ts';
-import type { ArchiveFacts } from '../../../../src/archives/stores/archive-facts.ts';
-import { pack, unpack } from '../../../../src/archives/stores/packed-archives.ts';
-import { heldAs } from '../../../../src/archives/stores/survey-archives.ts';
 import { storeOf } from '../../resources/objects.ts';
 
 const store = storeOf();

@@ -1,9 +1,9 @@
 /** The contents of a store between two counts, estimated from our own records. */
 import { describe, expect, test } from '@jest/globals';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
+import { keyOf, type Live } from '../../../../src/kube/objects.ts';
 import { keyOfArchive } from '../../../../src/operator/backups/store/archive-ownership.ts';
 import { Held } from '../../../../src/operator/backups/store/own-archives.ts';
-import { keyOf, type Live } from '../../../../src/kube/objects.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { condition, snapshotOf, storeOf } from '../../resources/objects.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { judgeSecret, labelLine, STORE_CREDENTIALS } from '../../../../src/operator/backups/store/store-credentials.ts';
+import { secretOf } from '../../../../src/archives/stores/store-secret.ts';
 import type { Secret } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
-import { secretOf } from '../../../../src/archives/stores/store-secret.ts';
+import { judgeSecret, labelLine, STORE_CREDENTIALS } from '../../../../src/operator/backups/store/store-credentials.ts';
 import { meta } from '../../resources/objects.ts';
 
 const secret = (data: Readonly<Record<string, string>>, more: { type?: string; labels?: object } = {}) =>

@@ -1,11 +1,11 @@
 import { afterEach, expect, test } from '@jest/globals';
-import { lookAt } from '../../../../src/operator/backups/store/store-look.ts';
 import { openStore } from '../../../../src/archives/stores/open-store.ts';
 import type { Environment, StoreSpec } from '../../../../src/archives/stores/store.ts';
+import { lookAt } from '../../../../src/operator/backups/store/store-look.ts';
+import { closeStandIns, serveUploads } from '../../../archives/stores/s3/s3-stand-in.ts';
+import { manualClock } from '../../../kube/manual-clock.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { meta, storeOf } from '../../resources/objects.ts';
-import { manualClock } from '../../../kube/manual-clock.ts';
-import { closeStandIns, serveUploads } from '../../../archives/stores/s3/s3-stand-in.ts';
 
 afterEach(closeStandIns);
 

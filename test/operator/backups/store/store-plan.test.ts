@@ -1,6 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
-import { jobPace, nextLookMs, ownPace, planStore, type StoreFinding } from '../../../../src/operator/backups/store/store-plan.ts';
+import {
+  jobPace,
+  nextLookMs,
+  ownPace,
+  planStore,
+  type StoreFinding,
+} from '../../../../src/operator/backups/store/store-plan.ts';
 import { now, storeOf } from '../../resources/objects.ts';
 
 const ready: StoreFinding = { kind: 'ready', location: 's3://snaps', notes: [] };

@@ -1,7 +1,7 @@
 /** Which objects lead to another check of a store that does not work. */
 import { expect, test } from '@jest/globals';
-import { Awaited } from '../../../../src/operator/backups/store/waiting-for-store.ts';
 import { keyOf } from '../../../../src/kube/objects.ts';
+import { Awaited } from '../../../../src/operator/backups/store/waiting-for-store.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { snapshotOf, storeOf, view } from '../../resources/objects.ts';
 

@@ -1,9 +1,9 @@
 /** What happens to a plan when the members or the API server have another state than it assumes. */
 import { beforeEach, expect, test } from '@jest/globals';
-import { act } from '../../../../src/operator/clusters/cluster/cluster-controller.ts';
-import type { ClusterAction } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import { ApiError } from '../../../../src/kube/errors.ts';
 import type { KubeObject, ObjectRef } from '../../../../src/kube/objects.ts';
+import { act } from '../../../../src/operator/clusters/cluster/cluster-controller.ts';
+import type { ClusterAction } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { clusterOf, formedStatus, listOf, memberPod, meta, view, viewsOf } from '../../resources/objects.ts';
 

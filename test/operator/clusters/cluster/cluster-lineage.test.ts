@@ -1,22 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import type { Replacement } from '../../../../src/api/restore.ts';
+import type { ConfigMap, Pod, StatefulSet } from '../../../../src/kube/kinds.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
 import { lineageOf } from '../../../../src/operator/clusters/cluster/cluster-lineage.ts';
 import type { ClusterObserved } from '../../../../src/operator/clusters/cluster/cluster-observe.ts';
 import { planCluster } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import { LINEAGE, MEMBER } from '../../../../src/operator/resources/labels.ts';
-import type { ConfigMap, Pod, StatefulSet } from '../../../../src/kube/kinds.ts';
-import type { Live } from '../../../../src/kube/objects.ts';
-import {
-  clusterOf,
-  condition,
-  diskOf,
-  formedStatus,
-  listOf,
-  now,
-  storeOf,
-  viewsOf,
-} from '../../resources/objects.ts';
+import { clusterOf, condition, diskOf, formedStatus, listOf, now, storeOf, viewsOf } from '../../resources/objects.ts';
 import { applied, running, token } from './scene.ts';
 
 const lineage = { number: 2, revision: 1_000_000_007, members: ['c-0', 'c-1', 'c-2'], origin: { aside: 1, until: 7 } };

@@ -1,9 +1,9 @@
 /** What the controller knows of a cluster before it plans. */
 import { describe, expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../../../src/api/cluster.ts';
-import type { MemberViews } from '../../../../src/operator/clusters/cluster/members/cluster-members.ts';
-import { ClusterMemory, observe } from '../../../../src/operator/clusters/cluster/cluster-observe.ts';
 import type { KubeObject, Live, ObjectRef, ResourceType } from '../../../../src/kube/objects.ts';
+import { ClusterMemory, observe } from '../../../../src/operator/clusters/cluster/cluster-observe.ts';
+import type { MemberViews } from '../../../../src/operator/clusters/cluster/members/cluster-members.ts';
 import { fakeDependencies, type Given } from '../../resources/fake-dependencies.ts';
 import { clusterOf, diskOf, formedStatus, meta, view, viewsOf } from '../../resources/objects.ts';
 

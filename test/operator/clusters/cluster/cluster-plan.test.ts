@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../src/api/conditions.ts';
+import type { Pod, StatefulSet } from '../../../../src/kube/kinds.ts';
+import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
 import { type ClusterObserved, PARTS } from '../../../../src/operator/clusters/cluster/cluster-observe.ts';
 import { planCluster } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import { RESTORE_TEMPLATE, TEMPLATE } from '../../../../src/operator/resources/labels.ts';
-import type { Pod, StatefulSet } from '../../../../src/kube/kinds.ts';
-import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
 import {
   clusterOf,
   condition,

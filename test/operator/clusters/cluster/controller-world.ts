@@ -1,16 +1,16 @@
 /** The controller of clusters without an API server. Its writes are kept, and members answer after a given time. */
 import { setImmediate } from 'node:timers/promises';
 import type { MemberState, RaftCluster } from '../../../../src/api/cluster.ts';
-import { clusterController } from '../../../../src/operator/clusters/cluster/cluster-controller.ts';
-import type { Dependencies } from '../../../../src/operator/resources/dependencies.ts';
-import { TEMPLATE } from '../../../../src/operator/resources/labels.ts';
 import { EngineError } from '../../../../src/base/engine-error.ts';
 import type { Engine, MemberStatus } from '../../../../src/engines/engine.ts';
 import type { EventInput } from '../../../../src/kube/contract.ts';
 import { type KubeObject, keyOf, type Live, type Manifest, type ObjectRef } from '../../../../src/kube/objects.ts';
+import { clusterController } from '../../../../src/operator/clusters/cluster/cluster-controller.ts';
+import type { Dependencies } from '../../../../src/operator/resources/dependencies.ts';
+import { TEMPLATE } from '../../../../src/operator/resources/labels.ts';
+import { type ManualClock, manualClock } from '../../../kube/manual-clock.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { clusterOf, diskOf, listOf, memberPod, namespace, view, viewsOf } from '../../resources/objects.ts';
-import { type ManualClock, manualClock } from '../../../kube/manual-clock.ts';
 
 const key = keyOf({ namespace, name: 'c' });
 const ordinals = [0, 1, 2];

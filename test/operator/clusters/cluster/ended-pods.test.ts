@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { planCluster } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import type { StatefulSet } from '../../../../src/kube/kinds.ts';
+import { planCluster } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import { now } from '../../resources/objects.ts';
 import { applied, running } from './scene.ts';
 

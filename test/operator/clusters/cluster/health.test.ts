@@ -1,10 +1,10 @@
 /** What the plan writes into the status for people: the answer to "is it all right?", and the state of each member. */
 import { expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
-import type { ClusterObserved } from '../../../../src/operator/clusters/cluster/cluster-observe.ts';
-import { planCluster } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import type { Pod } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
+import type { ClusterObserved } from '../../../../src/operator/clusters/cluster/cluster-observe.ts';
+import { planCluster } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import {
   condition,
   formedStatus,

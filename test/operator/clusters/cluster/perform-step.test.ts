@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
+import { EngineError } from '../../../../src/base/engine-error.ts';
+import type { Engine, Member, MemberStatus } from '../../../../src/engines/engine.ts';
+import { keyOf } from '../../../../src/kube/objects.ts';
 import type { ClusterStep } from '../../../../src/operator/clusters/cluster/cluster-step.ts';
 import { performStep, proveSize } from '../../../../src/operator/clusters/cluster/perform-step.ts';
 import type { Dependencies } from '../../../../src/operator/resources/dependencies.ts';
 import { MEMBER } from '../../../../src/operator/resources/labels.ts';
-import { EngineError } from '../../../../src/base/engine-error.ts';
-import type { Engine, Member, MemberStatus } from '../../../../src/engines/engine.ts';
-import { keyOf } from '../../../../src/kube/objects.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { clusterOf, diskOf, formedStatus, listOf, memberPod, viewsOf } from '../../resources/objects.ts';
 

@@ -1,13 +1,13 @@
 /** A cluster as its plan sees it, with all its objects after they were applied. */
 import type { RaftClusterStatus } from '../../../../src/api/cluster.ts';
-import { clusterObjects } from '../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
-import type { ClusterObserved } from '../../../../src/operator/clusters/cluster/cluster-observe.ts';
-import { type ClusterAction, planCluster } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
-import { memberTemplate } from '../../../../src/operator/clusters/cluster/objects/member-template.ts';
-import { TEMPLATE } from '../../../../src/operator/resources/labels.ts';
 import type { ConfigMap, StatefulSet } from '../../../../src/kube/kinds.ts';
 import { needsApply } from '../../../../src/kube/needs-apply.ts';
 import { type KubeObject, type Live, type Manifest, ownedBy } from '../../../../src/kube/objects.ts';
+import type { ClusterObserved } from '../../../../src/operator/clusters/cluster/cluster-observe.ts';
+import { type ClusterAction, planCluster } from '../../../../src/operator/clusters/cluster/cluster-plan.ts';
+import { clusterObjects } from '../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
+import { memberTemplate } from '../../../../src/operator/clusters/cluster/objects/member-template.ts';
+import { TEMPLATE } from '../../../../src/operator/resources/labels.ts';
 import { clusterOf, diskOf, formedStatus, memberPod, meta, now, settings, viewsOf } from '../../resources/objects.ts';
 
 export const token = 'default-c-uid-of-c';

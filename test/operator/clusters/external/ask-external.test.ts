@@ -2,12 +2,12 @@
 import { describe, expect, test } from '@jest/globals';
 import type { ExternalCluster } from '../../../../src/api/cluster.ts';
 import type { RaftCompactionStatus } from '../../../../src/api/compaction.ts';
-import { whatWasDone } from '../../../../src/operator/compaction/compaction-status.ts';
-import { nextWork } from '../../../../src/operator/compaction/compaction-work.ts';
-import { askExternal } from '../../../../src/operator/clusters/external/ask-external.ts';
-import type { Seen } from '../../../../src/operator/resources/external-members/external-members.ts';
 import type { Engine, MemberStatus } from '../../../../src/engines/engine.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
+import { askExternal } from '../../../../src/operator/clusters/external/ask-external.ts';
+import { whatWasDone } from '../../../../src/operator/compaction/compaction-status.ts';
+import { nextWork } from '../../../../src/operator/compaction/compaction-work.ts';
+import type { Seen } from '../../../../src/operator/resources/external-members/external-members.ts';
 
 const MiB = 1024 * 1024;
 const ids = ['a', 'b', 'c'];

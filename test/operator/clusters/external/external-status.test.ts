@@ -2,10 +2,10 @@
 import { expect, test } from '@jest/globals';
 import type { ExternalCluster } from '../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../src/api/conditions.ts';
-import { externalStatus, scaleEvent } from '../../../../src/operator/clusters/external/external-status.ts';
-import type { Seen } from '../../../../src/operator/resources/external-members/external-members.ts';
 import type { MemberStatus } from '../../../../src/engines/engine.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
+import { externalStatus, scaleEvent } from '../../../../src/operator/clusters/external/external-status.ts';
+import type { Seen } from '../../../../src/operator/resources/external-members/external-members.ts';
 import { meta, now } from '../../resources/objects.ts';
 
 const answer = {

@@ -3,13 +3,13 @@ import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData } f
 import { expect, test } from '@jest/globals';
 import type { ExternalCluster } from '../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../src/api/conditions.ts';
-import { externalStatus } from '../../../../src/operator/clusters/external/external-status.ts';
-import { seenIn } from '../../../../src/operator/resources/external-members/external-members.ts';
 import { EtcdEngine } from '../../../../src/engines/etcd/etcd-engine.ts';
 import { Member, MemberListResponse, ResponseHeader, StatusResponse } from '../../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../../src/etcd/methods.ts';
 import { withDefaults } from '../../../../src/etcd/requests.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
+import { externalStatus } from '../../../../src/operator/clusters/external/external-status.ts';
+import { seenIn } from '../../../../src/operator/resources/external-members/external-members.ts';
 import { meta, now } from '../../resources/objects.ts';
 
 test('kine is called by its name, with the advice to back up its database', async () => {

@@ -2,17 +2,17 @@
 import { expect, test } from '@jest/globals';
 import type { ExternalCluster } from '../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../src/api/conditions.ts';
+import { etcdProfile } from '../../../../src/engines/etcd/etcd-profile.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
 import { observeMembers } from '../../../../src/operator/clusters/cluster/members/cluster-members.ts';
 import { proofOfQuorum } from '../../../../src/operator/clusters/cluster/members/quorum.ts';
 import { leadership } from '../../../../src/operator/clusters/cluster/shared-status.ts';
 import { externalStatus } from '../../../../src/operator/clusters/external/external-status.ts';
 import { seenIn } from '../../../../src/operator/resources/external-members/external-members.ts';
-import { etcdProfile } from '../../../../src/engines/etcd/etcd-profile.ts';
-import type { Live } from '../../../../src/kube/objects.ts';
-import { clusterOf, memberPod, meta } from '../../resources/objects.ts';
-import { quickElections } from '../../../setup/elections.ts';
 import { Pods } from '../../../engines/etcd/pods.ts';
+import { quickElections } from '../../../setup/elections.ts';
 import { until } from '../../../setup/until.ts';
+import { clusterOf, memberPod, meta } from '../../resources/objects.ts';
 
 test('does not make a cluster available whose voters are gone', async () => {
   const pods = await Pods.of({ engine: { etcd: quickElections } });

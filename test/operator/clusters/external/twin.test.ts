@@ -1,15 +1,15 @@
 import { expect, test } from '@jest/globals';
 import type { AnyCluster } from '../../../../src/api/cluster.ts';
+import { createLog } from '../../../../src/base/log.ts';
+import type { KubeClient } from '../../../../src/kube/contract.ts';
+import type { KubeObject } from '../../../../src/kube/objects.ts';
 import { twinOf } from '../../../../src/operator/clusters/external/twin.ts';
 import { createViews, externalCluster } from '../../../../src/operator/resources/dependencies.ts';
 import type { ExternalPolls } from '../../../../src/operator/resources/external-members/external-polls.ts';
-import type { KubeClient } from '../../../../src/kube/contract.ts';
-import type { KubeObject } from '../../../../src/kube/objects.ts';
-import { createLog } from '../../../../src/base/log.ts';
 import type { FilledCache } from '../../../../src/operator/runtime/cache.ts';
 import { createManager } from '../../../../src/operator/runtime/manager.ts';
-import { clusterOf } from '../../resources/objects.ts';
 import { manualClock } from '../../../kube/manual-clock.ts';
+import { clusterOf } from '../../resources/objects.ts';
 
 test('the twin of a cluster is found by its id, without a look at a thousand others', () => {
   const clock = manualClock();

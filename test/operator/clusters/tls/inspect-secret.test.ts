@@ -1,8 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
-import { disagreement, type Finding, inspect, type Sound } from '../../../../src/operator/clusters/tls/inspect-secret.ts';
+import type { Secret } from '../../../../src/kube/kinds.ts';
+import {
+  disagreement,
+  type Finding,
+  inspect,
+  type Sound,
+} from '../../../../src/operator/clusters/tls/inspect-secret.ts';
 import { issueLeaf, newAuthority } from '../../../../src/operator/clusters/tls/x509.ts';
 import type { Role } from '../../../../src/operator/resources/certificates.ts';
-import type { Secret } from '../../../../src/kube/kinds.ts';
 import { now } from '../../resources/objects.ts';
 import { aMonth, ca, DAY, issueCa, leafSecretOf, otherCa } from './secrets.ts';
 

@@ -1,6 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../../../src/api/cluster.ts';
+import type { Secret } from '../../../../src/kube/kinds.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
 import { type Finding, inspect } from '../../../../src/operator/clusters/tls/inspect-secret.ts';
 import type { OwnSecrets } from '../../../../src/operator/clusters/tls/issue-certificates.ts';
 import {
@@ -14,8 +16,6 @@ import {
 } from '../../../../src/operator/clusters/tls/tls-report.ts';
 import { newAuthority } from '../../../../src/operator/clusters/tls/x509.ts';
 import { type Role, roles } from '../../../../src/operator/resources/certificates.ts';
-import type { Secret } from '../../../../src/kube/kinds.ts';
-import type { Live } from '../../../../src/kube/objects.ts';
 import { clusterOf, meta, now } from '../../resources/objects.ts';
 import { ca, DAY, leafSecretOf, otherCa } from './secrets.ts';
 

@@ -1,18 +1,18 @@
 /** Users while a restore replaces the data, with real members of both engines. A second cluster stands for the restored data. */
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { textAt } from '../../../../src/operator/clusters/tls/inspect-secret.ts';
-import { describeChanges } from '../../../../src/operator/clusters/users/users-messages.ts';
-import { EmbeddedEngine } from '../../../../src/engines/embedded/embedded-engine.ts';
-import { OPERATOR_USER } from '../../../../src/engines/engine.ts';
-import { SecuredEtcd } from '../../../engines/etcd/secured.ts';
-import { etcdctl } from '../../../etcd/etcdctl.ts';
-import { newFolder } from '../../../setup/folder.ts';
 import { issue, newAuthority } from '../../../../hack/kubernetes/certificates.ts';
 import { etcdTools } from '../../../../hack/kubernetes/go-build.ts';
 import { versions } from '../../../../hack/kubernetes/parts.ts';
+import { EmbeddedEngine } from '../../../../src/engines/embedded/embedded-engine.ts';
+import { OPERATOR_USER } from '../../../../src/engines/engine.ts';
+import { textAt } from '../../../../src/operator/clusters/tls/inspect-secret.ts';
+import { describeChanges } from '../../../../src/operator/clusters/users/users-messages.ts';
+import { SecuredEtcd } from '../../../engines/etcd/secured.ts';
+import { etcdctl } from '../../../etcd/etcdctl.ts';
 import { TestCluster } from '../../../member/members.ts';
 import { bundle, clientOf, MountedSecret, serving } from '../../../member/tls-files.ts';
+import { newFolder } from '../../../setup/folder.ts';
 import { type Secured, UsersWorld } from './users-world.ts';
 
 interface Members extends Secured {

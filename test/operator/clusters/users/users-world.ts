@@ -1,17 +1,17 @@
 /** The controller of users with real members. The API server is replaced by a map of Secrets. */
 import type { RaftCluster } from '../../../../src/api/cluster.ts';
+import { type Endpoint, type Engine, OPERATOR_USER } from '../../../../src/engines/engine.ts';
+import type { Pod, Secret } from '../../../../src/kube/kinds.ts';
+import { keyOf, type Live } from '../../../../src/kube/objects.ts';
 import { encode } from '../../../../src/operator/clusters/tls/authority.ts';
 import { usersController } from '../../../../src/operator/clusters/users/users-controller.ts';
 import type { Dependencies } from '../../../../src/operator/resources/dependencies.ts';
 import { LINEAGE } from '../../../../src/operator/resources/labels.ts';
 import { Certificates } from '../../../../src/operator/resources/tls-state.ts';
 import { UsersState } from '../../../../src/operator/resources/users-state.ts';
-import { type Endpoint, type Engine, OPERATOR_USER } from '../../../../src/engines/engine.ts';
-import type { Pod, Secret } from '../../../../src/kube/kinds.ts';
-import { keyOf, type Live } from '../../../../src/kube/objects.ts';
+import { type ManualClock, manualClock } from '../../../kube/manual-clock.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { clusterOf, formedStatus, memberPod, namespace } from '../../resources/objects.ts';
-import { type ManualClock, manualClock } from '../../../kube/manual-clock.ts';
 
 const key = keyOf({ namespace, name: 'c' });
 

@@ -2,9 +2,9 @@
 import { describe, expect, test } from '@jest/globals';
 import type { ExternalCluster } from '../../../../src/api/cluster.ts';
 import { CLUSTER_CREDENTIALS } from '../../../../src/api/external.ts';
-import { accessOf, type Obstacle } from '../../../../src/operator/resources/external-members/external-access.ts';
 import type { Secret } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
+import { accessOf, type Obstacle } from '../../../../src/operator/resources/external-members/external-access.ts';
 import { meta } from '../objects.ts';
 
 const pem = '-----BEGIN CERTIFICATE-----\nMII\n-----END CERTIFICATE-----\n';

@@ -1,13 +1,13 @@
 /** Finds the members of an external cluster from the answers at its addresses. */
 import { describe, expect, test } from '@jest/globals';
+import { EngineError } from '../../../../src/base/engine-error.ts';
+import type { MemberStatus } from '../../../../src/engines/engine.ts';
 import {
   type Answers,
   addressesOf,
   type Given,
   seenIn,
 } from '../../../../src/operator/resources/external-members/external-members.ts';
-import { EngineError } from '../../../../src/base/engine-error.ts';
-import type { MemberStatus } from '../../../../src/engines/engine.ts';
 import type { Answer } from '../../../../src/operator/runtime/polls.ts';
 
 const list = ['a', 'b', 'c'].map((id) => ({

@@ -1,11 +1,11 @@
 /** The members' answers about the user in the Secrets, and how long the client's certificate is valid. */
 import { describe, expect, test } from '@jest/globals';
+import { issue, newAuthority } from '../../../../hack/kubernetes/certificates.ts';
 import type { EngineType } from '../../../../src/api/engine.ts';
+import { EngineError } from '../../../../src/base/engine-error.ts';
 import { certificateSaid } from '../../../../src/operator/clusters/external/external-status.ts';
 import { type Known, rightsIn, whoAreWe } from '../../../../src/operator/resources/external-members/external-rights.ts';
-import { EngineError } from '../../../../src/base/engine-error.ts';
 import type { Answer } from '../../../../src/operator/runtime/polls.ts';
-import { issue, newAuthority } from '../../../../hack/kubernetes/certificates.ts';
 
 const user = (...roles: string[]): Answer<Known> => ({ value: { user: { name: 'backup', roles } }, failures: 0 });
 const refused = new EngineError('ENGINE_FORBIDDEN', 'no');

@@ -1,9 +1,12 @@
 import { expect, test } from '@jest/globals';
 import { isOpenBao } from '../../../../src/api/external.ts';
-import { type ServersSaid, seenOfServers } from '../../../../src/operator/resources/external-members/product-members.ts';
 import { EngineError } from '../../../../src/base/engine-error.ts';
 import { inSpec, type ServerState } from '../../../../src/engines/products/product.ts';
 import { type Answered, explainAnswer } from '../../../../src/engines/products/troubles.ts';
+import {
+  type ServersSaid,
+  seenOfServers,
+} from '../../../../src/operator/resources/external-members/product-members.ts';
 
 const urlOf = (pod: number) => `https://vault-${pod}.vault-internal:8200`;
 const hear = (answered: Answered) => ({

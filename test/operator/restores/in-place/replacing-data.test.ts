@@ -6,15 +6,15 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import type { RaftRestore, RaftRestoreStatus, Replacement } from '../../../../src/api/restore.ts';
-import { replacementOf } from '../../../../src/operator/resources/lock.ts';
 import { quorumOf } from '../../../../src/engines/engine.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
+import { replacementOf } from '../../../../src/operator/resources/lock.ts';
 import { mayOpen } from '../../../../src/operator/restores/in-place/letting-clients-in.ts';
 import type { ReplacedMember } from '../../../../src/operator/restores/replacement/replaced-members.ts';
 import type { AnyRestoreObserved } from '../../../../src/operator/restores/restore-plan.ts';
 import { planRestore } from '../../../../src/operator/restores/restore-plan.ts';
-import { clusterOf, condition, formedStatus, now, restoreOf, settings } from '../../resources/objects.ts';
 import { Chance } from '../../../stress/soak/random.ts';
+import { clusterOf, condition, formedStatus, now, restoreOf, settings } from '../../resources/objects.ts';
 
 /** What the folder of one lineage holds: which history, and up to which revision. */
 interface Data {

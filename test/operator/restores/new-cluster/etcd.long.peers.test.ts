@@ -3,6 +3,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
+import { etcdVersions } from '../../../../hack/kubernetes/parts.ts';
 import type { EngineError } from '../../../../src/base/engine-error.ts';
 import { type Endpoint, OPERATOR_USER } from '../../../../src/engines/engine.ts';
 import { lettingIn } from '../../../../src/engines/missing-rights.ts';
@@ -12,11 +13,10 @@ import { compare, phrasesOfNew } from '../../../../src/operator/restores/new-clu
 import type { MemberFingerprint } from '../../../../src/operator/restores/new-cluster/new-cluster-types.ts';
 import { inheritedAlarms } from '../../../../src/operator/restores/new-cluster/new-members.ts';
 import { misfit } from '../../../../src/operator/restores/source/archive-fits.ts';
-import { restoreOf } from '../../resources/objects.ts';
 import { SecuredEtcd } from '../../../engines/etcd/secured.ts';
 import { patientClient } from '../../../etcd/client.ts';
-import { etcdVersions } from '../../../../hack/kubernetes/parts.ts';
 import { until } from '../../../setup/until.ts';
+import { restoreOf } from '../../resources/objects.ts';
 
 const started: SecuredEtcd[] = [];
 const start = async (options: Parameters<typeof SecuredEtcd.start>[0]): Promise<SecuredEtcd> => {

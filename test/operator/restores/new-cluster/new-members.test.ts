@@ -3,15 +3,7 @@ import type { Alarm, MemberStatus } from '../../../../src/engines/engine.ts';
 import { keyOf } from '../../../../src/kube/objects.ts';
 import { inheritedAlarms, restoredMembers } from '../../../../src/operator/restores/new-cluster/new-members.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
-import {
-  clusterOf,
-  condition,
-  formedStatus,
-  listOf,
-  memberPod,
-  restoreOf,
-  viewsOf,
-} from '../../resources/objects.ts';
+import { clusterOf, condition, formedStatus, listOf, memberPod, restoreOf, viewsOf } from '../../resources/objects.ts';
 
 test.each([
   ['at the revision to which the restore has raised them', 1_000_000_009, 1_000_000_007],

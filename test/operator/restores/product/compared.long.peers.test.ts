@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { productPrograms } from '../../../../hack/kubernetes/products.ts';
 import type { Product } from '../../../../src/api/external.ts';
 import { type Admin, RealServer } from '../../../engines/products/real-servers.ts';
 import { newFolder } from '../../../setup/folder.ts';
-import { productPrograms } from '../../../../hack/kubernetes/products.ts';
 import { until } from '../../../setup/until.ts';
 import { addTransitKey, runAt, save, tryOut } from './product-jobs.ts';
 import { RestartedServer } from './restarted-server.ts';

@@ -1,12 +1,12 @@
 /** Runs the Jobs of restores and restore tests as processes, with a store of their own. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { productPrograms } from '../../../../hack/kubernetes/products.ts';
 import type { Product } from '../../../../src/api/external.ts';
 import type { ArchiveResult, JobFailure } from '../../../../src/archives/job-result.ts';
 import type { Admin } from '../../../engines/products/real-servers.ts';
-import { newFolder } from '../../../setup/folder.ts';
-import { productPrograms } from '../../../../hack/kubernetes/products.ts';
 import { run } from '../../../member/members.ts';
+import { newFolder } from '../../../setup/folder.ts';
 
 export const store = newFolder();
 type Outcome = ArchiveResult & JobFailure;

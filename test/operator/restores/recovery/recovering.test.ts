@@ -7,17 +7,17 @@ import fc from 'fast-check';
 import type { QuorumLoss, RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import { timestamp } from '../../../../src/api/conditions.ts';
 import type { RaftRecovery } from '../../../../src/api/recovery.ts';
-import { LINEAGE } from '../../../../src/operator/resources/labels.ts';
-import { holderName, replacementOf, type WantedData } from '../../../../src/operator/resources/lock.ts';
+import { revisionStep, survivorRevision, wordsOf } from '../../../../src/base/lineage.ts';
 import { type MemberStatus, quorumOf } from '../../../../src/engines/engine.ts';
 import type { Pod } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
-import { revisionStep, survivorRevision, wordsOf } from '../../../../src/base/lineage.ts';
+import { LINEAGE } from '../../../../src/operator/resources/labels.ts';
+import { holderName, replacementOf, type WantedData } from '../../../../src/operator/resources/lock.ts';
 import { questionsOf } from '../../../../src/operator/restores/recovery/recovering.ts';
 import { planRecovery } from '../../../../src/operator/restores/recovery/recovery-plan.ts';
 import type { RecoveryObserved } from '../../../../src/operator/restores/recovery/recovery-types.ts';
-import { clusterOf, condition, formedStatus, listOf, memberPod, now, recoveryOf } from '../../resources/objects.ts';
 import { Chance } from '../../../stress/soak/random.ts';
+import { clusterOf, condition, formedStatus, listOf, memberPod, now, recoveryOf } from '../../resources/objects.ts';
 
 /** One entry was written each second. */
 interface Entry {

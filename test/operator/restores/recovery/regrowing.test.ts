@@ -1,10 +1,10 @@
 /** What a recovery says while the other members join: who has come back with old data, and what a user has to do. */
 import { expect, test } from '@jest/globals';
 import type { RaftRecovery } from '../../../../src/api/recovery.ts';
-import { LINEAGE } from '../../../../src/operator/resources/labels.ts';
+import { wordsOf } from '../../../../src/base/lineage.ts';
 import { type Pod, pods as podType } from '../../../../src/kube/kinds.ts';
 import { keyOf, type Live } from '../../../../src/kube/objects.ts';
-import { wordsOf } from '../../../../src/base/lineage.ts';
+import { LINEAGE } from '../../../../src/operator/resources/labels.ts';
 import { recoveryController } from '../../../../src/operator/restores/recovery/recovery-controller.ts';
 import { planRecovery } from '../../../../src/operator/restores/recovery/recovery-plan.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';

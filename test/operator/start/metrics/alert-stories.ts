@@ -2,10 +2,10 @@
 import type { ExternalCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import { raftCompactionPolicy, withDefaults } from '../../../../src/api/kinds.ts';
 import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
-import { externalStatus } from '../../../../src/operator/clusters/external/external-status.ts';
-import { type Answers, seenIn } from '../../../../src/operator/resources/external-members/external-members.ts';
 import { EngineError } from '../../../../src/base/engine-error.ts';
 import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
+import { externalStatus } from '../../../../src/operator/clusters/external/external-status.ts';
+import { type Answers, seenIn } from '../../../../src/operator/resources/external-members/external-members.ts';
 import { clusterOf, condition, formedStatus, meta, policyOf, snapshotOf, storeOf } from '../../resources/objects.ts';
 
 export interface State {

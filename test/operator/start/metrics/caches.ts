@@ -1,16 +1,16 @@
 /** An operator's caches, filled by hand, and the metrics that it serves. */
 
 import { Registry } from 'prom-client';
-import { statusesIn } from '../../../../src/operator/clusters/cluster/members/cluster-members.ts';
-import { createViews } from '../../../../src/operator/resources/dependencies.ts';
+import { createLog } from '../../../../src/base/log.ts';
 import type { KubeClient } from '../../../../src/kube/contract.ts';
 import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
-import { createLog } from '../../../../src/base/log.ts';
-import { registerMetrics } from '../../../../src/operator/start/metrics/metrics.ts';
+import { statusesIn } from '../../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import { createViews } from '../../../../src/operator/resources/dependencies.ts';
 import type { FilledCache } from '../../../../src/operator/runtime/cache.ts';
 import { createManager } from '../../../../src/operator/runtime/manager.ts';
-import { now, viewsOf } from '../../resources/objects.ts';
+import { registerMetrics } from '../../../../src/operator/start/metrics/metrics.ts';
 import { manualClock } from '../../../kube/manual-clock.ts';
+import { now, viewsOf } from '../../resources/objects.ts';
 
 export interface Caches {
   put(...objects: readonly Live<KubeObject>[]): void;

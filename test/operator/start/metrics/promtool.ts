@@ -2,9 +2,9 @@
 import { spawnSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { newFolder } from '../../../setup/folder.ts';
 import { debianEnvironment, unpackDebian } from '../../../../hack/kubernetes/debian.ts';
 import { silent } from '../../../../hack/kubernetes/progress.ts';
+import { newFolder } from '../../../setup/folder.ts';
 
 export interface Answer {
   readonly ok: boolean;

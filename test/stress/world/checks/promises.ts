@@ -1,8 +1,8 @@
 /** Until when statuses have promised to keep earlier data, and whether members keep to that. */
 import type { RaftCluster } from '../../../../src/api/cluster.ts';
 import { raftCluster, raftRecovery, raftRestore } from '../../../../src/api/kinds.ts';
-import { CONFIRMED } from '../../../../src/operator/resources/labels.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
+import { CONFIRMED } from '../../../../src/operator/resources/labels.ts';
 import type { Machine } from '../kubernetes/machine.ts';
 import { MemberData } from '../members/member-data.ts';
 import { dataOn, type World } from '../world.ts';

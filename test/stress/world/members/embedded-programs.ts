@@ -1,18 +1,19 @@
 /** The containers of a member of the engine `Embedded`, each with its real decision: `raftsman job fetch` and `raftsman node`. */
-import { fetchIfDue } from '../../../../src/tools/jobs/prepare/prepare-fetch.ts';
+
 import { survivorRevision } from '../../../../src/base/lineage.ts';
 import { createLog } from '../../../../src/base/log.ts';
 import { type NodeOptions, parseFlags } from '../../../../src/member/flags/node-options.ts';
 import { RefusedError } from '../../../../src/member/peers/hello.ts';
 import type { MemberIdentity } from '../../../../src/member/peers/member-ids.ts';
+import { asMemberId } from '../../../../src/member/raft/types.ts';
 import { logReserveBytes } from '../../../../src/member/serve/disk-space.ts';
 import { chooseData, type MemberFiles, startOrderOf } from '../../../../src/member/start/choose-data.ts';
 import { type Peers, removedMember } from '../../../../src/member/start/join.ts';
 import { lastLineOf } from '../../../../src/member/start/last-words.ts';
-import { asMemberId } from '../../../../src/member/raft/types.ts';
 import { dataPaths } from '../../../../src/member/storage/data-dir.ts';
 import { deleteExpired } from '../../../../src/member/storage/settle-data.ts';
 import { measureVolume } from '../../../../src/member/storage/volume-report.ts';
+import { fetchIfDue } from '../../../../src/tools/jobs/prepare/prepare-fetch.ts';
 import type { Process } from '../kubernetes/kubelets.ts';
 import { type Exit, flagIn } from '../kubernetes/pod-spec.ts';
 import { SECOND } from '../time.ts';

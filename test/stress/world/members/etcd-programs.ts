@@ -1,9 +1,9 @@
 /** The containers of a member of the engine `Etcd`: the real `raftsman job prepare`, and the model of how etcd starts. */
 import { basename, dirname } from 'node:path';
+import { readMark } from '../../../../src/member/storage/lineage-folders.ts';
 import type { NewMember } from '../../../../src/tools/jobs/prepare/new-member.ts';
 import { runPrepare } from '../../../../src/tools/jobs/prepare/prepare-command.ts';
 import type { EtcdFiles, PrepareMachine } from '../../../../src/tools/jobs/prepare/prepare-machine.ts';
-import { readMark } from '../../../../src/member/storage/lineage-folders.ts';
 import type { Process } from '../kubernetes/kubelets.ts';
 import { type Exit, flagIn } from '../kubernetes/pod-spec.ts';
 import { DataFiles } from './data-files.ts';

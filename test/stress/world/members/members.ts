@@ -2,8 +2,9 @@
  * The members that run. Raft is taken as right, since test/stress/sim proves it: a majority that can talk has a leader, and each member that the
  * leader reaches has its whole log.
  */
-import { quorumOf } from '../../../../src/engines/engine.ts';
+
 import type { VolumeReport } from '../../../../src/base/lineage.ts';
+import { quorumOf } from '../../../../src/engines/engine.ts';
 import type { Ground } from '../ground.ts';
 import type { Process } from '../kubernetes/kubelets.ts';
 import type { Machine } from '../kubernetes/machine.ts';

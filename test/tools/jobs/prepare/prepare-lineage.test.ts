@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { EtcdFile } from '../../../../src/archives/state/embedded/etcd-file.ts';
 import { openEtcdHistory } from '../../../../src/archives/state/etcd/etcd-history.ts';
-import { makeMember } from '../../../../src/tools/jobs/prepare/new-member.ts';
-import { isShut } from '../../../../src/tools/jobs/prepare/renew-member.ts';
-import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { type Lineage, volumeReportIn, wordsIn } from '../../../../src/base/lineage.ts';
 import { MvccStore } from '../../../../src/member/mvcc/store.ts';
+import { runJob } from '../../../../src/tools/jobs/job-command.ts';
+import { makeMember } from '../../../../src/tools/jobs/prepare/new-member.ts';
+import { isShut } from '../../../../src/tools/jobs/prepare/renew-member.ts';
 import { sampleMeta } from '../../../archives/format/samples.ts';
-import { newFolder } from '../../../setup/folder.ts';
 import { put } from '../../../member/mvcc/operations.ts';
+import { newFolder } from '../../../setup/folder.ts';
 
 const members = ['c-0', 'c-1', 'c-2'];
 const initialCluster = members.map((name) => `${name}=http://${name}:2380`).join(',');

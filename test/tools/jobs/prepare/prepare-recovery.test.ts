@@ -4,17 +4,24 @@ import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { EtcdFile } from '../../../../src/archives/state/embedded/etcd-file.ts';
-import { othersIn } from '../../../../src/tools/jobs/prepare/etcd-log.ts';
-import { change, changeOf, entry, entryOf, LogRecords, record } from '../../../../src/tools/jobs/prepare/log-records.ts';
-import { makeMember } from '../../../../src/tools/jobs/prepare/new-member.ts';
-import { readSurvivor } from '../../../../src/tools/jobs/prepare/survivor.ts';
-import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { type Lineage, wordsIn } from '../../../../src/base/lineage.ts';
 import { MvccStore } from '../../../../src/member/mvcc/store.ts';
+import { runJob } from '../../../../src/tools/jobs/job-command.ts';
+import { othersIn } from '../../../../src/tools/jobs/prepare/etcd-log.ts';
+import {
+  change,
+  changeOf,
+  entry,
+  entryOf,
+  LogRecords,
+  record,
+} from '../../../../src/tools/jobs/prepare/log-records.ts';
+import { makeMember } from '../../../../src/tools/jobs/prepare/new-member.ts';
+import { readSurvivor } from '../../../../src/tools/jobs/prepare/survivor.ts';
 import { sampleMeta } from '../../../archives/format/samples.ts';
-import { put as putRequest } from './log-samples.ts';
-import { newFolder } from '../../../setup/folder.ts';
 import { put } from '../../../member/mvcc/operations.ts';
+import { newFolder } from '../../../setup/folder.ts';
+import { put as putRequest } from './log-samples.ts';
 
 const members = ['c-0', 'c-1', 'c-2'];
 const initialCluster = members.map((name) => `${name}=http://${name}:2380`).join(',');

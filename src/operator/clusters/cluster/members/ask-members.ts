@@ -3,13 +3,13 @@
  * step.
  */
 import type { RaftCluster } from '../../../../api/cluster.ts';
-import type { Dependencies } from '../../../resources/dependencies.ts';
-import { isMember } from '../../../resources/labels.ts';
-import { podReady } from '../../../resources/pods.ts';
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { Endpoint, Engine, Member, MemberStatus } from '../../../../engines/engine.ts';
 import type { Pod } from '../../../../kube/kinds.ts';
 import { type Key, keyOf, type Live } from '../../../../kube/objects.ts';
+import type { Dependencies } from '../../../resources/dependencies.ts';
+import { isMember } from '../../../resources/labels.ts';
+import { podReady } from '../../../resources/pods.ts';
 import { messageOf } from '../../../runtime/event-words.ts';
 import { type Answer, Polls, type Question } from '../../../runtime/polls.ts';
 import type { MemberView, MemberViews } from './cluster-members.ts';

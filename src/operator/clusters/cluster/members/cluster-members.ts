@@ -1,14 +1,14 @@
 /** What is known of each member: from its pod, and from the member itself. Pure. */
 import type { MemberState, RaftCluster } from '../../../../api/cluster.ts';
-import { diskOf, identityOf, memberNames } from '../../../resources/names.ts';
-import { obstacleOf, podReady } from '../../../resources/pods.ts';
-import type { RefusedPods } from '../../../resources/refused-pods.ts';
+import { isFailure, parseOutcome } from '../../../../archives/job-result.ts';
 import type { Unavailable } from '../../../../base/engine-error.ts';
 import type { Member, MemberStatus } from '../../../../engines/engine.ts';
 import type { Crash } from '../../../../engines/profile.ts';
-import { isFailure, parseOutcome } from '../../../../archives/job-result.ts';
 import type { ContainerStatus, PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
+import { diskOf, identityOf, memberNames } from '../../../resources/names.ts';
+import { obstacleOf, podReady } from '../../../resources/pods.ts';
+import type { RefusedPods } from '../../../resources/refused-pods.ts';
 import { SILENT_AFTER } from '../../../runtime/polls.ts';
 
 /** The last answers of one member. */

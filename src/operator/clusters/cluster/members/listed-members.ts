@@ -3,13 +3,13 @@
  * asks for. Pure.
  */
 import type { RaftCluster } from '../../../../api/cluster.ts';
-import { MEMBER } from '../../../resources/labels.ts';
-import { DISK, diskOf, identityOf, ordinalOf } from '../../../resources/names.ts';
 import { type Member, quorumOf } from '../../../../engines/engine.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
-import type { MemberObserved } from './cluster-members.ts';
+import { MEMBER } from '../../../resources/labels.ts';
+import { DISK, diskOf, identityOf, ordinalOf } from '../../../resources/names.ts';
 import type { Waiting } from '../cluster-step.ts';
+import type { MemberObserved } from './cluster-members.ts';
 
 export interface MembershipInput {
   readonly cluster: Live<RaftCluster>;

@@ -4,12 +4,12 @@
  */
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
+import { type Member, quorumOf } from '../../../../engines/engine.ts';
 import { TEMPLATE } from '../../../resources/labels.ts';
 import { diskOf, identityOf } from '../../../resources/names.ts';
 import { podReady } from '../../../resources/pods.ts';
-import { type Member, quorumOf } from '../../../../engines/engine.ts';
-import type { MemberObserved } from './cluster-members.ts';
 import type { ClusterStep, Waiting, Work } from '../cluster-step.ts';
+import type { MemberObserved } from './cluster-members.ts';
 import {
   type DiskMark,
   heldOn,

@@ -4,13 +4,13 @@
  */
 import type { Operation, QuorumLoss, RaftCluster } from '../../../../api/cluster.ts';
 import { findCondition, timestamp } from '../../../../api/conditions.ts';
-import { obstacleOf, podReady } from '../../../resources/pods.ts';
 import { knowsLeader, NEAR_ENTRIES, quorumOf } from '../../../../engines/engine.ts';
 import type { Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
+import { obstacleOf, podReady } from '../../../resources/pods.ts';
+import { defined } from '../shared-status.ts';
 import type { LastHeard } from './ask-members.ts';
 import { type MemberObserved, STEADY_MS } from './cluster-members.ts';
-import { defined } from '../shared-status.ts';
 
 export interface Fitness {
   readonly cluster: Live<RaftCluster>;

@@ -2,6 +2,10 @@
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { NetworkPolicySettings } from '../../../../api/network.ts';
+import { type Member, quorumOf } from '../../../../engines/engine.ts';
+import type { ClusterConfig, EngineProfile } from '../../../../engines/profile.ts';
+import { profileOf } from '../../../../engines/register.ts';
+import type { Manifest, OwnerReference } from '../../../../kube/objects.ts';
 import {
   CLUSTER,
   COMPONENT,
@@ -24,12 +28,8 @@ import {
   ordinalOf,
   schemeOf,
 } from '../../../resources/names.ts';
-import { type Member, quorumOf } from '../../../../engines/engine.ts';
-import type { ClusterConfig, EngineProfile } from '../../../../engines/profile.ts';
-import { profileOf } from '../../../../engines/register.ts';
-import type { Manifest, OwnerReference } from '../../../../kube/objects.ts';
-import type { Born } from './disks.ts';
 import { recordOf } from '../updates/first-version.ts';
+import type { Born } from './disks.ts';
 import { memberTemplate, type TemplateInput, withLineageOf } from './member-template.ts';
 
 type Json = Readonly<Record<string, unknown>>;

@@ -1,11 +1,11 @@
 /** Finds out whose data the disks of a RaftCluster hold, and whether all objects under its names are the operator's to manage. Pure. */
 import type { RaftCluster } from '../../../../api/cluster.ts';
-import { FORMED, TOKEN } from '../../../resources/labels.ts';
-import { DISK, ordinalOf } from '../../../resources/names.ts';
 import type { Json } from '../../../../engines/profile.ts';
 import { profileOf } from '../../../../engines/register.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../../kube/kinds.ts';
 import { controllerOf, type KubeObject, type Live } from '../../../../kube/objects.ts';
+import { FORMED, TOKEN } from '../../../resources/labels.ts';
+import { DISK, ordinalOf } from '../../../resources/names.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import type { Blocked } from '../cluster-step.ts';
 import { isUnbound } from './disks.ts';

@@ -4,11 +4,11 @@
  */
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import { upTo } from '../../../../api/conditions.ts';
-import type { Labels } from '../../../resources/labels.ts';
-import { DISK, ordinalOf } from '../../../resources/names.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { quantity } from '../../../../kube/quantity.ts';
+import type { Labels } from '../../../resources/labels.ts';
+import { DISK, ordinalOf } from '../../../resources/names.ts';
 import type { Waiting, Work } from '../cluster-step.ts';
 
 export interface DisksInput {

@@ -3,6 +3,10 @@
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { PodTemplate } from '../../../../api/pod.ts';
 import type { RaftSnapshotStoreSpec } from '../../../../api/store.ts';
+import type { Lineage } from '../../../../base/lineage.ts';
+import { keepAsideListVariable, keepAsideVariable, lineageVariable } from '../../../../base/lineage.ts';
+import type { MemberArchive } from '../../../../engines/profile.ts';
+import { profileOf } from '../../../../engines/register.ts';
 import { certificatesMount, certificatesVolume, memberTls } from '../../../resources/certificates.ts';
 import {
   ASKED,
@@ -22,10 +26,6 @@ import { initResources } from '../../../resources/pod-resources.ts';
 import { memberPods } from '../../../resources/pod-template-merge.ts';
 import { containerSecurityContext, type PodSettings } from '../../../resources/restricted.ts';
 import { storeEnvironment, storeMounts, storeVolumes } from '../../../resources/store-access.ts';
-import type { MemberArchive } from '../../../../engines/profile.ts';
-import { profileOf } from '../../../../engines/register.ts';
-import type { Lineage } from '../../../../base/lineage.ts';
-import { keepAsideListVariable, keepAsideVariable, lineageVariable } from '../../../../base/lineage.ts';
 import { hashOf, same } from '../../../runtime/manifests.ts';
 import { askedHash, type Before, runsHash, type Wanted } from '../updates/template-revision.ts';
 

@@ -4,16 +4,16 @@
  */
 import type { RaftSnapshotPolicy } from '../../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../../api/snapshot.ts';
-import { RESTART, RESTORE_TEMPLATE, TEMPLATE, TRUST } from '../../../resources/labels.ts';
 import type { EventInput } from '../../../../kube/contract.ts';
 import type { Pod, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
+import { RESTART, RESTORE_TEMPLATE, TEMPLATE, TRUST } from '../../../resources/labels.ts';
 import { warning } from '../../../runtime/event-words.ts';
-import type { MemberObserved } from '../members/cluster-members.ts';
 import type { Waiting, Work } from '../cluster-step.ts';
+import type { MemberObserved } from '../members/cluster-members.ts';
+import { isAlive, isHopeless, isStuck, LOST_AFTER_MS, quorumLost, type Trouble, unfit } from '../members/quorum.ts';
 import type { OperatorUpdate } from './operator-update.ts';
 import { endOf, progressOf, type TurnInput, turnOf } from './operator-update.ts';
-import { isAlive, isHopeless, isStuck, LOST_AFTER_MS, quorumLost, type Trouble, unfit } from '../members/quorum.ts';
 import {
   imageOf,
   isOfOtherRevision,

@@ -4,12 +4,12 @@
  */
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import { findCondition } from '../../../../api/conditions.ts';
-import { ASKED, FIRST_TEMPLATE, type Labels, podLabels, RESTARTED_AT, TEMPLATE } from '../../../resources/labels.ts';
 import { memberContainer, memberResources } from '../../../../engines/member-containers.ts';
 import type { Json } from '../../../../engines/profile.ts';
 import type { ConfigMap, StatefulSet } from '../../../../kube/kinds.ts';
 import { sameAtomic } from '../../../../kube/needs-apply.ts';
 import type { Live } from '../../../../kube/objects.ts';
+import { ASKED, FIRST_TEMPLATE, type Labels, podLabels, RESTARTED_AT, TEMPLATE } from '../../../resources/labels.ts';
 import { placement } from '../objects/member-template.ts';
 import { askedHash, type Before, type Container, runsHash, templateAnnotations } from './template-revision.ts';
 

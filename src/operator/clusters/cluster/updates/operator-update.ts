@@ -4,15 +4,15 @@
  */
 import type { RaftCluster, RaftClusterSpec } from '../../../../api/cluster.ts';
 import { timestamp } from '../../../../api/conditions.ts';
-import type { Dependencies } from '../../../resources/dependencies.ts';
-import { clusterNames } from '../../../resources/names.ts';
+import { version } from '../../../../base/version.ts';
 import { profileOf } from '../../../../engines/register.ts';
 import { type Key, keyOf, type Live } from '../../../../kube/objects.ts';
+import type { Dependencies } from '../../../resources/dependencies.ts';
+import { clusterNames } from '../../../resources/names.ts';
 import { hashOf } from '../../../runtime/manifests.ts';
 import { latestDue, nextAfter, readSchedule, ScheduleError } from '../../../schedule/index.ts';
-import { version } from '../../../../base/version.ts';
-import type { MemberObserved } from '../members/cluster-members.ts';
 import type { Waiting, Work } from '../cluster-step.ts';
+import type { MemberObserved } from '../members/cluster-members.ts';
 import { type Fitness, isHopeless, quorumLost, type Trouble, unfit } from '../members/quorum.ts';
 import { imageOf, isUnasked, type Wanted } from './template-revision.ts';
 

@@ -4,6 +4,10 @@
  */
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { PodTemplate } from '../../../../api/pod.ts';
+import { memberContainer } from '../../../../engines/member-containers.ts';
+import type { EngineProfile, Json } from '../../../../engines/profile.ts';
+import type { Pod, StatefulSet } from '../../../../kube/kinds.ts';
+import type { Live } from '../../../../kube/objects.ts';
 import {
   ASKED,
   FIRST_TEMPLATE,
@@ -15,10 +19,6 @@ import {
   TRUST,
 } from '../../../resources/labels.ts';
 import { schemeOf } from '../../../resources/names.ts';
-import { memberContainer } from '../../../../engines/member-containers.ts';
-import type { EngineProfile, Json } from '../../../../engines/profile.ts';
-import type { Pod, StatefulSet } from '../../../../kube/kinds.ts';
-import type { Live } from '../../../../kube/objects.ts';
 import { hashOf } from '../../../runtime/manifests.ts';
 
 export type Container = Json & { readonly args: readonly string[] };

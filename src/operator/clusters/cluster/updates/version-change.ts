@@ -4,10 +4,10 @@ import { findCondition, isTrue } from '../../../../api/conditions.ts';
 import { apiVersion } from '../../../../api/meta.ts';
 import type { RaftSnapshotPolicy } from '../../../../api/policy.ts';
 import { maxRunName, type RaftSnapshot } from '../../../../api/snapshot.ts';
-import { BEFORE_VERSION, CLUSTER, MANAGED_BY } from '../../../resources/labels.ts';
 import type { EngineProfile } from '../../../../engines/profile.ts';
 import { orderedVersion } from '../../../../engines/versions.ts';
 import type { Live, Manifest } from '../../../../kube/objects.ts';
+import { BEFORE_VERSION, CLUSTER, MANAGED_BY } from '../../../resources/labels.ts';
 import { hashOf } from '../../../runtime/manifests.ts';
 import type { Waiting } from '../cluster-step.ts';
 

@@ -8,13 +8,13 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import type { ClusterObserved } from '../../../../../src/operator/clusters/cluster/cluster-observe.ts';
 import type { ClusterAction } from '../../../../../src/operator/clusters/cluster/cluster-plan.ts';
-import { diskOf, formedStatus } from '../../../resources/objects.ts';
-import { quickElections } from '../../../../setup/elections.ts';
 import { Pods } from '../../../../engines/etcd/pods.ts';
 import { patientClient } from '../../../../etcd/client.ts';
+import { quickElections } from '../../../../setup/elections.ts';
 import { until } from '../../../../setup/until.ts';
-import { viewsFrom } from './real-members.ts';
+import { diskOf, formedStatus } from '../../../resources/objects.ts';
 import { actionsOf, running, token } from '../scene.ts';
+import { viewsFrom } from './real-members.ts';
 
 const stepOf = (actions: readonly ClusterAction[]) => actions.find((action) => action.kind === 'step')?.step;
 

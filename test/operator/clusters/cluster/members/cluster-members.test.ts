@@ -1,13 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
 import type { MemberState } from '../../../../../src/api/cluster.ts';
+import type { Pod } from '../../../../../src/kube/kinds.ts';
+import type { Live } from '../../../../../src/kube/objects.ts';
 import {
   type MembersInput,
   type MemberView,
   observeMembers,
   unreachableIn,
 } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
-import type { Pod } from '../../../../../src/kube/kinds.ts';
-import type { Live } from '../../../../../src/kube/objects.ts';
 import { clusterOf, diskOf, formedStatus, listOf, memberPod, profile, viewsOf } from '../../../resources/objects.ts';
 
 interface Look extends Partial<Omit<MembersInput, 'views' | 'pods'>> {

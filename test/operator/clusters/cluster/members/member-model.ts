@@ -3,13 +3,20 @@
  * out as the members would do it. A step that could lose data or the quorum throws.
  */
 import type { MemberState } from '../../../../../src/api/cluster.ts';
-import { sizeOf } from '../../../../../src/operator/clusters/cluster/cluster-facts.ts';
-import type { MemberObserved, MemberViews } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
-import type { ClusterStep } from '../../../../../src/operator/clusters/cluster/cluster-step.ts';
-import type { MembershipInput } from '../../../../../src/operator/clusters/cluster/members/listed-members.ts';
-import { type MembershipPlan, newcomersOf, planMembership } from '../../../../../src/operator/clusters/cluster/members/membership.ts';
-import { MEMBER } from '../../../../../src/operator/resources/labels.ts';
 import type { Member, MemberStatus } from '../../../../../src/engines/engine.ts';
+import { sizeOf } from '../../../../../src/operator/clusters/cluster/cluster-facts.ts';
+import type { ClusterStep } from '../../../../../src/operator/clusters/cluster/cluster-step.ts';
+import type {
+  MemberObserved,
+  MemberViews,
+} from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import type { MembershipInput } from '../../../../../src/operator/clusters/cluster/members/listed-members.ts';
+import {
+  type MembershipPlan,
+  newcomersOf,
+  planMembership,
+} from '../../../../../src/operator/clusters/cluster/members/membership.ts';
+import { MEMBER } from '../../../../../src/operator/resources/labels.ts';
 import { clusterOf, diskOf, listOf, memberPod, viewsOf } from '../../../resources/objects.ts';
 
 interface Seat {

@@ -2,7 +2,10 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { MemberState } from '../../../../../src/api/cluster.ts';
 import { authority, sizeOf } from '../../../../../src/operator/clusters/cluster/cluster-facts.ts';
-import type { MemberObserved, MemberViews } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import type {
+  MemberObserved,
+  MemberViews,
+} from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
 import type { MembershipInput } from '../../../../../src/operator/clusters/cluster/members/listed-members.ts';
 import { newcomersOf, planMembership } from '../../../../../src/operator/clusters/cluster/members/membership.ts';
 import { MEMBER } from '../../../../../src/operator/resources/labels.ts';

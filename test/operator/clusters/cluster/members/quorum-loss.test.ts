@@ -2,10 +2,10 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Operation, RaftClusterStatus } from '../../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../../src/api/conditions.ts';
-import type { LastHeard } from '../../../../../src/operator/clusters/cluster/members/ask-members.ts';
-import type { MemberView } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
 import type { ClusterObserved } from '../../../../../src/operator/clusters/cluster/cluster-observe.ts';
 import { planCluster } from '../../../../../src/operator/clusters/cluster/cluster-plan.ts';
+import type { LastHeard } from '../../../../../src/operator/clusters/cluster/members/ask-members.ts';
+import type { MemberView } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
 import { WAKES_MS } from '../../../../../src/operator/clusters/cluster/members/quorum.ts';
 import { TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { condition, formedStatus, listOf, memberPod, now, viewsOf } from '../../../resources/objects.ts';

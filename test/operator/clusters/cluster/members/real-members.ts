@@ -1,6 +1,7 @@
 /** Members of a real etcd as the plan of the cluster `c` sees them. Only their names and addresses are those of pods. */
-import type { MemberView, MemberViews } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
+
 import type { MemberStatus } from '../../../../../src/engines/engine.ts';
+import type { MemberView, MemberViews } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
 import type { Pods } from '../../../../engines/etcd/pods.ts';
 
 const ordinals = [0, 1, 2];

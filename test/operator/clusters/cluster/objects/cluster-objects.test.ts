@@ -1,10 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
-import { type ClusterInput, clusterObjects } from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
+import type { Member } from '../../../../../src/engines/engine.ts';
+import { ownedBy } from '../../../../../src/kube/objects.ts';
+import {
+  type ClusterInput,
+  clusterObjects,
+} from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
 import { memberTemplate } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
 import { DEFRAGMENT_TIMEOUT_MS } from '../../../../../src/operator/compaction/compaction-plan.ts';
 import { RESTORE_TEMPLATE, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
-import type { Member } from '../../../../../src/engines/engine.ts';
-import { ownedBy } from '../../../../../src/kube/objects.ts';
 import { expectGolden } from '../../../resources/golden.ts';
 import { checksumHex, clusterOf, settings, storeOf } from '../../../resources/objects.ts';
 

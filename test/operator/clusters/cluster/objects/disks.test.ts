@@ -1,7 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
-import { classesToGrow, type DisksInput, largestDisk, planDisks } from '../../../../../src/operator/clusters/cluster/objects/disks.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../../src/kube/objects.ts';
+import {
+  classesToGrow,
+  type DisksInput,
+  largestDisk,
+  planDisks,
+} from '../../../../../src/operator/clusters/cluster/objects/disks.ts';
 import { clusterOf, diskOf, meta } from '../../../resources/objects.ts';
 
 interface Look {

@@ -2,9 +2,12 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { NetworkPolicySettings } from '../../../../../src/api/network.ts';
 import type { PodTemplate } from '../../../../../src/api/pod.ts';
-import { mayBeEvicted, networkPolicySpec } from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
-import { placement } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
 import { etcdProfile } from '../../../../../src/engines/etcd/etcd-profile.ts';
+import {
+  mayBeEvicted,
+  networkPolicySpec,
+} from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
+import { placement } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
 
 const quorum = (voters: number) => Math.floor(voters / 2) + 1;
 

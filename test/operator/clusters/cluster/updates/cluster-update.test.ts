@@ -1,14 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { RaftCluster } from '../../../../../src/api/cluster.ts';
-import type { MemberObserved } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
-import type { ClusterStep } from '../../../../../src/operator/clusters/cluster/cluster-step.ts';
-import { planUpdate, type UpdateInput } from '../../../../../src/operator/clusters/cluster/updates/cluster-update.ts';
-import { LOST_AFTER_MS } from '../../../../../src/operator/clusters/cluster/members/quorum.ts';
-import { TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { NEAR_ENTRIES } from '../../../../../src/engines/engine.ts';
 import type { StatefulSet } from '../../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../../src/kube/objects.ts';
+import type { ClusterStep } from '../../../../../src/operator/clusters/cluster/cluster-step.ts';
+import type { MemberObserved } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import { LOST_AFTER_MS } from '../../../../../src/operator/clusters/cluster/members/quorum.ts';
+import { planUpdate, type UpdateInput } from '../../../../../src/operator/clusters/cluster/updates/cluster-update.ts';
+import { TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { clusterOf, condition, formedStatus, memberPod, meta, now, viewsOf } from '../../../resources/objects.ts';
 
 const anyVersion = {

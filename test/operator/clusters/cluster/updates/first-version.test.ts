@@ -3,14 +3,17 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { type ClusterInput, clusterObjects } from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
-import { planCluster } from '../../../../../src/operator/clusters/cluster/cluster-plan.ts';
-import { beforeOf } from '../../../../../src/operator/clusters/cluster/updates/first-version.ts';
-import { wantedOf } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
-import { isUnasked, outdated } from '../../../../../src/operator/clusters/cluster/updates/template-revision.ts';
-import { FIRST_TEMPLATE, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import type { ConfigMap, Pod, StatefulSet } from '../../../../../src/kube/kinds.ts';
 import { type Live, ownedBy } from '../../../../../src/kube/objects.ts';
+import { planCluster } from '../../../../../src/operator/clusters/cluster/cluster-plan.ts';
+import {
+  type ClusterInput,
+  clusterObjects,
+} from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
+import { wantedOf } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
+import { beforeOf } from '../../../../../src/operator/clusters/cluster/updates/first-version.ts';
+import { isUnasked, outdated } from '../../../../../src/operator/clusters/cluster/updates/template-revision.ts';
+import { FIRST_TEMPLATE, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { clusterOf, condition, meta, now, settings } from '../../../resources/objects.ts';
 import { running } from '../scene.ts';
 

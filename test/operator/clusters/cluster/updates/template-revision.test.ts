@@ -1,14 +1,19 @@
 /** Which changes replace members, and which do not. */
 import { describe, expect, test } from '@jest/globals';
-import type { MemberObserved } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
-import type { ClusterInput } from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
-import { planUpdate } from '../../../../../src/operator/clusters/cluster/updates/cluster-update.ts';
-import { memberTemplate, wantedOf } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
-import { askedHash, type Container, outdated, runsHash } from '../../../../../src/operator/clusters/cluster/updates/template-revision.ts';
-import { ASKED, RESTART, RESTARTED_AT, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { profileOf } from '../../../../../src/engines/register.ts';
 import type { Pod, StatefulSet } from '../../../../../src/kube/kinds.ts';
 import { type Live, ownedBy } from '../../../../../src/kube/objects.ts';
+import type { MemberObserved } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import type { ClusterInput } from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
+import { memberTemplate, wantedOf } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
+import { planUpdate } from '../../../../../src/operator/clusters/cluster/updates/cluster-update.ts';
+import {
+  askedHash,
+  type Container,
+  outdated,
+  runsHash,
+} from '../../../../../src/operator/clusters/cluster/updates/template-revision.ts';
+import { ASKED, RESTART, RESTARTED_AT, TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { clusterOf, meta, now, settings, viewsOf } from '../../../resources/objects.ts';
 
 function input(spec: object = {}, more: Partial<ClusterInput> = {}, metadata: object = {}): ClusterInput {

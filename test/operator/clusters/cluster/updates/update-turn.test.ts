@@ -1,14 +1,14 @@
 /** When a cluster's members are replaced only because of an update of the operator, and which changes never wait for that. */
 import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../../src/api/conditions.ts';
-import type { ClusterInput } from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
+import type { ConfigMap } from '../../../../../src/kube/kinds.ts';
+import { type Live, ownedBy } from '../../../../../src/kube/objects.ts';
 import type { ClusterObserved } from '../../../../../src/operator/clusters/cluster/cluster-observe.ts';
 import { planCluster } from '../../../../../src/operator/clusters/cluster/cluster-plan.ts';
+import type { ClusterInput } from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
 import { memberTemplate } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
 import type { Pace, UpdatingCluster } from '../../../../../src/operator/clusters/cluster/updates/operator-update.ts';
 import { RESTARTED_AT } from '../../../../../src/operator/resources/labels.ts';
-import type { ConfigMap } from '../../../../../src/kube/kinds.ts';
-import { type Live, ownedBy } from '../../../../../src/kube/objects.ts';
 import { formedStatus, memberPod, now, settings, viewsOf } from '../../../resources/objects.ts';
 import { applied, type Look, running, token } from '../scene.ts';
 

@@ -1,6 +1,10 @@
 /** How clusters learn how far the others are. */
 import { expect, test } from '@jest/globals';
-import { type OperatorUpdate, UpdatingClusters, waitsFor } from '../../../../../src/operator/clusters/cluster/updates/operator-update.ts';
+import {
+  type OperatorUpdate,
+  UpdatingClusters,
+  waitsFor,
+} from '../../../../../src/operator/clusters/cluster/updates/operator-update.ts';
 import { clusterOf, formedStatus, now, settings, view } from '../../../resources/objects.ts';
 
 const since = new Date(now.getTime() - 60_000).toISOString();
