@@ -12,7 +12,7 @@ import type { Aim, Promised, Regression } from './limits.ts';
 import { stated } from './manual.ts';
 
 const read = (path: string): string => readFileSync(join(import.meta.dirname, '../..', path), 'utf8');
-export const manual = read('docs/performance.md');
+export const manual = read('docs/reference/performance.md');
 const chart = parse(read('charts/raftsman/values.yaml')) as { resources: { limits: { memory: string } } };
 
 function mebibytes(whose: string, limit: unknown): number {

@@ -65,6 +65,18 @@ const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'examples/README.
   (file) => file.endsWith('.md'),
 );
 
+const releasedAlerts =
+  `raftarchivedamaged raftcertificateexpires raftcertificatesnotready raftclusteralarm raftclusternotready
+  raftclusterquorumlost raftcompactionsfail raftcopiesfail raftdatabasenearquota raftleaderchangesoften raftmemberdown
+  raftpolicynotready raftproofoverdue raftsmanoperatordown raftsmanoperatorfails raftsnapshotoverdue raftsnapshotsfail
+  raftsnapshotsmissing raftspecnotknown raftstorenotready`.split(/\s+/);
+/** Alerts and messages of released versions carry these links. */
+const releasedLinks = [
+  'docs/plugin.md',
+  'docs/restoring.md',
+  ...releasedAlerts.map((alert) => `docs/operations/alerts.md#${alert}`),
+];
+
 // ---- Reading a page
 
 interface Block {
@@ -483,7 +495,7 @@ describe('the README and the pages under docs/', () => {
       return name === undefined || sources.includes(name) ? [] : [`${at}: nothing in src is called ${name}`];
     });
     expect(unknown).toEqual([]);
-    const values = firstColumns('docs/installation.md', 'value');
+    const values = firstColumns('docs/start/install.md', 'value');
     expect(values.length).toBeGreaterThan(4);
     expect(values.filter((value) => !isValue(value))).toEqual([]);
   });
@@ -514,6 +526,7 @@ describe('the README and the pages under docs/', () => {
       ),
     );
     expect(mentions).toEqual([]);
+    expect(releasedLinks.flatMap((link) => wrong('README.md', link))).toEqual([]);
   });
 });
 

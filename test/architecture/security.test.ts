@@ -1,4 +1,4 @@
-/** Checks that each promise in docs/security.md has a test. */
+/** Checks that each promise in docs/reference/security.md has a test. */
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from '@jest/globals';
@@ -75,9 +75,9 @@ const proofs: readonly (readonly [point: string, file: string, title: string])[]
 ];
 
 const flat = (text: string) => text.replace(/\s+/g, ' ');
-const page = flat(readFileSync(join(root, 'docs/security.md'), 'utf8'));
+const page = flat(readFileSync(join(root, 'docs/reference/security.md'), 'utf8'));
 
-test.each(proofs)('“%s” stands in docs/security.md, and %s.test.ts shows it', (point, file, title) => {
+test.each(proofs)('“%s” stands in docs/reference/security.md, and %s.test.ts shows it', (point, file, title) => {
   expect(page).toContain(point);
   expect(readFileSync(join(root, `test/${file}.test.ts`), 'utf8')).toContain(title);
 });

@@ -17,7 +17,7 @@ let plugin: ChildProcess | undefined;
 beforeAll(async () => {
   kubectl = await newNamespace(NAME);
   reader = await Reader.of(kubeconfig(), { '~/.local/bin': 'bin' });
-  await reader.type(commandsOf(pageOf('docs/plugin.md'), 'Installing it')[0]!);
+  await reader.type(commandsOf(pageOf('docs/reference/plugin.md'), 'Installing it')[0]!);
 });
 
 afterAll(async () => {

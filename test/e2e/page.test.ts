@@ -19,7 +19,7 @@ beforeAll(async () => {
   await kubectl.apply(example('cluster.yaml'));
   await kubectl.apply(example('store-volume.yaml'));
   reader = await Reader.of(kubeconfig(), { '~/.local/bin': 'bin' });
-  await reader.type(commandsOf(pageOf('docs/plugin.md'), 'Installing it')[0]!);
+  await reader.type(commandsOf(pageOf('docs/reference/plugin.md'), 'Installing it')[0]!);
   browser = await startChromium();
   await ready(kubectl, 'demo');
 });

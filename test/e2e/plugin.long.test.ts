@@ -58,7 +58,7 @@ beforeAll(async () => {
   await kubectl.apply(example('store-volume.yaml'));
   reader = await Reader.of(kubeconfig(), { '~/.local/bin': 'bin' });
   await reader.type(`kubectl config set-context --current --namespace ${kubectl.namespace}`);
-  await reader.type(commandsOf(pageOf('docs/plugin.md'), 'Installing it')[0]!);
+  await reader.type(commandsOf(pageOf('docs/reference/plugin.md'), 'Installing it')[0]!);
   await ready(kubectl, 'demo', patienceMs);
 }, 2 * patienceMs);
 
@@ -260,7 +260,7 @@ test('ui opens the page through the proxy of the API server, for all namespaces 
   const asAnn = `--kubeconfig=${join(reader.folder, 'ann')}`;
   expect(await tried(`kubectl raftsman ui ${asAnn}`)).toContain('The Role raftsman-page in namespace raftsman-system');
   await type(
-    commandsOf(pageOf('docs/page.md'), 'Who sees what')[0]!.replace(
+    commandsOf(pageOf('docs/reference/web-ui.md'), 'Who sees what')[0]!.replace(
       '--group=on-call',
       '--serviceaccount=e2e-plugin:ann',
     ),

@@ -158,7 +158,7 @@ test('only the bucket is left: the commands of the page bring clusters of both e
   });
   writeFileSync(join(reader.folder, 'archive-keys.yaml'), keys);
   try {
-    const blocks = commandsOf(pageOf('docs/recovery.md'), 'Everything is gone but the bucket');
+    const blocks = commandsOf(pageOf('docs/recover/README.md'), 'Everything is gone but the bucket');
     const restore = blocks.pop()!;
     let listed = '';
     for (const block of blocks) listed = await reader.type(block);

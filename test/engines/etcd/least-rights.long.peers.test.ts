@@ -1,5 +1,5 @@
 /**
- * Checks what each version of etcd allows a user other than root, and what a Job reports if the user lacks a right. docs/external.md has
+ * Checks what each version of etcd allows a user other than root, and what a Job reports if the user lacks a right. docs/external/README.md has
  * the same table.
  */
 import { mkdir, writeFile } from 'node:fs/promises';

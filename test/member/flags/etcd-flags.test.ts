@@ -41,7 +41,7 @@ describe('every flag of etcd', () => {
   });
 
   test('that is refused is documented on the page about members without the operator', () => {
-    const page = readFileSync(join(import.meta.dirname, '../../../docs/operations/standalone.md'), 'utf8');
+    const page = readFileSync(join(import.meta.dirname, '../../../docs/reference/standalone.md'), 'utf8');
     const refused = [...foreignFlags].filter(([, { answer }]) => answer === 'refused').map(([name]) => name);
     expect(refused.filter((name) => !page.includes(`--${name}\``))).toEqual([]);
   });

@@ -92,7 +92,7 @@ const heading = ({ page }: Tab, name: string) => page.getByRole('heading', { nam
 
 async function photograph({ page }: Tab, name: string, fullPage = false): Promise<void> {
   const path = process.env['UPDATE_GOLDEN']
-    ? resolve(import.meta.dirname, `../../../docs/page/${name}.png`)
+    ? resolve(import.meta.dirname, `../../../docs/reference/web-ui/${name}.png`)
     : undefined;
   await page.screenshot({ path, fullPage });
 }

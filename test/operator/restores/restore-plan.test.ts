@@ -238,7 +238,7 @@ describe('rejected, without creating anything', () => {
     expect(message).toContain('RaftCluster "c2" exists');
     // Deleting the cluster destroys its data, and does not help, since its disks stay.
     expect(message).not.toMatch(/delete/i);
-    expect(message).toContain('Choose another name in a new RaftRestore. docs/restoring.md');
+    expect(message).toContain('Choose another name in a new RaftRestore. docs/recover/restore.md');
     expect(events(observed)).toEqual(['RestoreRejected']);
   });
 

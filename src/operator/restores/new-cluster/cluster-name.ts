@@ -26,7 +26,7 @@ export function takenTarget({ restore, target, disks }: RestoreObserved): Taken 
       reason: 'TargetExists',
       message: isOfNamesake(restore, target)
         ? `spec.target.newCluster.name: RaftCluster "${name}" ${EARLIER}, and ${never}. The operator cannot tell whether its data were compared with the archive: check them before you use it. To restore again, choose another name in a new RaftRestore`
-        : `spec.target.newCluster.name: RaftCluster "${name}" exists, and ${never}. Choose another name in a new RaftRestore. docs/restoring.md says how to restore under the old name`,
+        : `spec.target.newCluster.name: RaftCluster "${name}" exists, and ${never}. Choose another name in a new RaftRestore. docs/recover/restore.md says how to restore under the old name`,
     };
   }
   // Disks of any ordinal are in the way: a cluster that starts from an archive accepts no disk that has data

@@ -48,7 +48,7 @@ test.concurrent.each([
     const signIn = () => post(ground, 'auth/authenticate', { name: 'root', password });
     expect((await signIn()).status).toBe(atFirst);
 
-    const commands = commandsOf(pageOf('docs/users.md'), 'Creating users for your clients').join('');
+    const commands = commandsOf(pageOf('docs/run/users.md'), 'Creating users for your clients').join('');
     const [, patch] = /^kubectl patch raftcluster demo --type=merge -p '(.*)'$/m.exec(commands) ?? [];
     await client.patch(kinds.cluster, { namespace, name: 'demo' }, JSON.parse(patch!));
     await until(async () => (await ground.events('demo')).includes('CertificatesRenewed'));

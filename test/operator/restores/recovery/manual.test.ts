@@ -21,5 +21,5 @@ test('the alert and its runbook name both ways out, as the status does', () => {
 });
 
 test('the manual has the whole recovery on one screen', () => {
-  expect(sectionOf('docs/recovery.md', 'Most members are lost').split('\n').length).toBeLessThanOrEqual(50);
+  expect(sectionOf('docs/recover/README.md', 'Most members are lost').split('\n').length).toBeLessThanOrEqual(50);
 });
