@@ -17,7 +17,7 @@ const mebibyte = 1 << 20;
 const freeShare = 1 / 8;
 
 /**
- * How many bytes of a disk the file may take. Log and snapshots need four times the data and 512 MiB (docs/run/space.md), and the
+ * How many bytes of a disk the file may take. Log and snapshots need four times the data and 512 MiB (docs/run/disks.md), and the
  * file may take the rest. If that is little, it may still be a small file.
  */
 export const mostBytes = (diskBytes: number, dataBytes: number): number =>
