@@ -54,7 +54,7 @@ test('a file that etcdctl saved elsewhere becomes a cluster with every key, valu
     expect(await reader.follow(page, 'Tell Raftsman where it is', 'Restore it')).toContain('its own checksum is right');
     const restored = await onCluster(kubectl, 'restored', readData);
     expect(restored.items).toEqual(items);
-    const seen = await reader.follow(page, 'Look at the restored data');
+    const seen = await reader.follow('docs/external/README.md', 'Look at the restored data');
     expect(seen.split('\n').filter((line) => expected.has(line))).toHaveLength(20);
   } finally {
     reader.leave();

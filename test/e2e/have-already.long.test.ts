@@ -19,7 +19,7 @@ import { DATA, onData, startKubeadmEtcd } from './theirs/kubeadm.ts';
 import { localNode, type Theirs } from './theirs/local.ts';
 import { startMachines } from './theirs/machines.ts';
 
-const common = 'docs/external/first-snapshot.md';
+const common = 'docs/external/README.md';
 const patienceMs = 600_000;
 
 // The version of etcd in the charts.
@@ -38,14 +38,14 @@ async function withReader(theirs: Theirs, page: string, work: (reader: Reader) =
 }
 
 /** Takes the first snapshot, restores it, and looks at the restored data. */
-async function restore(reader: Reader, kubectl: Kubectl, page: string, written: Written): Promise<void> {
-  await reader.follow(common, 'Is it found?', 'A snapshot every night');
+async function restore(reader: Reader, kubectl: Kubectl, written: Written): Promise<void> {
+  await reader.follow(common, 'Check the connection', 'A snapshot every night');
   const cluster = await kubectl.get('raftcluster', 'theirs');
   expect(cluster?.status?.['lastSnapshot']).toMatchObject({ name: expect.stringMatching(/^theirs-nightly-\d+$/) });
   await reader.follow(common, 'A restore');
   const restored = await onCluster(kubectl, 'restored', readData);
   expect(differences(written.expected, restored.items)).toEqual([]);
-  const seen = await reader.follow(page, 'Look at the restored data');
+  const seen = await reader.follow(common, 'Look at the restored data');
   expect(seen.split('\n').filter((line) => written.expected.has(line))).toHaveLength(20);
 }
 
@@ -71,7 +71,7 @@ async function kubeadm(): Promise<void> {
   const theirs = await startKubeadmEtcd(kubectl, 'kubeadm');
   const written = await writeData(theirs.target, '/registry/configmaps/shop', 200);
   await withReader(theirs, page, async (reader) => {
-    await restore(reader, kubectl, page, written);
+    await restore(reader, kubectl, written);
     await reader.follow(page, 'When certificates are renewed');
     const { labels } = (await kubectl.get('secret', 'etcd-access'))!.metadata;
     expect(labels).toEqual({ 'raftsman.dev/cluster-credentials': 'true' });
@@ -90,7 +90,7 @@ async function chart(): Promise<void> {
   const written = await writeData(theirs.target, 'orders', 200);
   await theirs.turnUsersOn();
   await withReader(theirs, page, async (reader) => {
-    await restore(reader, kubectl, page, written);
+    await restore(reader, kubectl, written);
     await prove(kubectl, written);
     await reader.follow(common, 'Remove the copy');
     await move(reader, kubectl, { ...theirs.target, user: { name: 'root', password: theirs.password } }, written);
@@ -160,7 +160,7 @@ async function kamaji(): Promise<void> {
   const theirs = await installKamaji(kubectl);
   const written = await writeData(theirs.target, '/tenant-a/registry/configmaps', 200);
   await withReader(theirs, page, async (reader) => {
-    await restore(reader, kubectl, page, written);
+    await restore(reader, kubectl, written);
     await reader.follow(page, 'Have tenants run on it');
     await kubectl.until('users to be on', 60_000, async () => {
       const found = condition(await kubectl.get('raftcluster', 'restored'), 'UsersReady');
@@ -183,7 +183,7 @@ async function machines(): Promise<void> {
   await withReader(theirs, page, async (reader) => {
     await reader.follow(common, 'Defragmentation');
     await notOnSunday(kubectl);
-    await restore(reader, kubectl, page, written);
+    await restore(reader, kubectl, written);
     await defragmented(kubectl);
     const sizes = (await operatorMetrics(kubectl)).filter((line) =>
       /^raftsman_member_database_size_bytes\{namespace="machines",raftcluster="theirs"/.test(line),

@@ -57,7 +57,7 @@ test.concurrent.each([...products])(
       const login = await asAdministrator(reader, kubectl, first);
       for (const block of commandsOf(pageOf(page), chapters[product].access)) await reader.type(`${login}\n${block}`);
       await reader.follow(page, 'Tell Raftsman where it is');
-      await reader.follow('docs/external/first-snapshot.md', 'Is it found?', 'A snapshot every night');
+      await reader.follow('docs/external/README.md', 'Check the connection', 'A snapshot every night');
       expect((await kubectl.get('raftcluster', 'theirs'))?.status).toMatchObject({
         membersReady: '1/1',
         leader: expect.any(String),
