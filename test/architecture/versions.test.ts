@@ -14,13 +14,13 @@ const found = (file: string, pattern: RegExp) => [...textOf(file).matchAll(patte
 
 test('the image runs on the Node that the tests run on', () => {
   expect(found('Dockerfile', /node:([\w.]+)-/g)).toEqual(nodes);
-  expect(new Set(found('docs/start/image.md', /node:([\w.]+)-/g))).toEqual(new Set(nodes));
+  expect(new Set(found('docs/start/install.md', /node:([\w.]+)-/g))).toEqual(new Set(nodes));
 });
 
 test('image, chart, manual and changelog name the version of package.json', () => {
   expect(found('Dockerfile', /^ARG VERSION=(.*)$/gm)).toEqual([version]);
   expect(found('charts/raftsman/Chart.yaml', /^(?:appVersion|version): (.*)$/gm)).toEqual([version, version]);
-  for (const page of ['README.md', 'docs/start/install.md', 'docs/start/image.md', 'docs/reference/standalone.md'])
+  for (const page of ['README.md', 'docs/start/install.md', 'docs/start/tutorial.md', 'docs/reference/standalone.md'])
     expect(new Set(found(page, /raftsman[:-](\d+\.\d+\.\d+)/g))).toEqual(new Set([version]));
   expect(found('docs/run/gitops.md', /^ +version: (\d+\.\d+\.\d+)$/gm)).toEqual([version]);
   expect(found('CHANGELOG.md', /^## (.*)$/gm)[0]).toBe(version);

@@ -81,7 +81,7 @@ test('from a clone to a cluster', async () => {
     .split('\n')
     .filter((line) => line.startsWith('docker '));
   await type(image.join('\n'));
-  const [password, install, ...more] = blocksOf('docs/start/install.md', "A company's Kubernetes");
+  const [password, install, ...more] = blocksOf('docs/start/install.md', 'Private registries, taints and quotas');
   expect(more).toEqual([]);
   await type(password!);
   await type(`kubectl apply -f '${join(import.meta.dirname, 'company/rules.yaml')}'`);

@@ -142,7 +142,7 @@ test(`an upgrade from ${released.version} loses no acknowledged write of either 
     expect(await operatorImage()).toBe(old.image);
     expect((await each((one) => one.images())).flat()).toEqual(Array(6).fill(expect.arrayContaining([old.image])));
 
-    await reader.type(withoutDocker(commandsOf(pageOf('docs/start/install.md'), 'Upgrading')[0]!));
+    await reader.type(withoutDocker(commandsOf(pageOf('docs/start/upgrade.md'), 'Upgrade')[0]!));
     await operatorReady(kubectl, patienceMs);
     expect(await operatorImage()).toBe(image);
     await each((one) => one.becomeNew());
