@@ -17,8 +17,8 @@ const mebibyte = 1 << 20;
 const freeShare = 1 / 8;
 
 /**
- * How many bytes of a disk the file may take. Log and snapshots need four times the data and 512 MiB (docs/run/disks.md), and the
- * file may take the rest. If that is little, it may still be a small file.
+ * How many bytes of a disk the file may take. Log and snapshots need four times the data and 512 MiB (docs/start/production.md),
+ * and the file may take the rest. If that is little, it may still be a small file.
  */
 export const mostBytes = (diskBytes: number, dataBytes: number): number =>
   Math.max(Math.min(diskBytes / 16, 128 * mebibyte), diskBytes - 4 * dataBytes - 512 * mebibyte);
