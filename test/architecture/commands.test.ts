@@ -27,6 +27,7 @@ const unchecked: Readonly<Record<string, string>> = {
   ln: 'no program of ours',
   kubeadm: 'no program of ours',
   cd: 'the shell’s own',
+  export: 'the shell’s own',
   git: 'says where the sources come from',
   docker: 'the image is built from the same Dockerfile by `make demo` and the end-to-end tests',
   kind: 'no program of ours',
