@@ -36,7 +36,7 @@ type Engine = 'Embedded' | 'Etcd';
 const cuts: Engine[][] = megabytes > 0 ? [['Embedded'], ['Etcd']] : [['Embedded', 'Etcd']];
 
 const local = localName();
-const [ask, accept] = commandsOf(pageOf('docs/recover/README.md'), 'Most members are lost') as [string, string];
+const [ask, accept] = commandsOf(pageOf('docs/recover/lost-majority.md'), 'With a manifest') as [string, string];
 const seconds = (from: number, to: number) => `${((to - from) / 1000).toFixed(1)} s`;
 
 let kubectl: Kubectl;

@@ -158,10 +158,9 @@ test('only the bucket is left: the commands of the page bring clusters of both e
   });
   writeFileSync(join(reader.folder, 'archive-keys.yaml'), keys);
   try {
-    const blocks = commandsOf(pageOf('docs/recover/README.md'), 'Everything is gone but the bucket');
-    const restore = blocks.pop()!;
-    let listed = '';
-    for (const block of blocks) listed = await reader.type(block);
+    const page = 'docs/recover/only-the-bucket.md';
+    const listed = await reader.follow(page, '1. Install the operator', '2. Create the store', '3. List the snapshots');
+    const restore = commandsOf(pageOf(page), '4. Restore each cluster').at(-1)!;
     for (const name of ['demo-plain +demo', 'demo-first +demo', 'etcd-plain +demo-of-etcd', 'etcd-first +demo-of-etcd'])
       expect(listed).toMatch(new RegExp(`^${name} +True +Succeeded`, 'm'));
     const embedded = restore.replaceAll('CLUSTER', 'demo');

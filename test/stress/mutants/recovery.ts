@@ -33,7 +33,7 @@ export const recovery: readonly Mutant[] = [
   {
     name: 'earlier-acknowledgement-accepted',
     rule: 'a loss that was accepted when other facts were known is not accepted now',
-    source: 'docs/recover/README.md',
+    source: 'docs/recover/lost-majority.md',
     changes: [
       {
         file: 'operator/restores/recovery/recovery-plan.ts',

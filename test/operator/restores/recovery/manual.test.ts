@@ -21,5 +21,8 @@ test('the alert and its runbook name both ways out, as the status does', () => {
 });
 
 test('the manual has the whole recovery on one screen', () => {
-  expect(sectionOf('docs/recover/README.md', 'Most members are lost').split('\n').length).toBeLessThanOrEqual(50);
+  const [steps = '', ...details] = read('docs/recover/lost-majority.md').split('## With a manifest\n');
+  expect(details).toHaveLength(1);
+  expect(steps).toMatch(/kubectl raftsman recover.*Power off the machines/s);
+  expect(steps.split('\n').length).toBeLessThanOrEqual(50);
 });
