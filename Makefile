@@ -54,7 +54,7 @@ down: $(INSTALLED) ## Remove all that `demo` and `cluster-up` made (with CONTEXT
 test: lint ## Lint and the quick tests: units, members, peers, controllers, simulations. Leaves out what this machine cannot run, and says so
 	@$(SUITES) quick -- $(ARGS)
 
-test-stories: $(INSTALLED) ## Five whole stories on one real node: the README, a wrong write, a lost majority, an upgrade, the page (root)
+test-stories: $(INSTALLED) ## Five whole stories on one real node: the README, a wrong write, a lost majority, an upgrade, the web UI (root)
 	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) stories -- $(ARGS)
 
 test-all: lint ## Every test: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root)
@@ -124,14 +124,16 @@ lint: $(INSTALLED) ## Types, lint, format, and that generated files are up to da
 	@node_modules/.bin/biome check . || { echo "make lint: run 'make format' for what can be mended by itself" >&2; exit 1; }
 	@$(RUN) hack/generate/crds.ts --check
 	@$(RUN) hack/generate/conformance.ts --check
+	@$(RUN) hack/generate/manual.ts --check
 
 format: $(INSTALLED) ## Format the sources
 	@node_modules/.bin/biome check --write .
 
-generate: $(INSTALLED) ## crds/, the chart's copy of them, the etcd messages and docs/internals/conformance.md, from their sources
+generate: $(INSTALLED) ## crds/, the chart's copy of them, the etcd messages and the generated pages of docs/, from their sources
 	@$(RUN) hack/generate/crds.ts
 	@$(RUN) hack/generate/etcd-messages.ts
 	@$(RUN) hack/generate/conformance.ts
+	@$(RUN) hack/generate/manual.ts
 
 dist: $(INSTALLED) ## Bundle src/ into dist/
 	@$(NODE) esbuild.config.js

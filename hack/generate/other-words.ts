@@ -1,0 +1,37 @@
+/** Strings in the source that have the form of a reason or an error code, and are neither. One that ends with `*` is a prefix. */
+
+const groups = {
+  'types and values of conditions': `Available BackedUp CertificatesReady Copied Degraded Deleting Progressing Ready Reconciling Stalled
+    UsersReady Verified True False Unknown`,
+  'our kinds, and values of their fields': `RaftCluster RaftCompaction RaftRestore RaftSnapshot RaftSnapshotPolicy RaftSnapshotStore Allow
+    Awaited Candidate CannotStart CertManager Checksum Consul Dead Defragmented Delete Done Embedded Etcd Follower Hung Ignored Leader
+    Learner Learning Lost Managed OwnNamespace Owned PodRefused Proven Retain Returned Secrets Serving Skipped Slow Starting Stuck
+    Unproven Unseen Update Vault`,
+  'states and causes that reach no status': `Any Assigned Beginning ClusterDeleted ClusterRecovered Labelled MomentGone MomentInFuture
+    NothingToUndo Rechecking Reviving TargetExists Uninitialized Unusable Usable`,
+  'reasons of events': `AddingMember AlarmEnded AlarmStands ArchiveLeft ArchiveProven ArchivesElsewhere ArchivesFound CertificateAuthority
+    CertificatesRenewed Compacted CompactionCompleted CompactionReturned CompactionScheduled CompactionStarted Created DowngradeCancelled
+    DowngradeEnabled EngineWarning EvenReplicas FactsNotWritten Formed GrowingDisk LeaderChanged LeaderMoved LettingClientsIn
+    ManagedElsewhere MemberDefragmented MemberReturned MissedSchedule MovingLeader NoSnapshot NotScaled PromotingMember ProofAbandoned
+    ProofFailed RecoveryReturned RemovingMember RenewingDisk RenewingStatefulSet ReplacingMember RestoreCompleted RestoreFailed
+    RestoreMayNeedYou RestoreRejected RestoreReturned RestoreStarted RestoreTakesCopy RestoreVerified RootPasswordSet SnapshotCompleted
+    SnapshotFound SnapshotRejected SnapshotReturned SnapshotScheduled SnapshotStarted StoreReady StoreUnavailable TakesWrites
+    TakingSnapshot UnknownProof UserAdded UsersDisabled UsersEnabled`,
+  'actions of events': `AddMember CheckStore Compact CompareData CreateMembers Defragment DeleteArchive Disarm Downgrade FormCluster KeepOff
+    LetIn MoveLeader NoteArchive Open PromoteMember Prove ReadSpec Recover RemoveMember RenewCertificates RenewDisk ReturnRecords RotateCA
+    Scale Schedule SetRootPassword TakeSnapshot TurnUsersOff TurnUsersOn VerifyArchive WatchCertificates WatchMembers WatchUsers`,
+  'words of Kubernetes and cert-manager': `Always AlwaysAllow Background Certificate ClusterIP ConfigMap ContainerCreating CrashLoopBackOff
+    DisruptionTarget FailJob FailedCreate FailureTarget FallbackToLogsOnError File FileSystemResizePending Honor Ignore In Infeasible
+    Ingress Job Lease NetworkPolicy Never None Normal OnDelete OnRootMismatch Opaque Orphan Parallel Pending PersistentVolumeClaim
+    PodDisruptionBudget PodInitializing PodScheduled ReadWriteOnce RuntimeDefault ScheduleAnyway Secret Service StatefulSet
+    SuccessfulCreate Unschedulable Warning`,
+  'other names': 'KiB MiB GiB TiB OpenBao ManagedElsewhereError NameTakenError TimeoutError',
+  'environment variables, or their ends': `RAFTSMAN_* AWS_* AZURE_* GOOGLE_* ETCDCTL_* HTTP_* POD_* AGENT_ADDR CACERT_BYTES CLIENT_CERT
+    CLIENT_KEY CONFIG_PATH DISABLE_REDIRECTS ETCD_CONFIG_FILE ETCD_INITIAL_CLUSTER ETCD_INITIAL_CLUSTER_STATE GCE_METADATA_HOST HTTPS_PROXY
+    KUBECTL_KUBERC KUBERNETES_SERVICE_HOST NODE_EXTRA_CA_CERTS NOTIFY_SOCKET NO_PROXY PROXY_ADDR SKIP_VERIFY SRV_LOOKUP SSL_CERT_FILE
+    TLS_SERVER_NAME TOKEN_PATH UV_THREADPOOL_SIZE`,
+  'words of Node.js, libraries and protocols': `ERR_* TLS_AES_* TLS_CHACHA20_* ABORT_ERR EAI_AGAIN QUOTE_DOUBLE RST_STREAM WHEN_REQUIRED
+    WINDOW_UPDATE`,
+};
+
+export const others: readonly string[] = Object.values(groups).flatMap((words) => words.split(/\s+/));
