@@ -11,20 +11,6 @@ import type { PackedContents } from './stores/packed-archives.ts';
 /** The kubelet keeps no more of a termination message. */
 export const terminationMessageLimit = 4096;
 
-export type Verb =
-  | 'save'
-  | 'copy'
-  | 'verify'
-  | 'find'
-  | 'moment'
-  | 'fetch'
-  | 'delete'
-  | 'note'
-  | 'check'
-  | 'compare'
-  | 'send'
-  | 'try';
-
 export type Phase =
   | 'Starting'
   | 'Saving'

@@ -10,7 +10,7 @@ import { parse, parseAllDocuments } from 'yaml';
 import { nodeUsage } from '../../src/member/flags/flag-table.ts';
 import { parseFlags } from '../../src/member/flags/node-options.ts';
 import { parseArchiveCommand } from '../../src/tools/archive/archive-flags.ts';
-import { usage as jobUsage } from '../../src/tools/jobs/job-flags.ts';
+import { usage as jobUsage } from '../../src/tools/jobs/job-usage.ts';
 import { momentIn } from '../../src/tools/plugin/moment-words.ts';
 import { isVerb, parsePluginCommand } from '../../src/tools/plugin/plugin-flags.ts';
 

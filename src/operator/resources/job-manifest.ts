@@ -7,7 +7,7 @@ import { type AnyCluster, isExternal, type NewClusterSpec } from '../../api/clus
 import { isProduct } from '../../api/external.ts';
 import type { PodTemplate } from '../../api/pod.ts';
 import type { RaftSnapshotStoreSpec } from '../../api/store.ts';
-import type { Verb } from '../../archives/job-result.ts';
+import { jobVerbs, type Verb, writesStore } from '../../archives/job-verbs.ts';
 import { credentialKeys, productKeys } from '../../engines/connection-credentials.ts';
 import { literal, progressPort } from '../../engines/member-containers.ts';
 import { audience } from '../../engines/products/product.ts';
@@ -38,8 +38,6 @@ const LOGIN_TOKEN = 'login-token';
 const [PROGRAM, UNSEAL] = [`${FOLDER}/server`, '/unseal'];
 /** Where a Job has the volume of a member. */
 const ASIDE = '/member';
-/** A Job that hangs ends after this long; a whole archive of the largest embedded state takes minutes. */
-const JOB_DEADLINE_SECONDS = 3600;
 
 type Resources = NonNullable<PodTemplate['resources']>;
 
@@ -108,8 +106,8 @@ export function jobManifest(input: JobInput): Manifest {
   const hasFolder = template.volumeMounts?.some(({ mountPath }) => mountPath === FOLDER) ?? false;
   const credentials = speaksWith && memberCredentials(speaksWith);
   const unseals = server?.unsealSecretName !== undefined;
-  const notes = verb === 'note' || verb === 'try' || input.args.some((argument) => argument.startsWith('--note='));
-  const writes = verb === 'save' || verb === 'copy' || verb === 'delete' || verb === 'check' || notes;
+  const { runsOnce = false, deadlineSeconds } = jobVerbs[verb];
+  const isReadOnly = !writesStore(verb, input.args);
   const resources = jobResources(server?.resources ?? template.resources, members);
   const container = furnished(
     {
@@ -127,7 +125,7 @@ export function jobManifest(input: JobInput): Manifest {
         ...(credentials?.volume ? [certificatesMount] : []),
         ...(unseals ? [{ name: 'job-unseal', mountPath: UNSEAL, readOnly: true }] : []),
         ...(aside ? [{ name: 'job-aside', mountPath: ASIDE, readOnly: true }] : []),
-        ...(two ? twoMounts(two) : store ? storeMounts(store, !writes) : []),
+        ...(two ? twoMounts(two) : store ? storeMounts(store, isReadOnly) : []),
       ],
     },
     template,
@@ -152,7 +150,7 @@ export function jobManifest(input: JobInput): Manifest {
       ...(credentials?.volume ? [credentials.volume] : []),
       ...(unseals ? [unsealVolume(server.unsealSecretName)] : []),
       ...(aside ? [{ name: 'job-aside', persistentVolumeClaim: { claimName: aside.claim, readOnly: true } }] : []),
-      ...(two ? twoVolumes(two) : store ? storeVolumes(store, !writes) : []),
+      ...(two ? twoVolumes(two) : store ? storeVolumes(store, isReadOnly) : []),
       ...volumes,
     ],
   };
@@ -165,8 +163,6 @@ export function jobManifest(input: JobInput): Manifest {
     ...(server ? [`--program=${PROGRAM}`] : []),
     ...(unseals ? [`--unseal-dir=${UNSEAL}`] : []),
   ];
-  // A second try would replace what clients have written since the first.
-  const isOnce = verb === 'send';
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
@@ -182,8 +178,8 @@ export function jobManifest(input: JobInput): Manifest {
       ownerReferences: [input.owner],
     },
     spec: {
-      backoffLimit: isOnce ? 0 : 2,
-      activeDeadlineSeconds: JOB_DEADLINE_SECONDS,
+      backoffLimit: runsOnce ? 0 : 2,
+      activeDeadlineSeconds: deadlineSeconds,
       podFailurePolicy: {
         rules: [
           {
@@ -191,7 +187,7 @@ export function jobManifest(input: JobInput): Manifest {
             onExitCodes: { containerName: JOB_CONTAINER, operator: 'In', values: POINTLESS },
           },
           // It is not the Job's failure if its node is drained.
-          ...(isOnce ? [] : [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }]),
+          ...(runsOnce ? [] : [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }]),
         ],
       },
       template: { metadata, spec: { ...pod, containers: [{ ...container, args }] } },

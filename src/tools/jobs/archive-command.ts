@@ -1,42 +1,27 @@
 import { writeFile } from 'node:fs/promises';
-import { engineTypes } from '../../api/engine.ts';
-import { isProduct, products } from '../../api/external.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
-import { exitStatus, isFailure, type JobFailure, type Outcome, type Verb } from '../../archives/job-result.ts';
+import { exitStatus, isFailure, type JobFailure, type Outcome } from '../../archives/job-result.ts';
+import { jobVerbs, type Verb } from '../../archives/job-verbs.ts';
 import { openStore } from '../../archives/stores/open-store.ts';
-import { timeOf } from '../../archives/stores/parse-answers.ts';
-import { environmentOf } from '../../archives/stores/source-and-target.ts';
 import { StoreError } from '../../archives/stores/store.ts';
 import { NotAllowedError } from '../../base/engine-error.ts';
-import { parseRestores } from '../../base/given-up.ts';
-import { createLog, type Log } from '../../base/log.ts';
-import { unknownEngine } from '../../engines/engine.ts';
-import { realDisk } from '../../member/storage/disk.ts';
+import { createLog } from '../../base/log.ts';
 import { NamedError } from './archives-by-name.ts';
 import type { Env, Output } from './command-io.ts';
-import { copy } from './copy-archive.ts';
-import { momentFrom } from './find-moment.ts';
-import { type Flags, parseJob, usage } from './job-flags.ts';
-import { leaveTerminationMessage, type Tracker } from './job-report.ts';
-import { check, fetch, find, remove, verify } from './job-verbs.ts';
-import { momentInArchives } from './moment-in-archives.ts';
-import { newest } from './newest-archive.ts';
-import { forget, note, noteFacts, withNoted } from './note-facts.ts';
-import { fetchIfDue } from './prepare/prepare-fetch.ts';
-import { attended } from './run-with-progress.ts';
-import { keysFrom, packingFrom, storeFrom } from './store-from-env.ts';
-import { withNearKeys } from './suggest-keys.ts';
-import { verifyKnown } from './verify-unchanged.ts';
+import type { RunVerb, Verdict } from './job.ts';
+import { type Flags, parseJob } from './job-flags.ts';
+import { leaveTerminationMessage } from './job-report.ts';
+import { runWithProgress } from './run-with-progress.ts';
 
 /**
  * Runs one verb and resolves to the exit status. SIGTERM ends it cleanly: half-done work is undone, and the termination
- * message says `JOB_STOPPED`.
+ * message says `JOB_STOPPED`. `onLoaded` is called once the verb's code is loaded.
  */
 export async function runArchiveJob(
   argv: readonly string[],
   env: Env,
   output: Output,
-  open: typeof openStore = openStore,
+  { open = openStore, onLoaded = () => {} }: { readonly open?: typeof openStore; readonly onLoaded?: () => void } = {},
 ): Promise<number> {
   const log = createLog({ write: (line) => output.stderr(`${line}\n`) }).with({ component: 'job' });
   let verb: Verb;
@@ -44,7 +29,9 @@ export async function runArchiveJob(
   try {
     const parsed = parseJob(argv);
     if (parsed === undefined) {
-      output.stdout(usage);
+      // The image has compiled code only for what `--help` loads.
+      await Promise.all((Object.keys(jobVerbs) as Verb[]).map(loadVerb));
+      output.stdout((await import('./job-usage.ts')).usage);
       return exitStatus.done;
     }
     ({ verb, given } = parsed);
@@ -55,28 +42,23 @@ export async function runArchiveJob(
 
   const stop = new AbortController();
   const messagePath = env['RAFTSMAN_TERMINATION_LOG'] ?? '/dev/termination-log';
-  let outcome: Outcome;
-  let verdict: string | undefined;
+  let outcome: Outcome | Verdict;
   try {
-    outcome = await attended(stop, env, log, async (tracker) => {
+    const run = await loadVerb(verb);
+    onLoaded();
+    outcome = await runWithProgress(stop, env, log, async (tracker) => {
       log.info('job begins', { verb, key: given.key });
-      let done: Outcome = { key: given.key ?? '' };
-      const work = async () => {
-        done = await perform(verb, given, { env, open, tracker, signal: stop.signal, log });
-      };
-      const dataDir = given['if-older'];
-      if (dataDir === undefined) await work();
-      else verdict = await fetchIfDue(dataDir, env, work, { disk: realDisk, log });
+      const done = await run({ given, env, open, tracker, signal: stop.signal, log });
       tracker.done();
       return done;
     });
   } catch (error) {
-    outcome = failureOf(verb, error, stop.signal);
+    outcome = toFailure(verb, error, stop.signal);
     log.error('job failed', { verb, key: given.key, ...outcome.error });
   }
-  if (verdict !== undefined) {
-    output.stderr(`${verdict}\n`);
-    await writeFile(messagePath, `${verdict}\n`).catch(() => {});
+  if ('verdict' in outcome) {
+    output.stderr(`${outcome.verdict}\n`);
+    await writeFile(messagePath, `${outcome.verdict}\n`).catch(() => {});
     return exitStatus.failed;
   }
   await leaveTerminationMessage(messagePath, outcome, log);
@@ -85,142 +67,10 @@ export async function runArchiveJob(
   return exitStatus.done;
 }
 
-const DAY_MS = 86_400_000;
-
-interface Place {
-  readonly env: Env;
-  readonly open: typeof openStore;
-  readonly tracker: Tracker;
-  readonly signal: AbortSignal;
-  readonly log: Log;
-}
-
-async function perform(verb: Verb, given: Flags, place: Place): Promise<Outcome> {
-  const { env, tracker, signal, log } = place;
-  const { key = '', engine: type = 'Embedded', checksum, 'unless-exists': unlessExists, clear } = given;
-  if (verb === 'copy') return copyBetween(given, place);
-  if (given.endpoints !== undefined && verb === 'moment')
-    return (await import('./moment-of-members.ts')).momentOfMembers(given, place);
-  if (verb === 'compare' || verb === 'send' || verb === 'try') return withProduct(verb, given, place);
-  const engines: readonly string[] = [...engineTypes, ...products];
-  if (!engines.includes(type)) throw unknownEngine(type, engines);
-  const expected = { engine: type, checksum };
-  const store = storeFrom(env, place.open);
-  try {
-    const work = { store, key, keys: keysFrom(env), tracker, signal, lockUntil: lockOf(given) };
-    switch (verb) {
-      case 'save':
-        return await (await import('./save-command.ts')).saveFrom({ ...work, expected, log }, given, env);
-      case 'verify': {
-        // For a proof, the archive is unpacked even if its checksum is right.
-        const read = given.note === undefined ? verifyKnown : verify;
-        const found = await read({ ...work, expected }).catch(async (error: unknown) => {
-          throw await withNearKeys(error, store, key, signal);
-        });
-        const result = await withNoted(work, found);
-        const proof = given.note && { verification: { mode: given.note, time: new Date().toISOString() } };
-        if (proof) await noteFacts(work, result, log, proof);
-        return result;
-      }
-      case 'find':
-        if (given.newest === true) {
-          const notAfter = timeOf(given['not-after']);
-          const { prefix = '', engine: wanted, proven = false } = given;
-          const restores = parseRestores(given.restores ?? '');
-          return await withNoted(work, await newest(work, { prefix, engine: wanted, notAfter, proven, restores }));
-        }
-        return await withNoted(
-          work,
-          await find({ ...work, prefix: given.prefix ?? '', expected: given.engine ? { engine: type } : {} }),
-        );
-      case 'moment':
-        return await momentInArchives({ ...work, prefix: given.prefix ?? '', engine: type }, momentFrom(given));
-      case 'fetch':
-        return await fetch({
-          ...work,
-          expected,
-          output: given.output ?? '',
-          extract: given.extract ?? false,
-          // The members of a formed cluster have their data, or have lost them.
-          isNeedless: given['if-older'] === undefined && env['RAFTSMAN_INITIAL_CLUSTER_STATE'] === 'existing',
-          clear,
-          unlessExists,
-        });
-      case 'delete': {
-        const deleted = await remove(work);
-        // If the Job is repeated, both are gone in the end.
-        await forget(work, log);
-        return deleted;
-      }
-      case 'note':
-        return await note(work, given.facts ?? '');
-      case 'check':
-        await packingFrom(env).catch((error: unknown) => {
-          throw new StoreError('STORE_KEY_ABSENT', `spec.encryption: ${(error as Error).message}`);
-        });
-        return await check({ ...work, prefix: given.prefix ?? '', before: timeOf(given['earlier-than']), log });
-    }
-  } finally {
-    store.close();
-  }
-}
-
-/**
- * Until when the archive is locked, by the clock of this node. If that is wrong, the store refuses the request. The
- * operator's clock is never checked that way.
- */
-function lockOf({ 'lock-days': days }: Flags): Date | undefined {
-  return days === undefined ? undefined : new Date(Math.ceil(Date.now() / 1000) * 1000 + Number(days) * DAY_MS);
-}
-
-async function copyBetween(given: Flags, place: Place): Promise<Outcome> {
-  const { env, tracker, signal, log } = place;
-  const { key = '', from = '', checksum, size } = given;
-  const [near, away] = [environmentOf(env, 'source'), environmentOf(env, 'target')];
-  const [sourceKeys, keys] = [keysFrom(near), keysFrom(away)];
-  const store = storeFrom(away, place.open);
-  const source = storeFrom(near, place.open);
-  try {
-    const expected = { checksum, sizeBytes: size === undefined ? undefined : Number(size) };
-    const { key: sealWith } = await packingFrom(away);
-    const stores = { store, keys, source, sourceKeys };
-    const work = { ...stores, key, from, expected, sealWith, tracker, signal, lockUntil: lockOf(given) };
-    const result = await withNoted({ store: source, signal }, await copy(work), from);
-    await noteFacts({ store, signal }, result, log);
-    return result;
-  } finally {
-    store.close();
-    source.close();
-  }
-}
-
-/** The archive is in the source. The one of `--before` may be in another store, which is then the target. */
-async function withProduct(verb: 'compare' | 'send' | 'try', given: Flags, place: Place): Promise<Outcome> {
-  const { env, tracker, signal, log } = place;
-  const { key = '', engine, checksum, before } = given;
-  if (!isProduct(engine)) throw unknownEngine(engine ?? '', products);
-  const { compare, send, tryOut } = await import('./product-verbs.ts');
-  const [near, away] = [environmentOf(env, 'source'), environmentOf(env, 'target')];
-  const store = storeFrom(near, place.open);
-  const other = storeFrom(away, place.open);
-  try {
-    const work = { store, key, keys: keysFrom(near), tracker, signal, log, expected: { engine, checksum } };
-    if (verb === 'send') return await send(work, given);
-    if (verb === 'try') {
-      const result = await withNoted(work, await tryOut(work, given, env));
-      const proof = { verification: { mode: 'Restore', time: new Date().toISOString() } };
-      if (result.comparison?.missing === 0) await noteFacts(work, result, log, proof);
-      return result;
-    }
-    return await compare(
-      work,
-      given,
-      before === undefined ? undefined : { store: other, key: before, keys: keysFrom(away) },
-    );
-  } finally {
-    store.close();
-    other.close();
-  }
+/** Each verb loads only its own code: most need no engine. The bundler finds the files by this pattern. */
+async function loadVerb(verb: Verb): Promise<RunVerb> {
+  const { run } = (await import(`./verbs/${verb}.ts`)) as { readonly run: RunVerb };
+  return run;
 }
 
 const pointless = new Set([
@@ -232,15 +82,7 @@ const pointless = new Set([
   'ENGINE_UNKNOWN',
   'ENGINE_ENDPOINT_INVALID',
 ]);
-/** Only for verbs that read an archive. While one is written, another try may help. */
 const pointlessToRead = new Set(['STORE_KEY_MISSING']);
-/** Verbs whose Job is not repeated: the operator wants to know now, and creates another Job later. */
-const pointlessToRepeat: Readonly<Partial<Record<Verb, (code: string) => boolean>>> = {
-  check: () => true,
-  compare: () => true,
-  send: () => true,
-  delete: (code) => code === 'STORE_ACCESS_DENIED' || code === 'STORE_NOT_WRITABLE',
-};
 const pointlessToWrite = new Set([
   'ARCHIVE_FILE_TOO_LARGE',
   'ARCHIVE_META_INVALID',
@@ -248,7 +90,7 @@ const pointlessToWrite = new Set([
   'ARCHIVE_KEY_INVALID',
 ]);
 
-function failureOf(verb: Verb, thrown: unknown, signal: AbortSignal): JobFailure {
+function toFailure(verb: Verb, thrown: unknown, signal: AbortSignal): JobFailure {
   if (signal.aborted) {
     const message = `stopped before it was done: ${verb} can be run again`;
     return { error: { code: 'JOB_STOPPED', message, permanent: false } };
@@ -258,13 +100,14 @@ function failureOf(verb: Verb, thrown: unknown, signal: AbortSignal): JobFailure
   // If the stream of a store breaks, the archive's reader fails and adds where. The code of the store says what happened.
   const known = error instanceof ArchiveError && error.cause instanceof StoreError ? error.cause : error;
   const { code = 'JOB_FAILED' } = known as { code?: string };
-  const reading = verb !== 'save' && verb !== 'delete' && verb !== 'note' && verb !== 'check';
+  const { readsArchive, permanentCodes = [] } = jobVerbs[verb];
   const bad = known instanceof ArchiveError && known.code !== 'ARCHIVE_READ_FAILED';
   const permanent =
     error instanceof NamedError ||
     error instanceof NotAllowedError ||
     pointless.has(code) ||
-    pointlessToRepeat[verb]?.(code) === true ||
-    (reading ? bad || pointlessToRead.has(code) : pointlessToWrite.has(code));
+    permanentCodes === 'all' ||
+    permanentCodes.includes(code) ||
+    (readsArchive ? bad || pointlessToRead.has(code) : pointlessToWrite.has(code));
   return { error: { code, message: error.message.replace(/\s*\n\s*/g, ' '), permanent } };
 }

@@ -16,6 +16,5 @@ export async function runJob(
     return runPrepare(argv.slice(1), env, output);
   }
   const { runArchiveJob } = await import('./archive-command.ts');
-  collectLess();
-  return runArchiveJob(argv, env, output);
+  return runArchiveJob(argv, env, output, { onLoaded: collectLess });
 }

@@ -10,8 +10,9 @@ import type { ArchiveResult } from '../../archives/job-result.ts';
 import { stateForms } from '../../archives/state/state-forms.ts';
 import { type Known, survey } from '../../archives/stores/survey-archives.ts';
 import { factsAt, type Moment, missing, narrowMoment } from './find-moment.ts';
-import { verify, type Work } from './job-verbs.ts';
+import type { Work } from './job.ts';
 import { isBad, mostRead, mostSeen, newestFirst } from './newest-archive.ts';
+import { verifyStored } from './verify-stored.ts';
 
 export interface MomentWork extends Omit<Work, 'key'> {
   /** `namespace/cluster/`. */
@@ -53,7 +54,7 @@ export async function momentInArchives(work: MomentWork, moment: Moment): Promis
       return factsAt(history, times, wanted, { folder: tmpdir(), signal });
     };
     try {
-      const result = await verify({ ...work, key, expected: { engine }, examine });
+      const result = await verifyStored({ ...work, key, expected: { engine }, examine });
       return { ...result, notes: [...(result.notes ?? []), ...refusals] };
     } catch (error) {
       if (!isBad(error)) throw error;

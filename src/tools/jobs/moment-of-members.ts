@@ -4,7 +4,6 @@ import { joinTimes, type RevisionTimes } from '../../archives/format/revision-ti
 import { ArchiveError } from '../../archives/format/types.ts';
 import type { MomentResult } from '../../archives/job-result.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
-import type { Log } from '../../base/log.ts';
 import { readEndpoints } from '../../engines/endpoints.ts';
 import type { Engine } from '../../engines/engine.ts';
 import { type MemberState, openMemberState } from '../../engines/member-state.ts';
@@ -19,22 +18,16 @@ import {
   momentFrom,
   narrowMoment,
 } from './find-moment.ts';
-import { asideFrom, type Flags, timesFrom } from './job-flags.ts';
-import type { Tracker } from './job-report.ts';
+import type { Job } from './job.ts';
+import { asideFrom, timesFrom } from './job-flags.ts';
 import { type AsideState, openAside } from './moment-aside.ts';
 
-interface Place {
-  readonly tracker: Tracker;
-  readonly signal: AbortSignal;
-  readonly log: Log;
-}
-
-export async function momentOfMembers(given: Flags, place: Place): Promise<MomentResult> {
-  const { tracker, signal } = place;
+export async function momentOfMembers(job: Job): Promise<MomentResult> {
+  const { given, tracker, signal } = job;
   const moment = momentFrom(given);
   const engine = openEngine(given.engine ?? 'Embedded');
   tracker.at('Verifying', 0);
-  const { history, reached, close } = await askMembers(engine, given, place).finally(() => engine.close());
+  const { history, reached, close } = await askMembers(engine, job).finally(() => engine.close());
   // Revisions rise from one lineage to the next, so the samples of all lineages form one series.
   const search = new Search(moment, joinTimes([...timesFrom(given), reached], history.newest), signal);
   const present = await search.lookIn(history, 'The members have').finally(close);
@@ -64,7 +57,7 @@ export async function momentOfMembers(given: Flags, place: Place): Promise<Momen
   throw search.refusal;
 }
 
-async function askMembers(engine: Engine, given: Flags, { signal, log }: Place): Promise<MemberState> {
+async function askMembers(engine: Engine, { given, signal, log }: Job): Promise<MemberState> {
   const endpoints = await readEndpoints(given);
   const onNext = (error: Error) => log.warn('a member gave no snapshot: the next one is asked', { error });
   return openMemberState(engine, endpoints, { signal, onNext });

@@ -4,7 +4,7 @@ import type { ArchiveResult, DeleteResult } from '../../archives/job-result.ts';
 import { type Store, type StoreCallOptions, StoreError } from '../../archives/stores/store.ts';
 import { type Held, type Known, survey, withFacts } from '../../archives/stores/survey-archives.ts';
 import { givenUpBy, type Restores } from '../../base/given-up.ts';
-import type { Work } from './job-verbs.ts';
+import type { Work } from './job.ts';
 import { verifyKnown } from './verify-unchanged.ts';
 
 /** How many archives are looked at, and how many bad ones are read before the choice is left to the user. */

@@ -5,7 +5,7 @@ import type { Env } from './command-io.ts';
 import { serveProgress, Tracker } from './job-report.ts';
 
 /** Does `work`, while `GET /progress` reports how far it is. A signal to end raises `stop`, so that half-done work is undone. */
-export async function attended<T>(
+export async function runWithProgress<T>(
   stop: AbortController,
   env: Env,
   log: Log,

@@ -6,26 +6,27 @@ import { Received } from '../../archives/format/received.ts';
 import { ArchiveError, type ArchiveMeta, type ArchiveSummary } from '../../archives/format/types.ts';
 import type { ArchiveResult } from '../../archives/job-result.ts';
 import { changeFor } from '../../archives/state/convert-state.ts';
+import { resultOf } from './archive-result.ts';
 import { HeldState } from './held-state.ts';
-import { resultOf, verify } from './job-verbs.ts';
+import { verifyStored } from './verify-stored.ts';
 
 /**
- * As `verify`, for an archive whose checksum was recorded when it was written. If the checksum is the same, so is the
+ * As `verifyStored`, for an archive whose checksum was recorded when it was written. If the checksum is the same, so is the
  * archive: it is read whole, but need not be unpacked. The restore unpacks it, and compares its data. Any other archive is
  * verified in full: it may be good as well, and if it is not, the error says so.
  */
 export async function verifyKnown(
-  work: Parameters<typeof verify>[0],
+  work: Parameters<typeof verifyStored>[0],
   noted = work.expected.checksum,
 ): Promise<ArchiveResult> {
   const summary = noted === undefined ? undefined : await unchanged(work, inBase64(noted));
-  if (summary === undefined) return verify(work);
+  if (summary === undefined) return verifyStored(work);
   expectArchive(summary, work.expected);
   return resultOf(work.key, summary);
 }
 
 async function unchanged(
-  { store, key, keys, tracker, signal, expected }: Parameters<typeof verify>[0],
+  { store, key, keys, tracker, signal, expected }: Parameters<typeof verifyStored>[0],
   noted: string,
 ): Promise<ArchiveSummary | undefined> {
   try {

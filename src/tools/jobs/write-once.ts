@@ -3,9 +3,11 @@
  * over. The first archive that is whole stays, since its checksum is recorded, and both pods report that one.
  */
 import type { Expectation } from '../../archives/format/check.ts';
+import { ArchiveError } from '../../archives/format/types.ts';
 import type { ArchiveResult } from '../../archives/job-result.ts';
 import { type Store, type StoredObject, StoreError } from '../../archives/stores/store.ts';
-import { savedBefore, type Work } from './job-verbs.ts';
+import type { Work } from './job.ts';
+import { verifyStored } from './verify-stored.ts';
 
 /** `write` gets a `put` that stores nothing if another pod has written the archive meanwhile. It is not called if a good archive exists. */
 export async function writeOnce(
@@ -20,7 +22,7 @@ export async function writeOnce(
       return null;
     });
   const before = await look();
-  const earlier = await savedBefore(work);
+  const earlier = await findEarlierArchive(work);
   if (earlier !== undefined) return earlier;
   // If there was no archive, the store itself refuses a second one. But not all stores can do that, and a bad archive has to
   // be replaced. So this looks again.
@@ -35,9 +37,30 @@ export async function writeOnce(
     );
   } catch (error) {
     const isTaken = error instanceof StoreError && error.code === 'STORE_KEY_TAKEN';
-    const taken = isTaken ? await savedBefore(work) : undefined;
+    const taken = isTaken ? await findEarlierArchive(work) : undefined;
     if (taken === undefined) throw error;
     return taken;
+  }
+}
+
+/**
+ * The archive that an earlier pod of the same Job has written whole before its node died. To save again would overwrite it
+ * with later data, and with those of an empty cluster if the old one was lost meanwhile. Undefined if there is none, or none
+ * that is good.
+ */
+async function findEarlierArchive(work: Work & { readonly expected: Expectation }): Promise<ArchiveResult | undefined> {
+  try {
+    const found = await verifyStored(work);
+    // That pod may have ended before the store told it that it locks nothing.
+    if (work.lockUntil) await work.store.confirmLock(work.key, { signal: work.signal });
+    return found;
+  } catch (error) {
+    const cause = error instanceof ArchiveError && error.code === 'ARCHIVE_READ_FAILED' ? error.cause : error;
+    const isNone = cause instanceof StoreError && ['STORE_KEY_MISSING', 'STORE_ACCESS_DENIED'].includes(cause.code);
+    // Without its encryption key, it is unknown whether the archive is good.
+    const lacksKey = cause instanceof ArchiveError && cause.code.startsWith('ARCHIVE_KEY_');
+    if (isNone || (cause instanceof ArchiveError && !lacksKey)) return undefined;
+    throw error;
   }
 }
 

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { archiveOfAny } from '../../../src/engines/snapshot-archive.ts';
-import { resultOf } from '../../../src/tools/jobs/job-verbs.ts';
+import { resultOf } from '../../../src/tools/jobs/archive-result.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { PeerProxy } from '../../member/proxy.ts';
 import { electionFlags, quickElections } from '../../setup/elections.ts';

@@ -5,9 +5,9 @@ import type { TakenFacts } from '../../../src/archives/format/types.ts';
 import { type ArchiveResult, type Outcome, parseOutcome } from '../../../src/archives/job-result.ts';
 import { environmentOf } from '../../../src/archives/stores/source-and-target.ts';
 import { VolumeStore } from '../../../src/archives/stores/volume/volume.ts';
-import { copy as copyArchive } from '../../../src/tools/jobs/copy-archive.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { Tracker } from '../../../src/tools/jobs/job-report.ts';
+import { copy as copyArchive } from '../../../src/tools/jobs/verbs/copy.ts';
 import { hex, mixedState, sampleMeta, written } from '../../archives/format/samples.ts';
 import { newFolder } from '../../setup/folder.ts';
 

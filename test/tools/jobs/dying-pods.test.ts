@@ -43,7 +43,7 @@ async function run(pod: Pod, argv: readonly string[]): Promise<{ status: number;
     RAFTSMAN_TERMINATION_LOG: log,
     RAFTSMAN_PROGRESS_PORT: '0',
   };
-  const status = await runArchiveJob(argv, env, { stdout: () => {}, stderr: () => {} }, pod.open);
+  const status = await runArchiveJob(argv, env, { stdout: () => {}, stderr: () => {} }, { open: pod.open });
   return { status, outcome: parseOutcome(await readFile(log, 'utf8')) };
 }
 

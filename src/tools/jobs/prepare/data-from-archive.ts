@@ -5,7 +5,7 @@ import { syncedMeanwhile } from '../../../base/durable-files.ts';
 import type { Log } from '../../../base/log.ts';
 import type { Env } from '../command-io.ts';
 import { extractState } from '../extract-state.ts';
-import { attended } from '../run-with-progress.ts';
+import { runWithProgress } from '../run-with-progress.ts';
 import { keysFrom, storeFrom } from '../store-from-env.ts';
 import { makeMember, type NewMember } from './new-member.ts';
 
@@ -24,7 +24,7 @@ export async function restoreInto(folder: string, order: RestoreOrder, env: Env,
   const { key, checksum } = order;
   const work = { store, key, keys: keysFrom(env), expected: { engine: 'Etcd', checksum }, signal: stop.signal };
   try {
-    await attended(stop, env, log, (tracker) =>
+    await runWithProgress(stop, env, log, (tracker) =>
       makeMember(folder, order, (database) =>
         syncedMeanwhile(database, extractState({ ...work, tracker }, database, dirname(folder))),
       ),

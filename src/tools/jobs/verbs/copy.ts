@@ -1,13 +1,18 @@
-/** Copies an archive from one store to another. The copy is there whole and verified, or not at all. */
+/** `raftsman job copy`: copies an archive from one store to another. The copy is there whole and verified, or not at all. */
 import { createHash, type Hash } from 'node:crypto';
-import type { Expectation } from '../../archives/format/check.ts';
-import { checksumOf } from '../../archives/format/checksum.ts';
-import { decrypted, encrypted } from '../../archives/format/encryption.ts';
-import { ArchiveError, type ArchiveKey, type Keys } from '../../archives/format/types.ts';
-import type { ArchiveResult } from '../../archives/job-result.ts';
-import type { Store } from '../../archives/stores/store.ts';
-import { expectStored, verify, type Work } from './job-verbs.ts';
-import { writeOnce } from './write-once.ts';
+import type { Expectation } from '../../../archives/format/check.ts';
+import { checksumOf } from '../../../archives/format/checksum.ts';
+import { decrypted, encrypted } from '../../../archives/format/encryption.ts';
+import { ArchiveError, type ArchiveKey, type Keys } from '../../../archives/format/types.ts';
+import type { ArchiveResult } from '../../../archives/job-result.ts';
+import { environmentOf } from '../../../archives/stores/source-and-target.ts';
+import type { Store } from '../../../archives/stores/store.ts';
+import { expectStored } from '../expect-stored.ts';
+import { type RunVerb, type Work, withStore } from '../job.ts';
+import { noteFacts, withNoted } from '../note-facts.ts';
+import { packingFrom } from '../store-from-env.ts';
+import { verifyStored } from '../verify-stored.ts';
+import { writeOnce } from '../write-once.ts';
 
 export interface CopyWork extends Work {
   readonly source: Store;
@@ -19,6 +24,22 @@ export interface CopyWork extends Work {
   readonly sealWith?: ArchiveKey;
   readonly expected: Expectation & { readonly sizeBytes?: number };
 }
+
+export const run: RunVerb = (job) => {
+  const { given, env, log } = job;
+  const { from = '', checksum, size } = given;
+  const [sourceEnv, targetEnv] = [environmentOf(env, 'source'), environmentOf(env, 'target')];
+  return withStore({ ...job, env: targetEnv }, (target) =>
+    withStore({ ...job, env: sourceEnv }, async (source) => {
+      const expected = { checksum, sizeBytes: size === undefined ? undefined : Number(size) };
+      const { key: sealWith } = await packingFrom(targetEnv);
+      const copied = await copy({ ...target, source: source.store, sourceKeys: source.keys, from, expected, sealWith });
+      const result = await withNoted(source, copied, from);
+      await noteFacts(target, result, log);
+      return result;
+    }),
+  );
+};
 
 export async function copy(work: CopyWork): Promise<ArchiveResult> {
   // An earlier copy may be locked, so that it cannot be replaced.
@@ -53,7 +74,7 @@ async function* verified(work: CopyWork, verdict: { result?: ArchiveResult }): A
   const { sizeBytes, chunks } = await source.get(from, { signal });
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const store = { get: async () => ({ key, sizeBytes, chunks: readable }) };
-  const verifying = verify({ store, key, keys, expected, tracker, signal, phase: 'Copying' });
+  const verifying = verifyStored({ store, key, keys, expected, tracker, signal, phase: 'Copying' });
   // The error is thrown where `verifying` is awaited. This only keeps it from being unhandled before that.
   verifying.catch(() => {});
   const writer = writable.getWriter();

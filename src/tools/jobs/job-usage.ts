@@ -1,0 +1,38 @@
+import { jobVerbs } from '../../archives/job-verbs.ts';
+import { progressPort } from '../../engines/member-containers.ts';
+
+const verbs = Object.entries(jobVerbs).map(([verb, { help }]) => `  ${verb.padEnd(8)} ${help}`);
+
+export const usage = `usage: raftsman job VERB [flags]        what the operator runs in the pods of Jobs
+
+${verbs.join('\n')}
+  prepare  prepare the disk of a member of Etcd. An empty disk is accepted only for a new cluster, or for a member that joins
+             --data-dir DIR             the data folder of the member
+             --adopt DIR                restored data to use, unless the member has data
+             --remove FILE              delete FILE once the member has data
+             --metrics HOST:PORT        the member's address for metrics: let members that join before it serve first, for 10 s
+             --key KEY                  the archive to restore, if the disk is empty and the cluster is new
+             --checksum                 as for verify
+             --until REVISION           with --key: take the data back to this revision
+             --token TOKEN              the --initial-cluster-token, for data that are made here
+
+environment:
+  RAFTSMAN_STORE             the spec of a RaftSnapshotStore, as JSON
+  RAFTSMAN_STORE_MOUNT       the folder where the volume of the store is mounted (default /store)
+  RAFTSMAN_STORE_CA          the folder with the ca.crt of an S3 store with a private CA (default /store-ca)
+  RAFTSMAN_STORE_KEYS        the folder with the keys of encrypted archives (default /store-keys)
+  AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN
+  AZURE_STORAGE_ACCOUNT, and one of AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN, AZURE_STORAGE_CONNECTION_STRING
+  GOOGLE_CREDENTIALS         the JSON key file of a service account, as text
+  SOURCE_..., TARGET_...     any of these variables, for the two stores of copy. Each server gets only its own credentials
+  RAFTSMAN_TERMINATION_LOG   the file for the result (default /dev/termination-log)
+  RAFTSMAN_PROGRESS_PORT     the port of GET /progress (default ${progressPort})
+  RAFTSMAN_INITIAL_CLUSTER_STATE  existing: fetch does nothing, and prepare requires data
+  RAFTSMAN_JOINING, POD_NAME the members that may join with an empty disk, and the name of this one (prepare)
+  RAFTSMAN_INITIAL_CLUSTER   the members of the cluster, in the format of etcd's --initial-cluster, for data that are made here (prepare)
+  RAFTSMAN_LINEAGE           which history the member's data have to be of, and where they come from, as JSON (fetch, prepare)
+  RAFTSMAN_KEEP_ASIDE        which data of earlier histories are kept, as JSON (prepare, fetch)
+  RAFTSMAN_KEEP_ASIDE_UNTIL  without that: when data of earlier histories may be deleted, as RFC 3339 (prepare)
+
+exit status: 0 succeeded, 1 failed, 2 wrong usage, 3 failed, and another attempt would fail too
+`;

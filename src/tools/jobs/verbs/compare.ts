@@ -1,0 +1,116 @@
+/** `raftsman job compare`: compares an archive with the data that the servers of Vault, Nomad or Consul have. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { EntrySet } from '../../../archives/format/products/entry-set.ts';
+import { weighEvidence } from '../../../archives/format/products/restore-evidence.ts';
+import type { ArchiveSummary, Keyring } from '../../../archives/format/types.ts';
+import type { ArchiveResult, Comparison, KeyringComparison } from '../../../archives/job-result.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { accessIn } from '../../../engines/connection-credentials.ts';
+import { givenIn } from '../../../engines/endpoints.ts';
+import { Connections } from '../../../engines/products/connections.ts';
+import { askAboutKeyring, describeKms } from '../../../engines/products/nomad-keyring.ts';
+import { archiveOfServers } from '../../../engines/products/sent-archive.ts';
+import { type Servers, serves } from '../../../engines/products/servers.ts';
+import { resultOf } from '../archive-result.ts';
+import type { RunVerb, Work } from '../job.ts';
+import type { Flags } from '../job-flags.ts';
+import {
+  compareEntries,
+  lacksSeal,
+  type ProductWork,
+  readExpected,
+  warnOfRetry,
+  withProductStores,
+  withServers,
+} from '../product-work.ts';
+
+/** The archive of `--before` may be in another store, which is then the target. */
+export const run: RunVerb = (job) =>
+  withProductStores(job, (work, { store, keys }) => {
+    const { before } = job.given;
+    return compare(work, job.given, before === undefined ? undefined : { store, key: before, keys });
+  });
+
+/** How long servers may take to apply an archive that their leader has taken. */
+const APPLY_MS = 40_000;
+/** Each look may cost the leader a snapshot. */
+const LOOK_MS = 3_000;
+
+/** `before`: the archive of what the cluster held before this one was sent to it. */
+function compare(work: ProductWork, given: Flags, before?: Pick<Work, 'store' | 'key' | 'keys'>) {
+  const { key, signal, log, expected } = work;
+  const { engine } = expected;
+  return withServers(engine, given, async (servers): Promise<ArchiveResult> => {
+    const [wanted, old] = [new EntrySet(), new EntrySet()];
+    const archive = await readExpected(work, { onEntry: wanted.add });
+    const earlier = before && (await readExpected({ ...work, ...before, expected: { engine } }, { onEntry: old.add }));
+    const keyring = archive.contents?.keyring;
+    for (const end = performance.now() + APPLY_MS; ; await sleep(LOOK_MS, undefined, { signal })) {
+      let held = new EntrySet();
+      const reading = () => {
+        held = new EntrySet();
+        return { onEntry: held.add };
+      };
+      const now = await archiveOfServers(servers, { signal, reading, onNext: warnOfRetry(log) }, async (sent) => {
+        for await (const _ of sent.chunks);
+        return { ...sent.summary(), version: sent.version };
+      });
+      const comparison: Comparison = {
+        ...compareEntries(wanted, held, [archive, now, earlier ?? now]),
+        version: now.version,
+        ...differences(archive, now),
+        ...(keyring && { keyring: compareKeyrings(keyring, now.contents?.keyring) }),
+      };
+      const url = (await servers.states(signal)).find(({ state }) => serves(state))?.url;
+      if (!before) {
+        const lack = url && (await servers.lack(url, comparison.needsForce ? 'force' : 'restore', signal));
+        return { ...resultOf(key, archive), comparison: { ...comparison, ...(lack && { lack }) } };
+      }
+      const { isApplied, isProven } = weighEvidence(wanted, old, held);
+      const answer = isApplied && keyring ? await askServers(given, url, keyring, signal) : undefined;
+      // Nomad unwraps its keys after it has answered.
+      if ((!isApplied || answer === 'Unusable') && performance.now() < end) continue;
+      const behind = isApplied && url ? await stillBehind(servers, url, Number(now.meta.index), end, signal) : [];
+      const found = { isApplied, isProven, behind, ...(answer && { keyring: { ...comparison.keyring, answer } }) };
+      return { ...resultOf(key, archive), comparison: { ...comparison, ...found } };
+    }
+  });
+}
+
+function compareKeyrings({ kms, keyIds, isInKeystore }: Keyring, present: Keyring | undefined): KeyringComparison {
+  const lacked = kms.filter((one) => !present?.kms.includes(one));
+  return {
+    ...(kms.length > 0 && { kms: describeKms(kms) }),
+    ...(lacked.length > 0 && { lackedKms: describeKms(lacked) }),
+    ...(isInKeystore && { isInKeystore, lacksKeystore: !keyIds.some((id) => present?.keyIds.includes(id)) }),
+  };
+}
+
+async function askServers(given: Flags, url: string | undefined, keyring: Keyring, signal: AbortSignal) {
+  if (url === undefined) throw new EngineError('ENGINE_UNAVAILABLE', 'Nomad has lost its leader meanwhile');
+  const connections = new Connections(accessIn(await givenIn(given['credentials-dir']), given['server-name']).tls);
+  return askAboutKeyring(connections, url, keyring, signal).finally(() => connections.close());
+}
+
+function differences(
+  archive: ArchiveSummary,
+  now: ArchiveSummary,
+): Pick<Comparison, 'isOfAnother' | 'hasOtherKeys' | 'needsForce' | 'presentSeal'> {
+  const [then, today] = [archive.contents, now.contents];
+  const idsOf = ({ meta }: ArchiveSummary) => meta.configuration.servers.map(({ id }) => id);
+  const hasOtherKeys = then?.product === 'Vault' && then.seal?.rootKey !== today?.seal?.rootKey;
+  const isOfAnother =
+    then?.clusterId && today?.clusterId
+      ? then.clusterId !== today.clusterId
+      : !idsOf(archive).some((id) => idsOf(now).includes(id));
+  return { isOfAnother, hasOtherKeys, needsForce: hasOtherKeys || lacksSeal(archive), presentSeal: today?.seal };
+}
+
+/** The servers that have not reached `index` by the time `end`, as far as the token may know. */
+async function stillBehind(servers: Servers, url: string, index: number, end: number, signal: AbortSignal) {
+  for (; ; await sleep(LOOK_MS, undefined, { signal })) {
+    const all = (await servers.autopilot(url, signal))?.servers ?? [];
+    const behind = all.filter((one) => !one.isLeader && (one.index ?? 0) < index).map(({ name }) => name);
+    if (behind.length === 0 || performance.now() >= end) return behind;
+  }
+}

@@ -1,0 +1,91 @@
+/** `raftsman job fetch`: writes an archive to a file, in the pod of a member. */
+import { access, type FileHandle, readdir, rm } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { type Expectation, expectArchive } from '../../../archives/format/check.ts';
+import { partialSuffix, writeAside, writeKnown } from '../../../archives/format/file.ts';
+import type { ArchiveProgress, ArchiveSummary } from '../../../archives/format/types.ts';
+import type { ArchiveResult, DeleteResult } from '../../../archives/job-result.ts';
+import { beginningOf, verifyFound } from '../../../archives/state/verify-found.ts';
+import { writeAll } from '../../../base/durable-files.ts';
+import { realDisk } from '../../../member/storage/disk.ts';
+import { resultOf } from '../archive-result.ts';
+import { extractState } from '../extract-state.ts';
+import { type Job, parseEngine, type RunVerb, type Work, withStore } from '../job.ts';
+import { fetchIfDue } from '../prepare/prepare-fetch.ts';
+
+export const run: RunVerb = async (job) => {
+  const { given, env, log } = job;
+  const dataDir = given['if-older'];
+  if (dataDir === undefined) return fetchAsGiven(job);
+  let result: ArchiveResult | DeleteResult = { key: given.key ?? '' };
+  const fetchNow = async () => {
+    result = await fetchAsGiven(job);
+  };
+  const verdict = await fetchIfDue(dataDir, env, fetchNow, { disk: realDisk, log });
+  return verdict === undefined ? result : { verdict };
+};
+
+function fetchAsGiven(job: Job): Promise<ArchiveResult | DeleteResult> {
+  const { given, env } = job;
+  const { output = '', extract, clear, 'unless-exists': unlessExists } = given;
+  const expected = { engine: parseEngine(given), checksum: given.checksum };
+  // The members of a formed cluster have their data, or have lost them.
+  const isNeedless = given['if-older'] === undefined && env['RAFTSMAN_INITIAL_CLUSTER_STATE'] === 'existing';
+  return withStore(job, (work) => fetch({ ...work, expected, output, extract, isNeedless, clear, unlessExists }));
+}
+
+/** Writes the archive, or only its state, to `output`. The file is there whole and verified, or not at all. */
+async function fetch(
+  work: Work & {
+    readonly output: string;
+    readonly expected: Expectation;
+    readonly extract?: boolean;
+    /** There is nothing to do. */
+    readonly isNeedless?: boolean;
+    readonly unlessExists?: string;
+    /** A path that is deleted first. */
+    readonly clear?: string;
+  },
+): Promise<ArchiveResult | DeleteResult> {
+  const { store, key, keys, tracker, signal, output, extract = false, isNeedless = false, unlessExists, clear } = work;
+  if (isNeedless || (unlessExists !== undefined && (await exists(unlessExists)))) return { key };
+  await removePartials(output);
+  if (clear !== undefined) await rm(clear, { recursive: true, force: true });
+  const taken = async (file: FileHandle): Promise<ArchiveSummary> => {
+    if (extract) return extractState(work, file, dirname(output));
+    const { sizeBytes, chunks } = await store.get(key, { signal });
+    const onProgress = ({ bytes }: ArchiveProgress) => tracker.at('Fetching', bytes, sizeBytes);
+    onProgress({ bytes: 0, stateBytes: 0 });
+    const { checksum } = work.expected;
+    const { form, whole } = await beginningOf(chunks);
+    // The file is for a member. It has no encryption keys, and reads snapshots of other programs only in their plain form.
+    const verified =
+      checksum === undefined || form !== undefined
+        ? await verifyFound(whole, {
+            ...{ signal, onProgress, keys, folder: dirname(output), digest: checksum === undefined },
+            onPlain: (chunk) => writeAll(file, chunk),
+            spool: () => file,
+          })
+        : await writeKnown(whole, file, checksum, { signal, onProgress, keys });
+    expectArchive(verified, work.expected);
+    return verified;
+  };
+  // No need to wait for the disk: a member verifies the archive again, and this runs again if it finds no data.
+  return resultOf(key, await writeAside(output, taken, { sync: extract }));
+}
+
+async function exists(path: string): Promise<boolean> {
+  return access(path).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Removes what an earlier run has left that was killed. No other process writes there. */
+async function removePartials(output: string): Promise<void> {
+  const folder = dirname(output);
+  for (const name of await readdir(folder)) {
+    if (name.startsWith(`${basename(output)}.`) && name.endsWith(partialSuffix))
+      await rm(join(folder, name), { force: true });
+  }
+}

@@ -1,0 +1,37 @@
+/** `raftsman job find`: finds an archive by the name of its snapshot, or the newest good one of a cluster. */
+import type { Expectation } from '../../../archives/format/check.ts';
+import { ArchiveError } from '../../../archives/format/types.ts';
+import type { ArchiveResult, DeleteResult } from '../../../archives/job-result.ts';
+import { timeOf } from '../../../archives/stores/parse-answers.ts';
+import { parseRestores } from '../../../base/given-up.ts';
+import { onlyNamed } from '../archives-by-name.ts';
+import { parseEngine, type RunVerb, type Work, withStore } from '../job.ts';
+import { newest } from '../newest-archive.ts';
+import { withNoted } from '../note-facts.ts';
+import { verifyStored } from '../verify-stored.ts';
+
+export const run: RunVerb = (job) => {
+  const { given } = job;
+  const { prefix = '', proven = false } = given;
+  const engine = given.engine === undefined ? undefined : parseEngine(given);
+  const [notAfter, restores] = [timeOf(given['not-after']), parseRestores(given.restores ?? '')];
+  return withStore(job, async (work) => {
+    const result = await (given.newest === true
+      ? newest(work, { prefix, engine, notAfter, proven, restores })
+      : findByName({ ...work, prefix, expected: { engine } }));
+    return withNoted(work, result);
+  });
+};
+
+/** The one archive that was taken for an object of this name, verified. The key is empty if there is none. */
+async function findByName(
+  work: Omit<Work, 'key'> & { readonly prefix: string; readonly expected: Expectation },
+): Promise<ArchiveResult | DeleteResult> {
+  const key = await onlyNamed(work.store, work.prefix, work.signal);
+  if (key === undefined) return { key: '' };
+  const found = await verifyStored({ ...work, key });
+  const { engine } = work.expected;
+  // A restore would use this archive, but the cluster has not written it.
+  if (engine === undefined || found.engine === engine) return found;
+  throw new ArchiveError('ARCHIVE_FOREIGN', `${key} is whole, but of the engine ${found.engine}, not ${engine}`);
+}

@@ -1,0 +1,28 @@
+/** `raftsman job note`: adds new facts to those beside an archive, such as that it was proven. */
+import type { DeleteResult } from '../../../archives/job-result.ts';
+import { type ArchiveFacts, parseFacts, readFacts, writeFacts } from '../../../archives/stores/archive-facts.ts';
+import { StoreError } from '../../../archives/stores/store.ts';
+import { type RunVerb, type Work, withStore } from '../job.ts';
+
+export const run: RunVerb = (job) => withStore(job, (work) => note(work, job.given.facts ?? ''));
+
+/** An empty `givenUpBy` takes that fact back. The key is empty if the archive no longer exists. */
+async function note({ store, key, signal, tracker }: Work, json: string): Promise<DeleteResult> {
+  const facts = parseFacts(json);
+  if (facts === undefined)
+    throw new StoreError(
+      'STORE_SPEC_INVALID',
+      '--facts takes the facts of an archive as JSON, with version 1 and sizeBytes',
+    );
+  tracker.at('Checking', 0);
+  const found = await store.head(key, { signal }).catch((error: unknown) => {
+    // If the credentials may write but not read, the operator's facts count.
+    if (error instanceof StoreError && error.code === 'STORE_ACCESS_DENIED') return { key, sizeBytes: facts.sizeBytes };
+    throw error;
+  });
+  if (found?.sizeBytes !== facts.sizeBytes) return { key: '' };
+  const before: Partial<ArchiveFacts> = (await readFacts(store, found, { signal })) ?? {};
+  const all = { ...before, ...facts };
+  await writeFacts(store, key, { ...all, givenUpBy: all.givenUpBy || undefined }, { signal });
+  return { key };
+}

@@ -1,0 +1,110 @@
+/** `raftsman job save`: stores a snapshot of a member, or of the servers of a product, as an archive. */
+import { isProduct } from '../../../api/external.ts';
+import type { Expectation } from '../../../archives/format/check.ts';
+import type { RevisionTimes } from '../../../archives/format/revision-times.ts';
+import type { ArchiveProgress, Packing } from '../../../archives/format/types.ts';
+import type { ArchiveResult } from '../../../archives/job-result.ts';
+import type { Store } from '../../../archives/stores/store.ts';
+import type { EngineError } from '../../../base/engine-error.ts';
+import type { Log } from '../../../base/log.ts';
+import { readEndpoints } from '../../../engines/endpoints.ts';
+import type { Endpoint, Engine } from '../../../engines/engine.ts';
+import { whoIsRefused } from '../../../engines/missing-rights.ts';
+import { openEngine } from '../../../engines/register.ts';
+import { archiveOfAny } from '../../../engines/snapshot-archive.ts';
+import { resultOf } from '../archive-result.ts';
+import { refuseOthers } from '../archives-by-name.ts';
+import type { Env } from '../command-io.ts';
+import { expectStored } from '../expect-stored.ts';
+import { parseEngine, type RunVerb, type Work, withStore } from '../job.ts';
+import type { Flags } from '../job-flags.ts';
+import { timesFrom } from '../job-flags.ts';
+import { noteFacts, withNoted } from '../note-facts.ts';
+import { packingFrom } from '../store-from-env.ts';
+import { writeOnce } from '../write-once.ts';
+
+export const run: RunVerb = (job) => {
+  const { given, env, log } = job;
+  const expected = { engine: parseEngine(given) };
+  return withStore(job, (work) => save({ ...work, expected, log }, given, env));
+};
+
+async function save(
+  work: Work & { readonly expected: Expectation & { readonly engine: string }; readonly log: Log },
+  given: Flags,
+  env: Env,
+): Promise<ArchiveResult> {
+  const { store, key, signal, log, expected } = work;
+  // Comes first: without its encryption key, no archive is taken.
+  const packing = await packingFrom(env);
+  const prefix = given['refuse-others'];
+  if (prefix !== undefined) await refuseOthers(store, { prefix, own: key, signal, log });
+  const { engine: type } = expected;
+  const write = async (put?: Store['put']): Promise<ArchiveResult> => {
+    if (isProduct(type)) {
+      const { saveOfServers } = await import('../product-save.ts');
+      return saveOfServers({ ...work, expected: { engine: type } }, given, packing, put);
+    }
+    const endpoints = await readEndpoints(given);
+    const engine = openEngine(type);
+    const taking = { engine, endpoints, cluster: given.cluster ?? '', now: new Date(), times: timesFrom(given) };
+    return saveOfMembers({ ...work, ...taking, packing, put })
+      .catch((error: unknown) => {
+        // In Raftsman's own clusters, the operator takes care of the rights.
+        const isOurs = (given['tls-dir'] ?? given['root-password-file']) !== undefined;
+        throw isOurs ? error : whoIsRefused(error, 'take snapshots', endpoints[0]);
+      })
+      .finally(() => engine.close());
+  };
+  const written = await (given.once === true ? writeOnce(work, write) : write());
+  // An earlier pod has written it.
+  const result = written.createdAt === undefined ? await withNoted(work, written) : written;
+  await noteFacts(work, result, log);
+  return result;
+}
+
+async function saveOfMembers(
+  work: Work & {
+    readonly packing?: Packing;
+    readonly engine: Engine;
+    readonly endpoints: readonly Endpoint[];
+    readonly cluster: string;
+    readonly now: Date;
+    /** When earlier revisions were reached. */
+    readonly times?: RevisionTimes;
+    readonly log: Log;
+    /** Used instead of the store's own `put`. */
+    readonly put?: Store['put'] | undefined;
+  },
+): Promise<ArchiveResult> {
+  const { store, key, tracker, signal, lockUntil, log, put: putInto = store.put.bind(store) } = work;
+  // Comes before the request to a member: if the store does not exist, that costs the member nothing.
+  await store.check({ signal, first: true, within: key.slice(0, key.indexOf('/') + 1) });
+  // Bytes that are spooled before they are saved count twice.
+  let spooled = 0;
+  const options = {
+    ...work.packing,
+    cluster: work.cluster,
+    now: work.now,
+    times: work.times,
+    signal,
+    onSpooled: (bytes: number, total: number) => {
+      spooled = total;
+      tracker.at('Saving', bytes, 2 * total);
+    },
+    onProgress: ({ stateBytes, stateTotal = 0 }: ArchiveProgress) =>
+      tracker.at('Saving', spooled + stateBytes, spooled + stateTotal),
+    onNext: (error: EngineError) => {
+      spooled = 0;
+      log.warn('a member gave no snapshot: the next one is asked', { error });
+    },
+  };
+  return archiveOfAny(work.engine, work.endpoints, options, async (archive) => {
+    tracker.at('Saving', spooled, spooled + archive.stateBytes);
+    const put = await putInto(key, archive.chunks, { signal, sizeHint: archive.stateBytes, lockUntil });
+    const summary = archive.summary();
+    tracker.at('Checking', archive.stateBytes, archive.stateBytes);
+    await expectStored(work, put, summary.sizeBytes);
+    return { ...resultOf(key, summary), lockedUntil: lockUntil?.toISOString() };
+  });
+}

@@ -1,0 +1,104 @@
+/** `raftsman job try`: starts a server of Vault, Nomad or Consul, restores an archive into it, and compares its data. */
+import { existsSync } from 'node:fs';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Product } from '../../../api/external.ts';
+import { EntrySet } from '../../../archives/format/products/entry-set.ts';
+import { ArchiveError, type Contents, type Entry } from '../../../archives/format/types.ts';
+import type { ArchiveResult } from '../../../archives/job-result.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { describeKms } from '../../../engines/products/nomad-keyring.ts';
+import { NotDecryptedError, type Trial, tryArchive } from '../../../engines/products/throw-away.ts';
+import { resultOf } from '../archive-result.ts';
+import type { Env } from '../command-io.ts';
+import type { RunVerb } from '../job.ts';
+import type { Flags } from '../job-flags.ts';
+import { noteFacts, withNoted } from '../note-facts.ts';
+import { compareEntries, type ProductWork, withPlain, withProductStores } from '../product-work.ts';
+
+export const run: RunVerb = (job) =>
+  withProductStores(job, async (work) => {
+    const result = await withNoted(work, await tryOut(work, job.given, job.env));
+    const proof = { verification: { mode: 'Restore', time: new Date().toISOString() } };
+    if (result.comparison?.missing === 0) await noteFacts(work, result, job.log, proof);
+    return result;
+  });
+
+interface Wanted {
+  readonly key?: string;
+  readonly prefix?: string;
+}
+
+/** Variables with the credentials of the store. A Vault would take them for those of its auto-unseal. */
+const ofStore = /^(RAFTSMAN_|AWS_(ACCESS|SECRET|SESSION)_|AZURE_STORAGE_|GOOGLE_CREDENTIALS$)/;
+
+async function tryOut(work: ProductWork, given: Flags, env: Env): Promise<ArchiveResult> {
+  const { key, tracker, signal, expected } = work;
+  const wanted = new EntrySet();
+  const names = JSON.parse(given.count ?? '[]') as readonly Wanted[];
+  const folder = await mkdtemp(join(tmpdir(), 'raftsman-server-'));
+  let [held, counts] = [new EntrySet(), [] as number[]];
+  const reading = () => {
+    [held, counts] = [new EntrySet(), names.map(() => 0)];
+    return (entry: Entry) => {
+      held.add(entry);
+      const name = names.length === 0 ? undefined : entry.name();
+      for (const [at, { key: whole, prefix = '' }] of names.entries())
+        if (whole === undefined ? name?.startsWith(prefix) : name === whole) counts[at]! += 1;
+    };
+  };
+  return withPlain(work, wanted.add, async (archive, summary) => {
+    const keyring = summary.contents?.keyring;
+    const unseal = await findKeys(expected.engine, summary.contents, given['unseal-dir']);
+    const { answer, state = summary } = await tryArchive({
+      ...{ product: expected.engine, program: given.program ?? '', folder, archive, unseal, keyring, reading, signal },
+      env: Object.fromEntries(Object.entries(env).filter(([name]) => !ofStore.test(name))),
+      serverId: summary.meta.configuration.servers.find(({ suffrage }) => suffrage === 'voter')?.id ?? 'raftsman',
+    });
+    tracker.at('Checking', archive.sizeBytes, archive.sizeBytes);
+    const comparison = compareEntries(wanted, held, [summary, state]);
+    if (comparison.missing > 0 && comparison.missing === wanted.size)
+      throw new EngineError('ENGINE_REFUSED', `the ${expected.engine} that was started has not taken the archive`);
+    const keys = keyring && { keyring: { isInKeystore: keyring.isInKeystore, ...(answer && { answer }) } };
+    const isUnsealed = expected.engine === 'Vault' && unseal !== undefined;
+    return { ...resultOf(key, summary), comparison: { ...comparison, ...keys, counts, isUnsealed } };
+  }).finally(() => rm(folder, { recursive: true, force: true }));
+}
+
+const SECRET = 'the Secret of spec.external.verification.unsealSecretName';
+
+/** What decrypts this archive. The Secret may have unseal keys and a seal block, for the archives before and after a migration. */
+async function findKeys(product: Product, contents: Contents | undefined, folder?: string): Promise<Trial['unseal']> {
+  const sealFile = folder === undefined ? undefined : join(folder, 'seal.hcl');
+  const block = sealFile !== undefined && existsSync(sealFile) ? { sealFile } : undefined;
+  const kms = contents?.keyring?.kms ?? [];
+  if (kms.length > 0 && !block)
+    throw new NotDecryptedError(
+      `a KMS wraps the keys of the archive, and Nomad can read no variable without it. Put your servers' block ${describeKms(kms)} into the key seal.hcl of ${SECRET}`,
+    );
+  if (product !== 'Vault' || folder === undefined) return kms.length > 0 ? block : undefined;
+  const keys = unsealKeysIn(await readFile(join(folder, 'unseal-keys'), 'utf8').catch(() => ''));
+  if (!block && keys.length === 0)
+    throw new ArchiveError(
+      'ARCHIVE_KEY_MISSING',
+      'spec.external.verification.unsealSecretName: the Secret must exist, with one unseal key a line in unseal-keys, or with the seal block of an auto-unseal in seal.hcl',
+    );
+  const type = contents?.seal?.type ?? (block ? undefined : 'shamir');
+  if (type === 'shamir' ? keys.length > 0 : block) return type === 'shamir' ? { keys } : block;
+  throw new NotDecryptedError(
+    type === 'shamir'
+      ? `unseal keys have sealed the archive, and no auto-unseal opens it. Put those keys into the key unseal-keys of ${SECRET}`
+      : `the auto-unseal ${type} has sealed the archive, and no unseal key or recovery key opens it. Put your servers' block seal "${type}" into the key seal.hcl of ${SECRET}`,
+  );
+}
+
+/** Users keep the whole output of `vault operator init`, as text or as JSON. A key has 32 or 33 bytes, in Base64 or hex. */
+function unsealKeysIn(text: string): readonly string[] {
+  const words = text.replaceAll('\0', '').split(/[\s",:[\]\ufeff]+/);
+  const keys = words.flatMap((word) => {
+    if (/^[0-9a-f]{64}([0-9a-f]{2})?$/i.test(word)) return word.toLowerCase();
+    return /^[A-Za-z0-9+/]{43}[A-Za-z0-9+/=]$/.test(word) ? Buffer.from(word, 'base64').toString('hex') : [];
+  });
+  return [...new Set(keys)];
+}

@@ -1,0 +1,22 @@
+/** `raftsman job verify`: reads a whole archive from the store. */
+import { parseEngine, type RunVerb, withStore } from '../job.ts';
+import { noteFacts, withNoted } from '../note-facts.ts';
+import { withNearKeys } from '../suggest-keys.ts';
+import { verifyStored } from '../verify-stored.ts';
+import { verifyKnown } from '../verify-unchanged.ts';
+
+export const run: RunVerb = (job) => {
+  const { given, log } = job;
+  const expected = { engine: parseEngine(given), checksum: given.checksum };
+  return withStore(job, async (work) => {
+    // For a proof, the archive is unpacked even if its checksum is right.
+    const verify = given.note === undefined ? verifyKnown : verifyStored;
+    const verified = await verify({ ...work, expected }).catch(async (error: unknown) => {
+      throw await withNearKeys(error, work.store, work.key, work.signal);
+    });
+    const result = await withNoted(work, verified);
+    const proof = given.note && { verification: { mode: given.note, time: new Date().toISOString() } };
+    if (proof) await noteFacts(work, result, log, proof);
+    return result;
+  });
+};

@@ -1,0 +1,68 @@
+import type { FileHandle } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { type Expectation, expectArchive } from '../../archives/format/check.ts';
+import { openNameless } from '../../archives/format/file.ts';
+import { ArchiveError, type ArchiveMeta } from '../../archives/format/types.ts';
+import type { ArchiveResult, Phase } from '../../archives/job-result.ts';
+import { changeFor, isChanged, type StateChange } from '../../archives/state/convert-state.ts';
+import { verifyFound } from '../../archives/state/verify-found.ts';
+import type { Store } from '../../archives/stores/store.ts';
+import { resultOf } from './archive-result.ts';
+import { HeldState } from './held-state.ts';
+import type { Work } from './job.ts';
+
+/** Reads a whole archive from its store, and compares it with what is expected. */
+export async function verifyStored(
+  work: Omit<Work, 'store'> & {
+    readonly store: Pick<Store, 'get'>;
+    readonly expected: Expectation;
+    readonly phase?: Phase;
+    /** Reads more from the state, which is in a file. Called once the archive has been found good. */
+    readonly examine?: (state: FileHandle, meta: ArchiveMeta) => Promise<Partial<ArchiveResult>>;
+  },
+): Promise<ArchiveResult> {
+  const { store, key, tracker, signal, examine, phase = 'Verifying' } = work;
+  const { sizeBytes, chunks } = await store.get(key, { signal });
+  tracker.at(phase, 0, sizeBytes);
+  const held = new HeldState(tmpdir(), { isKept: examine !== undefined });
+  // For snapshots of other programs: they stay in this file, and are not read again for `held`. An archive needs no file.
+  const spool = await openNameless(tmpdir()).catch(() => undefined);
+  try {
+    let change: StateChange | undefined;
+    const summary = await verifyFound(chunks, {
+      signal,
+      keys: work.keys,
+      spool: (engine) => (isChanged(engine, work.expected.engine) ? undefined : spool),
+      onMeta: (meta) => {
+        held.onMeta(meta);
+        change = changeFor(work.expected.engine, meta);
+      },
+      onState: async (chunk) => {
+        await held.onState(chunk);
+        await change?.write(chunk);
+      },
+      onProgress: ({ bytes }) => tracker.at(phase, bytes, sizeBytes),
+    });
+    const found = resultOf(key, summary);
+    try {
+      expectArchive(summary, work.expected);
+    } catch (error) {
+      throw tellingWhatIsThere(error, found);
+    }
+    const state = held.file ?? spool;
+    const more = examine && state ? await examine(state, summary.meta) : {};
+    const result = { ...found, ...(await held.facts(signal)), ...more };
+    // The size of the data as members will store them.
+    return change === undefined ? result : { ...result, stateBytes: await change.end() };
+  } finally {
+    await spool?.close();
+    await held.close();
+  }
+}
+
+/** If it is another archive than requested, adds what that one holds, so that users see the difference. */
+function tellingWhatIsThere(error: unknown, { sizeBytes, revision, keys, hash }: ArchiveResult): unknown {
+  if (!(error instanceof ArchiveError) || error.code !== 'ARCHIVE_CHANGED' || revision === undefined) return error;
+  const holds = `it has ${sizeBytes} bytes with revision ${revision}, ${keys} keys and hash ${hash}`;
+  return new ArchiveError('ARCHIVE_CHANGED', `${error.message}; ${holds}`);
+}
