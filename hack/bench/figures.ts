@@ -1,6 +1,6 @@
 /**
- * Every figure that has a limit, with its kind. Promises are stated here, with their reasons. The numbers of regressions and aims are read
- * from the tables of the manual, so that there is only one of each.
+ * Every figure that has a limit, with its kind. Promises and aims are stated here. The ratios of regressions are measured figures, so they
+ * are read from the tables of the manual, and there is only one of each.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import type { Aim, Promised, Regression } from './limits.ts';
 import { stated } from './manual.ts';
 
 const read = (path: string): string => readFileSync(join(import.meta.dirname, '../..', path), 'utf8');
-export const manual = read('docs/reference/performance.md');
+export const manual = ['docs/reference/performance.md', 'docs/internals/performance.md'].map(read).join('\n');
 const chart = parse(read('charts/raftsman/values.yaml')) as { resources: { limits: { memory: string } } };
 
 function mebibytes(whose: string, limit: unknown): number {
@@ -128,19 +128,25 @@ function rate(what: string, heading: string, row: string, [perSecond, p99] = ['r
   };
 }
 
+const CPU_AND_DISKS = 'CPU time and slower disks';
+
 /** By the milliseconds that are added to each fsync, and by the number of clients. */
 export const puts = each([0, 1, 10], (ms) =>
   each([1, 16, 64, 256], (clients) => {
     const what = `puts of ${clients} ${clients === 1 ? 'client' : 'clients'}`;
     if (ms === 0) return rate(what, 'Puts', `${clients}`);
-    return rate(`${what}, +${ms} ms`, 'Puts', `${clients}`, [`puts/s, +${ms} ms`, `p99, +${ms} ms`]);
+    return rate(`${what}, +${ms} ms`, CPU_AND_DISKS, `${clients}`, [`puts/s, +${ms} ms`, `p99, +${ms} ms`]);
   }),
 );
 
 /** By the number of clients. */
 export const putCpu = each<number, Readonly<Record<'leader' | 'follower', Regression>>>([64, 256], (clients) =>
   each(['leader', 'follower'], (role) =>
-    regression(`CPU time of a ${role} per put, ${clients} clients, to etcd`, 'time', under('Puts')(`${clients}`, role)),
+    regression(
+      `CPU time of a ${role} per put, ${clients} clients, to etcd`,
+      'time',
+      under(CPU_AND_DISKS)(`${clients}`, role),
+    ),
   ),
 );
 
@@ -156,24 +162,24 @@ export const memory = {
   idle: memoryRatio('new member'),
   many: memoryRatio('250,000 puts of 256 bytes to 100,000 keys'),
   large: memoryRatio('150,000 keys of 1 KiB'),
-  idleMebibytes: aim('MiB of a new member', under('Memory')('new member', 'aim')),
+  idleMebibytes: aim('MiB of a new member', 72),
 };
 
 const ofLife = under("A cluster's life");
 export const life = eachEngine((engine) => {
   const toBare = (row: string, bare = engine) =>
     regression(`${engine}, ${row}, to bare ${bare}`, 'time', ofLife(row, engine) / ofLife(row, `bare ${bare}`));
-  const within = (row: string, unit: string) => aim(`${engine}, ${row}, ${unit}`, ofLife(row, 'aim'));
+  const within = (row: string, value: number, unit: string) => aim(`${engine}, ${row}, ${unit}`, value);
   return {
     start: toBare('apply to three Ready'),
-    up: within('3 to 5 members', 's'),
-    down: within('5 to 3 members', 's'),
+    up: within('3 to 5 members', 6, 's'),
+    down: within('5 to 3 members', 3, 's'),
     follower: toBare('deleted follower back'),
-    move: within('outage: planned move of the leader', 'ms'),
-    delete: within("outage: leader's pod deleted", 'ms'),
+    move: within('outage: planned move of the leader', 50, 'ms'),
+    delete: within("outage: leader's pod deleted", 50, 'ms'),
     kill: toBare('outage: `kill -9` of the leader', 'etcd'),
-    hung: within('hung member shown', 's'),
-    dead: within('dead member shown', 's'),
+    hung: within('hung member shown', 10, 's'),
+    dead: within('dead member shown', 10, 's'),
   };
 });
 
@@ -190,61 +196,52 @@ export const foreign = {
   },
   vault: { processorMs: ofVaults('CPU time', 'time'), memoryMb: ofVaults('resident memory', 'memory') },
   own: {
-    processorMs: aim('CPU time for own clusters, ms', 1000 * atRest('CPU time', 'aim')),
-    memoryMb: aim('resident memory for own clusters, MiB', atRest('resident memory', 'aim')),
+    processorMs: aim('CPU time for own clusters, ms', 1200),
+    memoryMb: aim('resident memory for own clusters, MiB', 96),
   },
 };
 
-const ofThousand = (what: string, row: string) => aim(what, under('A thousand clusters')(row, 'aim'));
-const pauseRow = 'longest pause of the event loop, including the start';
+const pauseMs = 100;
 export const thousand = {
-  pause: ofThousand('longest pause until the start is over, ms', pauseRow),
-  pauseWithSnapshots: ofThousand('longest pause until all snapshots are taken, ms', pauseRow),
-  settled: ofThousand('settled after a restart, s', 'time after a restart until nothing is left to do'),
-  processor: ofThousand('CPU time per minute at rest, s', 'CPU time per minute, at rest'),
-  memory: ofThousand('memory at rest, MiB', 'memory, at rest'),
-  firstView: ofThousand(
-    'first view of the page, s',
-    'first view of [the page](page.md), in a Chromium on the same machine',
-  ),
-  pageMemory: ofThousand('memory that the page adds, MiB', 'memory that the open page adds'),
-  status: ofThousand(
-    'status of one cluster, s',
-    "`kubectl raftsman status` of one cluster, from the plugin's start to its end",
-  ),
-  places: ofThousand(
-    'time for 500 snapshots, to ten at a time without a gap',
-    'time for 500 snapshots with `maxConcurrent: 10`, compared with ten at a time without any gap',
-  ),
+  pause: aim('longest pause until the start is over, ms', pauseMs),
+  pauseWithSnapshots: aim('longest pause until all snapshots are taken, ms', pauseMs),
+  settled: aim('settled after a restart, s', 8),
+  processor: aim('CPU time per minute at rest, s', 2),
+  memory: aim('memory at rest, MiB', 192),
+  firstView: aim('first view of the page, s', 1),
+  pageMemory: aim('memory that the page adds, MiB', 20),
+  status: aim('status of one cluster, s', 0.5),
+  places: aim('time for 500 snapshots, to ten at a time without a gap', 1.2),
 };
 
-const ofArchives = under('Archives');
+const ofWriting = under('Writing archives');
 export const archive = {
   toS3: eachContent((content) =>
     eachEngine((engine) =>
       each(['Gzip', 'Zstd'], (compression) => {
         const column = `${content}, ${compression.toLowerCase()}`;
-        return regression(`${engine} into S3, ${column}, to etcdctl and sha256sum`, 'time', ofArchives(engine, column));
+        const ratio = under('Archives')(engine, column);
+        return regression(`${engine} into S3, ${column}, to etcdctl and sha256sum`, 'time', ratio);
       }),
     ),
   ),
   byHand: eachEngine((engine) =>
-    regression(`${engine} into a file, to etcdctl and sha256sum`, 'time', ofArchives('to a file', engine)),
+    regression(`${engine} into a file, to etcdctl and sha256sum`, 'time', ofWriting('to a file', engine)),
   ),
   byEtcdctl: eachContent((content) =>
-    regression(`etcdctl snapshot save, ${content}, embedded to etcd`, 'time', ofArchives('embedded to etcd', content)),
+    regression(`etcdctl snapshot save, ${content}, embedded to etcd`, 'time', ofWriting('embedded to etcd', content)),
   ),
   formats: eachContent((content) =>
     each(['gzip write', 'zstd write', 'gzip verify', 'zstd verify'], (work) =>
       regression(
         `speed of ${work}, ${content}, to raft-snapshot`,
         'speed',
-        ofArchives(work.replace(' ', ', '), content),
+        ofWriting(work.replace(' ', ', '), content),
       ),
     ),
   ),
   writes: eachEngine((engine) =>
-    aim(`${engine}, share of writes answered during a snapshot at half load`, ofArchives('half', 'aim'), 'at least'),
+    aim(`${engine}, share of writes answered during a snapshot at half load`, 0.9, 'at least'),
   ),
 };
 
@@ -263,26 +260,25 @@ export const restore = eachContent((content) =>
   }),
 );
 
-const takingBack = under('Taking a cluster back');
 /** The seconds for which clients wait on a real node however few the data are, since Kubernetes replaces the pods. */
-export const floorSeconds = takingBack('floor', '300 keys');
+export const floorSeconds = 7;
+/** The seconds that the data may add to that, by their megabytes. */
+const shareSeconds = { 1: 0, 50: 1, 512: 10 };
 /** By the megabytes of data. */
 export const undo = eachEngine((engine) =>
   each([1, 50, 512], (megabytes) => {
-    const share = takingBack('aim for our share', megabytes === 1 ? '300 keys' : `${megabytes} MB`);
+    const share = shareSeconds[megabytes];
     const of = (how: string) =>
       aim(`${engine}, ${megabytes} MB ${how}, floor of ${floorSeconds} s plus our share`, floorSeconds + share);
     return { restore: of('taken back'), undo: of('undone') };
   }),
 );
 
-export const changesLog = eachEngine((engine) =>
-  aim(`${engine}, archive log of 100,000 changes, s`, takingBack('100,000 changes', 'aim')),
-);
+export const changesLog = eachEngine((engine) => aim(`${engine}, archive log of 100,000 changes, s`, 2));
 
-const ofPause = (row: string) => aim(`${row}, ms of own work`, under('Pauses by snapshots')(row, 'aim'));
+const ofPause = (row: string, ms: number) => aim(`${row}, ms of own work`, ms);
 export const pause = {
-  take: ofPause('leader takes a snapshot'),
-  send: ofPause('leader sends it'),
-  install: ofPause('follower installs it'),
+  take: ofPause('leader takes a snapshot', 20),
+  send: ofPause('leader sends it', 20),
+  install: ofPause('follower installs it', 100),
 };

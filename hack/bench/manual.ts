@@ -11,7 +11,7 @@ export function stated(page: string, heading: string, row: string, column: strin
   const number = cells.length === 1 ? /\d[\d,]*(?:\.\d+)?/.exec(cells[0]!) : null;
   if (number !== null) return Number(number[0].replaceAll(',', ''));
   throw new Error(
-    `docs/reference/performance.md must have exactly one figure under "${heading}" in the row "${row}" and the column "${column}". ` +
+    `performance.md in docs/reference or docs/internals must have exactly one figure under "${heading}" in the row "${row}" and the column "${column}". ` +
       'If it has moved, change hack/bench/figures.ts too',
   );
 }

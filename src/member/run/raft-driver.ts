@@ -279,7 +279,7 @@ export class Driver {
   /**
    * Runs the next turn at once if at most one entry is under way, because a lone client gains by every turn of the event loop that it need
    * not wait. Otherwise runs it after the next poll phase: what arrives meanwhile shares the write to disk and to each peer
-   * (docs/reference/performance.md).
+   * (docs/internals/performance.md).
    */
   #schedule(): void {
     if (this.#turnDue || !this.#transport) return;

@@ -36,7 +36,7 @@ function processIo(): NodeIo {
 /**
  * V8 learns which objects outlive a collection, and then creates similar ones in the old heap at once. Objects of finished calls sometimes
  * outlive one by accident, and then keep each other alive there: collections of young objects took three times as long
- * (docs/reference/performance.md).
+ * (docs/internals/performance.md).
  */
 function keepCallsYoung(): void {
   setFlagsFromString('--no-allocation-site-pretenuring');

@@ -29,7 +29,7 @@ export interface Controller {
 }
 
 const WORKERS = 4;
-/** A pod that starts or ends causes some ten changes, most of them within a few hundred milliseconds (docs/reference/performance.md). */
+/** A pod that starts or ends causes some ten changes, most of them within a few hundred milliseconds (docs/internals/performance.md). */
 const REST_MS = 100;
 
 export function createController(options: ControllerOptions): Controller {

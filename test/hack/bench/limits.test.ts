@@ -150,7 +150,7 @@ describe('the figures in the manual', () => {
     );
   });
 
-  test('every regression and every aim finds its number there, and no figure has two limits', () => {
+  test('every regression finds its ratio there, every aim has a number, and no figure has two limits', () => {
     const within = (value: unknown): Limit[] => {
       if (typeof value !== 'object' || value === null) return [];
       return 'kind' in value ? [value as Limit] : Object.values(value).flatMap(within);
