@@ -42,7 +42,7 @@ const proofs: readonly (readonly [point: string, file: string, title: string])[]
   ['`Secrets`', 'operator/clusters/tls/members', 'a peer must have a member’s name'],
   ['`Disabled`', 'operator/clusters/tls/members', 'members without TLS have no certificate'],
   [
-    'Where the network plugin keeps NetworkPolicies',
+    'Where the network plugin enforces NetworkPolicies',
     'operator/clusters/cluster/objects/protection',
     'members accept only members of the same cluster as peers',
   ],
@@ -70,7 +70,7 @@ const proofs: readonly (readonly [point: string, file: string, title: string])[]
     'operator/start/several-operators.long.integration',
     'has it for itself: nothing is done twice',
   ],
-  ['The page shows a reader only', 'operator/page/page.long.integration', 'rights in one namespace sees only that'],
+  ['The web UI shows a reader only', 'operator/page/page.long.integration', 'rights in one namespace sees only that'],
   ['The licences of the packages', 'architecture/licences', 'the image has the licences of the packages in it'],
 ];
 
