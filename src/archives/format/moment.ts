@@ -7,18 +7,27 @@ export interface History {
   readonly newest: number;
 }
 
+/** The point in a cluster's past that a user names. */
+export type Moment =
+  | { readonly kind: 'revision'; readonly revision: number }
+  /** In milliseconds. */
+  | { readonly kind: 'time'; readonly time: number }
+  /** Deletions that began before the revision `notBefore` do not count. */
+  | { readonly kind: 'beforeDeletion'; readonly key: string; readonly notBefore?: number }
+  | { readonly kind: 'last' };
+
+export const momentMissing = (message: string): ArchiveError => new ArchiveError('ARCHIVE_MOMENT_MISSING', message);
+
 /** A key whose lease is unknown gets one of this many seconds. Without a lease, it would never expire. */
 export const unknownLeaseSeconds = 60;
 
 export function expectRevision(revision: number, { oldest, newest }: History): void {
   if (revision < oldest)
-    throw new ArchiveError(
-      'ARCHIVE_MOMENT_MISSING',
+    throw momentMissing(
       `revision ${revision} is not in this archive: it was compacted before the archive was taken. The oldest revision here is ${oldest}. An older archive may have revision ${revision}`,
     );
   if (revision > newest)
-    throw new ArchiveError(
-      'ARCHIVE_MOMENT_MISSING',
+    throw momentMissing(
       `revision ${revision} is not in this archive: its newest revision is ${newest}. A newer archive may have revision ${revision}`,
     );
 }

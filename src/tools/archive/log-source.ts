@@ -1,14 +1,12 @@
 /** Opens what `raftsman archive log` reads: an archive, or a snapshot that a running cluster sends. */
 import { createReadStream } from 'node:fs';
-import { timesIn } from '../../archives/format/check.ts';
 import { readBytes } from '../../archives/format/file.ts';
 import { keysNamed } from '../../archives/format/keys.ts';
 import type { RevisionTimes } from '../../archives/format/revision-times.ts';
-import type { Keys } from '../../archives/format/types.ts';
+import { openHistory, unpackHistory } from '../../archives/state/open-history.ts';
+import { type MomentPlan, planNewest } from '../../archives/state/plan-moment.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
-import { unpackState } from '../../archives/state/unpack-state.ts';
 import type { Store } from '../../archives/stores/store.ts';
-import { survey } from '../../archives/stores/survey-archives.ts';
 import { openMemberState } from '../../engines/member-state.ts';
 import type { LogCommand } from './archive-flags.ts';
 import { openStoreAt, refuseFolder } from './target.ts';
@@ -36,36 +34,26 @@ export async function openLogSource(command: LogCommand, io: Terminal, signal: A
     await refuseFolder(source);
     const bytes = createReadStream(source.path, { highWaterMark: readBytes });
     const flags = `--restore-archive=${source.path} --restore-until`;
-    return unpacked(bytes, keys, signal, (revision) => `raftsman node ${flags}=${revision} …`);
+    const wayBack = (revision: number) => `raftsman node ${flags}=${revision} …`;
+    return { ...(await unpackHistory(bytes, { keys, signal })), wayBack };
   }
   const opened = await openStoreAt({ key: '', ...source, kind: 'store' }, io);
   const { store } = opened;
   try {
-    const key = 'key' in source ? source.key : await newestKey(store, source.cluster, signal);
-    const { chunks } = await store.get(key, { signal });
-    const clusterName = key.split('/').at(-2) ?? 'NAME';
+    const plan: MomentPlan =
+      'key' in source ? { objects: [source.key] } : await planCluster(store, source.cluster, signal);
+    const clusterName = plan.objects[0].split('/').at(-2) ?? 'NAME';
     const wayBack = (revision: number) =>
       `source: {moment: {storeName: NAME, clusterName: ${clusterName}, revision: ${revision}}}`;
-    return await unpacked(chunks, keys ?? opened.keys, signal, wayBack);
+    return { ...(await openHistory(store, plan, { keys: keys ?? opened.keys, signal })), wayBack };
   } finally {
     store.close();
   }
 }
 
-async function unpacked(
-  bytes: AsyncIterable<Uint8Array>,
-  keys: Keys | undefined,
-  signal: AbortSignal,
-  wayBack: LogSource['wayBack'],
-): Promise<LogSource> {
-  const { meta, ...state } = await unpackState(bytes, { keys, signal });
-  return { ...state, times: timesIn(meta), wayBack };
-}
-
-async function newestKey(store: Store, cluster: string, signal: AbortSignal): Promise<string> {
-  const { newest } = await survey(store, { prefix: `${cluster}/`, most: 1, signal });
-  const [last] = newest;
-  if (last === undefined)
+async function planCluster(store: Store, cluster: string, signal: AbortSignal): Promise<MomentPlan> {
+  const plan = await planNewest(store, `${cluster}/`, signal);
+  if (plan === undefined)
     throw new Error(`${store.location} has no archive of ${cluster}: raftsman archive list shows what it has`);
-  return last.key;
+  return plan;
 }

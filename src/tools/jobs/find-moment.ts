@@ -1,6 +1,6 @@
 /** Finds the revision that a user means by a moment, in a state that has it in its history. */
 import { timestamp } from '../../api/conditions.ts';
-import { expectRevision, type History } from '../../archives/format/moment.ts';
+import { expectRevision, type History, type Moment, momentMissing } from '../../archives/format/moment.ts';
 import { firstSeen, type RevisionTimes, resolveTime } from '../../archives/format/revision-times.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import type { MomentResult } from '../../archives/job-result.ts';
@@ -9,14 +9,6 @@ import type { StateHistory } from '../../archives/state/state-history.ts';
 import { timeOf } from '../../archives/stores/parse-answers.ts';
 import { type Deletion, describeUnreadable, KeyDeletions } from '../../engines/key-deletions.ts';
 import type { Flags } from './job-flags.ts';
-
-export type Moment =
-  | { readonly kind: 'revision'; readonly revision: number }
-  /** In milliseconds. */
-  | { readonly kind: 'time'; readonly time: number }
-  /** Deletions that began before the revision `notBefore` do not count. */
-  | { readonly kind: 'beforeDeletion'; readonly key: string; readonly notBefore?: number }
-  | { readonly kind: 'last' };
 
 /** How far the clock of a user or of the operator may be ahead of this node's. */
 const SKEW_MS = 2_000;
@@ -27,7 +19,7 @@ export function momentFrom({ revision, time: said, 'before-deletion-of': key }: 
   if (said === undefined) return key === undefined ? { kind: 'last' } : { kind: 'beforeDeletion', key };
   const time = timeOf(said)!.getTime();
   if (time > now + SKEW_MS)
-    throw missing(`${inUtc(time)} is in the future: it is ${inUtc(now)}. Check the time and its zone`);
+    throw momentMissing(`${inUtc(time)} is in the future: it is ${inUtc(now)}. Check the time and its zone`);
   return { kind: 'time', time };
 }
 
@@ -123,7 +115,7 @@ async function findBeforeDeletion(
   const last = deletions.at(-1);
   const doubts = [last?.unreadable, found.unreadable].flatMap((one) => (one ? [describeUnreadable(name, one)] : []));
   if (last === undefined)
-    throw missing(
+    throw momentMissing(
       [`key ${name} was not deleted between revision ${oldest} and revision ${newest}`, ...doubts].join('; '),
     );
   const { began, ended, created } = last;
@@ -164,8 +156,6 @@ export function narrowMoment(moment: Moment, refusal: Error): Moment {
   return isNarrowed ? { ...moment, notBefore: refusal.created } : moment;
 }
 
-export const missing = (message: string): ArchiveError => new ArchiveError('ARCHIVE_MOMENT_MISSING', message);
-
 /** The newest revision that was certainly reached at that time. Refuses if much may have changed between then and that time. */
 export function findAtTime(times: RevisionTimes, time: number): Found {
   const { before, after, revision } = resolveTime(times, time);
@@ -173,7 +163,7 @@ export function findAtTime(times: RevisionTimes, time: number): Found {
     const known = [before, after].flatMap((one) =>
       one === undefined ? [] : [`revision ${one.revision} was reached by ${new Date(one.time).toISOString()}`],
     );
-    throw missing(
+    throw momentMissing(
       `it is not known which revision was reached at ${new Date(time).toISOString()}${known.length === 0 ? '' : `: ${known.join(', and ')}`}`,
     );
   }

@@ -20,17 +20,9 @@ export class HeldState {
   #heldIn: StateForm['heldIn'];
   #earlierHash: StateForm['earlierHash'];
   #file: FileHandle | undefined;
-  /** The caller needs the state as well. */
-  readonly #isKept: boolean;
 
-  constructor(folder = tmpdir(), { isKept = false }: { readonly isKept?: boolean } = {}) {
+  constructor(folder = tmpdir()) {
     this.#folder = folder;
-    this.#isKept = isKept;
-  }
-
-  /** Holds the state, if that is wanted. */
-  get file(): FileHandle | undefined {
-    return this.#file;
   }
 
   readonly onMeta = ({ raftsman: facts }: ArchiveMeta): void => {
@@ -43,7 +35,7 @@ export class HeldState {
 
   /** Whether the archive leaves out some facts. Known once its `meta.json` has been read. */
   get isWanted(): boolean {
-    return this.#isKept || this.#heldIn !== undefined || this.#earlierHash !== undefined;
+    return this.#heldIn !== undefined || this.#earlierHash !== undefined;
   }
 
   readonly onState = async (chunk: Uint8Array): Promise<void> => {
@@ -52,16 +44,14 @@ export class HeldState {
       this.#file ??= await openNameless(this.#folder);
       await writeAll(this.#file, chunk);
     } catch (error) {
-      if (this.#isKept || this.#earlierHash !== undefined)
-        throw withPlace(error, `the state of the archive in ${this.#folder}`);
+      if (this.#earlierHash !== undefined) throw withPlace(error, `the state of the archive in ${this.#folder}`);
       this.#heldIn = undefined;
       await this.close();
     }
   };
 
-  /** To be called once the archive has been found good. */
-  async facts(signal?: AbortSignal): Promise<HeldFacts & { readonly hash?: string }> {
-    const file = this.#file;
+  /** To be called once the archive has been found good. `file`: the state, if the caller has kept it and not called `onState`. */
+  async facts(signal?: AbortSignal, file = this.#file): Promise<HeldFacts & { readonly hash?: string }> {
     if (file === undefined) return {};
     const held = await this.#heldIn?.((position, length) => readAt(file, position, length)).catch(() => ({}));
     const hash = await this.#earlierHash?.renew(file, { folder: this.#folder, signal });

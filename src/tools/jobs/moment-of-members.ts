@@ -1,5 +1,6 @@
 /** Finds a moment in the past of a running cluster: in its members' history, or else in an earlier lineage that a member keeps aside. */
 import { tmpdir } from 'node:os';
+import { type Moment, momentMissing } from '../../archives/format/moment.ts';
 import { joinTimes, type RevisionTimes } from '../../archives/format/revision-times.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import type { MomentResult } from '../../archives/job-result.ts';
@@ -8,16 +9,7 @@ import { readEndpoints } from '../../engines/endpoints.ts';
 import type { Engine } from '../../engines/engine.ts';
 import { type MemberState, openMemberState } from '../../engines/member-state.ts';
 import { openEngine } from '../../engines/register.ts';
-import {
-  collectFacts,
-  describeSpan,
-  findRevision,
-  type Moment,
-  type MomentFacts,
-  missing,
-  momentFrom,
-  narrowMoment,
-} from './find-moment.ts';
+import { collectFacts, describeSpan, findRevision, type MomentFacts, momentFrom, narrowMoment } from './find-moment.ts';
 import type { Job } from './job.ts';
 import { asideFrom, timesFrom } from './job-flags.ts';
 import { type AsideState, openAside } from './moment-aside.ts';
@@ -114,6 +106,6 @@ class Search {
   get refusal(): ArchiveError {
     const advice =
       'Name one of these revisions or times, or restore from a backup. kubectl raftsman changes CLUSTER lists the changes';
-    return missing([[...this.#causes].join('; '), ...this.#held, ...this.#unreadable, advice].join('. '));
+    return momentMissing([[...this.#causes].join('; '), ...this.#held, ...this.#unreadable, advice].join('. '));
   }
 }

@@ -1,22 +1,11 @@
 /** Finds the newest good archive of a cluster in the list of its store. It is used only once it has been read whole. */
 import { ArchiveError } from '../../archives/format/types.ts';
 import type { ArchiveResult, DeleteResult } from '../../archives/job-result.ts';
-import { type Store, type StoreCallOptions, StoreError } from '../../archives/stores/store.ts';
-import { type Held, type Known, survey, withFacts } from '../../archives/stores/survey-archives.ts';
+import { isBadArchive, MARGIN_MS, mostRead, mostSeen, newestFirst } from '../../archives/state/newest-first.ts';
+import { survey } from '../../archives/stores/survey-archives.ts';
 import { givenUpBy, type Restores } from '../../base/given-up.ts';
 import type { Work } from './job.ts';
 import { verifyKnown } from './verify-unchanged.ts';
-
-/** How many archives are looked at, and how many bad ones are read before the choice is left to the user. */
-export const mostSeen = 1000;
-export const mostRead = 5;
-/**
- * How far two times of an archive may be apart: its name has the scheduled time, and the list has the time of writing, by the
- * store's clock.
- */
-const MARGIN_MS = 3_600_000;
-/** For how many archives the facts beside them are read at once. */
-const step = 8;
 
 export interface Wanted {
   /** `namespace/cluster/`. */
@@ -74,7 +63,7 @@ export async function newest(work: Omit<Work, 'key'>, wanted: Wanted): Promise<A
       if (taken > latest || passesOver(held.key, result)) continue;
       return { ...result, notes: passedOver() };
     } catch (error) {
-      if (!isBad(error) || (error.code === 'ARCHIVE_FOREIGN' && facts?.engine !== undefined)) throw error;
+      if (!isBadArchive(error) || (error.code === 'ARCHIVE_FOREIGN' && facts?.engine !== undefined)) throw error;
       notes.push(`${held.key} ${error instanceof ArchiveError ? 'is bad' : 'is gone'}: ${error.message}`);
       bad += 1;
       if (bad === mostRead)
@@ -99,37 +88,4 @@ function describeGivenUp([first, ...older]: readonly GivenUp[]): string[] {
   return [
     `${first.key} has a state that RaftRestore "${first.restore}" gave up${more} (spec.source.archive can name such an archive)`,
   ];
-}
-
-/**
- * The archives from the newest on, each with the facts beside it, which say when it was taken. No archive was taken after it
- * was written. So those that were written long before the newest known one need not be looked at yet.
- */
-export async function* newestFirst(
-  store: Store,
-  archives: readonly Held[],
-  options: StoreCallOptions = {},
-): AsyncGenerator<Known> {
-  const latest = ({ takenAt, modifiedAt = new Date(8.64e15) }: Held) =>
-    Math.max(takenAt.getTime(), modifiedAt.getTime()) + MARGIN_MS;
-  const left = archives.toSorted((a, b) => latest(b) - latest(a));
-  const known: Known[] = [];
-  for (;;) {
-    const [next] = left;
-    const newest = known[0];
-    if (newest && (!next || newest.held.takenAt.getTime() > latest(next))) yield known.shift() as Known;
-    else if (next) {
-      for await (const one of withFacts(store, left.splice(0, step), options)) known.push(one);
-      known.sort((a, b) => b.held.takenAt.getTime() - a.held.takenAt.getTime());
-    } else return;
-  }
-}
-
-/**
- * Whether the error is about the archive, and not about the moment or the keys. If a key is missing, an older archive would
- * hide that. An archive that is gone meanwhile was deleted with its RaftSnapshot.
- */
-export function isBad(error: unknown): error is ArchiveError | StoreError {
-  if (error instanceof StoreError) return error.code === 'STORE_KEY_MISSING';
-  return error instanceof ArchiveError && !/^ARCHIVE_(READ_FAILED|KEY_)/.test(error.code);
 }

@@ -1,8 +1,7 @@
-import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { type Expectation, expectArchive } from '../../archives/format/check.ts';
 import { openNameless } from '../../archives/format/file.ts';
-import { ArchiveError, type ArchiveMeta } from '../../archives/format/types.ts';
+import { ArchiveError } from '../../archives/format/types.ts';
 import type { ArchiveResult, Phase } from '../../archives/job-result.ts';
 import { changeFor, isChanged, type StateChange } from '../../archives/state/convert-state.ts';
 import { verifyFound } from '../../archives/state/verify-found.ts';
@@ -17,14 +16,12 @@ export async function verifyStored(
     readonly store: Pick<Store, 'get'>;
     readonly expected: Expectation;
     readonly phase?: Phase;
-    /** Reads more from the state, which is in a file. Called once the archive has been found good. */
-    readonly examine?: (state: FileHandle, meta: ArchiveMeta) => Promise<Partial<ArchiveResult>>;
   },
 ): Promise<ArchiveResult> {
-  const { store, key, tracker, signal, examine, phase = 'Verifying' } = work;
+  const { store, key, tracker, signal, phase = 'Verifying' } = work;
   const { sizeBytes, chunks } = await store.get(key, { signal });
   tracker.at(phase, 0, sizeBytes);
-  const held = new HeldState(tmpdir(), { isKept: examine !== undefined });
+  const held = new HeldState();
   // For snapshots of other programs: they stay in this file, and are not read again for `held`. An archive needs no file.
   const spool = await openNameless(tmpdir()).catch(() => undefined);
   try {
@@ -49,9 +46,7 @@ export async function verifyStored(
     } catch (error) {
       throw tellingWhatIsThere(error, found);
     }
-    const state = held.file ?? spool;
-    const more = examine && state ? await examine(state, summary.meta) : {};
-    const result = { ...found, ...(await held.facts(signal)), ...more };
+    const result = { ...found, ...(await held.facts(signal)) };
     // The size of the data as members will store them.
     return change === undefined ? result : { ...result, stateBytes: await change.end() };
   } finally {

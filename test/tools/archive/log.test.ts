@@ -86,6 +86,12 @@ describe('raftsman archive log', () => {
     expect([status, rows(out)]).toEqual([0, changes.filter(([, , name]) => name === '/shop/lock')]);
     expect(out).toContain('source: {moment: {storeName: NAME, clusterName: demo, revision: 5}}');
     expect((await archive('log', ...store, '--key', key)).out).toContain('/shop/lock');
+    // An older archive would hide that the newest one is bad.
+    await writeFile(join(folder, 'prod/demo/third-0badcafe.snap'), 'no archive at all');
+    expect(await archive('log', ...store, '--cluster=prod/demo')).toMatchObject({
+      status: 1,
+      err: expect.stringContaining('ARCHIVE_NOT_GZIP'),
+    });
     expect(await archive('log', ...store, '--cluster=prod/none')).toMatchObject({
       status: 1,
       err: expect.stringContaining('has no archive of prod/none: raftsman archive list shows what it has'),

@@ -116,6 +116,13 @@ describe('in archives', () => {
     await expectRefused('--time=2026-12-01T14:30:00Z', 'no archive was taken after that time');
   });
 
+  test.each(['Embedded', 'Etcd'])('the result tells of the whole archive what verify tells, for %s', async (engine) => {
+    const verified = await job('verify', `--key=${third}`, `--engine=${engine}`);
+    const { outcome } = await find('--last', `--engine=${engine}`);
+    expect(verified.outcome).toMatchObject({ checksum: expect.any(String), stateBytes: expect.any(Number) });
+    expect(outcome).toMatchObject({ ...verified.outcome });
+  });
+
   test('a damaged archive is passed over if another one has the moment', async () => {
     const path = join(folder, third);
     const bytes = await readFile(path);

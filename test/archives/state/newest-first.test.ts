@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import { newestFirst } from '../../../src/archives/state/newest-first.ts';
 import { factsText } from '../../../src/archives/stores/archive-facts.ts';
 import type { Store } from '../../../src/archives/stores/store.ts';
 import { type Held, heldAs } from '../../../src/archives/stores/survey-archives.ts';
-import { newestFirst } from '../../../src/tools/jobs/newest-archive.ts';
 
 const HOUR_MS = 3_600_000;
 const start = Date.UTC(2026, 0, 1);
