@@ -28,10 +28,11 @@ export const reasons: Vocabulary['reasons'] = {
       'Too few members run to read or write. Bring members back, and delete no disk: see [lost majority](../recover/lost-majority.md).',
     MembersUnseen:
       'Members do not answer the operator, although Kubernetes reports them as ready. Check NetworkPolicies and the network: the operator must reach port 2379.',
-    Hibernated: 'The cluster has `replicas: 0`. Its disks are kept. [Scale it up](../run/scale.md) to wake it.',
+    Hibernated:
+      'The cluster has `replicas: 0`. Its disks are kept. [Scale it up](../run/scale.md#hibernation) to wake it.',
     Restoring: "A restore or a recovery is replacing the cluster's data. Clients wait until it is done.",
     AuthenticationRequired:
-      'Users are turned on, and the operator is not [one of them](../run/users.md), or lacks rights. Run the command in the message.',
+      'Users are turned on, and the operator is not [one of them](../run/users.md#users-that-you-turn-on-yourself), or lacks rights. Run the command in the message.',
     CertificateRefused: "Members do not accept the operator's certificate. Check the CAs in the cluster's Secrets.",
     ForeignMember:
       'The member list has a member that does not belong to this cluster. It has a vote, so Kubernetes may evict no pod that the majority then needs. Remove it with the command in the message.',
@@ -41,7 +42,8 @@ export const reasons: Vocabulary['reasons'] = {
     NotFormed: 'The members have not yet served together, so none counts as down.',
     NoSpace:
       'The quota or a disk is full, and members refuse writes: see [a cluster is full](README.md#a-cluster-is-full).',
-    Corrupt: "The members' data differ, and they refuse all requests: see [recovery](../recover/README.md).",
+    Corrupt:
+      "The members' data differ, and they refuse all requests: see [members whose data differ](../recover/lost-majority.md#members-whose-data-differ).",
     Shut: 'A restore has blocked clients. The operator ends this alarm once a majority runs and no restore or recovery is in progress.',
   },
   'RaftCluster: `Progressing`': {
@@ -71,13 +73,13 @@ export const reasons: Vocabulary['reasons'] = {
     EngineInvalid:
       'Members cannot run what `spec.engine` asks for, and keep what they have. Correct the field that the message names.',
     VersionRefused:
-      'Members cannot [change to this version](../run/updates.md), and keep theirs. Correct `spec.engine.version`.',
+      'Members cannot [change to this version](../run/updates.md#versions-of-etcd), and keep theirs. Correct `spec.engine.version`.',
     DiskCannotGrow:
       'The disks cannot be made larger. Set `allowVolumeExpansion` in the StorageClass, or restore into a new cluster with larger disks.',
     DisksInUse:
-      'An earlier cluster of this name has left [disks](../run/disks.md). Delete them if you do not need their data, or choose another name.',
+      'An earlier cluster of this name has left [disks](../run/disks.md#creating-a-cluster-again). Delete them if you do not need their data, or choose another name.',
     DisksDiffer:
-      "A disk with a member's name may hold data that exist nowhere else, so only you may [delete it](../run/disks.md). The message has the command.",
+      "A disk with a member's name may hold data that exist nowhere else, so only you may [delete it](../run/disks.md#disks-of-members-removed-by-force). The message has the command.",
     NameTaken:
       'An object that the operator did not create has a name that the cluster needs. Delete it, or choose another name for the cluster.',
     WaitingForRemoval: 'Kubernetes is still deleting an earlier cluster of this name. Wait.',
@@ -180,9 +182,9 @@ export const reasons: Vocabulary['reasons'] = {
   },
   'any object that names a cluster': {
     ClusterNotFound:
-      'The RaftCluster does not exist in this namespace, or none matches `spec.clusterSelector`. Create it, or correct the name. A restore, a snapshot or a compaction cannot be edited: create another.',
+      'The RaftCluster does not exist in this namespace, or none matches `spec.clusterSelector`. Create it, or correct the name. If the field is immutable, create another object.',
     ClusterNotReady: 'The cluster has not formed, or does not serve. `kubectl raftsman status` says why.',
-    ClusterHibernated: 'The cluster has `replicas: 0`. [Scale it up](../run/scale.md) to wake it.',
+    ClusterHibernated: 'The cluster has `replicas: 0`. [Scale it up](../run/scale.md#hibernation) to wake it.',
   },
   'RaftCompaction, RaftRestore, RaftRecovery: `Complete`': {
     ClusterPaused: 'The cluster has `spec.paused`. End the pause.',
@@ -191,7 +193,7 @@ export const reasons: Vocabulary['reasons'] = {
   },
   'any kind': {
     SpecNotKnown:
-      'The object has a field that this operator does not know, or has lost one in a [downgrade](../start/upgrade.md). Upgrade and apply the manifest again, or remove the field.',
+      'The object has a field that this operator does not know, or has lost one in a [downgrade](../start/upgrade.md#downgrade). Upgrade and apply the manifest again, or remove the field.',
   },
   'policy: `Ready`': {
     Scheduled: 'The policy is active. The message says when the next run is due.',
@@ -226,7 +228,7 @@ export const reasons: Vocabulary['reasons'] = {
   },
   'RaftSnapshot, RaftRestore: `Complete`': {
     JobRefused:
-      'Kubernetes refuses the Job. The message quotes its answer: check quotas, admission rules and the [pod settings](../run/pods.md).',
+      'Kubernetes refuses the Job. The message quotes its answer: check quotas, admission rules and the [pod settings](../run/pods.md#when-a-pod-cannot-start).',
     SnapshotNotFound:
       'The RaftSnapshot to copy or restore does not exist. If only its archive is left, name that in `spec.source.archive` of another RaftRestore.',
   },
@@ -241,7 +243,7 @@ export const reasons: Vocabulary['reasons'] = {
     ChecksumRight: 'The archive was read back, and is as it was written.',
     Restored: 'The archive has passed a restore test.',
     Proving: 'The [verification](../back-up/verification.md) is running.',
-    Waiting: 'The verification waits for its turn, or for what the message names.',
+    Waiting: 'The verification is about to begin, or waits until the cluster of an earlier try is deleted.',
     NotLookedAt:
       'The archive could not be read, so there is no result yet. The operator tries again, less and less often, and at once when the store is ready again.',
     NotRestored:
@@ -302,17 +304,17 @@ export const reasons: Vocabulary['reasons'] = {
       'The restore needs your consent: the cluster is newer than the restore, another restore has run meanwhile, this one may have run before, or the target is Vault, Nomad or Consul. Run the command in the message, or delete the restore.',
     QuorumLost:
       'The cluster has no majority. [Recover it](../recover/lost-majority.md) first, or restore into a new cluster.',
-    VolumesTooSmall: '[Make the disks larger](../run/disks.md). The message says how large.',
+    VolumesTooSmall: '[Make the disks larger](../run/disks.md#making-disks-larger). The message says how large.',
     QuotaTooSmall:
       'Raise `spec.engine.quotaBytes` of the cluster. etcd counts the size of its file, which a restore to a moment does not reduce.',
     Saving: 'A snapshot of the present data is being taken first.',
     Shutting: 'Members begin to refuse writes. No data have changed yet.',
-    Replacing: 'The members are starting with the [restored data](../recover/restore.md).',
+    Replacing: 'The members are starting with the [restored data](../recover/restore.md#if-it-stops-in-the-middle).',
     Returning: 'The restore did not work, and the members get their earlier data back.',
     Opening: 'Clients are let in again, and the operator tries a write.',
     Sending: 'The archive is being sent to Vault, Nomad or Consul.',
     NeedsYou:
-      'Vault, Nomad or Consul has the archive, but its data could not be compared. Do what the message says, such as unsealing. The operator tries again.',
+      'The archive could not be compared with the data of Vault, Nomad or Consul. The message says whether the servers have it already. Do what it asks, and the operator tries again.',
   },
   'RaftRecovery: `Complete`': {
     Looking: 'The operator is finding out which members are left. Nothing has changed yet.',

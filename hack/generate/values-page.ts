@@ -36,7 +36,7 @@ export function formatValuesPage(valuesYaml: string, root: Schema): string {
   if (problems.length > 0) throw new Error(problems.map((problem) => `the chart's value ${problem}`).join('\n'));
   return formatPage('values.yaml and values.schema.json in charts/raftsman', [
     '# Chart values',
-    `Give these to Helm with \`--set\` or \`--values\` when you [install](../start/install.md) the operator. Helm rejects a value that is not in this table.
+    `Give these to Helm with \`--set\` or \`--values\` when you [install](../start/install.md) the operator. Helm rejects unknown values.
 Set a value to \`null\` to remove its default.`,
     formatTable(['value', 'type', 'default', 'description'], rows),
   ]);

@@ -496,16 +496,32 @@ describe('the README and the pages under docs/', () => {
       return name === undefined || sources.includes(name) ? [] : [`${at}: nothing in src is called ${name}`];
     });
     expect(unknown).toEqual([]);
-    const values = firstColumns('docs/start/install.md', 'value');
-    expect(values.length).toBeGreaterThan(4);
+    const values = ['docs/start/install.md', 'docs/reference/chart-values.md'].flatMap((file) =>
+      firstColumns(file, 'value'),
+    );
+    expect(values.length).toBeGreaterThan(80);
     expect(values.filter((value) => !isValue(value))).toEqual([]);
   });
 
   test('list reasons and states that the operator gives', () => {
     const sources = filesIn('src').map(textOf).join('\n');
     const named = pages.flatMap((file) => ['reason', 'state'].flatMap((what) => firstColumns(file, what)));
-    expect(named.length).toBeGreaterThan(80);
+    expect(named.length).toBeGreaterThan(180);
     expect(named.filter((name) => !sources.includes(`'${name}'`))).toEqual([]);
+  });
+
+  test('name only reasons that the index explains, in sentences and among symptoms', () => {
+    const index = 'docs/troubleshoot/codes.md';
+    const explained = ['reason', 'code'].flatMap((what) => firstColumns(index, what));
+    const inSentences = pages
+      .filter((file) => file.startsWith('docs/'))
+      .flatMap((file) => [...textOf(file).matchAll(/\breason\s+(?:is\s+)?`([A-Z]\w+)`/g)].map((m) => m[1]!));
+    const symptoms = firstColumns('docs/troubleshoot/README.md', 'you see');
+    expect(inSentences.length).toBeGreaterThan(3);
+    expect(symptoms.length).toBeGreaterThan(20);
+    // A condition, its status, and an event.
+    const noReasons = ['CertificatesReady', 'False', 'ManagedElsewhere'];
+    expect([...inSentences, ...symptoms].filter((name) => ![...explained, ...noReasons].includes(name))).toEqual([]);
   });
 
   test('have links that lead to an existing place', () => {
@@ -521,13 +537,26 @@ describe('the README and the pages under docs/', () => {
     const links = all.flatMap(({ file, page }) => page.links.map((link) => ({ file, ...link })));
     expect(links.length).toBeGreaterThan(100);
     expect(links.flatMap(({ file, at, target }) => located(at, wrong(file, target)))).toEqual([]);
-    const mentions = [...filesIn('src'), ...filesIn('charts')].flatMap((file) =>
-      [...textOf(file).matchAll(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g)].flatMap((m) =>
-        located(file, wrong('README.md', m[0])),
-      ),
-    );
+    const mentions = ['src', 'charts', 'crds', 'examples']
+      .flatMap(filesIn)
+      .flatMap((file) =>
+        [...textOf(file).matchAll(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g)].flatMap((m) =>
+          located(file, wrong('README.md', m[0])),
+        ),
+      );
     expect(mentions).toEqual([]);
     expect(releasedLinks.flatMap((link) => wrong('README.md', link))).toEqual([]);
+  });
+
+  test('can be reached by links from the README, if they are for users', () => {
+    const reached = new Set(['README.md', ...releasedLinks]);
+    for (const from of reached)
+      for (const { target } of all.find(({ file }) => file === from)?.page.links ?? []) {
+        const file = relative(root, resolve(root, dirname(from), target.split('#')[0]!));
+        // GitHub shows a folder with its README.
+        reached.add(file.endsWith('.md') ? file : join(file, 'README.md'));
+      }
+    expect(pages.filter((file) => !reached.has(file) && !file.startsWith('docs/internals/'))).toEqual([]);
   });
 });
 

@@ -1,0 +1,36 @@
+/** Holds docs/reference/labels.md to the labels, annotations and finalizers of the source and the chart. */
+import { globSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { apiVersion } from '../../src/api/meta.ts';
+
+/** The operator's own records. Users neither set them nor select by them. */
+const internal =
+  `asked before-version ca-generation ca-since cluster-token extent formed found-by-store image lineage made-at member outcome
+  restore-revision restore-template restore-uid restored-cluster-id runs scheduled-at store taken-at template trust`
+    .split(/\s+/)
+    .map((name) => `raftsman.dev/${name}`);
+
+const root = resolve(import.meta.dirname, '../..');
+const read = (file: string) => readFileSync(join(root, file), 'utf8');
+const findNames = (text: string) => [...new Set(text.match(/raftsman\.dev\/[a-z][a-z0-9-]*/g))].sort();
+const page = read('docs/reference/labels.md');
+const labelsSource = read('src/operator/resources/labels.ts');
+
+test('each name below raftsman.dev is either on the page or internal, and the page has no other', () => {
+  const files = globSync(['src/**/*.ts', 'charts/raftsman/templates/*'], { cwd: root });
+  const used = findNames(files.map(read).join('\n')).filter((name) => name !== apiVersion);
+  expect([...findNames(page), ...internal].sort()).toEqual(used);
+});
+
+test('the page lists as annotations for users exactly those that the source calls so', () => {
+  const setByUsers = labelsSource.match(/\/\*\* Set by users .*\n.*/g)!.map((lines) => lines.split('\n')[1]);
+  const section = page.split(/^## /m).find((text) => text.startsWith('Annotations that you set\n'))!;
+  expect(findNames(section)).toEqual(findNames(setByUsers.join('\n')));
+});
+
+test('the page names every component', () => {
+  const components = /export type Component = (.*);/.exec(labelsSource)![1]!.match(/\w+/g)!;
+  const row = page.split('\n').find((line) => line.startsWith('| `app.kubernetes.io/component`'))!;
+  expect(components.filter((component) => !row.includes(`\`${component}\``))).toEqual([]);
+});
