@@ -77,7 +77,7 @@ A policy is a RaftSnapshotPolicy or a RaftCompactionPolicy. An external cluster 
       ),
     ]),
     '### Errors that clients get',
-    'A client gets the message, from members of either engine. The code appears where the client is a Job or a command of Raftsman.',
+    'A client gets the message, from members of either engine. The code appears only in the logs of Raftsman.',
     formatTable(
       ['code', 'message'],
       sorted(etcdErrors.map(([, code, message]) => [formatCode(code), formatCode(message)])),

@@ -243,7 +243,7 @@ export const reasons: Vocabulary['reasons'] = {
     ChecksumRight: 'The archive was read back, and is as it was written.',
     Restored: 'The archive has passed a restore test.',
     Proving: 'The [verification](../back-up/verification.md) is running.',
-    Waiting: 'The verification is about to begin, or waits until the cluster of an earlier try is deleted.',
+    Waiting: 'The verification waits for its turn, or until the cluster of an earlier try is deleted.',
     NotLookedAt:
       'The archive could not be read, so there is no result yet. The operator tries again, less and less often, and at once when the store is ready again.',
     NotRestored:
