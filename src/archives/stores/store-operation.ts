@@ -30,7 +30,10 @@ export function failure(
 ): StoreError {
   const what = key === '' ? `cannot ${verb} ${location}` : `cannot ${verb} "${key}" in ${location}`;
   const words = said.length > longestWords ? `${said.slice(0, longestWords)}…` : said;
-  return new StoreError(code, [what, advice, words].filter((part) => part !== '').join(': '), options);
+  return new StoreError(code, [what, advice, words].filter((part) => part !== '').join(': '), {
+    ...options,
+    serverMessage: said,
+  });
 }
 
 export function stopped(key: string, cause: unknown): StoreError {

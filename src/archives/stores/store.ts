@@ -132,6 +132,8 @@ export interface StoreErrorOptions {
   readonly retryAfterMs?: number | undefined;
   /** Of `STORE_UNREACHABLE`: waiting does not help, as with a name that does not exist or a certificate that is not trusted. */
   readonly lasting?: boolean;
+  /** The server's own code and text. The error's message also has names that users chose. */
+  readonly serverMessage?: string;
 }
 
 export class StoreError extends Error {
@@ -140,11 +142,13 @@ export class StoreError extends Error {
   readonly lacksRight: boolean;
   readonly retryAfterMs: number | undefined;
   readonly lasting: boolean;
+  readonly serverMessage: string;
   constructor(code: StoreErrorCode, message: string, options: StoreErrorOptions = {}) {
     super(message, options);
     this.code = code;
     this.lacksRight = options.lacksRight ?? false;
     this.retryAfterMs = options.retryAfterMs;
     this.lasting = options.lasting ?? false;
+    this.serverMessage = options.serverMessage ?? '';
   }
 }

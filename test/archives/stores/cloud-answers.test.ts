@@ -77,6 +77,26 @@ describe.each(['azure', 'gcs'] as const)('spec.%s', (cloud) => {
     }
   });
 
+  test('takes only the server’s words for a lack of locks, and not those in a key', async () => {
+    const refusals = {
+      azure: (message: string) =>
+        says(400, `<Error><Code>InvalidInput</Code><Message>${message}</Message></Error>`, { 'x-ms-request-id': '1' }),
+      gcs: (message: string) => says(400, JSON.stringify({ error: { message, errors: [{ reason: 'invalid' }] } })),
+    };
+    const putLocked = async (message: string) => {
+      const endpoint = await serve((request, response) => {
+        const isBlock = request.url?.includes('comp=block&');
+        (isBlock ? says(201, '', { 'x-ms-request-id': '1' }) : refusals[cloud](message))(request, response);
+      });
+      const options = { lockUntil: new Date('2100-01-01T00:00:00Z') };
+      return open(endpoint).put('ns/immutable/long-retention.snap', stream(Buffer.from('x')), options);
+    };
+    await expect(putLocked('Neither retention nor immutability is on')).rejects.toMatchObject({
+      code: 'STORE_NOT_LOCKABLE',
+    });
+    await expect(putLocked('Something else is wrong')).rejects.toMatchObject({ code: 'STORE_FAILED' });
+  });
+
   test('does not follow a redirect, and names its target', async () => {
     let followed = 0;
     const elsewhere = await serve((request, response) => {

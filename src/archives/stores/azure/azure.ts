@@ -31,7 +31,7 @@ function isWithoutLock(error: unknown): boolean {
   return (
     error instanceof StoreError &&
     error.code !== 'STORE_ACCESS_DENIED' &&
-    /immutab|UnsupportedHeader/i.test(error.message)
+    /immutab|UnsupportedHeader/i.test(error.serverMessage)
   );
 }
 

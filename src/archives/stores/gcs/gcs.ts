@@ -38,7 +38,7 @@ interface Description {
 
 /** Whether the error means that the bucket has no locks. */
 function isWithoutLock(error: unknown): boolean {
-  return error instanceof StoreError && error.code === 'STORE_FAILED' && /retention/i.test(error.message);
+  return error instanceof StoreError && error.code === 'STORE_FAILED' && /retention/i.test(error.serverMessage);
 }
 
 /**
