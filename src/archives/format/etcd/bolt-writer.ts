@@ -4,7 +4,7 @@
  */
 import type { FileHandle } from 'node:fs/promises';
 import { writeAll } from '../../../base/durable-files.ts';
-import { type Bolt, type Child, corrupt, deepest, type Entry, largestPage } from './bolt.ts';
+import { type Bolt, type Child, CorruptBoltError, deepest, type Entry, largestPage } from './bolt.ts';
 import { BoltPages } from './bolt-pages.ts';
 import type { TreeWriter } from './tree-writer.ts';
 
@@ -40,7 +40,7 @@ export class BoltWriter {
   async extend(name: string, end?: Buffer): Promise<TreeWriter> {
     const file = this.#before;
     const bucket = await file?.bucket(name);
-    if (file === undefined || bucket === undefined) throw corrupt(`it has no bucket of the name ${name}`);
+    if (file === undefined || bucket === undefined) throw new CorruptBoltError(`it has no bucket of the name ${name}`);
     const tree = this.#pages.bucket(name);
     const isKept = (key: Uint8Array) => end === undefined || end.compare(key) > 0;
     // The children on the left of the way down to the last leaf, the lowest level first.
@@ -48,7 +48,7 @@ export class BoltWriter {
     let page = await file.page(bucket.root);
     let last: Child | undefined;
     while (page.kind === 'branch') {
-      if (levels.length === deepest) throw corrupt('its tree is too deep');
+      if (levels.length === deepest) throw new CorruptBoltError('its tree is too deep');
       const children = (await file.childrenOn(page)).filter(({ key }, at) => at === 0 || isKept(key));
       last = children.pop()!;
       // bbolt refuses a branch with a single child below another branch. So a short one takes the children of its neighbour.

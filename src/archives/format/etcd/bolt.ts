@@ -53,8 +53,14 @@ export interface Child {
 /** Where a bucket's tree begins: on a page of its own, or inside the value that its parent stores for it. */
 export type Root = { readonly page: number } | { readonly inline: number };
 
-export function corrupt(what: string): ArchiveError {
-  return new ArchiveError('ARCHIVE_SOURCE_INVALID', `the snapshot is not a good bbolt file: ${what}`);
+export class CorruptBoltError extends ArchiveError {
+  /** What is wrong, for a message about a file that is no snapshot. */
+  readonly fault: string;
+
+  constructor(fault: string) {
+    super('ARCHIVE_SOURCE_INVALID', `the snapshot is not a good bbolt file: ${fault}`);
+    this.fault = fault;
+  }
 }
 
 /**
@@ -94,7 +100,7 @@ export class Bolt {
       const second = await metaAt(read, size);
       if (second && second.pageSize === size && (newest === undefined || second.txid > newest.txid)) newest = second;
     }
-    if (newest === undefined) throw corrupt('neither of its meta pages is whole');
+    if (newest === undefined) throw new CorruptBoltError('neither of its meta pages is whole');
     return new Bolt(read, newest);
   }
 
@@ -116,15 +122,15 @@ export class Bolt {
     const at = 'page' in root ? root.page * this.pageSize : root.inline;
     // One read for the whole page, unless it is a long one.
     const bytes = await this.#read(at, this.pageSize);
-    if (bytes.length < pageHeader) throw corrupt(`it ends before byte ${at + pageHeader}`);
+    if (bytes.length < pageHeader) throw new CorruptBoltError(`it ends before byte ${at + pageHeader}`);
     const header = viewOf(bytes);
     const flags = header.getUint16(8, true);
     const count = header.getUint16(10, true);
     if ('page' in root && header.getBigUint64(0, true) !== BigInt(root.page))
-      throw corrupt(`page ${root.page} says that it is another`);
+      throw new CorruptBoltError(`page ${root.page} says that it is another`);
     const kind = flags === branchPage ? 'branch' : flags === leafPage ? 'leaf' : undefined;
-    if (kind === undefined) throw corrupt(`a page of a tree at byte ${at} is neither branch nor leaf`);
-    if (kind === 'branch' && count === 0) throw corrupt(`the branch at byte ${at} is empty`);
+    if (kind === undefined) throw new CorruptBoltError(`a page of a tree at byte ${at} is neither branch nor leaf`);
+    if (kind === 'branch' && count === 0) throw new CorruptBoltError(`the branch at byte ${at} is empty`);
     const place = { at: at + pageHeader, content: bytes.subarray(pageHeader) };
     return { ...place, kind, count, elements: viewOf(await this.#bytesOn(place, 0, count * elementBytes)) };
   }
@@ -158,10 +164,10 @@ export class Bolt {
   }
 
   async bytes(position: number, length: number, most = longest): Promise<Uint8Array> {
-    if (length > most) throw corrupt(`${length} bytes are asked for at byte ${position}`);
+    if (length > most) throw new CorruptBoltError(`${length} bytes are asked for at byte ${position}`);
     if (length === 0) return new Uint8Array(0);
     const bytes = await this.#read(position, length);
-    if (bytes.length < length) throw corrupt(`it ends before byte ${position + length}`);
+    if (bytes.length < length) throw new CorruptBoltError(`it ends before byte ${position + length}`);
     return bytes;
   }
 }
@@ -203,7 +209,7 @@ export class Bucket {
       if (page.kind === 'leaf') return pages;
       root = { page: childOf(page, page.count - 1) };
     }
-    throw corrupt('its tree is too deep');
+    throw new CorruptBoltError('its tree is too deep');
   }
 
   async bucketNames(): Promise<string[]> {
@@ -226,7 +232,8 @@ export class Bucket {
 
   async *#entriesOf(root: Root, left: { pages: number; readonly most: number }): AsyncGenerator<Entry> {
     // Ends the walk through a damaged tree whose pages lead in a circle.
-    if (left.pages-- === 0) throw corrupt(`a bucket that should be small has more than ${left.most} pages`);
+    if (left.pages-- === 0)
+      throw new CorruptBoltError(`a bucket that should be small has more than ${left.most} pages`);
     const page = await this.#bolt.page(root);
     if (page.kind === 'leaf') yield* this.#bolt.entriesOn(page);
     else for (let at = 0; at < page.count; at++) yield* this.#entriesOf({ page: childOf(page, at) }, left);
@@ -251,7 +258,7 @@ export class Bucket {
       }
       return low >= 0 && key.equals(await this.#bolt.key(page, low)) ? leafAt(page, low) : undefined;
     }
-    throw corrupt('its tree is too deep');
+    throw new CorruptBoltError('its tree is too deep');
   }
 }
 
@@ -269,7 +276,7 @@ const childOf = ({ elements }: Page, index: number): number => pageNumber(elemen
 
 function pageNumber(view: DataView, at: number): number {
   const number = view.getBigUint64(at, true);
-  if (number > 1n << 40n) throw corrupt(`there is no page ${number}`);
+  if (number > 1n << 40n) throw new CorruptBoltError(`there is no page ${number}`);
   return Number(number);
 }
 
@@ -287,7 +294,7 @@ async function metaAt(read: ReadAt, position: number): Promise<Meta | undefined>
   const meta = bytes.subarray(pageHeader);
   if ((view.getUint16(8, true) & metaPage) === 0 || view.getUint32(pageHeader, true) !== magic) return undefined;
   const found = view.getUint32(pageHeader + 4, true);
-  if (found !== version) throw corrupt(`it is of version ${found}, and ${version} can be read`);
+  if (found !== version) throw new CorruptBoltError(`it is of version ${found}, and ${version} can be read`);
   if (fnv64a(meta.subarray(0, 56)) !== view.getBigUint64(pageHeader + 56, true)) return undefined;
   const pageSize = view.getUint32(pageHeader + 8, true);
   if (pageSize < 512 || pageSize > 65_536 || (pageSize & (pageSize - 1)) !== 0) return undefined;

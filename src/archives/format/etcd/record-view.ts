@@ -1,4 +1,4 @@
-import { corrupt } from './bolt.ts';
+import { CorruptBoltError } from './bolt.ts';
 
 /**
  * Reads an `mvccpb.KeyValue` in place. One object serves all records: creating millions of messages takes longer than all that is done with
@@ -41,11 +41,11 @@ export class RecordView {
       if (tag % 8 === 0) continue;
       const start = this.#at;
       this.#at += Number(value);
-      if (tag % 8 !== 2 || this.#at > end) throw corrupt('a record is damaged');
+      if (tag % 8 !== 2 || this.#at > end) throw new CorruptBoltError('a record is damaged');
       if (tag === 0x0a) [this.keyAt, this.keyEnd] = [start, this.#at];
       else if (tag === 0x2a) [this.valueAt, this.valueEnd] = [start, this.#at];
     }
-    if (this.keyEnd === this.keyAt) throw corrupt('a record has no key');
+    if (this.keyEnd === this.keyAt) throw new CorruptBoltError('a record has no key');
   }
 
   #varint(buffer: Buffer, end: number): number | bigint {
@@ -58,7 +58,7 @@ export class RecordView {
       this.#at = at + 1;
       return value <= Number.MAX_SAFE_INTEGER ? value : exact(buffer, start);
     }
-    throw corrupt('a record is damaged');
+    throw new CorruptBoltError('a record is damaged');
   }
 }
 

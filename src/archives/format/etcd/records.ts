@@ -3,7 +3,16 @@
  * millions of records, and awaiting each page would take far longer.
  */
 import { readWhole } from '../read-whole.ts';
-import { branchPage, corrupt, deepest, elementBytes, largestPage, leafPage, pageHeader, type Root } from './bolt.ts';
+import {
+  branchPage,
+  CorruptBoltError,
+  deepest,
+  elementBytes,
+  largestPage,
+  leafPage,
+  pageHeader,
+  type Root,
+} from './bolt.ts';
 
 export interface Pages {
   readonly fd: number;
@@ -45,28 +54,30 @@ export function* readRecords(
   let left = Math.ceil(sizeBytes / pageSize);
 
   function read(depth: number, position: number, length: number): Buffer {
-    if (position + length > sizeBytes) throw corrupt(`it ends before byte ${position + length}`);
-    if (length > largestPage) throw corrupt(`the page at byte ${position} says that it has ${length} bytes`);
+    if (position + length > sizeBytes) throw new CorruptBoltError(`it ends before byte ${position + length}`);
+    if (length > largestPage)
+      throw new CorruptBoltError(`the page at byte ${position} says that it has ${length} bytes`);
     if ((buffers[depth]?.length ?? 0) < length) buffers[depth] = Buffer.allocUnsafeSlow(length);
     return readWhole(pages.fd, buffers[depth]!.subarray(0, length), position);
   }
 
   function* walk(place: Root, depth: number, first: Buffer | undefined): Generator<void, void, undefined> {
-    if (depth === deepest) throw corrupt('its tree is too deep');
+    if (depth === deepest) throw new CorruptBoltError('its tree is too deep');
     const position = 'page' in place ? place.page * pageSize : place.inline;
     // Ends the walk through a damaged tree whose pages lead in a circle.
-    if (left-- === 0) throw corrupt('its tree has more pages than the file');
+    if (left-- === 0) throw new CorruptBoltError('its tree has more pages than the file');
     const room = Math.max(pageHeader, 'page' in place ? pageSize : Math.min(pageSize, sizeBytes - position));
     let page = read(depth, position, room);
     if ('page' in place) {
-      if (numberAt(page, 0) !== place.page) throw corrupt(`page ${place.page} says that it is another`);
+      if (numberAt(page, 0) !== place.page) throw new CorruptBoltError(`page ${place.page} says that it is another`);
       const overflow = page.readUInt32LE(12);
       if (overflow > 0) page = read(depth, position, (overflow + 1) * pageSize);
     }
     const [kind, count] = [page.readUInt16LE(8), page.readUInt16LE(10)];
     if (kind !== leafPage && (kind !== branchPage || count === 0))
-      throw corrupt(`the page of a tree at byte ${position} is neither branch nor leaf`);
-    if (pageHeader + count * elementBytes > page.length) throw corrupt(`the page at byte ${position} is damaged`);
+      throw new CorruptBoltError(`the page of a tree at byte ${position} is neither branch nor leaf`);
+    if (pageHeader + count * elementBytes > page.length)
+      throw new CorruptBoltError(`the page at byte ${position} is damaged`);
     for (let at = 0; at < count; at++) {
       const base = pageHeader + at * elementBytes;
       const fields = kind === leafPage ? base + 4 : base;
@@ -75,12 +86,12 @@ export function* readRecords(
       const valueLength = kind === leafPage ? page.readUInt32LE(base + 12) : 0;
       const isTombstone = keyLength === revisionBytes + 1 && page[valueAt - 1] === tombstone;
       if (valueAt + valueLength > page.length || (keyLength !== revisionBytes && !isTombstone))
-        throw corrupt(`the page at byte ${position} is damaged`);
+        throw new CorruptBoltError(`the page at byte ${position} is damaged`);
       // A parent stores the first key of each child page.
       if (at === 0 && first !== undefined) {
         const order = page.compare(first, 0, first.length, keyAt, valueAt);
         if (order < 0 || (isCopy && order > 0))
-          throw corrupt(`the page at byte ${position} is not the one that belongs there`);
+          throw new CorruptBoltError(`the page at byte ${position} is not the one that belongs there`);
       }
       record.revision = page.readUInt32BE(keyAt) * 2 ** 32 + page.readUInt32BE(keyAt + 4);
       if (record.revision > until) break;
@@ -89,7 +100,7 @@ export function* readRecords(
         continue;
       }
       if (page.compare(last, 0, revisionBytes, keyAt, keyAt + revisionBytes) <= 0)
-        throw corrupt(`the revisions in the page at byte ${position} are out of order`);
+        throw new CorruptBoltError(`the revisions in the page at byte ${position} are out of order`);
       page.copy(last, 0, keyAt, keyAt + revisionBytes);
       record.sub = page.readUInt32BE(keyAt + 13);
       record.page = page;

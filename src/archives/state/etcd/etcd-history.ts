@@ -1,7 +1,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { crc32c } from '../../../base/crc/crc32c.ts';
 import { historyIn } from '../../format/etcd/backend-facts.ts';
-import { Bolt, corrupt } from '../../format/etcd/bolt.ts';
+import { Bolt, CorruptBoltError } from '../../format/etcd/bolt.ts';
 import { RecordView } from '../../format/etcd/record-view.ts';
 import { readRecords, revisionBytes, type StoredRecord } from '../../format/etcd/records.ts';
 import { readAt } from '../../format/file.ts';
@@ -18,7 +18,7 @@ export async function openEtcdHistory(file: FileHandle): Promise<StateHistory> {
   const read = (position: number, length: number) => readAt(file, position, length);
   const bolt = await Bolt.open(read);
   const keys = await bolt.bucket('key');
-  if (keys === undefined) throw corrupt('it has no bucket of the name key');
+  if (keys === undefined) throw new CorruptBoltError('it has no bucket of the name key');
   const place = { fd: file.fd, sizeBytes: (await file.stat()).size, isCopy: false };
   const pages = { ...place, pageSize: bolt.pageSize };
   const record = new RecordView();

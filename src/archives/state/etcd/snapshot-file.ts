@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { EngineError } from '../../../base/engine-error.ts';
-import { Bolt, corrupt, type ReadAt } from '../../format/etcd/bolt.ts';
+import { Bolt, CorruptBoltError, type ReadAt } from '../../format/etcd/bolt.ts';
 import { RecordView } from '../../format/etcd/record-view.ts';
 import { type Pages, readRecords, type StoredRecord } from '../../format/etcd/records.ts';
 import { readAt } from '../../format/file.ts';
@@ -142,7 +142,7 @@ export async function digestBackend(
 ): ReturnType<typeof digestFile> {
   const bolt = await Bolt.open(read);
   const keys = await bolt.bucket('key');
-  if (keys === undefined) throw corrupt('it has no bucket of the name key');
+  if (keys === undefined) throw new CorruptBoltError('it has no bucket of the name key');
   const pages = { ...place, pageSize: bolt.pageSize };
   const record = new RecordView();
   const reading: ReadRecords = (add) => {

@@ -6,7 +6,7 @@
 import { readSync } from 'node:fs';
 import { type FileHandle, open, readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { Bolt, corrupt, elementBytes, pageHeader } from '../../../archives/format/etcd/bolt.ts';
+import { Bolt, CorruptBoltError, elementBytes, pageHeader } from '../../../archives/format/etcd/bolt.ts';
 import { readAt } from '../../../archives/format/file.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
 
@@ -56,8 +56,7 @@ async function faultIn(file: FileHandle, path: string): Promise<string | undefin
     await readTrees(bolt, size);
     return undefined;
   } catch (error) {
-    // Without the words up to the first colon, which are about a snapshot.
-    if (error instanceof ArchiveError) return error.message.replace(/^.*?: /, '');
+    if (error instanceof CorruptBoltError) return error.fault;
     throw error;
   }
 }
@@ -77,14 +76,14 @@ async function readTrees(bolt: Bolt, size: number): Promise<void> {
   for (let number = pages.pop(); number !== undefined; number = pages.pop()) {
     // Small buckets are part of the page that names them.
     if (number === 0) continue;
-    if (left-- === 0) throw corrupt('its pages name each other in a circle');
+    if (left-- === 0) throw new CorruptBoltError('its pages name each other in a circle');
     const { kind, count, elements, at } = await bolt.page({ page: number });
     const more = Buffer.from(await bolt.bytes(number * bolt.pageSize, pageHeader)).readUInt32LE(12);
     const end = Math.min(size, (number + more + 1) * bolt.pageSize);
     for (let element = 0; element < count * elementBytes; element += elementBytes) {
       const field = (offset: number) => elements.getUint32(element + offset, true);
       const length = kind === 'branch' ? field(0) + field(4) : field(4) + field(8) + field(12);
-      if (at + element + length > end) throw corrupt(`page ${number} has an entry that ends behind it`);
+      if (at + element + length > end) throw new CorruptBoltError(`page ${number} has an entry that ends behind it`);
       if (kind === 'branch') pages.push(Number(elements.getBigUint64(element + 8, true)));
     }
   }

@@ -2,7 +2,7 @@
 import { constants, copyFile, open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { historyIn } from '../../../archives/format/etcd/backend-facts.ts';
-import { Bolt, corrupt, mostLeasePages, type ReadAt } from '../../../archives/format/etcd/bolt.ts';
+import { Bolt, CorruptBoltError, mostLeasePages, type ReadAt } from '../../../archives/format/etcd/bolt.ts';
 import { readRecords, revisionBytes, type StoredRecord } from '../../../archives/format/etcd/records.ts';
 import { readAt } from '../../../archives/format/file.ts';
 import { restoredRevision } from '../../../archives/format/restored-revision.ts';
@@ -45,7 +45,7 @@ export async function recordsSum(path: string, until: number): Promise<number> {
   await using file = await open(path);
   const bolt = await Bolt.open((position, length) => readAt(file, position, length));
   const keys = await bolt.bucket('key');
-  if (keys === undefined) throw corrupt('it has no bucket of the name key');
+  if (keys === undefined) throw new CorruptBoltError('it has no bucket of the name key');
   const pages = { fd: file.fd, sizeBytes: (await file.stat()).size, isCopy: false, pageSize: bolt.pageSize };
   let sum = 0;
   const add = ({ page, from, length }: StoredRecord) => {
