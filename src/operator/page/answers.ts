@@ -75,6 +75,6 @@ export interface Events {
 }
 
 /** The body of every answer with another status than 200. */
-export interface Refusal {
+export interface ErrorBody {
   readonly message: string;
 }

@@ -1,8 +1,9 @@
 /**
  * The page that shows clusters and backups. While no reader has it open, the operator only keeps a sample of each cluster a minute. The
- * rest is loaded with the first request.
+ * code behind the lists is loaded with the first request for one.
  */
 
+import type { FastifyPluginAsync } from 'fastify';
 import type { Log } from '../../base/log.ts';
 import { largest, type MemberStatus, mostLag } from '../../engines/engine.ts';
 import type { Connection } from '../../kube/contract.ts';
@@ -10,10 +11,10 @@ import { othersTurn } from '../../kube/event-loop.ts';
 import { type Key, keyOf } from '../../kube/objects.ts';
 import { allClusters, anyCluster, type Views } from '../resources/dependencies.ts';
 import { type Clock, pause } from '../runtime/clock.ts';
-import type { Answering } from '../runtime/http.ts';
 import type { Manager } from '../runtime/runtime-types.ts';
 import type { Sample } from './answers.ts';
 import { RecentSamples, SAMPLE_MS } from './recent-samples.ts';
+import { pageRoutes } from './routes.ts';
 
 export interface PageSettings {
   /** To the API server, which is asked who a reader is. */
@@ -33,7 +34,7 @@ export interface PageOptions extends PageSettings {
 }
 
 export interface Page {
-  readonly answer: Answering;
+  readonly routes: FastifyPluginAsync;
   /** Runs on standby too: the Service leads readers to either pod, and the next active one then knows the last hours. */
   keepSamples(signal: AbortSignal): Promise<void>;
 }
@@ -49,12 +50,8 @@ export function openPage(options: PageOptions): Page {
   for (const { cache } of [views.clusters, views.external])
     cache.subscribe((before, after) => before && !after && recent.forget(keyOf(before)));
   const samples = (key: Key) => [...recent.of(key, clock.now()), sampleOf(key)];
-  let routes: Promise<Answering> | undefined;
   return {
-    async answer(request, reply) {
-      routes ??= import('./routes.ts').then(({ pageRoutes }) => pageRoutes({ ...options, samples }));
-      return (await routes)(request, reply);
-    },
+    routes: pageRoutes({ ...options, samples }),
     async keepSamples(signal) {
       for (await pause(clock, SAMPLE_MS, signal); !signal.aborted; await pause(clock, SAMPLE_MS, signal))
         for (const key of allClusters(views).map(keyOf)) {

@@ -1,9 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type FastifyReply, type FastifyRequest, fastify } from 'fastify';
+import { type FastifyPluginAsync, fastify } from 'fastify';
 import type { Registry } from 'prom-client';
-
-/** Answers a GET. */
-export type Answering = (request: FastifyRequest, reply: FastifyReply) => Promise<unknown>;
 
 export interface HttpOptions {
   /** `host:port`; `:8080` listens on every address, port 0 takes a free one. */
@@ -13,8 +10,8 @@ export interface HttpOptions {
   readonly waitingFor: () => readonly string[];
   /** Lines that follow the `ok` of a process that is ready. */
   readonly remarks?: () => readonly string[];
-  /** For all other paths. */
-  readonly otherwise?: Answering | undefined;
+  /** Further routes. Their hooks do not apply to health and metrics. */
+  readonly routes?: FastifyPluginAsync | undefined;
 }
 
 export interface HttpServer {
@@ -29,6 +26,13 @@ const noSchemas = () => {
 /** Without this, fastify loads a compiler of schemas, which takes 2 MB. */
 const withoutSchemas = { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } };
 
+const routerOptions = {
+  // The usual 100 are fewer than a name in Kubernetes may have. Node limits the whole head of a request to this.
+  maxParamLength: 16_384,
+  // Each value is a string, never a list: of a repeated parameter the first counts.
+  querystringParser: (query: string) => Object.fromEntries([...new URLSearchParams(query)].reverse()),
+};
+
 /** Health and metrics: `/healthz` (the process answers), `/readyz` (its caches are filled), `/metrics`. */
 export async function serveHttp(options: HttpOptions): Promise<HttpServer> {
   const at = /^(?:\[([^\]]*)\]|([^:[\]]*)):(\d{1,5})$/.exec(options.address);
@@ -36,7 +40,13 @@ export async function serveHttp(options: HttpOptions): Promise<HttpServer> {
   if (at === null || port > 65_535) {
     throw new RangeError(`HTTP address ${JSON.stringify(options.address)} is not host:port, such as :8080`);
   }
-  const server = fastify({ logger: false, bodyLimit: 1024, requestTimeout: 10_000, schemaController: withoutSchemas });
+  const server = fastify({
+    logger: false,
+    bodyLimit: 1024,
+    requestTimeout: 10_000,
+    schemaController: withoutSchemas,
+    routerOptions,
+  });
   server.get('/healthz', (_request, reply) => reply.type('text/plain').send('ok\n'));
   server.get('/readyz', (_request, reply) => {
     const waiting = options.waitingFor();
@@ -51,7 +61,7 @@ export async function serveHttp(options: HttpOptions): Promise<HttpServer> {
     const page = await pageOf(options.metrics);
     return reply.type(options.metrics.contentType).send(page);
   });
-  if (options.otherwise) server.get('/*', options.otherwise);
+  if (options.routes) server.register(options.routes);
   const host = at[1] || at[2] || '::';
   try {
     await server.listen({ port, host });

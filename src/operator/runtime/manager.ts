@@ -1,3 +1,4 @@
+import type { FastifyPluginAsync } from 'fastify';
 import type { Log } from '../../base/log.ts';
 import type { KubeClient, Selection } from '../../kube/contract.ts';
 import { createElection, type Election } from '../../kube/leader-election.ts';
@@ -6,7 +7,6 @@ import { createReflector, type Reflector } from '../../kube/reflector.ts';
 import { createCache, type FilledCache, severalIn } from './cache.ts';
 import { type Clock, pause, systemClock } from './clock.ts';
 import { type Controller, createController } from './controller.ts';
-import type { Answering } from './http.ts';
 import { createMetrics } from './metrics.ts';
 import type { CacheOptions, ControllerDefinition, LeaderOptions, Manager, Runnable } from './runtime-types.ts';
 
@@ -19,8 +19,8 @@ export interface ManagerOptions {
   readonly leader?: LeaderOptions;
   /** Health and metrics listen here, `host:port`; not at all when absent. */
   readonly httpAddress?: string;
-  /** Answers all other requests to that address. */
-  readonly otherwise?: Answering | undefined;
+  /** Further routes at that address. */
+  readonly routes?: FastifyPluginAsync | undefined;
   /** Called with the address of health and metrics. */
   readonly listening?: (url: string) => void;
   /** What readers of `/readyz` should know about a process that is ready, such as that another operator acts instead. */
@@ -198,7 +198,7 @@ export function createManager(options: ManagerOptions): StartedManager {
               metrics: metrics.registry,
               waitingFor,
               remarks: options.remarks,
-              otherwise: options.otherwise,
+              routes: options.routes,
             });
       if (http !== undefined) options.listening?.(http.url);
       for (const entry of caches.values()) begin(entry);

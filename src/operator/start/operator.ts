@@ -111,7 +111,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     leader: options.leader && { ...options.leader, labels: leaseLabels },
     httpAddress: options.httpAddress,
     listening: options.listening,
-    otherwise: options.page && ((request, reply) => page!.answer(request, reply)),
+    routes: options.page && ((server, settings) => page!.routes(server, settings)),
   });
   const events = createRecorder({
     client: options.client,

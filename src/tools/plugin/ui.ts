@@ -15,7 +15,7 @@ import { systemClock } from '../../kube/clock.ts';
 import { ApiError, isNotFound, TransportError } from '../../kube/errors.ts';
 import { pods, services } from '../../kube/kinds.ts';
 import type { Named } from '../../operator/overview/shown.ts';
-import { CONTEXT_HEADER, type Refusal, TOKEN_HEADER } from '../../operator/page/answers.ts';
+import { CONTEXT_HEADER, type ErrorBody, TOKEN_HEADER } from '../../operator/page/answers.ts';
 import { type PluginCommand, wholeNumber } from './plugin-flags.ts';
 import { forwardPort } from './port-forward.ts';
 import { Failure, isForbidden, operatorOf, patiently, type Session } from './session.ts';
@@ -174,7 +174,9 @@ async function serve(session: Session, port: number, get: (path: string) => Prom
 }
 
 function refuse(response: ServerResponse, status: number, message: string): void {
-  response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify({ message } satisfies Refusal));
+  response
+    .writeHead(status, { 'content-type': 'application/json' })
+    .end(JSON.stringify({ message } satisfies ErrorBody));
 }
 
 async function operatorFor(session: Session): Promise<Named> {

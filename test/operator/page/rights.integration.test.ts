@@ -150,6 +150,55 @@ describe('signing in', () => {
   });
 });
 
+describe('addresses', () => {
+  const [noPage, noList] = ['There is no such page.', 'There is no such list.'];
+  const noCluster = 'There is no such RaftCluster, or you may not see it.';
+
+  test.each([
+    ['other.js', noPage, 404],
+    ['page.js/', noPage, 404],
+    ['healthz/', noPage, 404],
+    ['api', noPage, 404],
+    ['api/', noList, 401],
+    ['api/secrets', noList, 401],
+    ['api/clustersx', noList, 401],
+    ['api//clusters', noList, 401],
+    ['api/cluster', noCluster, 401],
+    ['api/history/', noCluster, 401],
+    ['api/events/SHOP', noCluster, 401],
+    ['api/cluster/SHOP/', noCluster, 401],
+    [`api/cluster/SHOP/${'long'.repeat(500)}`, noCluster, 401],
+  ])('%# names nothing', async (path, message, withoutToken) => {
+    const { status, text, headers } = await get(path, { [TOKEN_HEADER]: readers.both.token });
+    expect([status, JSON.parse(text)]).toEqual([404, { message }]);
+    expect(headers.get('content-type')).toBe('application/json; charset=utf-8');
+    expect(headers.get('cache-control')).toBe('no-store');
+    expect((await get(path)).status).toBe(withoutToken);
+  });
+
+  test.each([
+    ['clusters/', 'clusters'],
+    ['backups/more', 'backups'],
+    ['history/SHOP/shop-cluster/', 'history/SHOP/shop-cluster'],
+    ['clusters?rows=1&rows=2', 'clusters?rows=1'],
+    ['clusters?rows=many&state=odd', 'clusters'],
+    ['search?for=shop-store&for=billing', 'search?for=shop%2Dstore'],
+  ])('%s is the same as %s', async (path, usual) => {
+    const { status, text } = await ask(path, readers.both);
+    expect([status, text]).toEqual([200, (await ask(usual, readers.both)).text]);
+  });
+
+  test('only GET and HEAD are answered, and probes get none of the headers of the page', async () => {
+    const send = (method: string, path: string) => fetch(`${page.url}/${path}`, { method });
+    expect(await (await send('POST', 'api/clusters')).json()).toMatchObject({ statusCode: 404 });
+    expect((await send('HEAD', 'api/clusters')).status).toBe(401);
+    const { status, headers } = await send('HEAD', 'page.js');
+    expect([status, headers.get('content-length')]).toEqual([200, '7']);
+    expect(headers.get('content-type')).toBe('text/javascript; charset=utf-8');
+    expect((await get('healthz')).headers.get('cache-control')).toBeNull();
+  });
+});
+
 describe.each(lists)('the list %s', (path, all, ofClusters) => {
   test('has both namespaces for a reader of both, and only one for a reader of one', async () => {
     expect(await namesIn(path, readers.both)).toEqual(named(['shop', 'billing'], all));
@@ -214,6 +263,7 @@ describe('numbers', () => {
     const starting = await servePage(server.connection, [shop.namespace]);
     const answer = await get('api/clusters', { [TOKEN_HEADER]: readers.both.token }, starting).finally(starting.stop);
     expect(answer).toMatchObject({ status: 503, text: '{"message":"The operator is starting."}' });
+    expect(answer.headers.get('connection')).toBe('close');
   });
 });
 

@@ -31,7 +31,7 @@ export async function servePage(connection: Connection, namespaces: readonly str
     address: `${host}:0`,
     metrics: manager.metrics,
     waitingFor: () => [],
-    otherwise: page.answer,
+    routes: page.routes,
   });
   const stop = new AbortController();
   let ended: Promise<void> | undefined;

@@ -1,5 +1,5 @@
 /** Keeps one answer of the operator up to date, by asking again and again while the tab is seen. */
-import { type Answer, type Refusal, TOKEN_HEADER } from '../answers.ts';
+import { type Answer, type ErrorBody, TOKEN_HEADER } from '../answers.ts';
 
 const RETRY_MS = 2_000;
 const TIMEOUT_MS = 20_000;
@@ -12,7 +12,7 @@ export const token = {
   forget: () => sessionStorage.removeItem(TOKEN),
 };
 
-export interface Failure extends Refusal {
+export interface Failure extends ErrorBody {
   /** 0: there was no answer. */
   readonly status: number;
 }
