@@ -21,12 +21,12 @@ interface Ruled {
 
 /** The CEL expressions that the rules of stores use, each with a function that does the same: the rules hold in a file too. */
 const forms: readonly (readonly [RegExp, (value: unknown, said: string) => boolean])[] = [
-  [/^self\.matches\(r'(.*)'\)$/, (value, said) => new RegExp(said).test(String(value))],
-  [/^!self\.matches\(r'(.*)'\)$/, (value, said) => !new RegExp(said).test(String(value))],
+  [/^self\.matches\(r'(.*)'\)$/, (value, pattern) => new RegExp(pattern).test(String(value))],
+  [/^!self\.matches\(r'(.*)'\)$/, (value, pattern) => !new RegExp(pattern).test(String(value))],
   [
     /^\[(has\(.*\))\]\.exists_one\(set, set\)$/,
-    (value, said) => {
-      const names = [...said.matchAll(/has\(self\.(\w+)\)/g)].map(([, name = '']) => name);
+    (value, expression) => {
+      const names = [...expression.matchAll(/has\(self\.(\w+)\)/g)].map(([, name = '']) => name);
       return names.filter((name) => (value as Readonly<Record<string, unknown>>)[name] !== undefined).length === 1;
     },
   ],
@@ -35,8 +35,8 @@ const forms: readonly (readonly [RegExp, (value: unknown, said: string) => boole
 function brokenRule(schema: Ruled, value: unknown): string | undefined {
   return schema['x-kubernetes-validations']?.find(({ rule }) =>
     forms.some(([form, holds]) => {
-      const said = form.exec(rule)?.[1];
-      return said !== undefined && !holds(value, said);
+      const operand = form.exec(rule)?.[1];
+      return operand !== undefined && !holds(value, operand);
     }),
   )?.message;
 }

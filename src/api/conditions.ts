@@ -156,10 +156,14 @@ export function setRun(
 ): readonly Condition[] {
   const { status, reason, message, observedGeneration } = complete;
   const isFailed = hasEnded && status !== 'True';
-  const said = setCondition(conditions, { ...complete, type: 'Complete' }, now);
+  const withComplete = setCondition(conditions, { ...complete, type: 'Complete' }, now);
   const ended = isFailed
-    ? setCondition(said, { ...complete, type: 'Failed', status: 'True', message: 'condition Complete says why' }, now)
-    : said;
+    ? setCondition(
+        withComplete,
+        { ...complete, type: 'Failed', status: 'True', message: 'condition Complete says why' },
+        now,
+      )
+    : withComplete;
   const type = isFailed ? 'Stalled' : 'Reconciling';
   return setUnfinished(ended, status === 'True' ? undefined : { type, reason, message }, observedGeneration, now);
 }

@@ -45,6 +45,6 @@ export const copies = Type.Optional(
 
 export type CopiesEntry = Type.Static<typeof entry>;
 
-export function retentionOf({ retention: said }: CopiesEntry): RetentionSpec {
-  return { last: byDefault, ...said };
+export function retentionOf({ retention: given }: CopiesEntry): RetentionSpec {
+  return { last: byDefault, ...given };
 }

@@ -31,7 +31,7 @@ export interface ObjectMeta {
    * Why this operator does not know the whole spec (unknown-fields.ts). Nothing is deleted because of such a spec. Filled in when it
    * is read, and never sent.
    */
-  readonly beyond?: string;
+  readonly unknownFields?: string;
 }
 
 /** An object as the API server serves it: defaults are filled in; `status` is missing until a controller writes it. */

@@ -23,7 +23,10 @@ interface Written {
 }
 
 /** Names these fields and says what to do; undefined if this operator knows the whole spec. */
-export function beyond({ kind, plural, spec: schema }: AnyKind, { metadata, spec }: Written): string | undefined {
+export function describeUnknownFields(
+  { kind, plural, spec: schema }: AnyKind,
+  { metadata, spec }: Written,
+): string | undefined {
   const newer = unknownIn(schema as Fields, spec, 'spec');
   if (newer.length > 0)
     return `${listed(newer, 'is', 'are')} of a newer version than this operator: upgrade the operator, or remove ${newer.length === 1 ? 'this' : 'these'} from the ${kind}`;

@@ -95,20 +95,20 @@ export type LastWords =
   /** It has data of an older lineage, which it keeps on its disk and does not use. `revision`: their last one. */
   | { readonly old: { readonly lineage: number; readonly revision: number } };
 
-/** A sentence for people. `wordsIn` reads it, also that of other versions: it must not change. */
-export function wordsOf(said: LastWords): string {
-  if ('logEnd' in said) {
-    const { lineage, term, index } = said.logEnd;
+/** A sentence for people. `parseLastWords` reads it, also that of other versions: it must not change. */
+export function formatLastWords(words: LastWords): string {
+  if ('logEnd' in words) {
+    const { lineage, term, index } = words.logEnd;
     return `LOG_ENDS: the last entry of lineage ${lineage} has term ${term} and index ${index}`;
   }
-  if ('old' in said)
-    return `The data of lineage ${said.old.lineage} end at revision ${said.old.revision} and stay on the disk`;
-  const { file, at, why } = said.damage;
+  if ('old' in words)
+    return `The data of lineage ${words.old.lineage} end at revision ${words.old.revision} and stay on the disk`;
+  const { file, at, why } = words.damage;
   return `LOG_DAMAGED: ${file} is damaged${at === undefined ? '' : ` at byte ${at}`}: ${why}`;
 }
 
 /** What the end of a container's log says. Undefined if it is nothing of this kind. */
-export function wordsIn(log: string | undefined): LastWords | undefined {
+export function parseLastWords(log: string | undefined): LastWords | undefined {
   const last = log?.trimEnd().split('\n').at(-1) ?? '';
   const end = /^(?:raftsman node: )?LOG_ENDS: the last entry of lineage (\d+) has term (\d+) and index (\d+)$/.exec(
     last,
@@ -157,7 +157,7 @@ const volumeLabel = 'VOLUME: ';
 /** A termination message holds 4096 bytes. */
 const mostAside = 64;
 
-/** One line, which `volumeReportIn` reads. It goes before any last words, since `wordsIn` reads the last line. */
+/** One line, which `volumeReportIn` reads. It goes before any last words, since `parseLastWords` reads the last line. */
 export const describeVolume = (report: VolumeReport): string =>
   volumeLabel + JSON.stringify({ ...report, aside: report.aside.slice(-mostAside) });
 

@@ -131,7 +131,7 @@ export abstract class EtcdProtocol implements Engine {
       if (header === undefined) throw refused(`${endpoint.url} answers without a header`);
       const memberId = hexId(header.memberId);
       const alarms = status.errors.map(alarmOf);
-      const told: MemberStatus = {
+      const reported: MemberStatus = {
         memberId,
         clusterId: hexId(header.clusterId),
         name: members.find(({ id }) => id === memberId)?.name ?? '',
@@ -152,8 +152,8 @@ export abstract class EtcdProtocol implements Engine {
         errors: status.errors.filter((_, at) => alarms[at] === undefined),
       };
       // A member that does not tell its list may do so the next time.
-      if (members.length > 0 && hasApplied(status)) this.#known.set(status, told);
-      return told;
+      if (members.length > 0 && hasApplied(status)) this.#known.set(status, reported);
+      return reported;
     });
   }
 

@@ -4,7 +4,7 @@ import { EngineError } from '../base/engine-error.ts';
 import type { EtcdClient, CallOptions as Limits } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';
 import { authMethods, memberMethods } from '../etcd/methods.ts';
-import { passDoorMetadata } from '../etcd/pass-door.ts';
+import { whileShutMetadata } from '../etcd/while-shut.ts';
 import type { CallOptions, Endpoint, EngineUsers, FirstUsers, KnownUser, NewUser } from './engine.ts';
 import { commonNameOf } from './missing-rights.ts';
 
@@ -17,7 +17,7 @@ type Call = <T>(
 
 /** The name of the user and of the role without which etcd turns no users on. */
 const root = 'root';
-const passing = { [passDoorMetadata]: 'true' };
+const passing = { [whileShutMetadata]: 'true' };
 
 export class EtcdUsers implements EngineUsers {
   readonly #call: Call;

@@ -9,7 +9,7 @@ const keptBytes = 2048;
  * quote.
  */
 export function lastLine(message = ''): { readonly text: string; readonly isWhole: boolean } {
-  const said = message.trimEnd();
-  const from = said.lastIndexOf('\n') + 1;
-  return { text: said.slice(from), isWhole: from > 0 || Buffer.byteLength(message) < keptBytes };
+  const trimmed = message.trimEnd();
+  const from = trimmed.lastIndexOf('\n') + 1;
+  return { text: trimmed.slice(from), isWhole: from > 0 || Buffer.byteLength(message) < keptBytes };
 }

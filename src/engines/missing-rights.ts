@@ -28,24 +28,26 @@ export function whoIsRefused(error: unknown, what: string, { tls, user }: Access
   if (!(error instanceof EngineError) || error.code !== 'ENGINE_FORBIDDEN' || error instanceof NotAllowedError)
     return error;
   const no = (words: string) => new NotAllowedError(error, words);
-  const said = `(${error.message})`;
+  const detail = `(${error.message})`;
   if (error.reason === 'tls')
     return no(
-      `the members do not accept the client certificate ${said}: put tls.crt and tls.key of a client that they trust into ${SECRETS}`,
+      `the members do not accept the client certificate ${detail}: put tls.crt and tls.key of a client that they trust into ${SECRETS}`,
     );
   const code = error.cause instanceof EtcdError ? error.cause.code : undefined;
   if (code === 'ETCD_AUTH_FAILED')
     return no(
-      `user ${user?.name} is unknown, or has another password ${said}: correct username and password in ${SECRETS}`,
+      `user ${user?.name} is unknown, or has another password ${detail}: correct username and password in ${SECRETS}`,
     );
   const bearer = user || !tls?.cert ? undefined : commonNameOf(tls.cert);
   if (!user && (bearer === undefined || code === 'ETCD_USER_EMPTY'))
     return no(
-      `to ${what}, the operator must be an etcd user, but no user is named ${said}: put username and password of one with the role root into ${SECRETS}`,
+      `to ${what}, the operator must be an etcd user, but no user is named ${detail}: put username and password of one with the role root into ${SECRETS}`,
     );
   return user
-    ? no(`user ${user.name} may not ${what} ${said}: that needs the role root. As root run: ${grantingRoot(user.name)}`)
+    ? no(
+        `user ${user.name} may not ${what} ${detail}: that needs the role root. As root run: ${grantingRoot(user.name)}`,
+      )
     : no(
-        `user ${bearer}, named by the certificate, may not ${what} ${said}: that needs the role root. As root run: ${lettingIn(bearer!)}`,
+        `user ${bearer}, named by the certificate, may not ${what} ${detail}: that needs the role root. As root run: ${lettingIn(bearer!)}`,
       );
 }

@@ -76,8 +76,8 @@ export async function ofAnyMember<T>(
       const fatal = !(error instanceof EngineError) || anybodys.includes(error.code);
       if (fatal || options.signal?.aborted === true) throw error;
       const { code, message, reason } = error;
-      const said = message.includes(endpoint.url) ? message : `${endpoint.url}: ${message}`;
-      const failure = new EngineError(code, said, { cause: error, reason });
+      const located = message.includes(endpoint.url) ? message : `${endpoint.url}: ${message}`;
+      const failure = new EngineError(code, located, { cause: error, reason });
       failures.push(failure);
       if (failures.length < endpoints.length) options.onNext?.(failure);
     }

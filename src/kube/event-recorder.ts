@@ -115,8 +115,8 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
     const related = input.related === undefined ? undefined : reference(input.related);
     const note = cut(input.note);
     const type = input.type ?? 'Normal';
-    const said = [controller, about.uid, type, input.reason, input.action, note, related?.uid ?? ''];
-    const hash = createHash('sha256').update(said.join('\0')).digest('hex').slice(0, 16);
+    const identity = [controller, about.uid, type, input.reason, input.action, note, related?.uid ?? ''];
+    const hash = createHash('sha256').update(identity.join('\0')).digest('hex').slice(0, 16);
     const key = `${about.uid}/${hash}`;
     const before = known.get(key);
     if (before !== undefined) {

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { stringify } from 'yaml';
 import { tool } from '../../hack/kubernetes/index.ts';
 import { type AnyKind, kinds, type Manifest, raftSnapshotPolicy, raftSnapshotStore } from '../../src/api/kinds.ts';
-import { beyond } from '../../src/api/unknown-fields.ts';
+import { describeUnknownFields } from '../../src/api/unknown-fields.ts';
 import type { KubeObject, Live, ResourceType } from '../../src/kube/objects.ts';
 import { type ApiServer, apiServer } from '../kube/api-server.ts';
 import { until } from '../setup/until.ts';
@@ -91,20 +91,20 @@ describe.each([
     for (const one of given) {
       apply(one.manifest, ...flags);
       before.push((await read(one)).spec);
-      expect(beyond(one.kind, await read(one))).toBeUndefined();
+      expect(describeUnknownFields(one.kind, await read(one))).toBeUndefined();
     }
     await install('older');
     for (const { kind, manifest } of given) await writeStatus(kind, manifest.metadata.name);
     await install('newer');
     for (const one of given)
-      expect([one.manifest, beyond(one.kind, await read(one))]).toEqual([
+      expect([one.manifest, describeUnknownFields(one.kind, await read(one))]).toEqual([
         one.manifest,
         expect.stringContaining('dropped'),
       ]);
     for (const [at, one] of given.entries()) {
       apply(one.manifest, ...flags);
       expect((await read(one)).spec).toEqual(before[at]);
-      expect(beyond(one.kind, await read(one))).toBeUndefined();
+      expect(describeUnknownFields(one.kind, await read(one))).toBeUndefined();
     }
   });
 
@@ -118,7 +118,10 @@ describe.each([
       spec,
     };
     const read = async () =>
-      beyond(raftSnapshotPolicy, await server.client.get(typeOf(raftSnapshotPolicy), { name, namespace }));
+      describeUnknownFields(
+        raftSnapshotPolicy,
+        await server.client.get(typeOf(raftSnapshotPolicy), { name, namespace }),
+      );
     apply(manifest, ...flags);
     // With server-side apply, the API server refuses the other values.
     const empty =

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { kinds, raftSnapshotPolicy, raftSnapshotStore } from '../../src/api/kinds.ts';
-import { beyond, known } from '../../src/api/unknown-fields.ts';
+import { describeUnknownFields, known } from '../../src/api/unknown-fields.ts';
 import { examples } from './manifests.ts';
 
 const metadata = { name: 'nightly', namespace: 'shop' };
@@ -16,7 +16,7 @@ describe('the fields of a spec that this version does not know', () => {
   test('none in any example of any kind', () => {
     for (const { title, manifest } of examples) {
       const definition = kinds.find(({ kind }) => kind === manifest.kind)!;
-      expect([title, beyond(definition, manifest)]).toEqual([title, undefined]);
+      expect([title, describeUnknownFields(definition, manifest)]).toEqual([title, undefined]);
     }
   });
 
@@ -31,7 +31,7 @@ describe('the fields of a spec that this version does not know', () => {
     ],
     ['several', { ...spec, a: 1, b: 2 }, 'spec.a, spec.b are of a newer version'],
   ])('%s that only a newer version has', (_, given, words) => {
-    expect(beyond(raftSnapshotPolicy, { metadata, spec: given })).toContain(words);
+    expect(describeUnknownFields(raftSnapshotPolicy, { metadata, spec: given })).toContain(words);
   });
 
   test.each([
@@ -39,7 +39,7 @@ describe('the fields of a spec that this version does not know', () => {
     ['that it does not have', { 'f:retention': { 'f:decades': {} } }, 'spec.retention.decades was dropped'],
     ['with all its fields', { 'f:verification': { '.': {}, 'f:mode': {} } }, 'spec.verification was dropped'],
   ])('a field %s that kinds of an older version have dropped', (_, tree, words) => {
-    const found = beyond(raftSnapshotPolicy, { metadata: setBy({ 'f:spec': tree }), spec });
+    const found = describeUnknownFields(raftSnapshotPolicy, { metadata: setBy({ 'f:spec': tree }), spec });
     expect(found).toContain(words);
     expect(found).toContain(`kubectl -n shop patch raftsnapshotpolicies nightly --type=merge`);
   });
@@ -52,11 +52,13 @@ describe('the fields of a spec that this version does not know', () => {
 
   test('none if all fields are there, and none in maps, lists and the status', () => {
     const tree = { 'f:spec': { 'f:retention': { '.': {}, 'f:last': {} }, 'f:schedule': {} }, 'f:metadata': {} };
-    expect(beyond(raftSnapshotPolicy, { metadata: setBy(tree), spec })).toBeUndefined();
+    expect(describeUnknownFields(raftSnapshotPolicy, { metadata: setBy(tree), spec })).toBeUndefined();
     const written = setBy({ 'f:status': { 'f:new': {} }, 'f:spec': { 'f:gone': {} } }, 'status');
-    expect(beyond(raftSnapshotPolicy, { metadata: written, spec })).toBeUndefined();
+    expect(describeUnknownFields(raftSnapshotPolicy, { metadata: written, spec })).toBeUndefined();
     const pods = { podTemplate: { nodeSelector: { disk: 'ssd' } }, volume: { claimName: 'c' } };
     const labels = { 'f:podTemplate': { 'f:nodeSelector': { 'f:disk': {}, 'f:pool': {} } } };
-    expect(beyond(raftSnapshotStore, { metadata: setBy({ 'f:spec': labels }), spec: pods })).toBeUndefined();
+    expect(
+      describeUnknownFields(raftSnapshotStore, { metadata: setBy({ 'f:spec': labels }), spec: pods }),
+    ).toBeUndefined();
   });
 });

@@ -2,17 +2,17 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import {
   describeVolume,
+  formatLastWords,
   keepAsideFrom,
   type LastWords,
   type Lineage,
   lineageFrom,
+  parseLastWords,
   raisedAbove,
   survivorRevision,
   tokenOf,
   type VolumeReport,
   volumeReportIn,
-  wordsIn,
-  wordsOf,
 } from '../../src/base/lineage.ts';
 
 describe('the record of a lineage', () => {
@@ -91,9 +91,9 @@ describe('the report of a volume', () => {
 
   test('fits into a termination message with the words about old data, and both are read from it', () => {
     const isRead = fc.property(reports, (report) => {
-      const message = `${describeVolume(report)}\n${wordsOf({ old })}\n`;
+      const message = `${describeVolume(report)}\n${formatLastWords({ old })}\n`;
       expect(message.length).toBeLessThanOrEqual(4096);
-      expect([volumeReportIn(message), wordsIn(message)]).toEqual([report, { old }]);
+      expect([volumeReportIn(message), parseLastWords(message)]).toEqual([report, { old }]);
     });
     fc.assert(isRead, { seed: 1 });
   });
@@ -108,7 +108,7 @@ describe('the report of a volume', () => {
 
   test.each([
     undefined,
-    wordsOf({ old }),
+    formatLastWords({ old }),
     'VOLUME: {"freeBytes":-1,"presentBytes":0,"aside":[]}',
     'VOLUME: {"freeBytes":1,"presentBytes":0,"aside":[{"lineage":1}]}',
     'VOLUME: {"freeBytes":1,"presentBytes":0,"aside":[],"begunWith":{"lineage":2}}',
@@ -127,22 +127,25 @@ describe('what a member says when it ends', () => {
   ];
 
   test.each(all)('%j is read as it was said, by either engine, at the end of a log', (said) => {
-    const words = wordsOf(said);
+    const words = formatLastWords(said);
     for (const log of [words, `{"level":"info"}\n${words}\n`, `disk prepared\nraftsman node: ${words}\n`])
-      expect(wordsIn(log)).toEqual(said);
+      expect(parseLastWords(log)).toEqual(said);
   });
 
   test('data of an older lineage are named after the reason why the member ended', () => {
     const old = { lineage: 1, revision: 7 };
-    expect(wordsIn(`ETCD_DATA_LOST: it does not start empty. ${wordsOf({ old })}\n`)).toEqual({ old });
+    expect(parseLastWords(`ETCD_DATA_LOST: it does not start empty. ${formatLastWords({ old })}\n`)).toEqual({ old });
   });
 
-  test.each([undefined, '', 'killed', `the others say "${wordsOf(all[0]!)}"`, `${wordsOf(all[0]!)}\nand more`])(
-    '%j is nothing of that',
-    (log) => {
-      expect(wordsIn(log)).toBeUndefined();
-    },
-  );
+  test.each([
+    undefined,
+    '',
+    'killed',
+    `the others say "${formatLastWords(all[0]!)}"`,
+    `${formatLastWords(all[0]!)}\nand more`,
+  ])('%j is nothing of that', (log) => {
+    expect(parseLastWords(log)).toBeUndefined();
+  });
 });
 
 describe('the revision after other data replace those of a cluster', () => {

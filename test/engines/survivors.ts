@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import type { EngineError } from '../../src/base/engine-error.ts';
-import { type LastWords, type Lineage, raisedAbove, wordsIn } from '../../src/base/lineage.ts';
+import { type LastWords, type Lineage, parseLastWords, raisedAbove } from '../../src/base/lineage.ts';
 import type { MemberStatus } from '../../src/engines/engine.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { patientClient } from '../etcd/client.ts';
@@ -66,7 +66,7 @@ function filesIn(folder: string): Record<string, string> {
 }
 
 const lastWords = async (members: Members, name: string): Promise<LastWords | undefined> =>
-  wordsIn(await members.refused(name));
+  parseLastWords(await members.refused(name));
 
 /** Brings all members down. Resolves with what clients were told, and with the member that is to survive. */
 async function loseAll(members: Members, wanted: 'leader' | 'follower') {

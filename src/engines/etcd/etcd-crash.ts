@@ -28,7 +28,7 @@ export function crash(message: string | undefined): Crash {
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '');
-  const { text: whole, isReason, isRemoved = false } = wordsOf(lines);
+  const { text: whole, isReason, isRemoved = false } = readCrashLog(lines);
   const text = whole.slice(0, longest);
   const evidence = withoutQuotes(whole);
   const code = last.isWhole ? /^([A-Z_]+): /.exec(last.text)?.[1] : undefined;
@@ -61,7 +61,7 @@ interface Words {
 }
 
 /** Finds the line that says why the process ended. A stack trace, etcd's usage text or more log lines may follow it. */
-function wordsOf(lines: readonly string[]): Words {
+function readCrashLog(lines: readonly string[]): Words {
   const entries = lines.map(entryOf);
   const reason = entries.findLast((entry) => entry !== undefined && final.has(entry.level));
   if (reason !== undefined) return { text: reason.text, isReason: true, isRemoved: reason.isRemoved };
@@ -73,9 +73,9 @@ function wordsOf(lines: readonly string[]): Words {
     /^(flag provided but not defined: |flag needs an argument: |invalid (boolean )?value ".*" for )/.test(line),
   );
   if (flag !== undefined) return { text: flag, isReason: false };
-  const told = entries.findLast((entry) => entry?.isRemoved);
-  const last = told ?? entries.at(-1);
-  return { text: last?.text ?? lines.at(-1) ?? '', isReason: false, isRemoved: told !== undefined };
+  const removal = entries.findLast((entry) => entry?.isRemoved);
+  const last = removal ?? entries.at(-1);
+  return { text: last?.text ?? lines.at(-1) ?? '', isReason: false, isRemoved: removal !== undefined };
 }
 
 interface Entry {

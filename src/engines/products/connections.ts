@@ -204,8 +204,8 @@ export async function replyOf(url: URL, answer: IncomingMessage): Promise<Reply>
   const text = Buffer.concat(parts).toString();
   const json = parsed(text);
   const { errors } = objectIn(json);
-  const said = Array.isArray(errors) ? errors.join('; ') : /^\s*</.test(text) ? 'an HTML page' : text;
-  const words = said
+  const detail = Array.isArray(errors) ? errors.join('; ') : /^\s*</.test(text) ? 'an HTML page' : text;
+  const words = detail
     .slice(0, 1000)
     .replace(/^\d+ errors? occurred:/, '')
     .replace(/[\s\p{Cc}]+(\* )?/gu, ' ');
@@ -232,7 +232,7 @@ export function unavailable({ origin }: URL, error: unknown): EngineError {
   const { code: given = '', message } = error as NodeJS.ErrnoException;
   // An alert that comes while Node writes has the code EPROTO, and its number only in OpenSSL's text.
   const code = alerts[/SSL alert number (\d+)/.exec(message)?.[1] ?? ''] ?? given;
-  return new EngineError('ENGINE_UNAVAILABLE', `${origin}: ${wordsOf(code, message)}`, {
+  return new EngineError('ENGINE_UNAVAILABLE', `${origin}: ${describeConnectionError(code, message)}`, {
     cause: Object.assign(new Error(message, { cause: error }), { code }),
     reason: reasonOf(code),
   });
@@ -243,7 +243,7 @@ export const findCode = ({ cause }: EngineError): string => (cause as NodeJS.Err
 
 export const isBroken = (code: string): boolean => code === 'ECONNRESET' || code === 'EPIPE';
 
-function wordsOf(code: string, message: string): string {
+function describeConnectionError(code: string, message: string): string {
   if (/wrong version number|packet length too long/.test(message)) return 'it does not speak TLS: use http://';
   if (isBroken(code)) return 'the connection was broken';
   // OpenSSL's `4012:error:0A000418:SSL routines:function:reason:file:line:SSL alert number 48`.

@@ -68,7 +68,7 @@ async function* bytesOf({ url, answer }: FromLeader): AsyncGenerator<Uint8Array,
 }
 
 function checkOf({ product }: Servers, sent: FromLeader): (summary: ArchiveSummary) => void {
-  const { digest, 'x-consul-index': said, 'x-nomad-index': index = said } = sent.answer.headers;
+  const { digest, 'x-consul-index': consulIndex, 'x-nomad-index': index = consulIndex } = sent.answer.headers;
   const before = sent.state.index ?? 0;
   return ({ meta, checksum, contents, hasSealedSums }) => {
     if (contents !== undefined && contents.product !== product) throw notWhole(sent, `it is of ${contents.product}`);

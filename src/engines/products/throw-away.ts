@@ -199,13 +199,14 @@ async function tryVault(trial: Trial, server: ThrowAway): Promise<void> {
     return server.until('to unseal itself', START_MS, async () => (await isSealed()) === false);
   }
   await start();
-  let said: Json = {};
+  let answer: Json = {};
   for (const key of unseal.keys) {
-    said = await server.ask('PUT', 'sys/unseal', { key });
-    if (said['sealed'] !== true) break;
+    answer = await server.ask('PUT', 'sys/unseal', { key });
+    if (answer['sealed'] !== true) break;
   }
-  if (said['sealed'] === false) return;
-  const why = textIn(said['refusal'], 300) ?? `it takes ${said['t']} different keys, and has got ${said['progress']}`;
+  if (answer['sealed'] === false) return;
+  const why =
+    textIn(answer['refusal'], 300) ?? `it takes ${answer['t']} different keys, and has got ${answer['progress']}`;
   throw new StillSealedError(`the unseal keys do not open it (${why})`);
 }
 
@@ -254,9 +255,9 @@ class ThrowAway {
       BAO_RAFT_AUTOPILOT_DISABLE: 'true',
     };
     const child = spawn(program, args, { env: { ...own, ...env, HOME: folder }, stdio: ['ignore', 'pipe', 'pipe'] });
-    const hear = (said: unknown) => {
-      this.#lastWords = `${this.#lastWords}${said}`.slice(-2000);
-      this.keyringError ??= /\[ERROR\] nomad\.keyring: (.{1,500})/s.exec(`${said}`)?.[1]?.replace(/\s+/g, ' ').trim();
+    const hear = (output: unknown) => {
+      this.#lastWords = `${this.#lastWords}${output}`.slice(-2000);
+      this.keyringError ??= /\[ERROR\] nomad\.keyring: (.{1,500})/s.exec(`${output}`)?.[1]?.replace(/\s+/g, ' ').trim();
     };
     for (const stream of [child.stdout, child.stderr]) stream.on('data', hear);
     this.#child = child;

@@ -78,15 +78,15 @@ export class Transfer {
     for (let round = 1; urls.length > 0 && round <= ROUNDS && performance.now() < end; round++) {
       try {
         const visits = urls.map((url) => this.#visit(url));
-        const all = await Promise.all(visits.map(async (visit) => ({ visit, said: await this.#way.ask(visit) })));
+        const all = await Promise.all(visits.map(async (visit) => ({ visit, answer: await this.#way.ask(visit) })));
         this.#wanted.signal?.throwIfAborted();
-        for (const { visit, said } of all.sort((a, b) => leaderFirst(a.said, b.said))) {
+        for (const { visit, answer } of all.sort((a, b) => leaderFirst(a.answer, b.answer))) {
           try {
-            return await this.#reach(visit, said, round === ROUNDS);
+            return await this.#reach(visit, answer, round === ROUNDS);
           } catch (error) {
             if (!(error instanceof EngineError) || error instanceof NotAllowedError || this.#isSent) throw error;
             // What a standby says helps more than that another server behind the same address is sealed.
-            if (serves(said.state) || said.error || round === 1) troubles.set(visit.url, at(visit.url, error));
+            if (serves(answer.state) || answer.error || round === 1) troubles.set(visit.url, at(visit.url, error));
           }
         }
       } finally {
@@ -105,11 +105,11 @@ export class Transfer {
   }
 
   /** Sends the request to the server at this address if it leads, or else to the one that it names. */
-  async #reach(visit: Visit, said: Answered, isLastRound: boolean): Promise<FromLeader> {
+  async #reach(visit: Visit, answer: Answered, isLastRound: boolean): Promise<FromLeader> {
     const { product, isStale, places } = this.#way.named;
-    const trouble = explainAnswer(this.#way.describe(), said);
-    if (trouble && !(isStale && said.state?.role === 'NoLeader')) throw trouble;
-    const state = said.state!;
+    const trouble = explainAnswer(this.#way.describe(), answer);
+    if (trouble && !(isStale && answer.state?.role === 'NoLeader')) throw trouble;
+    const state = answer.state!;
     const { standbys } = dialects[product];
     const here =
       standbys && state.role !== 'Leader' ? undefined : await this.#send(visit, state, standbys !== undefined);

@@ -31,12 +31,12 @@ export const vault: Dialect = {
     if (seal['initialized'] === false) return { ...known, role: 'Uninitialized' };
     if (seal['sealed'] !== false) return { ...known, role: 'Sealed', isRemoved: seal['removed_from_cluster'] === true };
     if (health['replication_dr_mode'] === 'secondary') return { role: 'NoLeader', unfit: secondary };
-    const said = await askLeader(call);
-    const isActive = said['is_self'] === true;
+    const answer = await askLeader(call);
+    const isActive = answer['is_self'] === true;
     // A listener with redact_addresses leaves the addresses out here, but not in a redirect. OpenBao has no such setting.
     const leaderUrl =
-      textIn(said['leader_address'], 512) ?? (isActive || known.isOpenBao ? undefined : await findRedirect(call));
-    const leader = textIn(said['leader_cluster_address'], 512) ?? leaderUrl;
+      textIn(answer['leader_address'], 512) ?? (isActive || known.isOpenBao ? undefined : await findRedirect(call));
+    const leader = textIn(answer['leader_cluster_address'], 512) ?? leaderUrl;
     const { ha_connection_healthy: hears } = health;
     return {
       ...known,
@@ -46,7 +46,7 @@ export const vault: Dialect = {
       hearsLeader: typeof hears === 'boolean' ? hears : undefined,
       autoUnseal: seal['recovery_seal'] === true ? textIn(seal['type']) : undefined,
       clusterId: textIn(seal['cluster_id']),
-      index: countIn(said['raft_applied_index']),
+      index: countIn(answer['raft_applied_index']),
     };
   },
 

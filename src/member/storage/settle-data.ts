@@ -3,7 +3,7 @@
  * cluster's lineage. Afterwards the member starts, joins the others, or says why it can do neither.
  */
 import { join } from 'node:path';
-import { fetchedArchive, type KeepAside, type LastWords, type Lineage, wordsOf } from '../../base/lineage.ts';
+import { fetchedArchive, formatLastWords, type KeepAside, type LastWords, type Lineage } from '../../base/lineage.ts';
 import type { Log } from '../../base/log.ts';
 import { deleteAside, isGivenUp, sourceOf } from './aside-folders.ts';
 import type { Disk } from './disk.ts';
@@ -61,7 +61,7 @@ export async function settleData(order: StartOrder, files: DataFiles, place: Sta
   const revision = await files.readLastRevision(join(folders.root, folders.data)).catch(() => undefined);
   return {
     ...entered,
-    words: revision === undefined ? undefined : wordsOf({ old: { lineage: entered.found, revision } }),
+    words: revision === undefined ? undefined : formatLastWords({ old: { lineage: entered.found, revision } }),
   };
 }
 
@@ -124,4 +124,4 @@ export const damagedLog = (damage: Extract<LastWords, { damage: unknown }>['dama
   endWith('LOG_DAMAGED', { damage });
 
 const endWith = (code: 'LOG_ENDS' | 'LOG_DAMAGED', said: LastWords): StorageError =>
-  new StorageError(code, wordsOf(said).slice(`${code}: `.length));
+  new StorageError(code, formatLastWords(said).slice(`${code}: `.length));

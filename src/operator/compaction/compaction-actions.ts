@@ -98,19 +98,19 @@ export async function performStep(
 ): Promise<Outcome> {
   switch (step.kind) {
     case 'compact': {
-      const { revision, said } = step;
+      const { revision, history } = step;
       const done = (facts: Partial<RaftCompactionStatus>, text: string): Outcome => ({
         facts: { ...facts, compactedAt: timestamp(new Date(clock.now())), history: upTo(1024, text) },
         event: note('Compacted', 'Compact', text),
       });
-      if (revision === undefined) return done({}, said);
+      if (revision === undefined) return done({}, history);
       try {
         await engine.compact(endpoints, revision, { physical: true, timeoutMs: COMPACT_TIMEOUT_MS, signal });
       } catch (error) {
         if (!(error instanceof EngineError) || error.code !== 'ENGINE_REVISION_UNAVAILABLE') throw error;
         return done({}, `the history is already compacted to revision ${revision} or later`);
       }
-      return done({ compactedRevision: revision }, `the history before revision ${revision} is gone: ${said}`);
+      return done({ compactedRevision: revision }, `the history before revision ${revision} is gone: ${history}`);
     }
     case 'moveLeader':
       // A step that moves the leader is only planned while the leader answers.

@@ -6,7 +6,7 @@ import { MOST_REFUSED_MS, retryDelay } from '../runtime/retry.ts';
 import type { CompactionStep, PresentMember } from './compaction-work.ts';
 
 /** Why members that answer do not do what they are asked. Both reasons pass: the run waits, however long it takes. */
-export type Refusal = 'MembersBusy' | 'AuthenticationRequired';
+export type RefusalReason = 'MembersBusy' | 'AuthenticationRequired';
 
 export interface Failure {
   readonly of: CompactionStep['kind'];
@@ -15,7 +15,7 @@ export interface Failure {
   readonly count: number;
   /** The members will never do it. */
   readonly isFinal: boolean;
-  readonly refusal?: Refusal;
+  readonly refusal?: RefusalReason;
   /** How long to wait before the next try, in milliseconds. */
   readonly retryMs?: number;
 }
@@ -48,7 +48,7 @@ export class RunMemory {
       at: now,
       retryMs: retryDelay(now - since, MOST_REFUSED_MS),
       of: step.kind,
-      message: wordsOf(error),
+      message: describeEngineError(error),
       count: (this.#failure?.count ?? 0) + 1,
       isFinal: error.code === 'ENGINE_REFUSED' || error.code === 'ENGINE_UNKNOWN',
       refusal: refusalOf(error),
@@ -77,13 +77,13 @@ export function isLast({ of, count, isFinal, refusal }: Failure): boolean {
 }
 
 /** Refusals that do not fail the run: they pass, or a person ends them. */
-export function refusalOf({ code }: EngineError): Refusal | undefined {
+export function refusalOf({ code }: EngineError): RefusalReason | undefined {
   if (code === 'ENGINE_BUSY') return 'MembersBusy';
   return code === 'ENGINE_FORBIDDEN' ? 'AuthenticationRequired' : undefined;
 }
 
 /** What a member says and, if it refuses the operator, what would change that. */
-export function wordsOf(error: EngineError): string {
+export function describeEngineError(error: EngineError): string {
   const words = messageOf(error);
   if (error.code !== 'ENGINE_FORBIDDEN' || error instanceof NotAllowedError) return words;
   return error.reason === 'tls'

@@ -10,7 +10,7 @@ import { askExternal } from '../clusters/external/ask-external.ts';
 import { twinOf } from '../clusters/external/twin.ts';
 import { anyCluster, type Dependencies } from '../resources/dependencies.ts';
 import { isReading } from '../resources/outcome.ts';
-import { type RunMemory, refusalOf, wordsOf } from './compaction-memory.ts';
+import { describeEngineError, type RunMemory, refusalOf } from './compaction-memory.ts';
 import { type CompactionObserved, type Unable, wantsMembers } from './compaction-plan.ts';
 import { weighsFreeSpace } from './compaction-work.ts';
 import { merge, past, type RevisionMemory, runSamples, type Samples } from './revision-history.ts';
@@ -84,7 +84,7 @@ async function askListed(
     return { ...live, present: live.present.filter(({ status }) => listed.has(status.memberId)) };
   } catch (thrown) {
     const error = isExternal(cluster) ? whoIsRefused(thrown, 'compact', deps.external.access(cluster)) : thrown;
-    if (error instanceof EngineError) return { waitsFor: wordsOf(error), refusal: refusalOf(error) };
+    if (error instanceof EngineError) return { waitsFor: describeEngineError(error), refusal: refusalOf(error) };
     throw error;
   }
 }

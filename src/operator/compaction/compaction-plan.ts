@@ -11,8 +11,8 @@ import { mayHaveRun, type Past, pastOf } from '../resources/outcome.ts';
 import type { Plan } from '../runtime/carry-out.ts';
 import { note, warning } from '../runtime/event-words.ts';
 import { same } from '../runtime/manifests.ts';
-import { retryDelay } from '../runtime/retry.ts';
-import { type Failure, isLast, type Refusal } from './compaction-memory.ts';
+import { REQUEUE_NOW, retryDelay } from '../runtime/retry.ts';
+import { type Failure, isLast, type RefusalReason } from './compaction-memory.ts';
 import { compactionStatus, completed, started, whatWasDone, winnings, withMembers } from './compaction-status.ts';
 import {
   type CompactionStep,
@@ -44,7 +44,7 @@ export interface Unable {
   readonly waitsFor: string;
   /** What would end that. Absent if the members only have to serve. */
   readonly cure?: string;
-  readonly refusal?: Refusal;
+  readonly refusal?: RefusalReason;
 }
 
 export type CompactionAction =
@@ -62,8 +62,6 @@ export const DEFRAGMENT_TIMEOUT_MS = 600_000;
 /** How often to ask members that cannot be worked on: no watch reports them. */
 const RECHECK_MS = 5_000;
 const RETRY_MS = 10_000;
-
-const AT_ONCE = { requeueAfterMs: 1 };
 
 export function hasEnded({ status }: RaftCompaction): boolean {
   return status?.completionTime !== undefined;
@@ -86,15 +84,16 @@ export function wantsMembers(observed: CompactionObserved): boolean {
 export function obstacle({ compaction, cluster, readers }: CompactionObserved): Waiting | undefined {
   const { clusterName } = compaction.spec;
   // This operator does not know all of spec. It does not guess, because history that is compacted is gone.
-  if (compaction.metadata.beyond !== undefined) return waiting('SpecNotKnown', compaction.metadata.beyond);
+  if (compaction.metadata.unknownFields !== undefined)
+    return waiting('SpecNotKnown', compaction.metadata.unknownFields);
   const name = `RaftCluster "${clusterName}"`;
   if (!cluster || cluster.metadata.deletionTimestamp !== undefined)
     return waiting('ClusterNotFound', `spec.clusterName: ${name} does not exist: it is compacted once it exists`);
   if (cluster.spec.paused) return waiting('ClusterPaused', `${name} is paused: it is compacted after that`);
   if (!cluster.status?.formed) {
     const why = findCondition(cluster.status?.conditions, 'Ready')?.message ?? 'its members are being asked';
-    const told = isExternal(cluster) ? `: ${why}` : ' is still being started or restored: it is compacted after that';
-    return waiting('ClusterNotReady', `${name}${told}`);
+    const detail = isExternal(cluster) ? `: ${why}` : ' is still being started or restored: it is compacted after that';
+    return waiting('ClusterNotReady', `${name}${detail}`);
   }
   if (hibernates(cluster))
     return waiting('ClusterHibernated', `${name} is hibernated: it is compacted when it runs again`);
@@ -153,7 +152,7 @@ export function planCompaction(observed: CompactionObserved, now: Date): Compact
     const why = waiting(failure.refusal ?? 'Retrying', `${failure.message}. The operator tries again`);
     return patiently(observed, why, now, failure.retryMs ?? RETRY_MS);
   }
-  if (live === undefined) return { actions: [], ...AT_ONCE };
+  if (live === undefined) return { actions: [], requeueAfterMs: REQUEUE_NOW };
   if ('waitsFor' in live) {
     const why = live.refusal
       ? waiting(live.refusal, live.waitsFor)
@@ -205,14 +204,17 @@ function work(observed: CompactionObserved, live: LiveView, now: Date): Compacti
         status.members,
         next.members.map((member) => asFound(observed, live, member)),
       );
-      return { actions: saying(observed, running('looks at the members'), now, { ...status, members }), ...AT_ONCE };
+      return {
+        actions: saying(observed, running('looks at the members'), now, { ...status, members }),
+        requeueAfterMs: REQUEUE_NOW,
+      };
     }
     case 'done':
-      return succeed(observed, live, status, next.said, now);
+      return succeed(observed, live, status, next.remarks, now);
     case 'compact':
       if (next.revision === undefined) {
-        const facts = { ...status, compactedAt: timestamp(now), history: upTo(1024, next.said) };
-        return { actions: saying(observed, running(next.said), now, facts), ...AT_ONCE };
+        const facts = { ...status, compactedAt: timestamp(now), history: upTo(1024, next.history) };
+        return { actions: saying(observed, running(next.history), now, facts), requeueAfterMs: REQUEUE_NOW };
       }
       return act(observed, status, next, { message: 'compacts the history' }, now);
     case 'moveLeader':
@@ -269,7 +271,7 @@ function act(
 ): CompactionPlan {
   const { compaction, cluster } = observed;
   const before = cluster?.status?.operation;
-  const told = saying(observed, running(message ?? ''), now, status);
+  const updates = saying(observed, running(message ?? ''), now, status);
   const begins =
     compaction.status?.startTime === undefined
       ? [
@@ -280,10 +282,10 @@ function act(
         ]
       : [];
   if (before && holdsLock(cluster, compaction) && before.member === member && before.message === message)
-    return { actions: [...told, { kind: 'step', step }], ...AT_ONCE };
+    return { actions: [...updates, { kind: 'step', step }], requeueAfterMs: REQUEUE_NOW };
   return {
-    actions: [takeLock(compaction, { type: 'Compaction', member, message }, now), ...told, ...begins],
-    ...AT_ONCE,
+    actions: [takeLock(compaction, { type: 'Compaction', member, message }, now), ...updates, ...begins],
+    requeueAfterMs: REQUEUE_NOW,
   };
 }
 
@@ -338,20 +340,20 @@ function patiently(
       : Number.POSITIVE_INFINITY;
   if (held > patience) return wait(observed, why, now, requeueAfterMs, facts);
   // A wait that ends by itself is not worth an event; a failure is.
-  const told = why.reason === 'Retrying' || why.reason === 'AuthenticationRequired' ? telling(observed, why) : [];
-  return { actions: [...saying(observed, why, now, facts), ...told], requeueAfterMs };
+  const events = why.reason === 'Retrying' || why.reason === 'AuthenticationRequired' ? telling(observed, why) : [];
+  return { actions: [...saying(observed, why, now, facts), ...events], requeueAfterMs };
 }
 
 function succeed(
   observed: CompactionObserved,
   live: LiveView,
   status: RaftCompactionStatus,
-  said: readonly string[],
+  remarks: readonly string[],
   now: Date,
 ): CompactionPlan {
   const { compaction, cluster } = observed;
   const won = winnings(status.members, live.present);
-  const message = whatWasDone(compaction.spec, { ...status, ...won }, live, said);
+  const message = whatWasDone(compaction.spec, { ...status, ...won }, live, remarks);
   const facts = { ...status, ...won, ...completed(now) };
   const actions: CompactionAction[] = [
     {
@@ -360,7 +362,7 @@ function succeed(
     },
     { kind: 'event', event: note('CompactionCompleted', 'Compact', message) },
   ];
-  if (said.length > 0) actions.push({ kind: 'event', event: warning('AlarmStands', 'Compact', said.join('; ')) });
+  if (remarks.length > 0) actions.push({ kind: 'event', event: warning('AlarmStands', 'Compact', remarks.join('; ')) });
   actions.push(...releaseLock(cluster, compaction));
   return { actions };
 }

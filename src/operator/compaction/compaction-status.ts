@@ -18,7 +18,7 @@ export interface CompactionReport {
 
 export function compactionStatus(
   { metadata, status: old }: Live<RaftCompaction>,
-  said: CompactionReport,
+  report: CompactionReport,
   now: Date,
   facts: Partial<RaftCompactionStatus> = {},
 ): RaftCompactionStatus {
@@ -28,7 +28,7 @@ export function compactionStatus(
     observedGeneration: metadata.generation,
     conditions: setRun(
       old?.conditions,
-      { ...said, observedGeneration: metadata.generation },
+      { ...report, observedGeneration: metadata.generation },
       facts.completionTime !== undefined,
       now,
     ) as NonNullable<RaftCompactionStatus['conditions']>,
@@ -72,12 +72,12 @@ export const completed = (now: Date) => ({ completionTime: timestamp(now) });
 
 const were = (names: readonly string[]): string => `${names.join(', ')} ${names.length === 1 ? 'was' : 'were'}`;
 
-/** The message of a compaction that has ended: what it did. `said`: further remarks. */
+/** The message of a compaction that has ended: what it did. `remarks` are added to it. */
 export function whatWasDone(
   spec: RaftCompactionSpec,
   status: RaftCompactionStatus,
   live: LiveView,
-  said: readonly string[],
+  remarks: readonly string[],
 ): string {
   const history =
     status.compactedRevision === undefined
@@ -87,7 +87,7 @@ export function whatWasDone(
     history,
     ...(spec.defragment === undefined ? [] : defragmented(status, live)),
     ...(status.disarmed ? ['the alarm NoSpace was disarmed'] : []),
-    ...said,
+    ...remarks,
   ].join('; ');
 }
 

@@ -53,8 +53,8 @@ export interface Quota {
 }
 
 export type Work =
-  /** `revision` absent: the history stays as it is. `said`: why no more and no less is removed. */
-  | { readonly kind: 'compact'; readonly revision?: number; readonly said: string }
+  /** `revision` absent: the history stays as it is. `history`: why no more and no less is removed. */
+  | { readonly kind: 'compact'; readonly revision?: number; readonly history: string }
   /** Records why these members are not defragmented, and does nothing else to them. */
   | { readonly kind: 'skip'; readonly members: readonly CompactedMember[] }
   | { readonly kind: 'moveLeader'; readonly from: string; readonly to: string; readonly toId: string }
@@ -62,7 +62,7 @@ export type Work =
   | { readonly kind: 'disarm'; readonly alarms: readonly Alarm[] }
   /** Something has to settle by itself, in seconds rather than minutes. */
   | { readonly kind: 'wait'; readonly reason: WaitReason; readonly message: string; readonly waitMs: number }
-  | { readonly kind: 'done'; readonly said: readonly string[] };
+  | { readonly kind: 'done'; readonly remarks: readonly string[] };
 
 /** A change to the cluster. Its outcome is recorded in the run's status before anything else is done. */
 export type CompactionStep = Exclude<Work, { kind: 'skip' | 'wait' | 'done' }>;
@@ -88,9 +88,9 @@ export function nextWork(input: WorkInput): Work {
   if (spec.disarm && alarms.length > 0 && status.disarmed === undefined) {
     const why = nearQuota(live, input.quota) ?? unrest(live);
     if (why === undefined) return { kind: 'disarm', alarms };
-    return { kind: 'done', said: [`the alarm NoSpace stays active: ${why}`] };
+    return { kind: 'done', remarks: [`the alarm NoSpace stays active: ${why}`] };
   }
-  return { kind: 'done', said: [] };
+  return { kind: 'done', remarks: [] };
 }
 
 const noSpaceAlarms = (live: LiveView): Alarm[] =>
@@ -123,25 +123,30 @@ function compaction({ spec, samples, live, now }: WorkInput): Work {
   const { revision } = foremost(live).status;
   if (spec.keepRevisions !== undefined) {
     const target = revision - spec.keepRevisions;
-    if (target <= 1) return { kind: 'compact', said: `the history has ${counted(revision, 'revision')}: all are kept` };
-    return { kind: 'compact', revision: target, said: `${spec.keepRevisions} revisions before ${revision} are kept` };
+    if (target <= 1)
+      return { kind: 'compact', history: `the history has ${counted(revision, 'revision')}: all are kept` };
+    return {
+      kind: 'compact',
+      revision: target,
+      history: `${spec.keepRevisions} revisions before ${revision} are kept`,
+    };
   }
   const { keepSeconds = 0 } = spec;
   const known = currentBefore(samples, keepSeconds, now);
   if (known.kind === 'known') {
     const { time, revision: then } = known.sample;
     const target = Math.min(then, revision);
-    if (target <= 1) return { kind: 'compact', said: `at ${time} there was nothing yet: all revisions are kept` };
-    return { kind: 'compact', revision: target, said: `revision ${target} was reached by ${time}` };
+    if (target <= 1) return { kind: 'compact', history: `at ${time} there was nothing yet: all revisions are kept` };
+    return { kind: 'compact', revision: target, history: `revision ${target} was reached by ${time}` };
   }
   if (known.from === undefined)
-    return { kind: 'compact', said: `the operator does not know which revision was current ${keepSeconds} s ago` };
+    return { kind: 'compact', history: `the operator does not know which revision was current ${keepSeconds} s ago` };
   const waitMs = known.from.getTime() - now.getTime();
   const message = `the revision that was current ${keepSeconds} s ago is known from ${timestamp(known.from)} on`;
   if (waitMs > WAIT_FOR_HISTORY_MS)
     return {
       kind: 'compact',
-      said: `the operator does not know which revision was current ${keepSeconds} s ago, so nothing was compacted: ${message}`,
+      history: `the operator does not know which revision was current ${keepSeconds} s ago, so nothing was compacted: ${message}`,
     };
   return { kind: 'wait', reason: 'WaitingForHistory', message, waitMs };
 }

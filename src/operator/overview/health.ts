@@ -98,9 +98,9 @@ export function changesHealth(before: Run, after: Run, now: number): boolean {
   const [was, is] = [before, after].map((run) => {
     const patience = new Patience(now);
     const trouble = outcomeOf(run) === 'Running' ? findRunTrouble(run, patience) : findBadArchive([run]);
-    return { said: `${outcomeOf(run)} ${trouble?.title}`, endsAt: patience.endsAt ?? Number.POSITIVE_INFINITY };
+    return { summary: `${outcomeOf(run)} ${trouble?.title}`, endsAt: patience.endsAt ?? Number.POSITIVE_INFINITY };
   });
-  return was!.said !== is!.said || is!.endsAt < was!.endsAt;
+  return was!.summary !== is!.summary || is!.endsAt < was!.endsAt;
 }
 
 /** The same for a policy. */
@@ -120,8 +120,10 @@ function findChange({ status }: AnyCluster): Change | undefined {
   const [ready, progressing, reconciling] = ['Ready', 'Progressing', 'Reconciling'].map((type) =>
     findCondition(status?.conditions, type),
   );
-  const said = progressing?.status === 'True' ? progressing : ready?.status === 'True' ? reconciling : ready;
-  return ready?.status === 'True' && said === undefined ? undefined : { title: spelledOut(said?.reason ?? 'New') };
+  const condition = progressing?.status === 'True' ? progressing : ready?.status === 'True' ? reconciling : ready;
+  return ready?.status === 'True' && condition === undefined
+    ? undefined
+    : { title: spelledOut(condition?.reason ?? 'New') };
 }
 
 /** A change that has not moved for too long. Each member that leaves or returns counts as a move. */
@@ -140,7 +142,7 @@ function findStandstill(cluster: AnyCluster, patience: Patience): Trouble | unde
 
 function findSpecTroubles(cluster: AnyCluster, patience: Patience): Trouble[] {
   const { metadata, status } = cluster;
-  const said = (type: string, is: Condition['status']) =>
+  const findWithStatus = (type: string, is: Condition['status']) =>
     status?.conditions?.find((one) => one.type === type && one.status === is);
   const warning = (title: string, condition: Pick<Condition, 'message'> | undefined, command: string): Trouble[] =>
     condition ? [{ isOutage: false, title, message: condition.message, command }] : [];
@@ -149,11 +151,11 @@ function findSpecTroubles(cluster: AnyCluster, patience: Patience): Trouble[] {
   const isUnseen =
     status?.conditions === undefined && patience.hasRunOut(limitsMs.firstStatus, metadata.creationTimestamp);
   const unseen = { message: 'it has no status. Check that an operator runs, and that it watches this namespace' };
-  const stalled = said('Stalled', 'True');
-  const certificates = said('CertificatesReady', 'False');
-  const users = said('UsersReady', 'False');
+  const stalled = findWithStatus('Stalled', 'True');
+  const certificates = findWithStatus('CertificatesReady', 'False');
+  const users = findWithStatus('UsersReady', 'False');
   const isTold = [certificates, users].some((one) => one?.reason === stalled?.reason) || status?.quorumLoss;
-  const resting = said('Ready', 'False') && said('Progressing', 'False');
+  const resting = findWithStatus('Ready', 'False') && findWithStatus('Progressing', 'False');
   return [
     ...warning('No operator manages it', isUnseen ? unseen : undefined, 'kubectl get pods -A -l raftsman.dev/operator'),
     ...warning('A change cannot go on', isTold ? undefined : stalled, edit),

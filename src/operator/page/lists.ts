@@ -174,9 +174,9 @@ export class Lists {
         .join('\n')
         .toLowerCase();
       if (!words.every((word) => searched.includes(word)) || ++total > this.#limit) continue;
-      const said = findCondition(status?.conditions, 'Complete') ?? findCondition(status?.conditions, 'Ready');
+      const condition = findCondition(status?.conditions, 'Complete') ?? findCondition(status?.conditions, 'Ready');
       const exists = owner !== undefined && anyCluster(views, keyBeside(object, owner)) !== undefined;
-      rows.push({ ...namedAs(object), kind, cluster: exists ? owner : undefined, says: said?.message ?? '' });
+      rows.push({ ...namedAs(object), kind, cluster: exists ? owner : undefined, says: condition?.message ?? '' });
     }
     return { rows, total };
 

@@ -28,7 +28,7 @@ import type { RaftRecovery } from '../../api/recovery.ts';
 import { type RaftRestore, storeNameIn, targetName } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
-import { beyond, known } from '../../api/unknown-fields.ts';
+import { describeUnknownFields, known } from '../../api/unknown-fields.ts';
 import type { OpenOptions } from '../../archives/stores/open-store.ts';
 import type { Store as ArchiveStore, Environment, StoreSpec } from '../../archives/stores/store.ts';
 import type { Engine } from '../../engines/engine.ts';
@@ -148,11 +148,11 @@ function byName<T extends KubeObject>(nameOf: (object: Live<T>) => string | unde
   };
 }
 
-/** Records on an object what its spec says and this operator does not know (`metadata.beyond`). No other code looks for that. */
-function withBeyond<T extends KubeObject>(kind: AnyKind): (object: Live<T>) => Live<T> {
+/** Records on an object what its spec says and this operator does not know (`metadata.unknownFields`). No other code looks for that. */
+function markUnknownFields<T extends KubeObject>(kind: AnyKind): (object: Live<T>) => Live<T> {
   return (object) => {
-    const why = beyond(kind, object);
-    return why === undefined ? object : { ...object, metadata: { ...object.metadata, beyond: why } };
+    const why = describeUnknownFields(kind, object);
+    return why === undefined ? object : { ...object, metadata: { ...object.metadata, unknownFields: why } };
   };
 }
 
@@ -181,7 +181,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
       /** In all namespaces. */
       clusterId: ({ status }) => (status?.clusterId === undefined ? [] : [status.clusterId]),
     },
-    transform: withBeyond(raftCluster),
+    transform: markUnknownFields(raftCluster),
   });
   const policies = manager.cache(raftSnapshotPolicy as ResourceType<AnySnapshotPolicy>, {
     ...own,
@@ -190,14 +190,16 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
       store: byName(({ spec }) => spec.storeName),
       fleet: byLabel(FLEET),
     },
-    transform: withBeyond(raftSnapshotPolicy),
+    transform: markUnknownFields(raftSnapshotPolicy),
   });
   const isOfOne = (policy: AnySnapshotPolicy): policy is RaftSnapshotPolicy => !isFleet(policy);
-  const told = withBeyond<RaftSnapshotStore>(raftSnapshotStore);
+  const markUnknown = markUnknownFields<RaftSnapshotStore>(raftSnapshotStore);
   const ofStore = (given: Live<RaftSnapshotStore>) => {
-    const store = told(given);
+    const store = markUnknown(given);
     // Jobs refuse a spec with unknown fields, and then every restore would fail.
-    return store.metadata.beyond === undefined ? store : { ...store, spec: known(raftSnapshotStore, store.spec) };
+    return store.metadata.unknownFields === undefined
+      ? store
+      : { ...store, spec: known(raftSnapshotStore, store.spec) };
   };
   return {
     clusters: new Latest(partOf(clusters, isOwn), clock, isOwn),
@@ -215,7 +217,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
         runningOfFleet: (one) => (one.status?.completionTime === undefined ? byLabel(FLEET)(one) : []),
         proof: isProving,
       },
-      withBeyond(raftSnapshot),
+      markUnknownFields(raftSnapshot),
     ),
     policies: new Latest(partOf(policies, isOfOne), clock, isOfOne),
     fleets: new Latest(partOf(policies, isFleet), clock, isFleet),
@@ -228,19 +230,19 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
       raftRecovery,
       own,
       { cluster: byName(({ spec }) => spec.clusterName) },
-      withBeyond(raftRecovery),
+      markUnknownFields(raftRecovery),
     ),
     compactions: latest<RaftCompaction>(
       raftCompaction,
       own,
       { cluster: byName(({ spec }) => spec.clusterName), policy: byLabel(POLICY) },
-      withBeyond(raftCompaction),
+      markUnknownFields(raftCompaction),
     ),
     compactionPolicies: latest<RaftCompactionPolicy>(
       raftCompactionPolicy,
       own,
       { cluster: byName(({ spec }) => spec.clusterName) },
-      withBeyond(raftCompactionPolicy),
+      markUnknownFields(raftCompactionPolicy),
     ),
     statefulSets: latest<StatefulSet>(statefulSets, managed, { cluster }),
     services: latest<Manifest>(services, managed),

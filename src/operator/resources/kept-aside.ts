@@ -38,7 +38,7 @@ export interface Remembered extends Replacers {
   /** By how much the operator's clock is ahead of the API server's. A time is over only by both. */
   readonly clockAheadMs?: number | undefined;
   /** What the members were told so far. It counts for data that no record speaks of, as after an update from version 0.3. */
-  readonly told: Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'>;
+  readonly configured: Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'>;
 }
 
 const HOUR_MS = 3_600_000;
@@ -80,7 +80,7 @@ function hasReplaced({ metadata }: Live<RaftCluster>, record: Replacer): boolean
 
 /** Adds the lineages that the cluster has left since its status was last written. */
 function withNewEntries(
-  { cluster, lineage = 1, told }: Remembered,
+  { cluster, lineage = 1, configured }: Remembered,
   records: readonly Replacer[],
   now: Date,
 ): KeptAside[] {
@@ -92,7 +92,8 @@ function withNewEntries(
     const { before } = record?.status?.replacement ?? {};
     // The later lineages of a restore are attempts that no client has written to.
     if (record?.kind === raftRestore.kind && left !== before?.lineage) continue;
-    if (told.keepAside && left < told.keepAside.below && !told.keepAside.keep.includes(left)) continue;
+    if (configured.keepAside && left < configured.keepAside.below && !configured.keepAside.keep.includes(left))
+      continue;
     const last = entries.at(-1);
     if (last && last.uid === record?.metadata.uid && lastLineageOf(last) === left - 1)
       entries[entries.length - 1] = { ...last, lastLineage: left };
@@ -101,7 +102,7 @@ function withNewEntries(
       entries.push({
         lineage: left,
         since: timestamp(now),
-        ...(left < present && told.keepAsideUntil !== undefined && { until: told.keepAsideUntil }),
+        ...(left < present && configured.keepAsideUntil !== undefined && { until: configured.keepAsideUntil }),
       });
   }
   return entries;
@@ -152,11 +153,11 @@ export function nextExpiryMs(entries: readonly KeptAside[] = [], now: Date): num
  * `keepAsideUntil` is for pods and images of version 0.3, which keep all or nothing.
  */
 export function keepingOrder(
-  { cluster, lineage, told }: Pick<Remembered, 'cluster' | 'lineage' | 'told'>,
+  { cluster, lineage, configured }: Pick<Remembered, 'cluster' | 'lineage' | 'configured'>,
   next: readonly KeptAside[] = [],
   now: Date,
 ): Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'> {
-  if (lineage === undefined) return { keepAsideUntil: told.keepAsideUntil };
+  if (lineage === undefined) return { keepAsideUntil: configured.keepAsideUntil };
   const stored = cluster.status?.keptAside?.filter((one) => !next.some(({ lineage }) => lineage === one.lineage));
   const entries = [...(stored ?? []), ...next];
   const keep = entries.flatMap((one) =>
@@ -164,12 +165,12 @@ export function keepingOrder(
   );
   const keepAside = { below: lineage, keep: keep.sort((a, b) => a - b) };
   if (entries.some(({ until }) => until === undefined)) return { keepAside };
-  const isPast = Date.parse(told.keepAsideUntil ?? '') <= now.getTime();
+  const isPast = Date.parse(configured.keepAsideUntil ?? '') <= now.getTime();
   const latest = entries
     .map(({ until }) => until!)
     .sort()
     .at(-1);
-  return { keepAside, keepAsideUntil: latest ?? (isPast ? told.keepAsideUntil : timestamp(now)) };
+  return { keepAside, keepAsideUntil: latest ?? (isPast ? configured.keepAsideUntil : timestamp(now)) };
 }
 
 /** The next `status.pastRestores`. */

@@ -54,8 +54,8 @@ export function pastOf<R extends OnceRecord>(record: Live<R>): Past<StatusOf<R>>
 function withEnd(status: RunStatus): RunStatus {
   const complete = findCondition(status.conditions, 'Complete');
   if (!complete) return status;
-  const { type: _, lastTransitionTime, ...said } = complete;
-  const conditions = setRun(status.conditions, said, true, new Date(lastTransitionTime));
+  const { type: _, lastTransitionTime, ...fields } = complete;
+  const conditions = setRun(status.conditions, fields, true, new Date(lastTransitionTime));
   return { ...status, conditions: [...conditions] };
 }
 

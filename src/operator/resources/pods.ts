@@ -30,13 +30,13 @@ export function obstacleOf(pod: Live<Pod>): string | undefined {
     const { reason, message } = state?.waiting ?? {};
     if (reason === undefined || harmless.has(reason)) continue;
     const last = lastState?.terminated;
-    const said = lastLine(last?.message).text.trim().slice(0, 500);
+    const lastWords = lastLine(last?.message).text.trim().slice(0, 500);
     const failure = parseOutcome(last?.message);
     const cause =
       failure !== undefined && isFailure(failure)
         ? failure.error.message
         : reason === 'CrashLoopBackOff' && last
-          ? `its last run ended with status ${last.exitCode}${said && `: ${said}`}`
+          ? `its last run ended with status ${last.exitCode}${lastWords && `: ${lastWords}`}`
           : message;
     return `pod "${name}" cannot start: ${reason}${cause ? `: ${cause}` : ''}`;
   }

@@ -58,10 +58,10 @@ export class PodRefusals {
 }
 
 /** The last event of each pod counts: a pod that was created since is no longer refused. */
-export function refusedPods(owner: string, said: readonly Live<Event>[]): RefusedPods {
+export function refusedPods(owner: string, events: readonly Live<Event>[]): RefusedPods {
   const refused: Record<string, string> = {};
   const isGood = ({ reason }: Event) => reason === 'SuccessfulCreate';
-  const inOrder = said
+  const inOrder = events
     .filter((event) => event.reason === 'FailedCreate' || isGood(event))
     // Times are whole seconds: within the same second, the creation counts as the later event.
     .sort((a, b) => lastSeen(a) - lastSeen(b) || Number(isGood(a)) - Number(isGood(b)));
@@ -69,7 +69,7 @@ export function refusedPods(owner: string, said: readonly Live<Event>[]): Refuse
     const { note = '' } = event;
     const pod = /\bPod (\S+) in StatefulSet /.exec(note)?.[1] ?? owner;
     if (isGood(event)) delete refused[pod];
-    else refused[pod] = inShort(wordsOf(note));
+    else refused[pod] = inShort(describeRefusal(note));
   }
   return refused;
 }
@@ -79,7 +79,7 @@ function lastSeen({ series, deprecatedLastTimestamp, eventTime, metadata }: Live
 }
 
 /** The cause, without the text before it, and without the name of a Job's pod, which differs at every try. */
-function wordsOf(note: string): string {
+function describeRefusal(note: string): string {
   const cause = note.replace(/^.*?(failed error|Error creating): /s, '').replace(/^pods "[^"]*" is forbidden: /, '');
   const what = /\bClaim \S+ for Pod /.test(note) ? 'disk' : 'pod';
   return `Kubernetes does not create its ${what}: ${cause}`;

@@ -56,7 +56,7 @@ export function whyUnreadable(store: RaftSnapshotStore, key: string): string | u
 export function storeEnvironment(spec: RaftSnapshotStoreSpec, optionalSecret = false): Json[] {
   // Settings for new archives are left out for pods that only read: such pods are not replaced when these settings change.
   const { compression, encryption, ...place } = plainSpec(spec);
-  const told = optionalSecret
+  const passed = optionalSecret
     ? { ...place, encryption: encryption && { secretName: encryption.secretName } }
     : { ...place, compression, encryption };
   const environment: Json[] =
@@ -64,9 +64,9 @@ export function storeEnvironment(spec: RaftSnapshotStoreSpec, optionalSecret = f
       ? [
           { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
           // Kubernetes only inserts variables that are defined before.
-          { name: 'RAFTSMAN_STORE', value: JSON.stringify({ ...told, namespace: `$(${NAMESPACE})` }) },
+          { name: 'RAFTSMAN_STORE', value: JSON.stringify({ ...passed, namespace: `$(${NAMESPACE})` }) },
         ]
-      : [{ name: 'RAFTSMAN_STORE', value: JSON.stringify(told) }];
+      : [{ name: 'RAFTSMAN_STORE', value: JSON.stringify(passed) }];
   const secret = secretOf(spec);
   const optional = optionalSecret || secret?.oneOf !== undefined;
   for (const [name, key] of Object.entries(secret?.variables ?? {})) {

@@ -31,8 +31,8 @@ export const SPEC_NOT_KNOWN = 'SpecNotKnown';
 
 /** Why no archive is written to a store that works: it would not be encrypted, and the unknown fields of the spec may ask for that. */
 export function whyUnprotected({ metadata, spec }: RaftSnapshotStore): string | undefined {
-  if (metadata.beyond === undefined || spec.encryption !== undefined) return undefined;
-  return `this operator does not know all fields of the store, and writes no archive that may have to be encrypted: ${metadata.beyond}`;
+  if (metadata.unknownFields === undefined || spec.encryption !== undefined) return undefined;
+  return `this operator does not know all fields of the store, and writes no archive that may have to be encrypted: ${metadata.unknownFields}`;
 }
 
 /**
@@ -75,8 +75,8 @@ export function readySince(store: RaftSnapshotStore | undefined): string | undef
 }
 
 export function whyNotReady(store: RaftSnapshotStore): string {
-  const said = findCondition(store.status?.conditions, 'Ready')?.message;
-  return whyUnprotected(store) ?? said ?? 'the operator has not checked it yet';
+  const readyMessage = findCondition(store.status?.conditions, 'Ready')?.message;
+  return whyUnprotected(store) ?? readyMessage ?? 'the operator has not checked it yet';
 }
 
 /** Whether the store has no room left. It is checked again when an archive was deleted. */

@@ -186,7 +186,7 @@ async function observe(
     disks: views.disks.byIndex('cluster', targetKey),
     // The Job reads the archive, and later each member fetches it.
     progress: own.progress(key, mine ? memberPods.filter(isFetching) : hasEnded(restore) ? [] : runningPods(jobs, now)),
-    ...(mine ? members.said(key, restore, mine, memberPods) : members.forget(key)),
+    ...(mine ? members.poll(key, restore, mine, memberPods) : members.forget(key)),
     ...(isNew ? {} : observeSafety(views, restore)),
     ...(isInPlace ? inPlace.observe(restore, target) : {}),
   };

@@ -18,8 +18,8 @@ const NAMED = /^\S+ "[^"]+" is (invalid|forbidden)\b/;
 
 /** What an error says, for a status. */
 export function messageOf(error: unknown): string {
-  const said = error instanceof ApiError ? error.body?.message : undefined;
-  if (said !== undefined && NAMED.test(said)) return inShort(said);
+  const serverMessage = error instanceof ApiError ? error.body?.message : undefined;
+  if (serverMessage !== undefined && NAMED.test(serverMessage)) return inShort(serverMessage);
   return inShort(error instanceof Error ? error.message : String(error));
 }
 

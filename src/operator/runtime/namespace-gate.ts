@@ -25,7 +25,7 @@ export class NamespaceGate {
   readonly #controllers = new Map<string, Controlled>();
   readonly #running = new Set<{ readonly namespace: string; readonly stop: AbortController }>();
   /** By uid: the operator that a RaftCluster's last event has named. */
-  readonly #told = new Map<string, string>();
+  readonly #reported = new Map<string, string>();
 
   constructor(options: NamespaceGateOptions) {
     this.#options = options;
@@ -87,8 +87,8 @@ export class NamespaceGate {
   #tell(object: Live | undefined, namespace: string): void {
     const { responsibility, events, operator } = this.#options;
     const other = responsibility.other(namespace);
-    if (object === undefined || other === undefined || this.#told.get(object.metadata.uid) === other) return;
-    this.#told.set(object.metadata.uid, other);
+    if (object === undefined || other === undefined || this.#reported.get(object.metadata.uid) === other) return;
+    this.#reported.set(object.metadata.uid, other);
     events.record(object, {
       reason: 'ManagedElsewhere',
       action: 'KeepOff',

@@ -3,7 +3,7 @@ import { ApiError } from '../../kube/errors.ts';
 import type { Key } from '../../kube/objects.ts';
 import { type Clock, systemClock } from './clock.ts';
 import { messageOf } from './event-words.ts';
-import { MOST_REFUSED_MS, retryDelay } from './retry.ts';
+import { MOST_REFUSED_MS, REQUEUE_NOW, retryDelay } from './retry.ts';
 import type { ReconcileResult } from './runtime-types.ts';
 import { NameTakenError } from './writes.ts';
 
@@ -12,7 +12,7 @@ export function isRefusal(error: unknown): boolean {
   return error instanceof ApiError && [400, 403, 413, 422].includes(error.status);
 }
 
-interface Refusal {
+interface RefusedWrite {
   readonly reason: string;
   /** On the monotonic clock. */
   readonly since: number;
@@ -20,7 +20,7 @@ interface Refusal {
 
 /** Why something could not be created for an object, until it is created or no longer wanted. */
 export class Refusals {
-  readonly #refusals = new Map<Key, Refusal>();
+  readonly #refusals = new Map<Key, RefusedWrite>();
   readonly #clock: Clock;
 
   constructor(clock: Clock = systemClock) {
@@ -46,7 +46,7 @@ export class Refusals {
       reason: before && withoutIds(before.reason) === withoutIds(reason) ? before.reason : reason,
       since: before?.since ?? now - refusedMs,
     });
-    return { requeueAfterMs: before ? retryDelay(now - before.since, MOST_REFUSED_MS) : 1 };
+    return { requeueAfterMs: before ? retryDelay(now - before.since, MOST_REFUSED_MS) : REQUEUE_NOW };
   }
 
   forget(key: Key): void {

@@ -31,3 +31,6 @@ export function nextTry(
   if (readySince !== undefined && Date.parse(readySince) > tried) return new Date(Date.parse(readySince));
   return new Date(tried + retryDelay(tried - Date.parse(since)));
 }
+
+/** As `requeueAfterMs`: the next step follows at once, in a reconcile of its own. */
+export const REQUEUE_NOW = 1;

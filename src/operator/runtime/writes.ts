@@ -39,7 +39,7 @@ export async function writeStatus<S, T extends WithStatus<S>>(
   object: Live<T>,
   status: S,
 ): Promise<Live<T>> {
-  const { beyond: _, ...metadata } = object.metadata;
+  const { unknownFields: _, ...metadata } = object.metadata;
   const written = await client.replace<T>(type, { ...object, metadata, status }, { subresource: 'status' });
   latest.wrote(written);
   return written;

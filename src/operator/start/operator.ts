@@ -35,8 +35,8 @@ import { createViews, type Dependencies } from '../resources/dependencies.ts';
 import { ExternalPolls } from '../resources/external-members/external-polls.ts';
 import { MANAGED_BY } from '../resources/labels.ts';
 import type { PodSettings } from '../resources/restricted.ts';
-import { TellBeyond } from '../resources/tell-beyond.ts';
 import { Certificates } from '../resources/tls-state.ts';
+import { UnknownFieldsReporter } from '../resources/unknown-fields-reporter.ts';
 import { UsersState } from '../resources/users-state.ts';
 import { recoveryController } from '../restores/recovery/recovery-controller.ts';
 import { restoreController } from '../restores/restore-controller.ts';
@@ -204,10 +204,10 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   const restores = restoreController(deps, revisions);
   const recoveries = recoveryController(deps, clusters);
   const proofs = proofController(deps);
-  const telling = new TellBeyond(manager, events);
+  const reporter = new UnknownFieldsReporter(manager, events);
   const add = <T extends KubeObject>(definition: ControllerDefinition<T>): void => {
-    const told = telling.keep(definition);
-    manager.add(gate?.keep(told) ?? told);
+    const reporting = reporter.keep(definition);
+    manager.add(gate?.keep(reporting) ?? reporting);
   };
   add(clusters.definition);
   add(externalController(deps));

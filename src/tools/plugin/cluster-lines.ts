@@ -64,11 +64,11 @@ export function clusterLines(
   const isDown = state === 'Down';
   const failed = shown.filter(({ outcome }) => outcome !== 'Running').map((one) => ({ ...one, problem: one.message }));
   const problems = [...(isDown ? [] : cluster.policies), ...cluster.stores, ...failed];
-  const said = troubles.map(({ message }) => message);
-  const told = (some: readonly { name: string; problem?: string }[]) =>
+  const messages = troubles.map(({ message }) => message);
+  const listProblems = (some: readonly { name: string; problem?: string }[]) =>
     some.flatMap(({ name, problem }) => {
-      if (!problem || said.some((one) => one.includes(problem))) return [];
-      said.push(problem);
+      if (!problem || messages.some((one) => one.includes(problem))) return [];
+      messages.push(problem);
       return text(`${name}: ${problem}`);
     });
   const runs = cluster.runs.filter((run) => !troubles.some(({ about }) => about === `${run.kind}/${run.name}`));
@@ -107,7 +107,9 @@ export function clusterLines(
         columns,
         '  ',
       ),
-      ...(troubles.length > 0 ? [] : told(memberRows.map((member) => ({ ...member, problem: member.message })))),
+      ...(troubles.length > 0
+        ? []
+        : listProblems(memberRows.map((member) => ({ ...member, problem: member.message })))),
     ]),
     ...part(snapshotCount > shown.length ? `Snapshots, the newest of ${snapshotCount}` : 'Snapshots', [
       ...tabled(
@@ -122,7 +124,7 @@ export function clusterLines(
       ),
       ...(shown.length === 0 && isKnown ? text('none') : []),
       ...(cluster.lastSnapshotNote === undefined ? [] : text(`last backup: ${lastSnapshotWords(cluster, now)}`)),
-      ...told(problems),
+      ...listProblems(problems),
     ]),
     ...part(
       'Kept aside on each volume',

@@ -42,7 +42,7 @@ export interface Concerned {
 export async function concerned(session: Session, cluster: AnyCluster): Promise<Concerned> {
   const { name } = cluster.metadata;
   const operator = operatorOf(cluster);
-  const [around, own, operators, told] = await Promise.all([
+  const [around, own, operators, listedEvents] = await Promise.all([
     surroundings(session),
     session.visible(pods, { labelSelector: `${CLUSTER}=${name}` }),
     operator
@@ -67,7 +67,7 @@ export async function concerned(session: Session, cluster: AnyCluster): Promise<
     pods: own,
     operators,
     logs: [...own.flatMap((pod) => logsOf(pod)), ...operators.flatMap((pod) => logsOf(pod, only))],
-    events: told
+    events: listedEvents
       .filter(({ regarding: { name: about = '' } = {} }) => regarded.has(about) || ofMember.test(about))
       .map(eventLine),
   };

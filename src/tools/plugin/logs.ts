@@ -41,11 +41,11 @@ export async function logs(session: Session, { words: [name = ''], flags }: Plug
     if (lines.length > 0) last.set(log.id, Date.parse(lines.at(-1)!.time));
     return lines;
   };
-  const told = new Set<string>();
+  const printed = new Set<string>();
   const news = () => {
-    const fresh = found.events.filter(({ time, text }) => Date.parse(time) >= begin && !told.has(`${time} ${text}`));
-    told.clear();
-    for (const { time, text } of found.events) told.add(`${time} ${text}`);
+    const fresh = found.events.filter(({ time, text }) => Date.parse(time) >= begin && !printed.has(`${time} ${text}`));
+    printed.clear();
+    for (const { time, text } of found.events) printed.add(`${time} ${text}`);
     return fresh;
   };
   const lines = [...(await Promise.all(found.logs.map(earlier))).flat(), ...news()];

@@ -31,10 +31,10 @@ export function forwardPort(
   const child = spawn('kubectl', args, { stdio: ['ignore', 'pipe', 'pipe'], detached: true, signal, env: process.env });
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
   return new Promise((resolve, reject) => {
-    let [said, complaint] = ['', ''];
+    let [output, complaint] = ['', ''];
     child.stdout.on('data', (chunk) => {
-      said = (said + chunk).slice(-200);
-      const port = /127\.0\.0\.1:(\d+) ->/.exec(said)?.[1];
+      output = (output + chunk).slice(-200);
+      const port = /127\.0\.0\.1:(\d+) ->/.exec(output)?.[1];
       if (port) resolve({ port, ended });
     });
     child.stderr.on('data', (chunk) => {

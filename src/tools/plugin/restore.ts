@@ -42,11 +42,15 @@ interface Source {
   readonly revisionText?: string | undefined;
 }
 
-export async function restore(session: Session, { words: [name = '', ...said], flags }: PluginCommand): Promise<void> {
+export async function restore(
+  session: Session,
+  { words: [name = '', ...momentWords], flags }: PluginCommand,
+): Promise<void> {
   const { client, screen } = session;
   const cluster = await session.findCluster(name);
-  const snapshots = said.length === 1 ? (await session.visible(raftSnapshot)).map(({ metadata }) => metadata.name) : [];
-  const moment = momentIn(said, session.now, { snapshots });
+  const snapshots =
+    momentWords.length === 1 ? (await session.visible(raftSnapshot)).map(({ metadata }) => metadata.name) : [];
+  const moment = momentIn(momentWords, session.now, { snapshots });
   const isNew = flags.into !== undefined || cluster === undefined;
   if (!isNew && (flags.size ?? flags.engine) !== undefined)
     throw new UsageError('--size and --engine are for a new cluster: add --into');

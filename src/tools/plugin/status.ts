@@ -42,10 +42,10 @@ export async function status(session: Session, { words: [name] }: PluginCommand)
   let seen = await look();
   if (!flags.watch) return output ? screen.data(seen.data, output) : screen.print(seen.lines);
   for (let before = '', silence: string[] = []; !signal.aborted; ) {
-    const said = JSON.stringify(seen.data);
+    const json = JSON.stringify(seen.data);
     if (screen.isTerminal && !output) screen.redraw([...silence, ...seen.lines]);
-    else if (said !== before) output ? screen.item(seen.data, output) : screen.print([...seen.lines, '']);
-    before = said;
+    else if (json !== before) output ? screen.item(seen.data, output) : screen.print([...seen.lines, '']);
+    before = json;
     await pause(systemClock, AGAIN_MS, signal);
     try {
       seen = await look();

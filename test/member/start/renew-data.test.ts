@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { type Lineage, lineageVariable, raisedAbove, tokenOf, wordsIn } from '../../../src/base/lineage.ts';
+import { type Lineage, lineageVariable, parseLastWords, raisedAbove, tokenOf } from '../../../src/base/lineage.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { embeddedProfile } from '../../../src/engines/embedded/embedded-profile.ts';
 import { PutRequest } from '../../../src/etcd/gen/rpc.ts';
@@ -99,7 +99,7 @@ async function ends(lineage: Lineage): Promise<string> {
 
 describe('while the survivor is chosen, a member ends', () => {
   test('with the last entry of its log', async () => {
-    expect(wordsIn(await ends(choosing))).toEqual({ logEnd: { lineage: 1, term: 2, index: 2 } });
+    expect(parseLastWords(await ends(choosing))).toEqual({ logEnd: { lineage: 1, term: 2, index: 2 } });
   });
 
   test('with the last whole entry, if the end of the log is torn', async () => {
@@ -107,14 +107,14 @@ describe('while the survivor is chosen, a member ends', () => {
     // The sectors behind the first one never reached the disk.
     bytes.fill(0, Math.ceil(bytes.indexOf('second key') / 512) * 512);
     writeFileSync(segment(), bytes);
-    expect(wordsIn(await ends(choosing))).toEqual({ logEnd: { lineage: 1, term: 2, index: 1 } });
+    expect(parseLastWords(await ends(choosing))).toEqual({ logEnd: { lineage: 1, term: 2, index: 1 } });
   });
 
   test('with file and offset of damage', async () => {
     damageKey('first key');
     const damage = { file: segment(), at: expect.any(Number), why: expect.any(String) };
-    expect(wordsIn(await ends(choosing))).toEqual({ damage });
-    expect(wordsIn(await ends(surviving))).toEqual({ damage });
+    expect(parseLastWords(await ends(choosing))).toEqual({ damage });
+    expect(parseLastWords(await ends(surviving))).toEqual({ damage });
   });
 
   test('with the reason why it is no survivor', async () => {
@@ -150,7 +150,7 @@ describe('the survivor', () => {
   test('is named to the others, which say how far their data reach', async () => {
     const said = await ends({ ...surviving, members: ['m2'] });
     expect(said).toContain('(lineage 3 begins without m1)');
-    expect(wordsIn(said)).toEqual({ old: { lineage: 1, revision: 3 } });
+    expect(parseLastWords(said)).toEqual({ old: { lineage: 1, revision: 3 } });
   });
 });
 

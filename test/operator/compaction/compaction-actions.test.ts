@@ -17,7 +17,7 @@ const compaction = { apiVersion, kind: raftCompaction.kind, metadata: meta('x'),
 const actions: readonly CompactionAction[] = [
   { kind: 'lock', operation: { type: 'Compaction', since: '2026-11-22T00:00:00Z' } },
   { kind: 'status', status: {} },
-  { kind: 'step', step: { kind: 'compact', revision: 7, said: 'all is kept' } },
+  { kind: 'step', step: { kind: 'compact', revision: 7, history: 'all is kept' } },
 ];
 
 /** The requests to the API server and the calls to members. `refusal` is the members' error. */

@@ -5,7 +5,7 @@ import type { MemberStatus } from '../../../src/engines/engine.ts';
 import { RunMemory } from '../../../src/operator/compaction/compaction-memory.ts';
 import type { CompactionStep } from '../../../src/operator/compaction/compaction-work.ts';
 
-const step: CompactionStep = { kind: 'compact', revision: 7, said: '' };
+const step: CompactionStep = { kind: 'compact', revision: 7, history: '' };
 const away = new EngineError('ENGINE_UNAVAILABLE', 'no answer');
 
 describe('a failed step', () => {

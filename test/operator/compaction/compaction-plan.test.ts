@@ -171,7 +171,11 @@ class Run {
     const { status } = this.compaction;
     const facts: Partial<RaftCompactionStatus> = {};
     if (step.kind === 'compact')
-      Object.assign(facts, { compactedRevision: step.revision, compactedAt: timestamp(this.now), history: step.said });
+      Object.assign(facts, {
+        compactedRevision: step.revision,
+        compactedAt: timestamp(this.now),
+        history: step.history,
+      });
     if (step.kind === 'moveLeader') this.leader = step.to;
     if (step.kind === 'defragment') {
       const { inUse } = this.sizes[step.member]!;
@@ -376,7 +380,7 @@ describe('a run does not begin', () => {
     ['WaitingForOperation', { clusterStatus: growing }],
     ['WaitingForOperation', { clusterStatus: other }],
     ['WaitingForSnapshot', { readers: ['RaftSnapshot "nightly-1"'] }],
-    ['SpecNotKnown', { metadata: { beyond: 'spec.dryRun is of a newer version' } }],
+    ['SpecNotKnown', { metadata: { unknownFields: 'spec.dryRun is of a newer version' } }],
     ['MembersNotReady', { live: { waitsFor: 'no member that answers leads' } }],
   ])('%s: it gives the reason, takes no lock and changes no member', (reason, more) => {
     const { condition: said, kinds } = says({

@@ -39,7 +39,7 @@ function recovery(from: number, to: number, metadata: object = {}) {
 
 function next(status: Partial<RaftClusterStatus>, more: Partial<Remembered> = {}, metadata: object = {}) {
   const cluster = clusterOf('c', {}, { ...serving, ...status }, metadata);
-  const input = { cluster, lineage: status.lineage, told: {}, restores: [], recoveries: [], ...more };
+  const input = { cluster, lineage: status.lineage, configured: {}, restores: [], recoveries: [], ...more };
   const entries = keptAside(input, now);
   return { entries, order: keepingOrder(input, entries, now), past: pastRestores(input) };
 }
@@ -140,7 +140,7 @@ test('after an update from version 0.3, its restore can be undone, and older dat
     lineage: { number: 3, members },
     before: { lineage: 2, revision: 90 },
   });
-  const { entries, past } = next({ lineage: 3 }, { restores: [released], told: { keepAsideUntil: soon } });
+  const { entries, past } = next({ lineage: 3 }, { restores: [released], configured: { keepAsideUntil: soon } });
   expect(entries).toMatchObject([
     { lineage: 1, until: soon },
     { lineage: 2, until: soon, members, record: 'RaftRestore/old' },
@@ -150,8 +150,8 @@ test('after an update from version 0.3, its restore can be undone, and older dat
 
 test('members of version 0.3 get a time in the past once nothing is kept, and it does not move', () => {
   const status = { lineage: 2, keptAside: [] };
-  expect(next(status, { told: { keepAsideUntil: inAMonth } }).order.keepAsideUntil).toBe('2026-11-22T02:14:00Z');
-  expect(next(status, { told: { keepAsideUntil: earlier } }).order.keepAsideUntil).toBe(earlier);
+  expect(next(status, { configured: { keepAsideUntil: inAMonth } }).order.keepAsideUntil).toBe('2026-11-22T02:14:00Z');
+  expect(next(status, { configured: { keepAsideUntil: earlier } }).order.keepAsideUntil).toBe(earlier);
 });
 
 test('a cluster remembers its last 32 restores, each once', () => {

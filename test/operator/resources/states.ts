@@ -152,7 +152,7 @@ const snapshots: readonly (readonly [string, Verdict, Live])[] = [
 const fromArchive = restoreOf({ archive: { storeName: 's', key: 'default/c/n.snap' } });
 const restore = (more: Partial<AnyRestoreObserved> = {}): Live => {
   const observed = { restore: fromArchive, store: storeOf(), jobs: [], pods: [], disks: [], inherited: [] };
-  return after(fromArchive, planRestore({ ...observed, proofs: new Map(), settings, ...more }, now).actions);
+  return after(fromArchive, planRestore({ ...observed, fingerprints: new Map(), settings, ...more }, now).actions);
 };
 const equal = { type: 'Complete', status: 'True', reason: 'Succeeded', message: 'it takes writes' } as const;
 

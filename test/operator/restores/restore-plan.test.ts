@@ -49,7 +49,7 @@ function look(more: Partial<AnyRestoreObserved> = {}): AnyRestoreObserved {
     pods: [],
     disks: [],
     inherited: [],
-    proofs: new Map(),
+    fingerprints: new Map(),
     settings,
     ...more,
   };
@@ -472,21 +472,21 @@ describe('after verification', () => {
     );
   });
 
-  const proofs = (...hashes: (string | MemberFingerprint)[]) =>
+  const fingerprints = (...hashes: (string | MemberFingerprint)[]) =>
     new Map(
       hashes.map((proof, ordinal) => [
         `c2-${ordinal}`,
         typeof proof === 'string' ? { fingerprint: { revision: 7, keys: 5, hash: proof } } : proof,
       ]),
     );
-  const equal = proofs('0badcafe', '0badcafe', '0badcafe');
+  const equal = fingerprints('0badcafe', '0badcafe', '0badcafe');
   const serving = { ...created, target: target(formedStatus) };
 
   test('it succeeds only when the data of every member are those of the archive', () => {
-    const two = look({ ...serving, proofs: proofs('0badcafe', '0badcafe') });
+    const two = look({ ...serving, fingerprints: fingerprints('0badcafe', '0badcafe') });
     expect(complete(two)).toMatchObject({ status: 'False', reason: 'Comparing' });
     expect(complete(two)?.message).toContain('waiting for c2-2');
-    const all = look({ ...serving, proofs: equal, write: { taken: true } });
+    const all = look({ ...serving, fingerprints: equal, write: { taken: true } });
     expect(complete(all)).toMatchObject({ status: 'True', reason: 'Succeeded' });
     expect(statusOf(all)).toMatchObject({
       restored: { revision: 7, keys: 5, hash: '0badcafe' },
@@ -496,20 +496,20 @@ describe('after verification', () => {
   });
 
   test('and only when the cluster accepts writes; until then it gives the reason and what to do', () => {
-    const tried = look({ ...serving, proofs: equal });
+    const tried = look({ ...serving, fingerprints: equal });
     expect(complete(tried)).toMatchObject({ status: 'False', reason: 'ProvingWrite' });
     expect(statusOf(tried)?.completionTime).toBeUndefined();
     const error = 'etcdserver: mvcc: database space exceeded';
     const alarms = [{ type: 'NoSpace', member: 'c2-0', message: 'c2-0: raise spec.engine.quotaBytes' }] as const;
     const full = target({ ...formedStatus, alarms: [...alarms] });
-    const refused = look({ ...serving, target: full, proofs: equal, write: { taken: false, error } });
+    const refused = look({ ...serving, target: full, fingerprints: equal, write: { taken: false, error } });
     expect(complete(refused)).toMatchObject({ status: 'False', reason: 'WritesRefused' });
     expect(complete(refused)?.message).toContain(`${error}. NoSpace: c2-0: raise spec.engine.quotaBytes`);
     expect(statusOf(refused)?.completionTime).toBeUndefined();
   });
 
   test('data are compared only once, since clients may compact them afterwards', () => {
-    const restored = statusOf(look({ ...serving, proofs: equal }))!;
+    const restored = statusOf(look({ ...serving, fingerprints: equal }))!;
     expect(restored.restored).toEqual({ revision: 7, keys: 5, hash: '0badcafe' });
     const later = look({ ...serving, restore: restoreOf(fromSnapshot, restored), write: { taken: true } });
     expect(complete(later)).toMatchObject({ status: 'True', reason: 'Succeeded' });
@@ -528,7 +528,7 @@ describe('after verification', () => {
 
   test('members that refuse the operator are no failure: the message has the command that adds it', () => {
     const shut = { code: 'ENGINE_FORBIDDEN', error: 'etcdserver: user name not found' };
-    const observed = look({ ...serving, proofs: proofs('0badcafe', shut, shut) });
+    const observed = look({ ...serving, fingerprints: fingerprints('0badcafe', shut, shut) });
     expect(complete(observed)).toMatchObject({ status: 'False', reason: 'AuthenticationRequired' });
     expect(complete(observed)?.message).toContain('etcdctl user add raftsman-operator --no-password');
     expect(statusOf(observed)?.completionTime).toBeUndefined();
@@ -542,7 +542,7 @@ describe('after verification', () => {
   });
 
   test('one member with other data fails the restore', () => {
-    const observed = look({ ...serving, proofs: proofs('0badcafe', 'deadbeef', '0badcafe') });
+    const observed = look({ ...serving, fingerprints: fingerprints('0badcafe', 'deadbeef', '0badcafe') });
     expect(complete(observed)).toMatchObject({ status: 'False', reason: 'Failed' });
     expect(complete(observed)?.message).toContain('c2-1 has 5 keys with hash deadbeef');
     expect(complete(observed)?.message).toContain('Do not use this cluster');
@@ -550,20 +550,24 @@ describe('after verification', () => {
 
   test('a member that cannot answer now is asked again; one without the revision fails the restore', () => {
     const away = { code: 'ENGINE_UNAVAILABLE', error: 'no connection' };
-    expect(complete(look({ ...serving, proofs: proofs('0badcafe', away) }))).toMatchObject({ reason: 'Comparing' });
+    expect(complete(look({ ...serving, fingerprints: fingerprints('0badcafe', away) }))).toMatchObject({
+      reason: 'Comparing',
+    });
     const lacks = { code: 'ENGINE_REVISION_UNAVAILABLE', error: 'required revision is a future revision' };
-    expect(complete(look({ ...serving, proofs: proofs('0badcafe', lacks) }))).toMatchObject({ reason: 'Failed' });
+    expect(complete(look({ ...serving, fingerprints: fingerprints('0badcafe', lacks) }))).toMatchObject({
+      reason: 'Failed',
+    });
   });
 
   test('a revision that a client has compacted is not reported as a difference', () => {
     const gone = { code: 'ENGINE_REVISION_UNAVAILABLE', error: 'required revision has been compacted' };
-    const ended = complete(look({ ...serving, proofs: proofs('0badcafe', gone) }));
+    const ended = complete(look({ ...serving, fingerprints: fingerprints('0badcafe', gone) }));
     expect(ended).toMatchObject({ reason: 'Failed', message: expect.stringContaining('No difference was seen') });
     expect(ended?.message).not.toContain('Do not use this cluster');
   });
 
   test('nor is a hash of another kind, from an archive that was verified before the operator was updated', () => {
-    const ended = complete(look({ ...serving, proofs: proofs('ab'.repeat(32)) }));
+    const ended = complete(look({ ...serving, fingerprints: fingerprints('ab'.repeat(32)) }));
     expect(ended).toMatchObject({ reason: 'Failed', message: expect.stringContaining('No difference was seen') });
   });
 

@@ -125,7 +125,7 @@ export class Members {
     const input = {
       cluster,
       lineage,
-      told: {},
+      configured: {},
       restores: this.#server.all('RaftRestore') as Live<RaftRestore>[],
       recoveries: [],
     };

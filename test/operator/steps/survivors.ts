@@ -2,7 +2,7 @@
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { timestamp } from '../../../src/api/conditions.ts';
 import type { RaftRecovery } from '../../../src/api/recovery.ts';
-import { wordsOf } from '../../../src/base/lineage.ts';
+import { formatLastWords } from '../../../src/base/lineage.ts';
 import type { Engine, MemberStatus } from '../../../src/engines/engine.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { LINEAGE } from '../../../src/operator/resources/labels.ts';
@@ -105,7 +105,7 @@ export class Survivors {
     const { metadata, status, ...pod } = memberPod('c', ordinal);
     const { name, labels } = metadata;
     const annotations = { [LINEAGE]: `${this.#lineage}` };
-    const message = wordsOf({ logEnd: { lineage: 1, term: 2, index: 10 + ordinal } });
+    const message = formatLastWords({ logEnd: { lineage: 1, term: 2, index: 10 + ordinal } });
     const ended = { containerStatuses: [{ name: 'member', state: { terminated: { exitCode: 1, message } } }] };
     const created = this.#server.create({ ...pod, metadata: { name, namespace, labels, annotations } });
     this.#server.tell(created, onlySaysLogEnd ? ended : status!);

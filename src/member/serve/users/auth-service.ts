@@ -5,10 +5,10 @@ import { EtcdError, etcdError } from '../../../etcd/errors.ts';
 import type { Permission_Type, Permission as PermissionMessage } from '../../../etcd/gen/permission.ts';
 import { type ResponseHeader, StatusResponse } from '../../../etcd/gen/rpc.ts';
 import { authMethods, memberMethods } from '../../../etcd/methods.ts';
-import { passDoorMetadata } from '../../../etcd/pass-door.ts';
 import { withDefaults } from '../../../etcd/requests.ts';
 import { type Caller, type Route, unary } from '../../../etcd/routes.ts';
 import { status } from '../../../etcd/status.ts';
+import { whileShutMetadata } from '../../../etcd/while-shut.ts';
 import type { MemberDriver } from '../../run/member-driver.ts';
 import type { KeyValues } from '../../state/kv.ts';
 import { keyOf } from '../../state/kv-messages.ts';
@@ -45,7 +45,7 @@ export function authRoutes({ keyValues, driver, access, passwords, issue }: Auth
     const users = await current();
     const identity = access.identify(caller);
     users.expectRoot(identity);
-    await keyValues.changeUsers(driver, await make(), identity, caller.metadata?.(passDoorMetadata) === 'true');
+    await keyValues.changeUsers(driver, await make(), identity, caller.metadata?.(whileShutMetadata) === 'true');
     return answer();
   };
 

@@ -5,7 +5,7 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { PolicyProofs } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { isAhead, latestDue, nextAfter, nthAfter, parseSchedule, ScheduleError } from '../../schedule/index.ts';
-import { hasArchive, VERIFIED, wanted } from '../proof/proof-status.ts';
+import { hasArchive, markWanted, VERIFIED } from '../proof/proof-status.ts';
 import type { PolicyObserved, Step } from './policy-types.ts';
 
 type Observed = Pick<PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>, 'policy' | 'runs'>;
@@ -23,7 +23,7 @@ export function chooseArchive({ policy, runs }: Observed, now: Date): Step {
   };
   return {
     first: chosen
-      ? [{ kind: 'prove', run: chosen, status: wanted(chosen, spec.verification?.mode ?? 'Checksum', now) }]
+      ? [{ kind: 'prove', run: chosen, status: markWanted(chosen, spec.verification?.mode ?? 'Checksum', now) }]
       : [],
     status: { verification: Object.keys(verification).length === 0 ? undefined : verification },
     again: due.next,

@@ -45,11 +45,15 @@ export const compactionRuns: RunKind<RaftCompactionPolicy, RaftCompaction> = {
       defragment: spec.defragment,
     },
   }),
-  steps: ({ policy, runs }, _, now) => [{ status: remembered(policy, runs, now) }],
+  steps: ({ policy, runs }, _, now) => [{ status: rememberRevisions(policy, runs, now) }],
 };
 
 /** The revisions found so far. Without them in the status, an operator that restarts would know nothing of the time before. */
-function remembered({ spec, status }: Live<RaftCompactionPolicy>, runs: readonly Live<RaftCompaction>[], now: Date) {
+function rememberRevisions(
+  { spec, status }: Live<RaftCompactionPolicy>,
+  runs: readonly Live<RaftCompaction>[],
+  now: Date,
+) {
   const { keepSeconds } = spec;
   if (keepSeconds === undefined) return { clusterId: undefined, revisions: undefined };
   const begun = runs.filter((run) => run.status?.startTime !== undefined);
@@ -76,7 +80,7 @@ export function compactionPolicyController(deps: Dependencies): ControllerDefini
     made: views.compactions,
     look: (policy) => {
       // Compacted history is gone for good, so no compaction starts while a field is unknown.
-      if (policy.metadata.beyond) return { obstacle: no('SpecNotKnown', policy.metadata.beyond) };
+      if (policy.metadata.unknownFields) return { obstacle: no('SpecNotKnown', policy.metadata.unknownFields) };
       const cluster = anyCluster(views, keyBeside(policy, policy.spec.clusterName));
       return { obstacle: clusterObstacle(policy, cluster, 'compactions', cluster ? [] : allClusters(views)) };
     },

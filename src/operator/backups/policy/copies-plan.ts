@@ -11,7 +11,7 @@ import { CLUSTER, COPIED_BY, MANAGED_BY, SCHEDULED_AT, TAKEN_AT } from '../../re
 import { nextTry } from '../../runtime/retry.ts';
 import { ageless, goesOf, judge, type Kept, type Retention, ScheduleError } from '../../schedule/index.ts';
 import { keptOf, rulesOf } from './kept-runs.ts';
-import { ended, good } from './policy-failures.ts';
+import { good, hasEnded } from './policy-failures.ts';
 import type { Trouble, Verdict } from './policy-status.ts';
 import type { ObservedCopies, PolicyAction, PolicyObserved, Step } from './policy-types.ts';
 
@@ -60,7 +60,7 @@ function planStore(
   const rules = readRules(policy, entry);
   const isThere = own.some(good);
   if (rules instanceof ScheduleError)
-    return { actions: [], trouble: fails(`spec.timeZone: ${rules.message}`), isThere, missing: 0 };
+    return { actions: [], trouble: reportFailure(`spec.timeZone: ${rules.message}`), isThere, missing: 0 };
   const named = new Map(own.map((copy) => [copy.metadata.name, copy]));
   const copyOf = (first: Snapshot) => named.get(copyName(first.metadata.name, storeName));
   const due = dueOf(runs, own, copyOf, rules, now);
@@ -70,14 +70,14 @@ function planStore(
   const kept = new Map(own.map((copy): [Kept, Snapshot] => [keptCopy(copy, needed), copy]));
   const inForce = clockInDoubt ? ageless(rules) : rules;
   const gone =
-    entry.retention?.dryRun || policy.metadata.beyond !== undefined
+    entry.retention?.dryRun || policy.metadata.unknownFields !== undefined
       ? []
       : goesOf(judge([...kept.keys()], inForce, now)).map((one) => kept.get(one)!);
   const actions: PolicyAction[] = gone
     .filter((copy) => !remembered.has(copy))
     .map(({ metadata: { name, uid } }) => ({ kind: 'delete', name, uid, why: 'expired' }));
 
-  const running = own.find((copy) => !ended(copy) && copy.metadata.deletionTimestamp === undefined);
+  const running = own.find((copy) => !hasEnded(copy) && copy.metadata.deletionTimestamp === undefined);
   const failed = due.map(copyOf).find((copy) => copy !== undefined);
   let trouble = obstacles.get(storeName) ?? troubleWith(running) ?? troubleWith(failed);
   const missing = due.length + (running ? 1 : 0);
@@ -90,7 +90,7 @@ function planStore(
       const copy = copyManifest(policy, first, entry);
       actions.push({ kind: 'copy', run: copy });
       if (refused?.copy !== undefined)
-        trouble ??= fails(
+        trouble ??= reportFailure(
           `RaftSnapshot "${copy.metadata.name}" cannot be created, and the operator tries again: ${refused.copy}`,
         );
       break;
@@ -131,7 +131,7 @@ function dueOf(
     .filter(({ status }) => findCondition(status?.conditions, 'Verified')?.status !== 'False')
     .filter((first) => {
       const copy = copyOf(first);
-      return copy === undefined || (ended(copy) && !good(copy));
+      return copy === undefined || (hasEnded(copy) && !good(copy));
     })
     .map((first) => ({ first, kept: asCopied(first) }));
   const judged = judge<Kept>([...there, ...wanted.map(({ kept }) => kept)], rules, now);
@@ -156,12 +156,12 @@ function asCopied(first: Snapshot): Kept {
 /** Reasons of a copy that makes progress, or waits for something that comes by itself. */
 const goesOn = new Set(['Running', 'JobStarting', 'LookingForArchive', 'WaitingForSnapshot', 'SnapshotNotFound']);
 
-const fails = (message: string): Trouble => ({ reason: 'CopiesFail', message });
+const reportFailure = (message: string): Trouble => ({ reason: 'CopiesFail', message });
 
 function troubleWith(copy: Snapshot | undefined): Trouble | undefined {
-  const said = findCondition(copy?.status?.conditions, 'Complete');
-  if (!copy || !said || said.status === 'True' || goesOn.has(said.reason)) return undefined;
-  return fails(`RaftSnapshot "${copy.metadata.name}": ${said.message}`);
+  const complete = findCondition(copy?.status?.conditions, 'Complete');
+  if (!copy || !complete || complete.status === 'True' || goesOn.has(complete.reason)) return undefined;
+  return reportFailure(`RaftSnapshot "${copy.metadata.name}": ${complete.message}`);
 }
 
 function withoutCopies({ status }: Live<RaftSnapshotPolicy>): Step['status'] {
@@ -182,10 +182,10 @@ function statusOf(
   // While a failed copy is tried again, the condition keeps its failure.
   if (troubles.length === 0 && missing > 0 && before?.reason === 'CopiesFail') return undefined;
   const [first] = troubles;
-  const said: Verdict = first
+  const verdict: Verdict = first
     ? { status: 'False', reason: first.reason, message: troubles.map(({ message }) => message).join('; ') }
     : soFar(spec.clusterName, entries, plans);
-  const condition = { type: COPIED, ...said, observedGeneration: metadata.generation };
+  const condition = { type: COPIED, ...verdict, observedGeneration: metadata.generation };
   return { conditions: setCondition(status?.conditions, condition, now) };
 }
 

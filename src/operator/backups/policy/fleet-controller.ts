@@ -14,7 +14,7 @@ import {
   watch,
 } from '../../runtime/runtime-types.ts';
 import { createOnce, deleteCascading, writeStatus } from '../../runtime/writes.ts';
-import { deletions, planFleet } from './fleet-plan.ts';
+import { planDeletions, planFleet } from './fleet-plan.ts';
 
 /** Each snapshot changes the status of one of hundreds of policies, and each change would sum up all of them. */
 const REST_MS = 1_000;
@@ -40,7 +40,7 @@ export function fleetPolicyController(deps: Dependencies): ControllerDefinition<
     const near = (cluster: Live<AnyCluster>) => cluster.metadata.namespace === namespace;
     // If the policy is deleted, Kubernetes deletes its parts. If it names a single cluster now, they are deleted here.
     const single = views.policies.get(key);
-    const left = single && single.metadata.beyond === undefined ? deletions(parts) : [];
+    const left = single && single.metadata.unknownFields === undefined ? planDeletions(parts) : [];
     const isAsWanted = (part: Live<RaftSnapshotPolicy>): boolean => {
       const before = compared.get(part.metadata.labels ?? {});
       return before !== undefined && sidesOf(part, policy!).every((side, at) => side === before[at]);

@@ -41,10 +41,10 @@ export function planFleet({ policy, clusters, parts, isAsWanted }: FleetObserved
   const actions: FleetAction[] = [...names].flatMap(([name, cluster]) => {
     const there = known.get(name);
     // Fields that this operator does not know would be removed from the existing policies.
-    const stays = there && (policy.metadata.beyond !== undefined || isAsWanted?.(there));
+    const stays = there && (policy.metadata.unknownFields !== undefined || isAsWanted?.(there));
     return stays ? [] : [{ kind: 'part', part: partOf(policy, name, cluster), there }];
   });
-  actions.push(...deletions(parts.filter(({ metadata }) => !names.has(metadata.name))));
+  actions.push(...planDeletions(parts.filter(({ metadata }) => !names.has(metadata.name))));
   const status = fleetStatus(
     policy,
     selected.length,
@@ -56,7 +56,7 @@ export function planFleet({ policy, clusters, parts, isAsWanted }: FleetObserved
 }
 
 /** Their snapshots stay, as with any policy that is deleted. */
-export function deletions(parts: readonly Live<RaftSnapshotPolicy>[]): readonly FleetAction[] {
+export function planDeletions(parts: readonly Live<RaftSnapshotPolicy>[]): readonly FleetAction[] {
   return parts
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .map(({ metadata: { name, uid } }) => ({ kind: 'delete', name, uid }));
@@ -93,7 +93,7 @@ function partOf(policy: Live<FleetPolicy>, name: string, clusterName: string): M
     },
     spec: {
       ...spec,
-      ...(policy.metadata.beyond === undefined ? {} : { retention: { ...spec.retention, dryRun: true } }),
+      ...(policy.metadata.unknownFields === undefined ? {} : { retention: { ...spec.retention, dryRun: true } }),
       clusterName,
     },
   };
@@ -111,9 +111,9 @@ function fleetStatus(
       return trouble ? [{ name: part.spec.clusterName, reason: trouble.reason, message: trouble.message }] : [];
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1));
-  const times = (of: (status: RaftSnapshotPolicyStatus) => string | undefined, some = parts) =>
+  const sortTimes = (of: (status: RaftSnapshotPolicyStatus) => string | undefined, some = parts) =>
     some.flatMap(({ status }) => (status && of(status)) ?? []).sort();
-  const [next] = times(({ nextScheduleTime }) => nextScheduleTime);
+  const [next] = sortTimes(({ nextScheduleTime }) => nextScheduleTime);
   const clusters = {
     matching,
     backedUp: parts.length - troubled.length,
@@ -127,7 +127,7 @@ function fleetStatus(
     runs: [],
     failures: {
       inARow: Math.max(0, ...parts.map(({ status }) => status?.consecutiveFailures ?? 0)),
-      lastTime: times(({ lastFailedTime }) => lastFailedTime).at(-1),
+      lastTime: sortTimes(({ lastFailedTime }) => lastFailedTime).at(-1),
     },
     trouble: troubleOfAll(troubled.filter(({ reason }) => reason === 'RunsFail')),
     // The time of the cluster whose last snapshot is the oldest. Clusters that hibernate are left out, since no snapshot is
@@ -135,7 +135,7 @@ function fleetStatus(
     more: {
       clusters,
       retention: undefined,
-      lastSuccessfulTime: times(
+      lastSuccessfulTime: sortTimes(
         ({ lastSuccessfulTime }) => lastSuccessfulTime,
         parts.filter((part) => !hasSlept(part)),
       )[0],
@@ -151,10 +151,10 @@ function verdictOf({ spec }: FleetPolicy, matching: number, parts: readonly Live
       'spec.clusterSelector selects no RaftCluster in this namespace: snapshots begin once it does',
     );
   if (spec.suspend) return yes('Suspended', 'spec.suspend is true: no new snapshots start');
-  const said = parts.map(({ status }) => findCondition(status?.conditions, 'Ready'));
-  const invalid = said.find((ready) => ready?.reason === 'InvalidSchedule');
+  const readiness = parts.map(({ status }) => findCondition(status?.conditions, 'Ready'));
+  const invalid = readiness.find((ready) => ready?.reason === 'InvalidSchedule');
   // An obstacle that all parts have, such as a store that does not exist, is not the fault of single clusters.
-  const stopped = said.every((ready) => ready?.status === 'False') ? said[0] : undefined;
+  const stopped = readiness.every((ready) => ready?.status === 'False') ? readiness[0] : undefined;
   const obstacle = invalid ?? stopped;
   if (obstacle) return no(obstacle.reason, obstacle.message);
   return yes('Scheduled', `it takes snapshots of ${counted(matching, 'cluster')}`);

@@ -9,7 +9,7 @@ import { type Key, keyOf, type Live, type Manifest } from '../../../kube/objects
 import { byLabel, type Dependencies } from '../../resources/dependencies.ts';
 import { FLEET, POLICY } from '../../resources/labels.ts';
 import { delayMsOf } from './delay.ts';
-import { ended } from './policy-failures.ts';
+import { hasEnded } from './policy-failures.ts';
 
 /**
  * How soon the first in the queue asks again, and how late the last. They have to ask, since no event reports a snapshot that
@@ -54,7 +54,7 @@ export class FleetQueues {
     for (const [key, { askedAt }] of all) if (state.now - askedAt > FORGET_MS) all.delete(key);
     all.delete(policy);
     let before = 0;
-    for (const [key, one] of all) if (waits(key, one, state) && isBefore([key, one.due], [policy, due])) before++;
+    for (const [key, one] of all) if (isWaiting(key, one, state) && isBefore([key, one.due], [policy, due])) before++;
     const begins = before < free(all, state);
     all.set(policy, { due, askedAt: state.now, ...(begins ? { begins: snapshot } : {}) });
     return begins ? undefined : Math.min(LAST_MS, FIRST_MS * (1 + Math.floor(before / state.most)));
@@ -63,7 +63,7 @@ export class FleetQueues {
   /** The policies that may begin now. */
   next(fleet: Key, state: QueueState): readonly Key[] {
     const all = this.#queues.get(fleet) ?? new Map<Key, Place>();
-    const waiting = [...all].flatMap(([key, one]) => (waits(key, one, state) ? [[key, one.due] as const] : []));
+    const waiting = [...all].flatMap(([key, one]) => (isWaiting(key, one, state) ? [[key, one.due] as const] : []));
     return waiting
       .sort((a, b) => (isBefore(a, b) ? -1 : 1))
       .slice(0, Math.max(0, free(all, state)))
@@ -76,7 +76,7 @@ export class FleetQueues {
   }
 }
 
-const waits = (key: Key, { begins }: Place, { running }: QueueState): boolean =>
+const isWaiting = (key: Key, { begins }: Place, { running }: QueueState): boolean =>
   begins === undefined && !running.has(key);
 
 function isBefore([a, dueA]: readonly [Key, number], [b, dueB]: readonly [Key, number]): boolean {
@@ -129,6 +129,6 @@ export function waitOf(
 /** The policies that may begin because this snapshot has ended. */
 export function wokenBy(known: Known, queues: FleetQueues, snapshot: Live<RaftSnapshot>): readonly Key[] {
   const queue =
-    ended(snapshot) || snapshot.metadata.deletionTimestamp ? queueOf(known, byLabel(FLEET)(snapshot)[0]) : undefined;
+    hasEnded(snapshot) || snapshot.metadata.deletionTimestamp ? queueOf(known, byLabel(FLEET)(snapshot)[0]) : undefined;
   return queue ? queues.next(queue.key, queue) : [];
 }

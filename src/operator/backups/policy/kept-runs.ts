@@ -8,7 +8,7 @@ import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { SCHEDULED_AT } from '../../resources/labels.ts';
 import { isAhead, type Kept, periodRules, type Retention, zoneOf } from '../../schedule/index.ts';
-import { ended, good } from './policy-failures.ts';
+import { good, hasEnded } from './policy-failures.ts';
 
 /** `failed`: how many failed runs to keep. Throws `ScheduleError` if there are periods and the time zone is unknown. */
 export function rulesOf(spec: RetentionSpec, timeZone: string, failed: number): Retention {
@@ -28,7 +28,7 @@ export function keptRun(run: Live<ScheduledRun>): Kept {
   const { metadata, status } = run;
   return {
     name: metadata.name,
-    outcome: good(run) ? 'succeeded' : ended(run) ? 'ended' : 'active',
+    outcome: good(run) ? 'succeeded' : hasEnded(run) ? 'ended' : 'active',
     at: new Date(status?.completionTime ?? metadata.creationTimestamp),
     deleting: metadata.deletionTimestamp !== undefined,
   };
@@ -40,7 +40,7 @@ export function keptOf(snapshot: Live<RaftSnapshot>): Kept {
   const { lockedUntil } = (status ?? {}) as { readonly lockedUntil?: string };
   const proof = findCondition(status?.conditions, 'Verified')?.status;
   const due = timeOf(metadata.annotations?.[SCHEDULED_AT]);
-  const at = believed(run.at, due, new Date(metadata.creationTimestamp));
+  const at = correctCompletion(run.at, due, new Date(metadata.creationTimestamp));
   return {
     ...run,
     at,
@@ -59,7 +59,7 @@ export function keptOf(snapshot: Live<RaftSnapshot>): Kept {
  * No snapshot is complete before it is due and created. If its status says otherwise, the clock that wrote it was behind, and
  * today's archive would pass for an old one.
  */
-function believed(complete: Date, due: Date | undefined, created: Date): Date {
+function correctCompletion(complete: Date, due: Date | undefined, created: Date): Date {
   if (due === undefined) return complete;
   const begun = due < created ? due : created;
   return isAhead(begun, complete) ? begun : complete;

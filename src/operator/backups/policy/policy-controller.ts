@@ -66,10 +66,10 @@ export function clusterObstacle(
 ): Verdict | undefined {
   const name = policy.spec.clusterName as string | undefined;
   // The policy has selected clusters by their labels, and CRDs of an older version have dropped the selector.
-  if (name === undefined) return no('SpecNotKnown', policy.metadata.beyond ?? 'spec.clusterName is missing');
+  if (name === undefined) return no('SpecNotKnown', policy.metadata.unknownFields ?? 'spec.clusterName is missing');
   if (!cluster || cluster.metadata.deletionTimestamp !== undefined) {
-    const said = notFound('RaftCluster', { ...policy.metadata, name }, others);
-    return no('ClusterNotFound', `spec.clusterName: ${said}: ${runs} continue once it exists`);
+    const message = notFound('RaftCluster', { ...policy.metadata, name }, others);
+    return no('ClusterNotFound', `spec.clusterName: ${message}: ${runs} continue once it exists`);
   }
   if (hibernates(cluster))
     return yes(

@@ -12,7 +12,7 @@ export interface Failures<R extends ScheduledRun> {
   readonly last?: Live<R> | undefined;
 }
 
-export function ended({ status }: ScheduledRun): boolean {
+export function hasEnded({ status }: ScheduledRun): boolean {
   return status?.completionTime !== undefined;
 }
 
@@ -26,7 +26,7 @@ export function lastSuccess(
   runs: readonly Live<ScheduledRun>[],
   now: Date,
 ): string | undefined {
-  return latest([known(status?.lastSuccessfulTime, now), ...runs.filter(good).map((run) => endOf(run, now))]);
+  return latest([unlessAhead(status?.lastSuccessfulTime, now), ...runs.filter(good).map((run) => endOf(run, now))]);
 }
 
 /** `runs`: those that count. */
@@ -37,13 +37,13 @@ export function failuresOf<R extends ScheduledRun>(
 ): Failures<R> {
   const since = lastSuccess(status, runs, now) ?? '';
   const failed = runs
-    .filter((run) => ended(run) && !good(run))
+    .filter((run) => hasEnded(run) && !good(run))
     .map((run) => ({ run, at: endOf(run, now) ?? '' }))
     .filter(({ at }) => at > since)
     .sort((a, b) => (a.at < b.at ? 1 : -1));
   // Failed runs are deleted by their number and by users: a failure that was counted once counts until a run succeeds.
   const { consecutiveFailures = 0 } = status ?? {};
-  const lastFailed = known(status?.lastFailedTime, now);
+  const lastFailed = unlessAhead(status?.lastFailedTime, now);
   const counted = (lastFailed ?? '') > since ? consecutiveFailures : 0;
   const fresh = failed.filter(({ at }) => at > (lastFailed ?? '')).length;
   const lastTime = latest([lastFailed, ...failed.map(({ at }) => at)]);
@@ -59,10 +59,10 @@ export function failuresOf<R extends ScheduledRun>(
  * clock was ahead, and the creation time is taken: otherwise this run would count as the last one until then.
  */
 function endOf({ metadata, status }: Live<ScheduledRun>, now: Date): string | undefined {
-  return known(status?.completionTime, now) ?? known(metadata.creationTimestamp, now);
+  return unlessAhead(status?.completionTime, now) ?? unlessAhead(metadata.creationTimestamp, now);
 }
 
-function known(time: string | undefined, now: Date): string | undefined {
+function unlessAhead(time: string | undefined, now: Date): string | undefined {
   return time === undefined || isAhead(new Date(time), now) ? undefined : time;
 }
 

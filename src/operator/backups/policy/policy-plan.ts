@@ -16,7 +16,7 @@ import {
   type Zone,
 } from '../../schedule/index.ts';
 import { delayMsOf } from './delay.ts';
-import { ended, type Failures, failuresOf } from './policy-failures.ts';
+import { type Failures, failuresOf, hasEnded } from './policy-failures.ts';
 import { hasSlept, no, policyStatus, type Trouble, type Verdict, yes } from './policy-status.ts';
 import type { ExtraRun, PolicyAction, PolicyObserved, PolicyPlan, RunKind, Step } from './policy-types.ts';
 import { retire } from './retire-runs.ts';
@@ -61,7 +61,7 @@ export function planPolicy<P extends ScheduledPolicy, R extends ScheduledRun>(
   const schedule = readSchedule(policy);
   if (schedule instanceof ScheduleError) return completePlan(look(), no('InvalidSchedule', schedule.message));
 
-  const running = runs.filter((run) => !ended(run));
+  const running = runs.filter((run) => !hasEnded(run));
   const { spec, metadata } = policy;
   const decision = decide({
     policyName: metadata.name,
@@ -94,7 +94,7 @@ function withExtraRun<P extends ScheduledPolicy, R extends ScheduledRun>(
   const extra = kind.extra?.(observed);
   if (extra === undefined) return [view, decision];
   if (!extra.isDue) return [{ ...view, steps: [...steps, { status: extra.status }] }, decision];
-  if ((decision.kind !== 'wait' && decision.kind !== 'late') || !runs.every(ended)) return [view, decision];
+  if ((decision.kind !== 'wait' && decision.kind !== 'late') || !runs.every(hasEnded)) return [view, decision];
   const delayMs = delayMsOf(policy);
   const scheduled = new Date(Math.floor((now.getTime() - delayMs) / MINUTE_MS) * MINUTE_MS);
   const name = runName(policy.metadata.name, scheduled);
@@ -158,9 +158,9 @@ function follow<P extends ScheduledPolicy, R extends ScheduledRun>(
     }
     case 'late': {
       const { scheduled, next } = decision;
-      const told = sleeps || toldLate === scheduled.getTime();
+      const isReported = sleeps || toldLate === scheduled.getTime();
       const text = `the ${run} of ${timestamp(scheduled)} was not started within spec.startingDeadlineSeconds, and is skipped`;
-      const actions: PolicyAction[] = told
+      const actions: PolicyAction[] = isReported
         ? []
         : [
             { kind: 'toldLate', scheduled },
@@ -195,9 +195,9 @@ function follow<P extends ScheduledPolicy, R extends ScheduledRun>(
       actions.push({ kind: 'create', run: made });
       if (refused?.run !== undefined) {
         const message = `the ${run} of ${timestamp(scheduled)} cannot be created, and the operator tries again: ${refused.run}`;
-        const said = completePlan(look, no('Refused', message), nextOf(next));
+        const refusal = completePlan(look, no('Refused', message), nextOf(next));
         // The refusal is already reported: try again as at first.
-        if (said.actions.length > 0) return { ...said, actions: [...said.actions, ...actions] };
+        if (refusal.actions.length > 0) return { ...refusal, actions: [...refusal.actions, ...actions] };
       }
       // Times that passed while the cluster hibernated were not missed.
       if (decision.missed > 0 && !hasSlept(policy)) {
@@ -228,7 +228,7 @@ function completePlan<P extends ScheduledPolicy, R extends ScheduledRun>(
   const { policy, runs, refused } = observed;
   const later = steps.flatMap((step) => step.actions ?? []);
   const undeletable = later.some(({ kind: what }) => what === 'delete') ? refused?.deletion : undefined;
-  const running = runs.filter((one) => !ended(one)).map(({ metadata }) => metadata.name);
+  const running = runs.filter((one) => !hasEnded(one)).map(({ metadata }) => metadata.name);
   const active = ran ? [...new Set([...running.filter((name) => !ran.replaces.includes(name)), ran.name])] : running;
   const failures = failuresOf(
     policy.status,
@@ -283,8 +283,8 @@ function runsFail(
     return { reason, message: `${which}: ${last.metadata.name}: ${why}` };
   }
   // The run is deleted: all that is known of it is what the policy said before.
-  const said = findCondition(status?.conditions, 'Degraded');
-  return { reason, message: said?.reason === reason ? said.message : `${which}, which ended at ${lastTime}` };
+  const degraded = findCondition(status?.conditions, 'Degraded');
+  return { reason, message: degraded?.reason === reason ? degraded.message : `${which}, which ended at ${lastTime}` };
 }
 
 /** `refused`: why Kubernetes refuses to delete expired runs. */

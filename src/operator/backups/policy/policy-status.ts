@@ -63,13 +63,13 @@ export function policyStatus(facts: PolicyFacts): ScheduledPolicyStatus {
     ...old,
     observedGeneration: metadata.generation,
     conditions: setUnfinished(
-      degraded(
+      updateDegraded(
         setCondition(old?.conditions, { type: 'Ready', ...verdict, observedGeneration: metadata.generation }, now),
         trouble,
         metadata.generation,
         now,
       ),
-      unfinished(verdict),
+      classifyUnfinished(verdict),
       metadata.generation,
       now,
     ) as NonNullable<ScheduledPolicyStatus['conditions']>,
@@ -84,14 +84,14 @@ export function policyStatus(facts: PolicyFacts): ScheduledPolicyStatus {
 }
 
 /** A schedule or a run that is refused stays so until a user changes it. Anything else that is missing may still come. */
-function unfinished({ status, reason, message }: Verdict): Unfinished | undefined {
+function classifyUnfinished({ status, reason, message }: Verdict): Unfinished | undefined {
   if (status === 'True') return undefined;
   const isRefused = reason === 'InvalidSchedule' || reason === 'Refused';
   return { type: isRefused ? 'Stalled' : 'Reconciling', reason, message };
 }
 
 /** The condition is added when something goes wrong for the first time. A policy without problems does not have it. */
-function degraded(
+function updateDegraded(
   conditions: readonly Condition[],
   trouble: Trouble | undefined,
   observedGeneration: number | undefined,

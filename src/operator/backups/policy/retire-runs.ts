@@ -40,7 +40,7 @@ export function retire<P extends ScheduledPolicy, R extends ScheduledRun>(
   const retention = readRetention(kind, policy);
   // The time zone is unknown, and so is when a day begins: nothing is deleted on a guess.
   if (retention === undefined) return {};
-  const all = candidates(kind, observed);
+  const all = listCandidates(kind, observed);
   const inForce = clockInDoubt ? ageless(retention) : retention;
   const goes = full ? expiredForRoom(all, inForce, now) : expired(all, inForce, now);
   const isDryRun = kind.shown?.isDryRun(policy) ?? false;
@@ -81,7 +81,7 @@ function readRetention<P extends ScheduledPolicy, R extends ScheduledRun>(
   }
 }
 
-function candidates<P extends ScheduledPolicy, R extends ScheduledRun>(
+function listCandidates<P extends ScheduledPolicy, R extends ScheduledRun>(
   kind: RunKind<P, R>,
   { runs, needed }: PolicyObserved<P, R>,
 ): readonly Candidate<R>[] {

@@ -34,7 +34,7 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   kept: keptOf,
   shown: {
     // Retention rules that this operator does not know may keep snapshots that the others would delete.
-    isDryRun: ({ metadata, spec }) => spec.retention.dryRun === true || metadata.beyond !== undefined,
+    isDryRun: ({ metadata, spec }) => spec.retention.dryRun === true || metadata.unknownFields !== undefined,
     keptFor: ({ status }) => status?.keptFor,
   },
   extra: snapshotAfterRestore,
@@ -162,7 +162,7 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
     const { copyOf } = snapshot.spec;
     const key = keyOf(snapshot);
     return (
-      snapshot.metadata.beyond !== undefined ||
+      snapshot.metadata.unknownFields !== undefined ||
       isBeingRestored(views, key) ||
       (copyOf !== undefined && isBeingRestored(views, keyBeside(snapshot, copyOf))) ||
       copiedBy(views, key).length > 0

@@ -14,15 +14,15 @@ import { proofName } from '../../resources/names.ts';
 import { readySince } from '../../resources/store-readiness.ts';
 import { counted, entries, heldWords } from '../../resources/units.ts';
 import { nextTry } from '../../runtime/retry.ts';
-import { heldUp, isBad, isGood, lacksKeys, says } from './proof-conditions.ts';
+import { heldUp, isBad, isGood, lacksKeys, planCondition } from './proof-conditions.ts';
 import { readingJob } from './proof-jobs.ts';
-import { differences, verdictOf } from './proof-outcome.ts';
+import { listDifferences, verdictOf } from './proof-outcome.ts';
 import type { Running } from './proof-status.ts';
 import type { ProofObserved, ProofPlan } from './proof-types.ts';
 
 const RECHECK_MS = 1_000;
 
-export function reading(
+export function planReading(
   observed: ProofObserved,
   store: Live<RaftSnapshotStore>,
   running: Running,
@@ -31,7 +31,7 @@ export function reading(
   const { snapshot } = observed;
   const { status } = snapshot;
   const [job, state] = currentJob(observed, [proofName(snapshot.metadata.name)], now);
-  if (!job || !state) return starting(observed, store, running, now);
+  if (!job || !state) return planStart(observed, store, running, now);
   const { name, uid, deletionTimestamp } = job.metadata;
   const again = { actions: [{ kind: 'deleteJob', name, uid }] } as const;
   if (deletionTimestamp !== undefined) return { actions: [] };
@@ -42,24 +42,24 @@ export function reading(
     case 'starting':
       return {
         actions: [
-          ...says(observed, running, PROVING, state.obstacle ?? 'the Job that reads it is starting', now),
+          ...planCondition(observed, running, PROVING, state.obstacle ?? 'the Job that reads it is starting', now),
           ...remedy(job, state, readingJob(observed, store)),
         ],
       };
     case 'running':
-      return { actions: says(observed, running, PROVING, `${where} is being read and checked`, now) };
+      return { actions: planCondition(observed, running, PROVING, `${where} is being read and checked`, now) };
     case 'ending':
       return { actions: [], requeueAfterMs: RECHECK_MS };
     case 'lost':
       return again;
     case 'succeeded': {
       if (!isArchiveResult(state.result)) return again;
-      const different = differences(status ?? {}, state.result);
+      const different = listDifferences(status ?? {}, state.result);
       if (different.length > 0) {
         const message = `${where} is not the one that was written: ${different.join('; ')}`;
         return isBad(observed, 'ArchiveChanged', message, now);
       }
-      if (state.result.comparison) return tried(observed, where, state.result.comparison, now);
+      if (state.result.comparison) return judgeProductRestore(observed, where, state.result.comparison, now);
       const held = heldWords(state.result);
       return isGood(
         observed,
@@ -72,7 +72,7 @@ export function reading(
       const verdict = verdictOf(state.code);
       const why = `${state.message} (${state.code})`;
       if (state.code === 'ARCHIVE_CHANGED') {
-        const message = `${where} is not the one that was written, ${recorded(status)}: ${why}`;
+        const message = `${where} is not the one that was written, ${describeRecorded(status)}: ${why}`;
         return isBad(observed, 'ArchiveChanged', message, now);
       }
       if (verdict) return isBad(observed, verdict, `${where} cannot be restored: ${why}`, now);
@@ -89,13 +89,13 @@ export function reading(
           ? ['NotRestored', 'is whole, but was not decrypted']
           : ['NotLookedAt', 'could not be read'];
       const message = `${where} ${what}, and the operator tries again at ${timestamp(next)}: ${why}`;
-      return { actions: says(observed, running, reason, message, now), requeueAfterMs: waitMs };
+      return { actions: planCondition(observed, running, reason, message, now), requeueAfterMs: waitMs };
     }
   }
 }
 
 /** A server of Vault, Nomad or Consul has taken the archive. */
-function tried(observed: ProofObserved, where: string, comparison: Comparison, now: Date): ProofPlan {
+function judgeProductRestore(observed: ProofObserved, where: string, comparison: Comparison, now: Date): ProofPlan {
   const { entries: all, missing, missingKinds, counts = [], isPartial } = comparison;
   const { engine, engineVersion } = observed.snapshot.status ?? {};
   const name = isOpenBao(observed.cluster?.status, observed.snapshot.status) ? 'OpenBao' : engine;
@@ -126,12 +126,12 @@ function describeKeys(engine: string | undefined, { isUnsealed, keyring }: Compa
     : '. It does not tell whether it can read its variables';
 }
 
-function recorded({ revision, keys = 0, hash, sizeBytes = 0 }: RaftSnapshotStatus = {}): string {
+function describeRecorded({ revision, keys = 0, hash, sizeBytes = 0 }: RaftSnapshotStatus = {}): string {
   if (revision === undefined) return `which had ${counted(sizeBytes, 'byte')}`;
   return `which had ${counted(sizeBytes, 'byte')} with revision ${revision}, ${counted(keys, 'key')} and hash ${hash}`;
 }
 
-function starting(observed: ProofObserved, store: Live<RaftSnapshotStore>, running: Running, now: Date): ProofPlan {
+function planStart(observed: ProofObserved, store: Live<RaftSnapshotStore>, running: Running, now: Date): ProofPlan {
   const { refused } = observed;
   const held = heldUp(observed, store, running, now);
   if (held) return held;
@@ -144,6 +144,9 @@ function starting(observed: ProofObserved, store: Live<RaftSnapshotStore>, runni
         ];
   const tried = { ...running, tried: running.tried ?? timestamp(now) };
   return {
-    actions: [...says(observed, tried, reason, message, now), { kind: 'createJob', job: readingJob(observed, store) }],
+    actions: [
+      ...planCondition(observed, tried, reason, message, now),
+      { kind: 'createJob', job: readingJob(observed, store) },
+    ],
   };
 }

@@ -11,39 +11,39 @@ import { PROOF } from '../../resources/labels.ts';
 import { readySince } from '../../resources/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
 import { MOST_MS, retryDelay } from '../../runtime/retry.ts';
-import { heldUp, isBad, isGood, lacksKeys, says } from './proof-conditions.ts';
+import { heldUp, isBad, isGood, lacksKeys, planCondition } from './proof-conditions.ts';
 import { notingJob, ownRestore, proofRestore, withoutJobs, withoutRestore } from './proof-jobs.ts';
-import { differences, verdictOf } from './proof-outcome.ts';
+import { listDifferences, verdictOf } from './proof-outcome.ts';
 import type { Running } from './proof-status.ts';
 import type { ProofObserved, ProofPlan } from './proof-types.ts';
 
 const DEFAULT_MINUTES = 60;
 
-export function restoring(
+export function planRestoreTest(
   observed: ProofObserved,
   store: Live<RaftSnapshotStore>,
   running: Running,
   now: Date,
 ): ProofPlan {
   const restore = ownRestore(observed);
-  if (!restore) return starting(observed, store, running, now);
+  if (!restore) return planStart(observed, store, running, now);
   if (restore.metadata.deletionTimestamp !== undefined) return { actions: [] };
   // This is the restore of an earlier try.
   if (running.tried === undefined || running.next !== undefined) return { actions: withoutRestore(observed) };
   const minutes = observed.policy?.spec.verification?.timeoutMinutes ?? DEFAULT_MINUTES;
   const leftMs = beganAt(restore, running.tried, now) + minutes * 60_000 - now.getTime();
-  const said = findCondition(restore.status?.conditions, 'Complete');
-  const message = asOrdered(observed, said?.message ?? 'the restore begins');
+  const complete = findCondition(restore.status?.conditions, 'Complete');
+  const message = translateFieldPaths(observed, complete?.message ?? 'the restore begins');
   if (isTrue(restore.status?.conditions, 'Complete')) {
-    const plan = restored(observed, store, restore, now);
+    const plan = judgeRestored(observed, store, restore, now);
     if (plan) return plan;
-  } else if (restore.status?.completionTime !== undefined) return failed(observed, restore, running, message, now);
+  } else if (restore.status?.completionTime !== undefined) return planFailure(observed, restore, running, message, now);
   if (leftMs <= 0) {
     const why = `it was not finished within ${counted(minutes, 'minute')}: ${observed.counts?.error ?? message}`;
     return triesAgain(observed, running, why, now);
   }
   const text = `a cluster is being started from the archive: ${message}`;
-  return { actions: says(observed, running, PROVING, text, now), requeueAfterMs: leftMs };
+  return { actions: planCondition(observed, running, PROVING, text, now), requeueAfterMs: leftMs };
 }
 
 /**
@@ -57,7 +57,7 @@ function beganAt({ metadata }: Live<RaftRestore>, tried: string, now: Date): num
 }
 
 /** Messages of the restore name fields of its own spec. Here they name the fields of the policy and of the cluster instead. */
-function asOrdered({ snapshot }: ProofObserved, message: string): string {
+function translateFieldPaths({ snapshot }: ProofObserved, message: string): string {
   return message
     .replaceAll('spec.target.newCluster.spec.storage.', 'spec.verification.storage.')
     .replace(
@@ -66,7 +66,7 @@ function asOrdered({ snapshot }: ProofObserved, message: string): string {
     );
 }
 
-function starting(observed: ProofObserved, store: Live<RaftSnapshotStore>, running: Running, now: Date): ProofPlan {
+function planStart(observed: ProofObserved, store: Live<RaftSnapshotStore>, running: Running, now: Date): ProofPlan {
   const { target, refused } = observed;
   const { next, ...order } = running;
   if (next !== undefined && (readySince(store) ?? '') <= (running.tried ?? '')) {
@@ -81,7 +81,7 @@ function starting(observed: ProofObserved, store: Live<RaftSnapshotStore>, runni
   // The cluster of an earlier try is still being deleted.
   if (target?.metadata.labels?.[PROOF] !== undefined) {
     const text = `waiting until RaftCluster "${target.metadata.name}" of an earlier try is deleted`;
-    return { actions: says(observed, running, 'Waiting', text, now) };
+    return { actions: planCondition(observed, running, 'Waiting', text, now) };
   }
   const [reason, message] =
     refused === undefined
@@ -90,14 +90,14 @@ function starting(observed: ProofObserved, store: Live<RaftSnapshotStore>, runni
   const tried = refused === undefined ? timestamp(now) : (running.tried ?? timestamp(now));
   return {
     actions: [
-      ...says(observed, { ...order, tried }, reason, message, now),
+      ...planCondition(observed, { ...order, tried }, reason, message, now),
       { kind: 'createRestore', restore: proofRestore(observed) },
     ],
   };
 }
 
 /** The data are restored and compared. Undefined while the expected keys are being counted. */
-function restored(
+function judgeRestored(
   observed: ProofObserved,
   store: Live<RaftSnapshotStore>,
   { status }: Live<RaftRestore>,
@@ -105,15 +105,15 @@ function restored(
 ): ProofPlan | undefined {
   const { snapshot, policy, counts } = observed;
   const where = `archive "${snapshot.status?.key}" in RaftSnapshotStore "${snapshot.spec.storeName}"`;
-  const different = differences(snapshot.status ?? {}, status?.archive ?? {});
+  const different = listDifferences(snapshot.status ?? {}, status?.archive ?? {});
   if (different.length > 0) {
     const message = `${where} is not the one that was written: ${different.join('; ')}`;
-    return cleaned(observed, isBad(observed, 'ArchiveChanged', message, now));
+    return addCleanup(observed, isBad(observed, 'ArchiveChanged', message, now));
   }
   const expected = policy?.spec.verification?.expect ?? [];
   if (expected.length > 0 && counts?.value === undefined) return undefined;
   const lacking = lacksKeys(observed, where, counts?.value ?? [], now);
-  if (lacking) return cleaned(observed, lacking);
+  if (lacking) return addCleanup(observed, lacking);
   const { revision = 0, keys = 0, hash = '' } = status?.archive ?? {};
   const message = `a cluster was started from ${where}, and held its ${counted(keys, 'key')} of revision ${revision}, hash ${hash}`;
   const good = isGood(observed, 'Restored', message, now);
@@ -121,10 +121,10 @@ function restored(
   // The Job comes first, since it would not be created after the verdict is written. But if Kubernetes refuses the Job, the
   // verdict does not wait for it.
   const actions = observed.refused === undefined ? [noting, ...good.actions] : [...good.actions, noting];
-  return cleaned(observed, { ...good, actions });
+  return addCleanup(observed, { ...good, actions });
 }
 
-function failed(
+function planFailure(
   observed: ProofObserved,
   { status }: Live<RaftRestore>,
   running: Running,
@@ -134,7 +134,7 @@ function failed(
   const code = status?.failureCode ?? '';
   const verdict = code === 'DATA_DIFFER' ? 'DataDiffer' : verdictOf(code);
   return verdict
-    ? cleaned(observed, isBad(observed, verdict, `the archive cannot be restored: ${message}`, now))
+    ? addCleanup(observed, isBad(observed, verdict, `the archive cannot be restored: ${message}`, now))
     : triesAgain(observed, running, message, now);
 }
 
@@ -143,10 +143,10 @@ function triesAgain(observed: ProofObserved, running: Running, why: string, now:
   const waitMs = retryDelay(now.getTime() - Date.parse(running.since));
   const next = timestamp(new Date(now.getTime() + waitMs));
   const message = `no cluster could be started from the archive. This does not mean that the archive is bad: the operator tries again at ${next}. Cause: ${why}`;
-  const actions = says(observed, { ...running, next }, 'NotRestored', message, now);
-  return cleaned(observed, { actions, requeueAfterMs: waitMs });
+  const actions = planCondition(observed, { ...running, next }, 'NotRestored', message, now);
+  return addCleanup(observed, { actions, requeueAfterMs: waitMs });
 }
 
-function cleaned(observed: ProofObserved, plan: ProofPlan): ProofPlan {
+function addCleanup(observed: ProofObserved, plan: ProofPlan): ProofPlan {
   return { ...plan, actions: [...plan.actions, ...withoutRestore(observed)] };
 }

@@ -17,7 +17,7 @@ const goesOn = new Set([PROVING, 'Waiting']);
 /** A waiting proof is woken when a slot is free (`Places`). It also looks by itself now and then. */
 const TURN_MS = 60_000;
 
-export function says(
+export function planCondition(
   { snapshot }: ProofObserved,
   running: Running,
   reason: string,
@@ -76,9 +76,9 @@ export function heldUp(
   const found = storeFor('read', store, store.metadata);
   if (found.reason) {
     const message = `${found.message}. The archive is verified once it is`;
-    return { actions: says(observed, running, found.reason, message, now) };
+    return { actions: planCondition(observed, running, found.reason, message, now) };
   }
   if (!observed.full) return undefined;
   const message = 'other archives are being verified: this one follows after them';
-  return { actions: says(observed, running, 'Waiting', message, now), requeueAfterMs: TURN_MS };
+  return { actions: planCondition(observed, running, 'Waiting', message, now), requeueAfterMs: TURN_MS };
 }

@@ -45,7 +45,7 @@ const facts = {
 type Facts = Pick<RaftSnapshotStatus & ArchiveResult, keyof typeof facts>;
 
 /** Each recorded fact that differs in the archive, as a phrase. A fact that one of the two lacks is no difference. */
-export function differences(recorded: Partial<Facts>, found: Partial<Facts>): readonly string[] {
+export function listDifferences(recorded: Partial<Facts>, found: Partial<Facts>): readonly string[] {
   return (Object.keys(facts) as (keyof Facts)[]).flatMap((fact) => {
     const [was, is] = [recorded[fact], found[fact]];
     return was === undefined || is === undefined || was === is ? [] : [`${facts[fact]} is ${is}, not ${was}`];

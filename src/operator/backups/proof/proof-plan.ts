@@ -8,10 +8,10 @@ import { expiries } from '../../resources/job-state.ts';
 import { VERIFY } from '../../resources/labels.ts';
 import { storeFor } from '../../resources/store-readiness.ts';
 import { warning } from '../../runtime/event-words.ts';
-import { reading } from './proof-by-reading.ts';
-import { restoring } from './proof-by-restore.ts';
+import { planReading } from './proof-by-reading.ts';
+import { planRestoreTest } from './proof-by-restore.ts';
 import { withoutJobs, withoutRestore } from './proof-jobs.ts';
-import { abandoned, hasArchive, wanted } from './proof-status.ts';
+import { hasArchive, markAbandoned, markWanted } from './proof-status.ts';
 import type { ProofAction, ProofObserved, ProofPlan } from './proof-types.ts';
 
 /** The ways to prove an archive that a user can ask for. */
@@ -22,27 +22,28 @@ export function planProof(observed: ProofObserved, now: Date): ProofPlan {
   const { snapshot, store } = observed;
   const { storeName } = snapshot.spec;
   const running = snapshot.status?.verification?.running;
-  if (!hasArchive(snapshot)) return { actions: removals(observed) };
-  if (!running) return begins(observed, now);
+  if (!hasArchive(snapshot)) return { actions: planRemovals(observed) };
+  if (!running) return planRequested(observed, now);
   const found = storeFor('read', store, { ...snapshot.metadata, name: storeName });
   if (found.reason === 'StoreNotFound') {
     const why = found.message;
     const event = warning('ProofAbandoned', 'Prove', `the archive cannot be verified: ${why}`);
-    const status = { kind: 'status', status: abandoned(snapshot, why, now) } as const;
-    return { actions: [status, { kind: 'event', event }, ...removals(observed)] };
+    const status = { kind: 'status', status: markAbandoned(snapshot, why, now) } as const;
+    return { actions: [status, { kind: 'event', event }, ...planRemovals(observed)] };
   }
   // The Job itself starts a server of Vault, Nomad or Consul.
   const needsCluster = running.mode === 'Restore' && !isProduct(snapshot.status?.engine);
-  return (needsCluster ? restoring : reading)(observed, found.store, running, now);
+  return (needsCluster ? planRestoreTest : planReading)(observed, found.store, running, now);
 }
 
 /** No proof is running: starts one if a user has asked for it. */
-function begins(observed: ProofObserved, now: Date): ProofPlan {
+function planRequested(observed: ProofObserved, now: Date): ProofPlan {
   const { snapshot, jobs } = observed;
   const request = requestOf(snapshot);
   // An operator that was stopped right after the verdict has left the restored cluster.
   if (!request) return { actions: [...expiries(jobs, now), ...withoutRestore(observed)] };
-  if (request.mode) return { actions: [{ kind: 'status', status: wanted(snapshot, request.mode, now, request.text) }] };
+  if (request.mode)
+    return { actions: [{ kind: 'status', status: markWanted(snapshot, request.mode, now, request.text) }] };
   const { status } = snapshot;
   const verification = { ...status?.verification, request: request.text };
   const text = `the annotation raftsman.dev/verify must begin with ${knownModes}, not with "${request.text}"`;
@@ -54,7 +55,7 @@ function begins(observed: ProofObserved, now: Date): ProofPlan {
   };
 }
 
-function removals(observed: ProofObserved): ProofAction[] {
+function planRemovals(observed: ProofObserved): ProofAction[] {
   return [...withoutJobs(observed), ...withoutRestore(observed)];
 }
 

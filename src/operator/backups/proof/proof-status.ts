@@ -15,15 +15,15 @@ export function hasArchive({ metadata, status }: Live<RaftSnapshot>): boolean {
   );
 }
 
-type Said = Omit<Observation, 'type' | 'observedGeneration'>;
+type VerifiedCondition = Omit<Observation, 'type' | 'observedGeneration'>;
 
 function withProofs(
   { metadata, status }: Live<RaftSnapshot>,
-  said: Said,
+  verdict: VerifiedCondition,
   verification: SnapshotProofs,
   now: Date,
 ): RaftSnapshotStatus {
-  const observed = { ...said, type: VERIFIED, observedGeneration: metadata.generation };
+  const observed = { ...verdict, type: VERIFIED, observedGeneration: metadata.generation };
   const conditions = [...setCondition(status?.conditions, observed, now)];
   return { ...status, conditions, verification };
 }
@@ -41,7 +41,12 @@ export function underProof(
 }
 
 /** The status of a snapshot whose proof is wanted from now on. `request`: the annotation that asks for it, if one does. */
-export function wanted(snapshot: Live<RaftSnapshot>, mode: ProofMode, now: Date, request?: string): RaftSnapshotStatus {
+export function markWanted(
+  snapshot: Live<RaftSnapshot>,
+  mode: ProofMode,
+  now: Date,
+  request?: string,
+): RaftSnapshotStatus {
   const status = underProof(
     snapshot,
     { mode, since: timestamp(now) },
@@ -74,7 +79,7 @@ export function provenBad(
 }
 
 /** The proof can never have a result, so the previous result counts again. */
-export function abandoned(snapshot: Live<RaftSnapshot>, why: string, now: Date): RaftSnapshotStatus {
+export function markAbandoned(snapshot: Live<RaftSnapshot>, why: string, now: Date): RaftSnapshotStatus {
   const { status } = snapshot;
   const { running: _, ...proofs } = status?.verification ?? {};
   if (proofs.time !== undefined) {

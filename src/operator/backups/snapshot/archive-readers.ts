@@ -14,11 +14,11 @@ export function isBeingRestored({ restores, snapshots }: Views, key: Key): boole
   const snapshot = snapshots.get(key);
   if (!snapshot) return false;
   const store = keyOf({ namespace: snapshot.metadata.namespace ?? '', name: snapshot.spec.storeName });
-  return restores.byIndex('store', store).some((restore) => isUnderWay(restore) && reads(restore, snapshot));
+  return restores.byIndex('store', store).some((restore) => isUnderWay(restore) && mayRead(restore, snapshot));
 }
 
 /** Whether a restore from this snapshot's store may read its archive. The restore is assumed to be running. */
-function reads(restore: Live<RaftRestore>, { spec, status: taken }: RaftSnapshot): boolean {
+function mayRead(restore: Live<RaftRestore>, { spec, status: taken }: RaftSnapshot): boolean {
   const { source } = restore.spec;
   const key = restore.status?.archive?.key ?? source.archive?.key;
   // Users may name an archive as their bucket lists it, with the prefix that the store puts before all keys.

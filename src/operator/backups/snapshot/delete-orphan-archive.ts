@@ -3,6 +3,7 @@
  * if that namespace is deleted, the operator may be gone first, and could never remove the finalizers. If the operator is not
  * running when such a snapshot is deleted, the archive stays in the store.
  */
+
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists } from '../../../kube/errors.ts';
@@ -12,6 +13,7 @@ import { type Key, keyOf, type Live, ownedBy, refOf } from '../../../kube/object
 import { anyCluster, type Dependencies } from '../../resources/dependencies.ts';
 import { isAtWork } from '../../resources/job-state.ts';
 import { isRefusal } from '../../runtime/refusals.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { ReconcileResult } from '../../runtime/runtime-types.ts';
 import { ARCHIVE_FINALIZER, isHeldBack, owesDeletion } from '../store/archive-ownership.ts';
 import { copiedBy } from './archive-readers.ts';
@@ -46,7 +48,7 @@ export class Departed {
     const next = (): ReconcileResult => {
       if (others.length > 0) this.#left.set(key, others);
       else this.#left.delete(key);
-      return others.length > 0 ? { requeueAfterMs: 1 } : {};
+      return others.length > 0 ? { requeueAfterMs: REQUEUE_NOW } : {};
     };
     const { namespace = '' } = refOf(key);
     const store = views.stores.get(keyOf({ namespace, name: snapshot.spec.storeName }));

@@ -19,7 +19,7 @@ import { runName } from '../../schedule/index.ts';
 import { ARCHIVE_FINALIZER, keyOfArchive } from '../store/archive-ownership.ts';
 import { findJob } from './snapshot-jobs.ts';
 import { storeOf } from './snapshot-obstacles.ts';
-import { fail, reject, says, succeed } from './snapshot-outcome.ts';
+import { fail, planCondition, reject, succeed } from './snapshot-outcome.ts';
 import type { SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
 
 /** What to do before the snapshot is taken; undefined if there is nothing, or if the store has no archive of its name. */
@@ -28,16 +28,17 @@ export function planEarlier(observed: SnapshotObserved, now: Date): SnapshotPlan
   const why = doubt(observed, now);
   if (why === undefined) return undefined;
   const text = `this snapshot may have been taken before (${why}): the operator looks for its archive in RaftSnapshotStore "${snapshot.spec.storeName}"`;
-  const looks = (more = '', saying = {}) => says(observed, 'LookingForArchive', `${text}${more}`, now, saying);
+  const reportSearch = (more = '', saying = {}) =>
+    planCondition(observed, 'LookingForArchive', `${text}${more}`, now, saying);
   const [job, state] = currentJob(observed, [jobNames.find(snapshot.metadata.name)], now);
   if (!job || !state) {
     const found = storeOf(observed);
-    if (found.reason) return says(observed, found.reason, found.message, now);
+    if (found.reason) return planCondition(observed, found.reason, found.message, now);
     const refused =
       observed.refused === undefined
         ? ''
         : `; the Job cannot be created, and the operator tries again: ${observed.refused}${cureOf(snapshot.spec.storeName)}`;
-    return looks(refused, { actions: [{ kind: 'createJob', job: findJob(observed, found.store) }] });
+    return reportSearch(refused, { actions: [{ kind: 'createJob', job: findJob(observed, found.store) }] });
   }
   /** If the snapshot is named after a minute that has passed, it fails: today's data must not get that name. Otherwise it is taken now. */
   const without = () => {
@@ -51,12 +52,14 @@ export function planEarlier(observed: SnapshotObserved, now: Date): SnapshotPlan
     case 'starting': {
       const found = storeOf(observed);
       const today = found.reason ? undefined : findJob(observed, found.store);
-      return looks(state.obstacle === undefined ? '' : `: ${state.obstacle}`, { actions: remedy(job, state, today) });
+      return reportSearch(state.obstacle === undefined ? '' : `: ${state.obstacle}`, {
+        actions: remedy(job, state, today),
+      });
     }
     case 'running':
-      return looks();
+      return reportSearch();
     case 'ending':
-      return { ...looks(), requeueAfterMs: 1_000 };
+      return { ...reportSearch(), requeueAfterMs: 1_000 };
     case 'lost':
     case 'failed': {
       const failure = state.kind === 'failed' ? state : { message: 'its result was lost', code: '', permanent: false };
@@ -72,7 +75,7 @@ export function planEarlier(observed: SnapshotObserved, now: Date): SnapshotPlan
       );
       const waitMs = next.getTime() - now.getTime();
       if (waitMs <= 0) return { actions: [{ kind: 'deleteJob', name: job.metadata.name, uid: job.metadata.uid }] };
-      return { ...looks(`, again at ${timestamp(next)}: ${failure.message}`), requeueAfterMs: waitMs };
+      return { ...reportSearch(`, again at ${timestamp(next)}: ${failure.message}`), requeueAfterMs: waitMs };
     }
     case 'succeeded': {
       const { result } = state;

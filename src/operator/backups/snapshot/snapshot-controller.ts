@@ -167,7 +167,7 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
       kind: raftCluster,
       selector: own,
       keys: where('cluster'),
-      changed: (before, after) => serving(before) !== serving(after),
+      changed: (before, after) => summarizeReadiness(before) !== summarizeReadiness(after),
     }),
     watch({
       kind: raftSnapshot,
@@ -216,7 +216,7 @@ function stage({ metadata, status }: Live<RaftSnapshot>): string {
 }
 
 /** What the snapshots of a cluster, and the pods of their Jobs, have to react to. */
-function serving({ metadata, status }: Live<RaftCluster>): string {
+function summarizeReadiness({ metadata, status }: Live<RaftCluster>): string {
   const compacts = status?.operation?.type === 'Compaction';
   const available = findCondition(status?.conditions, 'Available');
   return [

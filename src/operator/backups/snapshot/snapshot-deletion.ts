@@ -36,7 +36,7 @@ export function planDeletion(observed: SnapshotObserved, now: Date): SnapshotPla
   if (observed.pods.some((pod) => isOther(pod) && isAtWork(pod, now))) return { actions: [] };
   const key = snapshot.status?.key;
   if (key === undefined) return { actions: [{ kind: 'removeFinalizer' }] };
-  const unknown = snapshot.metadata.beyond ?? store?.metadata.beyond;
+  const unknown = snapshot.metadata.unknownFields ?? store?.metadata.unknownFields;
   if (unknown !== undefined) {
     const message = `archive "${key}" stays until this operator knows all fields that may protect it: ${unknown}. ${wayOut(observed)}`;
     return stuck(observed, 'SpecNotKnown', message, now);
@@ -100,8 +100,8 @@ function leave({ snapshot }: SnapshotObserved, why: string): SnapshotPlan {
 function withoutStore(observed: SnapshotObserved, key: string, now: Date): SnapshotPlan {
   const { snapshot } = observed;
   const { storeName } = snapshot.spec;
-  const told = findCondition(snapshot.status?.conditions, 'Deleting');
-  const since = told?.reason === 'StoreNotFound' ? Date.parse(told.lastTransitionTime) : now.getTime();
+  const deleting = findCondition(snapshot.status?.conditions, 'Deleting');
+  const since = deleting?.reason === 'StoreNotFound' ? Date.parse(deleting.lastTransitionTime) : now.getTime();
   const waitMs = isAhead(new Date(since), now) ? 0 : since + STORE_GRACE_MS - now.getTime();
   if (waitMs <= 0)
     return leave(observed, `archive "${key}" cannot be deleted without RaftSnapshotStore "${storeName}"`);

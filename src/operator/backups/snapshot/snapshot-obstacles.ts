@@ -76,7 +76,7 @@ export function clusterObstacle({ snapshot, cluster, others }: SnapshotObserved)
       message: `spec.clusterName: ${notFound('RaftCluster', { ...snapshot.metadata, name: clusterName }, others)}: the snapshot is taken once it exists`,
     };
   const { status } = cluster;
-  if (isExternal(cluster)) return externalObstacle(cluster) ?? compacting(cluster);
+  if (isExternal(cluster)) return externalObstacle(cluster) ?? findCompactionObstacle(cluster);
   if (cluster.spec.replicas === 0)
     return {
       reason: 'ClusterHibernated',
@@ -90,7 +90,7 @@ export function clusterObstacle({ snapshot, cluster, others }: SnapshotObserved)
   const available = findCondition(status.conditions, 'Available');
   // While a cluster grows, the members that have joined so far can be a quorum: `Available` takes that into account.
   if (available?.status === 'True' || (status.readyReplicas ?? 0) >= quorumOf(cluster.spec.replicas))
-    return compacting(cluster);
+    return findCompactionObstacle(cluster);
   const before = findCondition(snapshot.status?.conditions, 'Complete');
   if (available?.reason === 'Hibernated' || before?.reason === 'ClusterHibernated')
     return {
@@ -115,7 +115,7 @@ function externalObstacle({ metadata, status }: ExternalCluster): Missing | unde
 }
 
 /** The stream of a snapshot would hold up the defragmentation of its member, and all requests to that member with it. */
-function compacting({ status }: AnyCluster): Missing | undefined {
+function findCompactionObstacle({ status }: AnyCluster): Missing | undefined {
   if (status?.operation?.type !== 'Compaction') return undefined;
   const message = `${status.operation.holder} is in progress: the snapshot is taken after that`;
   return { reason: 'WaitingForCompaction', message };

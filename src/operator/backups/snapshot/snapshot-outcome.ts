@@ -21,7 +21,7 @@ export interface Saying {
 const goesOn = new Set(['Running', 'JobStarting', 'LookingForArchive']);
 
 /** Updates the condition of a snapshot that has not ended, if it says something new, and adds further actions. */
-export function says(
+export function planCondition(
   observed: SnapshotObserved,
   reason: string,
   message: string,

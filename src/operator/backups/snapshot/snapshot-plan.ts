@@ -19,7 +19,7 @@ import { planEarlier } from './recovery-record.ts';
 import { planDeletion } from './snapshot-deletion.ts';
 import { copyJob, givenUpIn, noteJob, readAgainJob, saveJob } from './snapshot-jobs.ts';
 import { clusterObstacle, copySource, type Missing, storeOf } from './snapshot-obstacles.ts';
-import { fail, reject, says, succeed, succeedUnread } from './snapshot-outcome.ts';
+import { fail, planCondition, reject, succeed, succeedUnread } from './snapshot-outcome.ts';
 import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
 
 const RECHECK_MS = 1_000;
@@ -34,7 +34,7 @@ export function planSnapshot(observed: SnapshotObserved, now: Date): SnapshotPla
   if (!job || !state) return planEarlier(observed, now) ?? start(observed, now);
   switch (state.kind) {
     case 'starting':
-      return says(
+      return planCondition(
         observed,
         state.failedBefore ? 'Retrying' : 'JobStarting',
         state.obstacle ?? 'the Job is starting',
@@ -45,11 +45,11 @@ export function planSnapshot(observed: SnapshotObserved, now: Date): SnapshotPla
       const before = findCondition(snapshot.status?.conditions, 'Complete');
       // An operator that has just started has not asked the Job yet: the message of the previous operator stays.
       const known = before?.reason === 'Running' ? before.message : 'the Job runs';
-      const said = progress ? `${progress.phase}: ${progress.bytes} bytes` : known;
-      return says(observed, 'Running', said, now, progress ? { progress } : {});
+      const message = progress ? `${progress.phase}: ${progress.bytes} bytes` : known;
+      return planCondition(observed, 'Running', message, now, progress ? { progress } : {});
     }
     case 'ending':
-      return { ...says(observed, 'Running', 'the Job is ending', now), requeueAfterMs: RECHECK_MS };
+      return { ...planCondition(observed, 'Running', 'the Job is ending', now), requeueAfterMs: RECHECK_MS };
     case 'succeeded': {
       if (!isArchiveResult(state.result)) return fail(observed, 'the Job left the result of another task', now);
       return succeed(observed, state.result, endOfSaving(observed, job, now), now);
@@ -63,9 +63,15 @@ export function planSnapshot(observed: SnapshotObserved, now: Date): SnapshotPla
     case 'lost': {
       if (job.metadata.name === jobNames.saveAgain(name) || !observed.store)
         return fail(observed, 'the Job ended, but its pod was removed before its result was read', now);
-      return says(observed, 'JobStarting', 'the result of the Job was lost: the operator reads the archive', now, {
-        actions: [{ kind: 'createJob', job: readAgainJob(observed, observed.store, job) }],
-      });
+      return planCondition(
+        observed,
+        'JobStarting',
+        'the result of the Job was lost: the operator reads the archive',
+        now,
+        {
+          actions: [{ kind: 'createJob', job: readAgainJob(observed, observed.store, job) }],
+        },
+      );
     }
   }
 }
@@ -153,7 +159,7 @@ function start(observed: SnapshotObserved, now: Date): SnapshotPlan {
   if ('failure' in work) return fail(observed, work.failure, now);
   if ('reason' in work) {
     const { lookAgainMs } = work;
-    const plan = says(observed, work.reason, work.message, now);
+    const plan = planCondition(observed, work.reason, work.message, now);
     return lookAgainMs === undefined ? plan : { ...plan, requeueAfterMs: lookAgainMs };
   }
   const [reason, message] =
@@ -164,7 +170,7 @@ function start(observed: SnapshotObserved, now: Date): SnapshotPlan {
           `the Job cannot be created, and the operator tries again: ${refused}${cureOf(snapshot.spec.storeName)}`,
         ];
   const isHeld = !isHeldBack(snapshot, observed.settings) || hasFinalizer(snapshot, ARCHIVE_FINALIZER);
-  return says(observed, reason, message, now, {
+  return planCondition(observed, reason, message, now, {
     started: true,
     // From the Job's first byte on there may be an archive to delete. The status names its key by then.
     actions: [...(isHeld ? [] : [{ kind: 'addFinalizer' } as const]), { kind: 'createJob', job: work.job }],
@@ -174,17 +180,17 @@ function start(observed: SnapshotObserved, now: Date): SnapshotPlan {
 type Work = Missing | { readonly failure: string } | { readonly job: Manifest };
 
 function workOf(observed: SnapshotObserved, now: Date): Work {
-  return observed.snapshot.spec.copyOf === undefined ? taking(observed) : copying(observed, now);
+  return observed.snapshot.spec.copyOf === undefined ? prepareSave(observed) : prepareCopy(observed, now);
 }
 
-function taking(observed: SnapshotObserved): Work {
+function prepareSave(observed: SnapshotObserved): Work {
   const found = storeOf(observed);
   return (
     lockFault(observed) ?? clusterObstacle(observed) ?? (found.reason ? found : { job: saveJob(observed, found.store) })
   );
 }
 
-function copying(observed: SnapshotObserved, now: Date): Work {
+function prepareCopy(observed: SnapshotObserved, now: Date): Work {
   const source = copySource(observed, now);
   if (!('first' in source)) return source;
   const found = storeOf(observed);

@@ -79,6 +79,6 @@ export const again = 'To try again, create another RaftSnapshot';
 export function failedWith({ status }: RaftSnapshot, code: string): boolean {
   if (status?.failureCode !== undefined) return status.failureCode === code;
   // Older versions wrote the code into the message only, and older CRDs have no field for it. Users cannot write text at that place.
-  const said = findCondition(status?.conditions, 'Complete');
-  return said?.reason === 'Failed' && said.message.endsWith(` (${code}). ${again}`);
+  const complete = findCondition(status?.conditions, 'Complete');
+  return complete?.reason === 'Failed' && complete.message.endsWith(` (${code}). ${again}`);
 }

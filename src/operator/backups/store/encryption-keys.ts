@@ -21,26 +21,26 @@ export async function lackingKey(
   const { secretName: name, keyId } = encryption;
   const secret = await client.find(secrets, { namespace, name }, { signal });
   const ids = Object.keys(secret?.data ?? {});
-  const said = (message: string) => ({ kind: 'refused', code: 'STORE_KEY_ABSENT', message }) as const;
+  const refuse = (message: string) => ({ kind: 'refused', code: 'STORE_KEY_ABSENT', message }) as const;
   const make = (id: string) => newKeyIn(`${name} --namespace ${namespace}`, id, secret !== undefined);
   const fresh = keyId ?? 'first';
   if (!secret)
-    return said(
+    return refuse(
       `spec.encryption.secretName: Secret "${name}" does not exist. If archives are encrypted with its keys, put it back. If not, create it: ${make(fresh)}`,
     );
   if (ids.length === 0)
-    return said(`spec.encryption.secretName: Secret "${name}" has no key in it. Add one: ${make(fresh)}`);
+    return refuse(`spec.encryption.secretName: Secret "${name}" has no key in it. Add one: ${make(fresh)}`);
   if (keyId !== undefined && !ids.includes(keyId))
-    return said(
+    return refuse(
       `spec.encryption.keyId: Secret "${name}" has no key ${keyId}: add it, or name one of ${ids.slice(0, 5).join(', ')}`,
     );
   const [id = '', another] = keyId === undefined ? ids : [keyId];
   if (another !== undefined)
-    return said(
+    return refuse(
       `spec.encryption.keyId: Secret "${name}" has several keys, ${ids.slice(0, 5).join(', ')}: name the one for new archives`,
     );
   if (await isKey(Buffer.from(secret.data?.[id] ?? '', 'base64'))) return undefined;
-  return said(
+  return refuse(
     `spec.encryption: "${id}" in Secret "${name}" is not a key: a key has 32 bytes, as they are or in Base64 or hex. To replace it with a new one: ${make(id)}`,
   );
 }

@@ -105,12 +105,12 @@ export function recordOf(
   function statusOf(
     { metadata }: Live<RaftSnapshotStore>,
     { key, sizeBytes }: Known['held'],
-    said: ArchiveFacts | undefined,
+    noted: ArchiveFacts | undefined,
   ): RaftSnapshotStatus {
     // Earlier proofs are not taken over: a user who wants one gets a proof of this very archive.
-    const { cluster: _, createdAt: _createdAt, stateBytes: _stateBytes, verification: _proof, ...ours } = said ?? {};
-    const revision = said?.revision === undefined ? '' : ` at revision ${said.revision}`;
-    const keys = said?.keys === undefined ? '' : ` with ${counted(said.keys, 'key')}`;
+    const { cluster: _, createdAt: _createdAt, stateBytes: _stateBytes, verification: _proof, ...ours } = noted ?? {};
+    const revision = noted?.revision === undefined ? '' : ` at revision ${noted.revision}`;
+    const keys = noted?.keys === undefined ? '' : ` with ${counted(noted.keys, 'key')}`;
     const message = `${cluster}${revision}${keys} is stored in RaftSnapshotStore "${metadata.name}" as ${key}. It was taken at ${timestamp(takenAt)}, before this Kubernetes cluster knew the store`;
     const complete = { status: 'True', reason: 'Succeeded', message } as const;
     return {

@@ -81,7 +81,7 @@ export class Held {
   /** `counted`: the result of the last count, if there was one since the operator started. */
   now(key: Key, store: Live<RaftSnapshotStore>, counted?: Counted): Sums | undefined {
     const own = this.own(key, store);
-    const last = this.#last.get(key) ?? told(store, own);
+    const last = this.#last.get(key) ?? readRecordedCounts(store, own);
     const before = counted && counted !== this.#last.get(key)?.from ? counted : last;
     if (!before) return undefined;
     const sums = heldNow(before, own);
@@ -95,7 +95,7 @@ export class Held {
 }
 
 /** What an earlier operator has written into the status. */
-function told({ status }: Live<RaftSnapshotStore>, own: OwnArchives): Counted | undefined {
+function readRecordedCounts({ status }: Live<RaftSnapshotStore>, own: OwnArchives): Counted | undefined {
   if (!status?.archives) return undefined;
   const { newestTime, ...sums } = status.archives;
   return { sums: { ...sums, ...(newestTime === undefined ? {} : { newest: new Date(newestTime) }) }, own };

@@ -29,7 +29,7 @@ import { checkedStore } from './store-check.ts';
 import { ContentsPolls } from './store-contents.ts';
 import type { StoreSecrets } from './store-credentials.ts';
 import { lookAt } from './store-look.ts';
-import { type Found, type Looked, LooksByJob, type Report } from './store-look-by-job.ts';
+import { type JobInputs, type Looked, LooksByJob, type Report } from './store-look-by-job.ts';
 import { archivesOf, nextLookMs, ownPace, planStore, type StoreFinding } from './store-plan.ts';
 import { Awaited } from './waiting-for-store.ts';
 
@@ -60,7 +60,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   const { own, managed } = selections(deps.namespace);
   const wake = (key: Key) => deps.manager.enqueue(STORE_CONTROLLER, key);
   const references = new References(client, clock, wake);
-  const looks = new Polls<Looked>({
+  const statusPolls = new Polls<Looked>({
     clock,
     everyMs: ({ value, failures }) => (failures > 0 ? UNKNOWN_RETRY_MS : value?.afterMs),
     timeoutMs: LOOK_TIMEOUT_MS,
@@ -91,14 +91,14 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     );
     if (version === undefined) return {};
     if (!reference) {
-      looks.ask(key, []);
+      statusPolls.ask(key, []);
       return lookByJob(key, store, context, { trust: version });
     }
     const { uid, generation } = store.metadata;
-    looks.ask(key, [
+    statusPolls.ask(key, [
       { id: 'look', of: `${uid} ${generation}`, again: version, ask: (signal) => look(key, store, version, signal) },
     ]);
-    const answer = looks.answers(key).get('look');
+    const answer = statusPolls.answers(key).get('look');
     if (!answer?.value) {
       if (answer?.error === undefined) return {};
       const message = `${locationOf(store)} cannot be checked: ${messageOf(answer.error)}`;
@@ -117,7 +117,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       await report(store, finding, looked, context);
       return {};
     }
-    if (awaited.isNewly(key)) looks.refresh(key);
+    if (awaited.isNewly(key)) statusPolls.refresh(key);
     await report(store, looked.finding, looked, context);
     return {};
   }
@@ -127,7 +127,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     key: Key,
     store: Live<RaftSnapshotStore>,
     context: ReconcileContext,
-    found: Found,
+    found: JobInputs,
   ): Promise<ReconcileResult> {
     const result = await byJob.reconcile(key, store, context, found);
     const now = views.stores.get(key);
@@ -140,7 +140,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
 
   async function look(key: Key, store: Live<RaftSnapshotStore>, version: string, signal: AbortSignal): Promise<Looked> {
     const at = `${store.metadata.uid} ${store.metadata.generation} ${version}`;
-    const last = lookedAt.get(key) === at ? looks.answers(key).get('look')?.value : undefined;
+    const last = lookedAt.get(key) === at ? statusPolls.answers(key).get('look')?.value : undefined;
     const finding = await lookAt(deps, store, secrets, signal, doubted.delete(key) ? undefined : last?.finding);
     const before = last?.failures ?? 0;
     const failures = finding.kind === 'ready' ? 0 : before + 1;
@@ -189,31 +189,31 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
 
   function forget(key: Key): void {
     references.forget(key);
-    looks.ask(key, []);
+    statusPolls.ask(key, []);
     for (const memory of [byJob, awaited, contents, held]) memory.forget(key);
     for (const memory of [lookedAt, doubted]) memory.delete(key);
   }
 
   // A new object that needs a faulty store has it checked at once.
-  const comings = <T extends KubeObject>(kind: ResourceType<T>, keys: (object: Live<T>) => readonly Key[]) =>
+  const watchExistence = <T extends KubeObject>(kind: ResourceType<T>, keys: (object: Live<T>) => readonly Key[]) =>
     watch({ kind, selector: own, keys, changed: () => false });
   const isUsableNow = (key: Key): boolean => {
     const store = views.stores.get(key);
     return store !== undefined && isUsable(store);
   };
-  const archived = ({ metadata, status }: Live<RaftSnapshot>) =>
+  const summarizeArchive = ({ metadata, status }: Live<RaftSnapshot>) =>
     `${status?.completionTime} ${metadata.deletionTimestamp}`;
   const watches: Watch[] = [
     { kind: jobs, selector: managed, keys: checkedStore },
-    comings(raftSnapshot, (snapshot) => awaited.storesOf(snapshot).filter((key) => !isUsableNow(key))),
+    watchExistence(raftSnapshot, (snapshot) => awaited.storesOf(snapshot).filter((key) => !isUsableNow(key))),
     watch({
       kind: raftSnapshot,
       selector: own,
       keys: (snapshot) => awaited.storesOf(snapshot),
-      changed: (before, after) => archived(before) !== archived(after),
+      changed: (before, after) => summarizeArchive(before) !== summarizeArchive(after),
       waitMs: SUMS_WAIT_MS,
     }),
-    comings(raftRestore, (restore) => awaited.storeOf(restore)),
+    watchExistence(raftRestore, (restore) => awaited.storeOf(restore)),
   ];
   return {
     definition: {
@@ -228,13 +228,13 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       for (const key of awaited.storesOf(snapshot)) {
         byJob.doubt(key);
         doubted.add(key);
-        looks.refresh(key);
+        statusPolls.refresh(key);
         wake(key);
       }
     },
     close() {
       references.close();
-      looks.close();
+      statusPolls.close();
       contents.close();
       byJob.close();
     },

@@ -55,14 +55,14 @@ export function judgeSecret(wanted: StoreSecret, secret: Live<Secret>, allowed: 
   if (unlabelled && allowed === 'Labelled')
     return refuse('the store names keys of its own, but the Secret lacks the label that allows this', true);
   const textOf = (key: string) => bareText(Buffer.from(data[key] ?? '', 'base64').toString('utf8')) ?? '';
-  const lacks = (key: string) => textOf(key) === '';
-  if (oneOf?.every(lacks)) return { kind: 'secretKeyMissing', secret: name, keys: oneOf };
-  const missing = oneOf ? undefined : named.find(({ key }) => lacks(key));
+  const isMissing = (key: string) => textOf(key) === '';
+  if (oneOf?.every(isMissing)) return { kind: 'secretKeyMissing', secret: name, keys: oneOf };
+  const missing = oneOf ? undefined : named.find(({ key }) => isMissing(key));
   if (missing) return { kind: 'secretKeyMissing', secret: name, keys: [missing.key], field: fields[missing.variable] };
   return {
     kind: 'credentials',
     environment: Object.fromEntries(
-      named.filter(({ key }) => !lacks(key)).map(({ variable, key }) => [variable, textOf(key)]),
+      named.filter(({ key }) => !isMissing(key)).map(({ variable, key }) => [variable, textOf(key)]),
     ),
     unlabelled,
   };

@@ -49,7 +49,7 @@ export type Report = (
 ) => Promise<void>;
 
 /** The volume and the certificates that a Job would use now. If they change, the store is checked again. */
-export interface Found {
+export interface JobInputs {
   readonly volume?: Volume;
   readonly trust?: string;
 }
@@ -72,7 +72,7 @@ export class LooksByJob {
     key: Key,
     store: Live<RaftSnapshotStore>,
     context: ReconcileContext,
-    { volume, trust = '' }: Found,
+    { volume, trust = '' }: JobInputs,
   ): Promise<ReconcileResult> {
     const { client, views, clock, settings } = this.#deps;
     const of = checkName(store, trust);

@@ -96,8 +96,8 @@ export function planStore(
       : found.message;
   const before = findCondition(store.status?.conditions, 'Ready');
   const generation = store.metadata.generation;
-  const said = { reason, message: inShort(message) };
-  const ready = { type: 'Ready', status, ...said, observedGeneration: generation };
+  const cause = { reason, message: inShort(message) };
+  const ready = { type: 'Ready', status, ...cause, observedGeneration: generation };
   const type = unprotected || isRefused(finding) ? 'Stalled' : 'Reconciling';
   const contents = finding.kind === 'ready' ? finding.contents : undefined;
   const wanted: RaftSnapshotStoreStatus = {
@@ -108,7 +108,7 @@ export function planStore(
     observedGeneration: generation,
     conditions: setUnfinished(
       setCondition(store.status?.conditions, ready, now),
-      status === 'True' ? undefined : { type, ...said },
+      status === 'True' ? undefined : { type, ...cause },
       generation,
       now,
     ) as NonNullable<RaftSnapshotStoreStatus['conditions']>,

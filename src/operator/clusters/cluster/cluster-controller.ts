@@ -1,4 +1,5 @@
 /** Reconciles RaftClusters: observes, asks the plan, does what it says. */
+
 import type { RaftCluster } from '../../../api/cluster.ts';
 import {
   raftCluster,
@@ -33,6 +34,7 @@ import { carryOut } from '../../runtime/carry-out.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { isRefusal, Refusals } from '../../runtime/refusals.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,
@@ -109,7 +111,7 @@ export function clusterController(deps: Dependencies): ClusterController {
     if (observed.refused === undefined) return { requeueAfterMs: wait };
     // The API server has accepted what it refused before. The next reconcile comes at once, and takes the refusal out of the status.
     refusals.forget(key);
-    return { requeueAfterMs: 1 };
+    return { requeueAfterMs: REQUEUE_NOW };
   }
 
   return {

@@ -52,7 +52,7 @@ export function decide(observed: ClusterObserved, facts: ClusterFacts, now: Date
     now,
   });
   const loss = lossOf(observed, facts, membership, now);
-  const update = updateOf(observed, facts, isFrozen(loss) || membership.isApart === true, now);
+  const update = updateOf(observed, facts, isFrozen(loss) || membership.hasDiverged === true, now);
   const blocked = blockedBy(observed, facts, update);
   const acts = blocked === undefined && !cluster.spec.paused;
   return {

@@ -185,7 +185,7 @@ export function sizeOf({ cluster, formed, list, views, running, disks }: SizeInp
   if (list === undefined) {
     // No member leads. The reason may be that members which the others know of have no pod, whether spec asks for them or not. None of them
     // can be removed until one leads.
-    const known = [...views.values()].map(({ status: said }) => highest(said?.members ?? []));
+    const known = [...views.values()].map(({ status: answer }) => highest(answer?.members ?? []));
     return Math.max(present, 1 + Math.max(-1, ...known));
   }
   const needed = Math.max(1 + highest(list), Math.min(present, spec.replicas));

@@ -270,7 +270,7 @@ async function classesOf(
   const waitedFor = disks.filter(isUnbound).flatMap(({ spec }) => spec.storageClassName || []);
   const mayGrow = new Map<string, boolean>();
   const missingClasses = new Set<string>();
-  const looks = [...new Set([...small, ...waitedFor])].map(async (name) => {
+  const lookups = [...new Set([...small, ...waitedFor])].map(async (name) => {
     try {
       const type = await client.find(storageClasses, { name }, { signal });
       if (type === undefined) missingClasses.add(name);
@@ -279,6 +279,6 @@ async function classesOf(
       if (!isRefusal(error)) throw error;
     }
   });
-  await Promise.all(looks);
+  await Promise.all(lookups);
   return { mayGrow, missingClasses };
 }

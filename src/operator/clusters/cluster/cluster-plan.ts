@@ -94,10 +94,10 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
   const decision = decide(observed, facts, now);
   const { acts, blocked, work } = decision;
   const { remembered, keeping } = remember(observed, facts, decision, now);
-  const said = statusOf(observed, facts, decision, remembered, now);
+  const reported = statusOf(observed, facts, decision, remembered, now);
   const { related = { runs: [], policies: [] } } = observed;
-  const { status, changesAt } = recordHealth(cluster, said.status, related, now.getTime());
-  const report = { ...said, status };
+  const { status, changesAt } = recordHealth(cluster, reported.status, related, now.getTime());
+  const report = { ...reported, status };
   const { toWrite, waitMs } = worthWriting(observed, report.status, now);
   const degraded = findCondition(status.conditions, 'Degraded')?.reason;
   const isWaking = decision.loss === undefined && degraded === 'QuorumLost';
@@ -114,7 +114,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
             ...podsToEnd(observed, facts.lineage),
           ]
         : [],
-      told: told(observed, facts, decision, toWrite && report).map((event) => ({ kind: 'event', event })),
+      events: planEvents(observed, facts, decision, toWrite && report).map((event) => ({ kind: 'event', event })),
       steps: work.step ? [{ kind: 'step', step: work.step, events: work.events }] : [],
       isFormedNow: facts.formed && cluster.status?.formed !== true,
       isReplaced: facts.lineage?.number !== cluster.status?.lineage,
@@ -138,7 +138,7 @@ interface Unordered {
   readonly marks: readonly ClusterAction[];
   readonly status: readonly ClusterAction[];
   readonly objects: readonly ClusterAction[];
-  readonly told: readonly ClusterAction[];
+  readonly events: readonly ClusterAction[];
   readonly steps: readonly ClusterAction[];
   readonly isFormedNow: boolean;
   /** Other data take the place of the members' data from now on. */
@@ -159,16 +159,16 @@ function inOrder({
   marks,
   status,
   objects,
-  told,
+  events,
   steps,
   isFormedNow,
   isReplaced,
   isRefused,
 }: Unordered): ClusterAction[] {
-  if (isRefused) return [...status, ...told, ...owners, ...marks, ...objects, ...steps];
+  if (isRefused) return [...status, ...events, ...owners, ...marks, ...objects, ...steps];
   const recordedFirst = isFormedNow || isReplaced || steps.length > 0;
   const middle = recordedFirst ? [...status, ...objects] : [...objects, ...status];
-  return [...owners, ...marks, ...middle, ...told, ...steps];
+  return [...owners, ...marks, ...middle, ...events, ...steps];
 }
 
 function soonest(...waits: readonly (number | undefined)[]): number | undefined {
@@ -185,8 +185,8 @@ function remember(
 ) {
   // Once the status says so, the restore relies on it that the members get the new data.
   const lineage = acts ? facts.lineage?.number : cluster.status?.lineage;
-  const told = profileOf(cluster.spec.engine.type).readConfig(children.config?.data ?? {});
-  const input = { cluster, lineage, told, clockAheadMs, restores: [], recoveries: [], ...replacers };
+  const config = profileOf(cluster.spec.engine.type).readConfig(children.config?.data ?? {});
+  const input = { cluster, lineage, configured: config, clockAheadMs, restores: [], recoveries: [], ...replacers };
   const remembered = { lineage, keptAside: keptAside(input, now), pastRestores: pastRestores(input) };
   return { remembered, keeping: keepingOrder(input, remembered.keptAside, now) };
 }
@@ -282,7 +282,7 @@ function applies(
     const there = children[part];
     const object = objects[part];
     // Spec has fields that this operator does not know. They may let fewer clients in, so the existing policy stays.
-    if (part === 'networkPolicy' && there && metadata.beyond !== undefined) return [];
+    if (part === 'networkPolicy' && there && metadata.unknownFields !== undefined) return [];
     if (object === undefined)
       return there ? [{ kind: 'withdraw', part, name: there.metadata.name, uid: there.metadata.uid }] : [];
     const { replicas = 0 } = (object['spec'] ?? {}) as { readonly replicas?: number };
@@ -336,7 +336,7 @@ function marks(
 }
 
 /** The events of this plan. `report`: set if its status is written. */
-function told(
+function planEvents(
   observed: ClusterObserved,
   { start }: ClusterFacts,
   { acts }: Decision,

@@ -168,10 +168,10 @@ export function clusterEvents(
     events.push(warning(certificates.reason, 'WatchCertificates', certificates.message));
   const blocked = progressing?.status === 'False' && !RESTING.has(progressing.reason);
   // Another condition has reported this already.
-  const told = [certificates, now('UsersReady'), degraded].some((one) => one?.reason === progressing?.reason);
+  const isReported = [certificates, now('UsersReady'), degraded].some((one) => one?.reason === progressing?.reason);
   // A cluster that wakes from hibernation has no leader yet.
   const starts = slept[1] && progressing?.reason === 'QuorumLost';
-  if (blocked && !told && !starts && progressing.reason !== was('Progressing')?.reason)
+  if (blocked && !isReported && !starts && progressing.reason !== was('Progressing')?.reason)
     events.push(warning(progressing.reason, 'CreateMembers', progressing.message));
   return events;
 }

@@ -24,7 +24,7 @@ import {
 } from '../../runtime/runtime-types.ts';
 import { findDueTime } from '../cluster/cluster-backups.ts';
 import { clusterEvents, worthWriting } from '../cluster/shared-status.ts';
-import { externalStatus, scaleEvent, tellsOf } from './external-status.ts';
+import { externalStatus, isTwinRecorded, scaleEvent } from './external-status.ts';
 import { twinOf } from './twin.ts';
 
 export const EXTERNAL_CONTROLLER = 'external';
@@ -52,7 +52,7 @@ export function externalController(deps: Dependencies): ControllerDefinition<Ext
     // Only members that are compacted must not have two RaftClusters.
     const twin = 'clusterId' in seen && seen.led === undefined ? twinOf(deps, cluster, seen.clusterId) : undefined;
     // While the twin is not certain, the old status stays as well.
-    const isTold = twin !== undefined && (twin.isCertain || tellsOf(twin.name, cluster));
+    const isTold = twin !== undefined && (twin.isCertain || isTwinRecorded(twin.name, cluster));
     const backups = {
       cluster,
       snapshots: views.snapshots.cache.byIndex('cluster', key),
@@ -71,8 +71,13 @@ export function externalController(deps: Dependencies): ControllerDefinition<Ext
     );
     const written = { cluster, revisionWrittenAt: revisionWrittenAt.get(key) };
     const snapshotDueTime = findDueTime(backups, report.status.clusterId);
-    const said = { ...report.status, ...(snapshotDueTime && { snapshotDueTime }) };
-    const { status, changesAt = Number.POSITIVE_INFINITY } = recordHealth(cluster, said, findRelated(views, key), now);
+    const reported = { ...report.status, ...(snapshotDueTime && { snapshotDueTime }) };
+    const { status, changesAt = Number.POSITIVE_INFINITY } = recordHealth(
+      cluster,
+      reported,
+      findRelated(views, key),
+      now,
+    );
     const { toWrite, waitMs } = worthWriting(written, status, new Date(now));
     const usualMs = twin === undefined ? CALM_MS : twin.isCertain ? TWIN_MS : UNCERTAIN_MS;
     const againMs = Math.min(usualMs, changesAt - now);

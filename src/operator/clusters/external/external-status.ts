@@ -60,8 +60,12 @@ export function externalStatus(observed: ExternalObserved, now: Date): StatusRep
   const gone = new Set([...(backups ? [] : ['BackedUp']), ...(certificate ? [] : ['CertificatesReady'])]);
   const before = old?.conditions?.filter(({ type }) => !gone.has(type));
   const { observations, degraded } = observe(observed, ready, leader);
-  const said = [...observations, ...(certificate ? [certificate.condition] : []), ...(backups ? [backups] : [])];
-  const conditions = said.reduce<readonly Condition[] | undefined>(
+  const allObservations = [
+    ...observations,
+    ...(certificate ? [certificate.condition] : []),
+    ...(backups ? [backups] : []),
+  ];
+  const conditions = allObservations.reduce<readonly Condition[] | undefined>(
     (all, one) => setCondition(all, { ...one, observedGeneration: metadata.generation }, now),
     before,
   );
@@ -126,11 +130,12 @@ export function scaleEvent(cluster: ExternalCluster): EventInput | undefined {
   return message === undefined || isKnown ? undefined : warning('NotScaled', 'Scale', message);
 }
 
-const wordsOf = (twin: string) => `RaftCluster "${twin}" has the same members, and only that one compacts them`;
+const formatTwinRemark = (twin: string) =>
+  `RaftCluster "${twin}" has the same members, and only that one compacts them`;
 
 /** Whether its status already says that `twin` has the same members. */
-export function tellsOf(twin: string, { status }: ExternalCluster): boolean {
-  return findCondition(status?.conditions, 'Ready')?.message.includes(wordsOf(twin)) ?? false;
+export function isTwinRecorded(twin: string, { status }: ExternalCluster): boolean {
+  return findCondition(status?.conditions, 'Ready')?.message.includes(formatTwinRemark(twin)) ?? false;
 }
 
 function observe(
@@ -172,10 +177,10 @@ function observe(
   const releases = new Set(members.flatMap(({ status }) => status?.version ?? []));
   // The members may not tell whether they have users. The text says for whom a fault matters.
   const faults = [...releases].flatMap((release) => (engine && profileOf(engine).faultIn(release, true)) ?? []);
-  const told = [
+  const remarks = [
     ...(refusal === undefined ? [] : [`; they do not tell which other members there are: ${refusal}`]),
     ...(lack === undefined ? [] : [`; ${lack}`]),
-    ...(twin === undefined ? [] : [`; ${wordsOf(twin)}`]),
+    ...(twin === undefined ? [] : [`; ${formatTwinRemark(twin)}`]),
     ...faults.map((fault) => `; ${fault}`),
   ].join('');
   const alarms = alarmsOf(members, theirs) ?? [];
@@ -203,9 +208,9 @@ function observe(
           status: 'True',
           // The leader reaches a majority, although the operator cannot ask all members.
           reason: unseen.length === 0 ? 'MembersReady' : 'QuorumServes',
-          message: `${serve}${why}${told}`,
+          message: `${serve}${why}${remarks}`,
         }
-      : { type: 'Ready', status: 'False', reason: missed, message: `${serve}${lost}${why}${told}` },
+      : { type: 'Ready', status: 'False', reason: missed, message: `${serve}${lost}${why}${remarks}` },
     idle,
     degraded(why === '' ? serve : `${serve}; ${SEE_READY}`),
   ];
@@ -226,7 +231,7 @@ function degradedBy(
     : { type, status: 'False', reason: 'MembersReady', message };
 }
 
-export interface CertificateSaid {
+export interface CertificateReport {
   readonly expires: string;
   readonly condition: Observation;
 }
@@ -235,21 +240,21 @@ export interface CertificateSaid {
  * Until when the operator's certificate is valid. The user who put it into a Secret has to renew it. Undefined if there is no certificate
  * that can be read: what is wrong with it shows when members are asked.
  */
-export function certificateSaid(pem: string | Uint8Array | undefined, now: Date): CertificateSaid | undefined {
+export function certificateSaid(pem: string | Uint8Array | undefined, now: Date): CertificateReport | undefined {
   const leaf = leafOf(pem);
   if (!leaf) return undefined;
   const until = leaf.validToDate.getTime();
   const expires = stamp(leaf.validToDate);
   const where = 'tls.crt in the Secrets of spec.external.secretNames';
-  const said = (status: 'True' | 'False', reason: string, message: string): CertificateSaid => ({
+  const report = (status: 'True' | 'False', reason: string, message: string): CertificateReport => ({
     expires,
     condition: { type: 'CertificatesReady', status, reason, message },
   });
   if (until <= now.getTime())
-    return said('False', 'CertificateExpired', `${where} has expired at ${expires}: renew it`);
+    return report('False', 'CertificateExpired', `${where} has expired at ${expires}: renew it`);
   if (endsSoon({ leaf, until }, Number.POSITIVE_INFINITY, now))
-    return said('False', 'ExpiresSoon', `${where} ends at ${expires} and has not been renewed: put a new one there`);
-  return said('True', 'Valid', `${where} ends at ${expires}`);
+    return report('False', 'ExpiresSoon', `${where} ends at ${expires} and has not been renewed: put a new one there`);
+  return report('True', 'Valid', `${where} ends at ${expires}`);
 }
 
 function leafOf(pem: string | Uint8Array | undefined) {

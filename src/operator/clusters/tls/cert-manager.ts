@@ -60,6 +60,6 @@ export function certificateOf(role: Role, cluster: Live<RaftCluster>, clusterDom
 
 /** Why cert-manager has not filled the Secret yet, in its own words. */
 export function whyNotIssued(certificate: Live<Certificate> | undefined, name: string): string {
-  const said = findCondition(certificate?.status?.conditions, 'Ready')?.message;
-  return `cert-manager has not issued Certificate "${name}" yet${said ? `: ${said}` : ': check that it runs, and that the issuer in spec.tls.certManager.issuerRef exists'}`;
+  const readyMessage = findCondition(certificate?.status?.conditions, 'Ready')?.message;
+  return `cert-manager has not issued Certificate "${name}" yet${readyMessage ? `: ${readyMessage}` : ': check that it runs, and that the issuer in spec.tls.certManager.issuerRef exists'}`;
 }

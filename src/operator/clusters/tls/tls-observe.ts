@@ -15,7 +15,7 @@ import { certificateOf, certificates, whyNotIssued } from './cert-manager.ts';
 import { type Finding, inspect } from './inspect-secret.ts';
 import { type Issuer, type OwnSecrets, withData } from './issue-certificates.ts';
 import { renewMsOf } from './managed-certificates.ts';
-import { CALM_MS, FAULT_MS, type Found, recheckMsOf } from './tls-report.ts';
+import { CALM_MS, type CertificateFindings, FAULT_MS, recheckMsOf } from './tls-report.ts';
 
 /** How soon to look again while a watch has not begun. */
 const SYNC_MS = 1_000;
@@ -24,7 +24,7 @@ const noCertManager =
   'spec.tls.mode is CertManager, but Kubernetes does not know the kind Certificate of cert-manager.io/v1: install cert-manager';
 
 export interface Outcome {
-  readonly found: Found;
+  readonly found: CertificateFindings;
   readonly recheckMs: number;
   /** Set if all that the operator's own CA has issued is in place. `dueAt`: when it has to do something next, in milliseconds since 1970. */
   readonly calm?: { readonly secrets: OwnSecrets; readonly dueAt: number };

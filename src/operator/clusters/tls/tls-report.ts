@@ -12,7 +12,7 @@ import { plainName } from './certificate-names.ts';
 import { certificatesOf, disagreement, endsSoon, type Finding, type Sound, stamp, textAt } from './inspect-secret.ts';
 import type { OwnSecrets } from './issue-certificates.ts';
 
-export interface Found {
+export interface CertificateFindings {
   readonly names: Readonly<Record<Role, string>>;
   readonly secrets: Readonly<Record<Role, Finding>>;
   /** Why certificates cannot be issued at all. Reported before faults in them. */
@@ -35,7 +35,7 @@ export const FAULT_MS = 10_000;
 /** How long all may go unchecked if there is no fault: no certificate ends unnoticed. */
 export const CALM_MS = 3_600_000;
 
-export function recheckMsOf({ secrets }: Found): number {
+export function recheckMsOf({ secrets }: CertificateFindings): number {
   return roles.some((role) => secrets[role].kind === 'fault') ? FAULT_MS : CALM_MS;
 }
 
@@ -86,7 +86,7 @@ const valid = (expires: string | undefined) =>
   ({ status: 'True', reason: 'Valid', message: `the first certificate ends at ${expires}`, expires }) as const;
 
 /** `before`: the state that counts until faults are corrected. */
-export function stateOf(found: Found, before: TlsState | undefined, now: Date): On {
+export function stateOf(found: CertificateFindings, before: TlsState | undefined, now: Date): On {
   const { names, secrets } = found;
   const old = before?.kind === 'on' ? before : undefined;
   const { client, operator } = secrets;
@@ -106,7 +106,7 @@ export function stateOf(found: Found, before: TlsState | undefined, now: Date): 
   const expiresAt = Math.min(...ends, found.expiresAt ?? Number.POSITIVE_INFINITY);
   const expires = Number.isFinite(expiresAt) ? stamp(new Date(expiresAt)) : undefined;
   const report: CertificatesReport = {
-    ...(fault ? { status: 'False', ...fault } : said(found, sound, expires, now)),
+    ...(fault ? { status: 'False', ...fault } : reportCertificates(found, sound, expires, now)),
     expires,
   };
   return {
@@ -117,8 +117,8 @@ export function stateOf(found: Found, before: TlsState | undefined, now: Date): 
   };
 }
 
-function said(
-  { aside, extraNames, names, renewMs = Number.POSITIVE_INFINITY }: Found,
+function reportCertificates(
+  { aside, extraNames, names, renewMs = Number.POSITIVE_INFINITY }: CertificateFindings,
   sound: Readonly<Record<Role, Sound>> | undefined,
   expires: string | undefined,
   now: Date,

@@ -135,8 +135,8 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
     const shown = findCondition(cluster.status?.conditions, 'UsersReady');
     // In a paused cluster the users are only read.
     if (state.set(cluster, { report, isSettled: turn !== 'arriving' && !cluster.spec.paused })) {
-      const told = before ?? shown;
-      if (report?.status === 'False' && report.reason !== told?.reason)
+      const previous = before ?? shown;
+      if (report?.status === 'False' && report.reason !== previous?.reason)
         deps.events.record(cluster, warning(report.reason, 'WatchUsers', report.message));
       wake(key);
     }

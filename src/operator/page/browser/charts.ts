@@ -63,10 +63,10 @@ function curve(
     area += `${isFirst ? `M${begin} ${HEIGHT}` : ''}V${y(value)}H${end}${values[at + 1] === undefined ? `V${HEIGHT}Z` : ''}`;
   }
   const now = values.at(-1);
-  const said = line === '' ? 'unknown' : `peak: ${words(most)}`;
+  const summary = line === '' ? 'unknown' : `peak: ${words(most)}`;
   return html`<figure>
-    <figcaption>${title}<strong>${now === undefined ? '–' : words(now)}</strong><span class="faint">${now !== undefined && most - now < leastHeight ? '' : said}</span></figcaption>
-    <svg viewBox="0 0 ${WIDTH} ${HEIGHT}" preserveAspectRatio="none" role="img" aria-label="${title}, ${said}">
+    <figcaption>${title}<strong>${now === undefined ? '–' : words(now)}</strong><span class="faint">${now !== undefined && most - now < leastHeight ? '' : summary}</span></figcaption>
+    <svg viewBox="0 0 ${WIDTH} ${HEIGHT}" preserveAspectRatio="none" role="img" aria-label="${title}, ${summary}">
       <path class="area" d=${area} /><path class="line" d=${line} />
     </svg>
     ${axis}

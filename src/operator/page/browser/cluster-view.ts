@@ -168,9 +168,9 @@ function snapshots(
 }
 
 function snapshotTable(label: string, rows: readonly SnapshotRow[], now: number): Shown {
-  const verified = ({ verified: said }: SnapshotRow) => {
-    if (said?.outcome !== 'Succeeded') return said ? badge(said.outcome) : none;
-    return html`${said.mode === 'Restore' ? 'Restored' : 'Read'} ${when(said.time, now)}`;
+  const verified = ({ verified: verdict }: SnapshotRow) => {
+    if (verdict?.outcome !== 'Succeeded') return verdict ? badge(verdict.outcome) : none;
+    return html`${verdict.mode === 'Restore' ? 'Restored' : 'Read'} ${when(verdict.time, now)}`;
   };
   const copy = ({ store, outcome }: SnapshotRow['copies'][number]) =>
     outcome === 'Succeeded' ? store : `${store} (${outcome === 'Failed' ? 'failed' : 'copying'})`;

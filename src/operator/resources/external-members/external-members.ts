@@ -60,8 +60,10 @@ function plain(url: string): string {
 export function addressesOf(given: readonly string[], answers: Answers): string[] {
   const own = given.map(plain);
   const clusterId = own.map((url) => answers.get(url)?.value?.clusterId).find((id) => id !== undefined);
-  const said = [...answers.values()].flatMap(({ value }) => (value && value.clusterId === clusterId ? [value] : []));
-  const members = newestOf(said)?.members ?? [];
+  const statuses = [...answers.values()].flatMap(({ value }) =>
+    value && value.clusterId === clusterId ? [value] : [],
+  );
+  const members = newestOf(statuses)?.members ?? [];
   const listed = members.flatMap((one) => {
     const urls = one.clientUrls.filter((url) => !leadsNowhere(url)).map(plain);
     // If several members report the address of one Service, take an address that only this member has.
@@ -188,7 +190,7 @@ function unheard(one: Listed, list: readonly Listed[], answers: Answers): Unhear
       failures < SILENT_AFTER ? false : value ? value.memberId === id : !list.some((other) => reports(other, at)),
     );
     if (given === undefined) return { state: 'Unseen', message, elusive: message };
-    const silence = `${given[0]} does not answer: ${wordsOf(given[1].error)}`;
+    const silence = `${given[0]} does not answer: ${describeCallError(given[1].error)}`;
     return { state: 'Dead', message: silence, elusive: given[1].value === undefined ? message : undefined };
   }
   const { error, value } = answers.get(plain(url)) ?? {};
@@ -198,7 +200,7 @@ function unheard(one: Listed, list: readonly Listed[], answers: Answers): Unhear
     return { state: 'Unseen', message, elusive: message };
   }
   if (error === undefined) return { state: 'Starting', message: `the operator asks ${url}` };
-  const message = `${url} does not answer: ${wordsOf(error)}`;
+  const message = `${url} does not answer: ${describeCallError(error)}`;
   // A member that has answered there before is down, and is waited for.
   return { state: 'Dead', message, elusive: value === undefined ? message : undefined };
 }
@@ -215,7 +217,7 @@ function stateOf(status: MemberStatus): Pick<ExternalMember, 'state' | 'message'
   return { state: 'Serving' };
 }
 
-function wordsOf(error: unknown): string {
+function describeCallError(error: unknown): string {
   const isHung = error instanceof EngineError && error.code === 'ENGINE_UNAVAILABLE' && error.reason === 'timeout';
   return isHung ? 'it accepts connections, but does not answer: it hangs, or is not etcd' : messageOf(error);
 }
@@ -225,13 +227,13 @@ function silent(answers: Answers, access: Access, given: readonly string[]): See
   const errors = [...answers].flatMap(([url, { error }]) =>
     error === undefined ? [] : [{ url, error: whoIsRefused(error, 'read the status of members', access) }],
   );
-  const said = errors.map(({ url, error }) => {
-    const words = wordsOf(error);
+  const failures = errors.map(({ url, error }) => {
+    const words = describeCallError(error);
     return words.includes(url) || error instanceof NotAllowedError ? words : `${url}: ${words}`;
   });
   const isTls = (error: unknown) => error instanceof EngineError && error.reason === 'tls';
   const refusal = errors.find(({ error }) => error instanceof NotAllowedError)?.error;
-  const words = `no endpoint answers: ${[...new Set(said)].join('; ')}`;
+  const words = `no endpoint answers: ${[...new Set(failures)].join('; ')}`;
   if (refusal) return no(isTls(refusal) ? 'CertificateRefused' : 'AuthenticationRequired', words);
   if (errors.some(({ error }) => isTls(error)))
     return no(

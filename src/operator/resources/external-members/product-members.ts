@@ -9,7 +9,7 @@ import type { ExternalMember, Seen } from './external-members.ts';
 
 type Heard = Answered & { readonly trouble: EngineError | undefined };
 
-export interface ServersSaid {
+export interface ServerAnswers {
   /** Of each endpoint, the leader first. */
   readonly answers: readonly Heard[];
   /** If none of them is the active server of Vault: the answer of the server that a standby names. */
@@ -25,8 +25,8 @@ export interface ServersSaid {
 const MOST_MEMBERS = 32;
 
 /** `jobsLogIn`: Jobs get a token by their ServiceAccount, whatever is wrong with that of the operator. */
-export function seenOfServers(said: ServersSaid, jobsLogIn: boolean): Seen {
-  const { answers, named, autopilot, refusal, lack } = said;
+export function seenOfServers(servers: ServerAnswers, jobsLogIn: boolean): Seen {
+  const { answers, named, autopilot, refusal, lack } = servers;
   const serving = answers.filter(({ state }) => serves(state));
   const first = serving[0]?.state;
   if (first === undefined) return silent(answers);
@@ -38,7 +38,7 @@ export function seenOfServers(said: ServersSaid, jobsLogIn: boolean): Seen {
       `spec.external.endpoints name different clusters: ${which}. Create a RaftCluster for each`,
     );
   }
-  const refuted = refuteLeader(said);
+  const refuted = refuteLeader(servers);
   if (refuted !== undefined) return no('QuorumLost', refuted);
   if (refusal !== undefined && !jobsLogIn) return no('AuthenticationRequired', refusal);
   const piloted = autopilot?.servers.find(({ isLeader }) => isLeader);
@@ -69,7 +69,7 @@ export function seenOfServers(said: ServersSaid, jobsLogIn: boolean): Seen {
  * Why the server that a standby of Vault names does not lead. A standby reads that name from its own data, where it stays after a crash.
  * Undefined if a server says that it leads, or if nothing speaks against the standby.
  */
-export function refuteLeader({ answers, named }: ServersSaid): string | undefined {
+export function refuteLeader({ answers, named }: ServerAnswers): string | undefined {
   const standby = answers.find(({ state }) => state?.role === 'Follower' && state.peers === undefined);
   if (standby?.state === undefined || [...answers, named].some((one) => one?.state?.role === 'Leader'))
     return undefined;

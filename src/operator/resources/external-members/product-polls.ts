@@ -11,7 +11,7 @@ import { messageOf } from '../../runtime/event-words.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { Polls } from '../../runtime/polls.ts';
 import type { Seen } from './external-members.ts';
-import { refuteLeader, type ServersSaid, seenOfServers } from './product-members.ts';
+import { refuteLeader, type ServerAnswers, seenOfServers } from './product-members.ts';
 
 /** Less often than members of etcd: a poll takes four requests, and Vault writes each one with a token to its audit log. */
 const CALM_MS = 20_000;
@@ -82,7 +82,7 @@ export class ProductPolls {
   }
 
   /** `hasTheirRights`: the operator has the token that Jobs have. It cannot log in with their ServiceAccount. */
-  async #ask(known: Known, hasTheirRights: boolean, signal: AbortSignal): Promise<ServersSaid> {
+  async #ask(known: Known, hasTheirRights: boolean, signal: AbortSignal): Promise<ServerAnswers> {
     const { servers } = known;
     const survey = await servers.survey(signal);
     const explain = (one: Answered) => ({ ...one, trouble: servers.troubleOf(one) });

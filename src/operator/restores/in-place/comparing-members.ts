@@ -6,10 +6,10 @@ import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
-import { ABSENT_MS, beginners, hasTakenWrites, namesOf, recordStep } from './replacement-steps.ts';
+import { ABSENT_MS, hasTakenWrites, listBeginners, namesOf, recordStep } from './replacement-steps.ts';
 export function compareMembers(underway: Underway): RestorePlan | Pending {
   const { replacement, ageMs } = underway;
-  const members = beginners(underway);
+  const members = listBeginners(underway);
   const compared = members.filter(({ data }) => data?.hash !== undefined);
   const size = replacement.lineage?.members?.length ?? 1;
   const expected = ageMs < ABSENT_MS ? size - members.filter(({ hasCrashed }) => hasCrashed).length : 0;
@@ -55,19 +55,19 @@ function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): 
   const { number, revision = 0, members = [], origin } = replacement.lineage!;
   if (origin?.aside === undefined || members.length === 1) return undefined;
   const begunWith = ({ name }: ReplacedMember) => volumes?.reports.get(name)?.begunWith;
-  const told = compared.filter((member) => begunWith(member)?.lineage === number);
+  const reporting = compared.filter((member) => begunWith(member)?.lineage === number);
   if (compared.some(({ name }) => volumes?.silent.includes(name)) && ageMs < ABSENT_MS)
     return {
       message: 'the users of the members are compared',
       failure: 'the members did not tell which users they have',
     };
-  const most = told
+  const most = reporting
     .map((member) => begunWith(member)!)
     .sort(compareBeginnings)
     .at(-1);
-  const best = namesOf(told.filter((member) => isSameBeginning(begunWith(member)!, most!)));
+  const best = namesOf(reporting.filter((member) => isSameBeginning(begunWith(member)!, most!)));
   // Pods that version 0.3 has made tell nothing.
-  if (best.length === members.length || told.length === 0) return undefined;
+  if (best.length === members.length || reporting.length === 0) return undefined;
   const others = members.filter((name) => !best.includes(name)).join(', ');
   const lacking = `${others} may lack changes of users or roles`;
   // One more lineage would begin before these writes.

@@ -8,6 +8,7 @@ import { targetName } from '../../../api/restore.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { releaseLock } from '../../resources/lock.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { planEnd, planWait, restoreStatus } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { phrasesOfExisting } from '../restore-types.ts';
@@ -53,9 +54,9 @@ export function planInPlace(observed: InPlaceObserved, now: Date): RestorePlan {
 function recordOrder({ restore, target, replacedLineage }: WithCluster, now: Date): RestorePlan {
   const orderedFor = { uid: target.metadata.uid, lineage: replacedLineage ?? target.status?.lineage ?? 1 };
   const message = `RaftCluster "${target.metadata.name}" is looked at`;
-  const looks = { type: 'Complete', status: 'False', reason: 'Verifying', message } as const;
-  const status = { ...restoreStatus(restore, restore.status?.conditions ? [] : [looks], now, {}), orderedFor };
-  return { actions: [{ kind: 'status', status }], requeueAfterMs: 1 };
+  const verifying = { type: 'Complete', status: 'False', reason: 'Verifying', message } as const;
+  const status = { ...restoreStatus(restore, restore.status?.conditions ? [] : [verifying], now, {}), orderedFor };
+  return { actions: [{ kind: 'status', status }], requeueAfterMs: REQUEUE_NOW };
 }
 
 function stop(observed: InPlaceObserved, { reason, message, isFinal, acknowledge }: Obstacle, now: Date): RestorePlan {

@@ -11,6 +11,7 @@ import { undoTime } from '../../resources/kept-aside.ts';
 import { isAbandonRecorded, isGivenUp, recordAbandon } from '../../resources/lock.ts';
 import { counted } from '../../resources/units.ts';
 import { note } from '../../runtime/event-words.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { cureOfFull, isFull } from '../replacement/replaced-members.ts';
 import { planEnd, restoreStatus } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
@@ -29,7 +30,8 @@ export function letClientsIn(underway: Underway): RestorePlan | Pending {
   const { lineage, failure } = replacement;
   if (failure !== undefined && isGivenUp(replacement)) {
     if (target.status?.lineage === lineage?.number) return rollBack(underway, failure);
-    if (!mayOpen(replacement, target.status)) return { actions: [recordAbandon(restore, now)], requeueAfterMs: 1 };
+    if (!mayOpen(replacement, target.status))
+      return { actions: [recordAbandon(restore, now)], requeueAfterMs: REQUEUE_NOW };
   }
   if (!replaced?.takesWrites) {
     const { error } = replaced?.shutCall ?? {};

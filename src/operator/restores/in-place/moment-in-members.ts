@@ -11,6 +11,7 @@ import { LINEAGE } from '../../resources/labels.ts';
 import { diskOf, jobNames } from '../../resources/names.ts';
 import { podReady } from '../../resources/pods.ts';
 import { counted } from '../../resources/units.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { planEnd, planProgress, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { membersJob } from '../source/source-jobs.ts';
@@ -36,7 +37,7 @@ export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, n
   const [first, again] = [jobNames.verify(name), jobNames.verifyAgain(name)];
   const [kept, keptAgain] = [`${first}-3`, `${first}-4`];
   const aside = asideToRead(observed);
-  const looks = (message: string) => planProgress(observed, 'Verifying', message, now, { started: true });
+  const reportSearch = (message: string) => planProgress(observed, 'Verifying', message, now, { started: true });
   const start = (jobName: string): RestorePlan => {
     const why = refused === undefined ? '' : `: Kubernetes refuses the Job, and the operator tries again: ${refused}`;
     const job = membersJob({
@@ -49,7 +50,7 @@ export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, n
       aside: [kept, keptAgain].includes(jobName) ? aside : undefined,
       settings,
     });
-    const { actions } = looks(`the moment is looked for in the history of the members${why}`);
+    const { actions } = reportSearch(`the moment is looked for in the history of the members${why}`);
     return { actions: [...actions, { kind: 'createJob', job }] };
   };
   const [job, state] = currentJob(observed, [keptAgain, kept, again, first], now);
@@ -64,7 +65,7 @@ export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, n
     case 'running':
     case 'ending': {
       const obstacle = state.kind === 'starting' ? state.obstacle : undefined;
-      return { ...looks(obstacle ?? 'a member sends its history'), requeueAfterMs: RECHECK_MS };
+      return { ...reportSearch(obstacle ?? 'a member sends its history'), requeueAfterMs: RECHECK_MS };
     }
     case 'lost':
       return [again, keptAgain].includes(job.metadata.name)
@@ -114,5 +115,5 @@ function recordMoment(observed: InPlaceObserved, result: MomentResult, present: 
       percent: VERIFIED_PERCENT,
     },
   );
-  return { actions: [{ kind: 'status', status }, ...expiries(jobs, now)], requeueAfterMs: 1 };
+  return { actions: [{ kind: 'status', status }, ...expiries(jobs, now)], requeueAfterMs: REQUEUE_NOW };
 }

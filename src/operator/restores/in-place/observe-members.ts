@@ -86,7 +86,7 @@ export function inPlaceObserver(
       const isUnderway = !target.spec.paused && findCondition(conditions, 'Complete')?.reason === replacement?.step;
       const areUsersReady = isUnderway && (isSettled || clock.now() - Date.parse(replacement?.since ?? '') >= USERS_MS);
       return {
-        replaced: replaced.said(keyOf(restore), questionsOf(restore, target, areUsersReady), target, pods),
+        replaced: replaced.poll(keyOf(restore), questionsOf(restore, target, areUsersReady), target, pods),
         userChanges: changes,
         // Only the search for a moment reads them, and there can be thousands.
         revisions: replacement ? [] : revisions.ofAllLineages(target),

@@ -38,7 +38,7 @@ export function clusterObstacle(observed: WithCluster, now: Date): Obstacle | un
       isFinal: true,
     };
   const { metadata, status } = target;
-  if (metadata.beyond !== undefined) return { reason: 'SpecNotKnown', message: metadata.beyond };
+  if (metadata.unknownFields !== undefined) return { reason: 'SpecNotKnown', message: metadata.unknownFields };
   const suspended = suspensionOf(target);
   if (suspended) return suspended;
   if (!status?.formed || (status.lineage !== undefined && status.keptAside === undefined))

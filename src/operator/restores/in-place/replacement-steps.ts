@@ -4,6 +4,7 @@ import { timestamp, upTo } from '../../../api/conditions.ts';
 import type { Replacement } from '../../../api/restore.ts';
 import { raisedAbove } from '../../../base/lineage.ts';
 import type { RestoreStep } from '../../resources/deadlines.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestoreFacts } from '../restore-status.ts';
@@ -49,7 +50,7 @@ export function recordStep(
   const replacement = { ...next, ...failure, since: timestamp(now) };
   return {
     ...planProgress(observed, next.step, message, now, { ...facts, started: true, replacement }),
-    requeueAfterMs: 1,
+    requeueAfterMs: REQUEUE_NOW,
   };
 }
 
@@ -81,7 +82,7 @@ export function revive(underway: Underway, failure: string): RestorePlan {
 }
 
 /** The members whose pods are of the lineage that is wanted now, and that begin it. */
-export function beginners({ replaced, replacement: { lineage } }: Underway): readonly ReplacedMember[] {
+export function listBeginners({ replaced, replacement: { lineage } }: Underway): readonly ReplacedMember[] {
   const members = replaced?.members ?? [];
   return members.filter((one) => one.lineage === lineage?.number && (lineage.members?.includes(one.name) ?? true));
 }
@@ -90,7 +91,7 @@ export function beginners({ replaced, replacement: { lineage } }: Underway): rea
 export function hasTakenWrites(underway: Underway): boolean {
   const { revision = Number.POSITIVE_INFINITY } = underway.replacement.lineage ?? {};
   // Clients may reach a member that the operator cannot ask.
-  return beginners(underway).some(({ status, isReady }) =>
+  return listBeginners(underway).some(({ status, isReady }) =>
     status ? status.hasLeader && (!status.isShut || status.revision > revision) : isReady,
   );
 }

@@ -15,6 +15,7 @@ import type { Live } from '../../../kube/objects.ts';
 import type { RestoreStep } from '../../resources/deadlines.ts';
 import { restoreDeadlines } from '../../resources/deadlines.ts';
 import { holdsLock, isGivenUp, lockedAgainst, takeLock } from '../../resources/lock.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { Questions, ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import { planProgress, planWait } from '../restore-status.ts';
@@ -29,8 +30,8 @@ import type { Pending, Underway } from './replacement-steps.ts';
 import {
   ABSENT_MS,
   abandon,
-  beginners,
   hasTakenWrites,
+  listBeginners,
   namesOf,
   recordStep,
   revive,
@@ -105,7 +106,7 @@ function acquireLock(observed: WithCluster, now: Date): RestorePlan | undefined 
   const operation = lockedAgainst(target, restore, now);
   if (operation === undefined) {
     const message = 'other data take the place of those of this cluster';
-    return { actions: [takeLock(restore, { type: 'Restore', message }, now)], requeueAfterMs: 1 };
+    return { actions: [takeLock(restore, { type: 'Restore', message }, now)], requeueAfterMs: REQUEUE_NOW };
   }
   const message = `${operation.holder ?? `RaftCluster "${targetName(restore)}"`} is in progress (${operation.type}): the restore goes on after that`;
   return planWait(observed, 'WaitingForOperation', message, now);
@@ -128,7 +129,9 @@ function isWithdrawn(underway: Underway): boolean {
 function isUntaken(underway: Underway): boolean {
   const { target, replacement } = underway;
   const { step, before } = replacement;
-  return step === 'Replacing' && (target.status?.lineage ?? 1) === before?.lineage && beginners(underway).length === 0;
+  return (
+    step === 'Replacing' && (target.status?.lineage ?? 1) === before?.lineage && listBeginners(underway).length === 0
+  );
 }
 
 /** Why the members cannot get on, until a user acts. No exit would help, since each needs new pods. */
@@ -141,7 +144,7 @@ function standstillOf(underway: Underway): Obstacle | undefined {
   const isTakenUp = target.status?.lineage === replacement.lineage.number && progressing?.reason !== 'Refused';
   const isKnown =
     ageMs >= START_MS / 2 || findCondition(restore.status?.conditions, 'Complete')?.reason === 'ClusterNotReady';
-  if (isTakenUp || !isKnown || beginners(underway).length > 0) return undefined;
+  if (isTakenUp || !isKnown || listBeginners(underway).length > 0) return undefined;
   return {
     reason: 'ClusterNotReady',
     message: `clients are kept out, and the members get no new pods: ${progressing?.message}`,
@@ -151,7 +154,7 @@ function standstillOf(underway: Underway): Obstacle | undefined {
 /** A RaftRecovery waits for the lock, and the members have no majority. */
 function isRecoveryDue(underway: Underway): boolean {
   const { recoveries = [], replacement, replaced } = underway;
-  const members = replacement.lineage && !isGivenUp(replacement) ? beginners(underway) : (replaced?.members ?? []);
+  const members = replacement.lineage && !isGivenUp(replacement) ? listBeginners(underway) : (replaced?.members ?? []);
   return (
     recoveries.some(({ status }) => status?.state === 'Looking') && !members.some(({ status }) => status?.hasLeader)
   );
@@ -222,7 +225,7 @@ function findMissingPassword({ target: { spec, status }, replacement }: Underway
 function awaitNewData(underway: Underway): RestorePlan | Pending {
   const { target, replacement, ageMs } = underway;
   const { members: names = [] } = replacement.lineage ?? {};
-  const members = beginners(underway);
+  const members = listBeginners(underway);
   const there = members.filter(({ data }) => data?.hash !== undefined);
   const crashed = members.filter((member) => member.hasCrashed && !there.includes(member));
   const isAll = there.length + crashed.length === names.length;
@@ -246,7 +249,7 @@ function awaitNewData(underway: Underway): RestorePlan | Pending {
 
 /** The old data have the old member list, so their members decide by themselves whether they are a majority. */
 function awaitOldData(underway: Underway): RestorePlan | Pending {
-  const members = beginners(underway);
+  const members = listBeginners(underway);
   if (members.some(({ status }) => status?.hasLeader))
     return recordStep(
       underway,

@@ -19,7 +19,7 @@ export function takenTarget({ restore, target, disks }: RestoreObserved): Taken 
   const { name } = newClusterOf(restore);
   if (target && !isOfRestore(restore, target)) {
     const { deletionTimestamp, finalizers = [] } = target.metadata;
-    if (deletionTimestamp !== undefined) return going(`RaftCluster "${name}"`, finalizers);
+    if (deletionTimestamp !== undefined) return describeTerminating(`RaftCluster "${name}"`, finalizers);
     const never = 'a restore never touches an existing cluster';
     return {
       final: true,
@@ -35,7 +35,7 @@ export function takenTarget({ restore, target, disks }: RestoreObserved): Taken 
   if (left.length === 0) return undefined;
   const names = left.map(({ metadata }) => metadata.name).join(', ');
   if (left.every(({ metadata }) => metadata.deletionTimestamp !== undefined))
-    return going(`PersistentVolumeClaims ${names}`, [
+    return describeTerminating(`PersistentVolumeClaims ${names}`, [
       ...new Set(left.flatMap(({ metadata }) => metadata.finalizers ?? [])),
     ]);
   return {
@@ -46,7 +46,7 @@ export function takenTarget({ restore, target, disks }: RestoreObserved): Taken 
 }
 
 /** Kubernetes deletes no object that has a finalizer: the program that added it still has to do its part. */
-function going(what: string, finalizers: readonly string[]): Taken {
+function describeTerminating(what: string, finalizers: readonly string[]): Taken {
   const held = finalizers.length === 0 ? '' : `. It is held back by metadata.finalizers: ${finalizers.join(', ')}`;
   return { final: false, reason: 'TargetTerminating', message: `waiting until the old ${what} is gone${held}` };
 }

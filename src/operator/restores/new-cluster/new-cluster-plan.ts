@@ -70,7 +70,7 @@ function planCluster(observed: NewClusterObserved, archive: Archive, now: Date):
     const message = `RaftCluster "${name}" was deleted while it was restored: create another RaftRestore`;
     return planEnd(observed, 'Failed', message, now);
   }
-  if (!serves(mine)) return awaitMembers(observed, archive, mine, now);
+  if (!isServing(mine)) return awaitMembers(observed, archive, mine, now);
   // The data are compared once: clients may write and compact from then on.
   return restore.status?.restored === undefined
     ? compareMembers(observed, archive, mine, now)
@@ -78,7 +78,7 @@ function planCluster(observed: NewClusterObserved, archive: Archive, now: Date):
 }
 
 /** Whether all members that the spec now asks for have joined and serve. A cluster that hibernates is ready too, but does not serve. */
-export function serves({ metadata, spec, status }: Live<RaftCluster>): boolean {
+export function isServing({ metadata, spec, status }: Live<RaftCluster>): boolean {
   const ready = findCondition(status?.conditions, 'Ready');
   return (
     spec.replicas > 0 &&
@@ -160,7 +160,7 @@ function compareMembers(
   now: Date,
 ): RestorePlan {
   const { name } = target.metadata;
-  const comparison = compare(archive, memberNames(name, target.spec.replicas), observed.proofs);
+  const comparison = compare(archive, memberNames(name, target.spec.replicas), observed.fingerprints);
   if (comparison.kind === 'equal') return proveWrite(observed, archive, target, now);
   const { revision, keys = 0, hash } = archive;
   const facts = { archive, ...allBytesOf(archive), percent: SERVING_PERCENT, clusterName: name };
@@ -191,7 +191,7 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
   const { name } = target.metadata;
   const { keys = 0, hash = '' } = archive;
   const archived = archive.revision ?? 0;
-  const compared = [...observed.proofs.values()].find(({ fingerprint }) => fingerprint)?.fingerprint;
+  const compared = [...observed.fingerprints.values()].find(({ fingerprint }) => fingerprint)?.fingerprint;
   const revision = restore.status?.restored?.revision ?? compared?.revision ?? archived;
   const facts = { archive, ...allBytesOf(archive), clusterName: name, restored: { revision, keys, hash } };
   const moved = revision === archived ? '' : `, which is revision ${revision} here`;
@@ -240,32 +240,32 @@ export type Comparison =
 export function compare(
   archive: Archive,
   members: readonly string[],
-  proofs: ReadonlyMap<string, MemberFingerprint>,
+  fingerprints: ReadonlyMap<string, MemberFingerprint>,
 ): Comparison {
-  const said: Record<Exclude<Comparison['kind'], 'equal'>, string[]> = {
+  const findings: Record<Exclude<Comparison['kind'], 'equal'>, string[]> = {
     differs: [],
     unprovable: [],
     forbidden: [],
     open: [],
   };
   for (const member of members) {
-    const { fingerprint, code, error = 'no reason given' } = proofs.get(member) ?? {};
+    const { fingerprint, code, error = 'no reason given' } = fingerprints.get(member) ?? {};
     if (fingerprint) {
       const { keys, hash } = fingerprint;
       if (keys === archive.keys && hash === archive.hash) continue;
       const has = `${member} has ${counted(keys, 'key')} with hash ${hash}`;
       // The archive was verified before an update of the operator, and members now compute another kind of hash.
       if (keys === archive.keys && hash.length !== archive.hash?.length)
-        said.unprovable.push(`${has}, but the archive has a hash of another kind`);
-      else said.differs.push(has);
+        findings.unprovable.push(`${has}, but the archive has a hash of another kind`);
+      else findings.differs.push(has);
     } else if (code === 'ENGINE_REVISION_UNAVAILABLE') {
       // It is no difference if a client has compacted the revision away. It is one if the member never reached it.
-      said[/compacted/.test(error) ? 'unprovable' : 'differs'].push(`${member}: ${error}`);
-    } else if (code === 'ENGINE_FORBIDDEN') said.forbidden.push(`${member}: ${error}`);
-    else said.open.push(proofs.get(member)?.error === undefined ? member : `${member} (${error})`);
+      findings[/compacted/.test(error) ? 'unprovable' : 'differs'].push(`${member}: ${error}`);
+    } else if (code === 'ENGINE_FORBIDDEN') findings.forbidden.push(`${member}: ${error}`);
+    else findings.open.push(fingerprints.get(member)?.error === undefined ? member : `${member} (${error})`);
   }
   for (const kind of ['differs', 'unprovable', 'forbidden', 'open'] as const)
-    if (said[kind].length > 0) return { kind, members: said[kind] };
+    if (findings[kind].length > 0) return { kind, members: findings[kind] };
   // Without members, nothing is proven.
   return members.length > 0 ? { kind: 'equal' } : { kind: 'open', members: ['members'] };
 }

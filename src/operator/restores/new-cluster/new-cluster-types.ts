@@ -3,24 +3,24 @@
 import type { RaftRestore } from '../../../api/restore.ts';
 import type { Fingerprint } from '../../../archives/format/fingerprint.ts';
 import type { Alarm } from '../../../engines/engine.ts';
-import type { Refusal } from '../replacement/replaced-members.ts';
+import type { CallFailure } from '../replacement/replaced-members.ts';
 import type { RestoreObserved } from '../restore-types.ts';
 /** A member's data at the archive's revision, or why they could not be read. */
-export interface MemberFingerprint extends Refusal {
+export interface MemberFingerprint extends CallFailure {
   readonly fingerprint?: Fingerprint;
 }
 
 /** The answers of the restored cluster's members. Empty while there is no such cluster. */
-export interface MembersSaid {
+export interface MemberAnswers {
   /** Alarms that came with the data and are still active, and why they could not be disarmed so far. */
-  readonly inherited: readonly (Alarm & Refusal)[];
+  readonly inherited: readonly (Alarm & CallFailure)[];
   /** By member. Requested once the restored cluster serves. */
-  readonly proofs: ReadonlyMap<string, MemberFingerprint>;
+  readonly fingerprints: ReadonlyMap<string, MemberFingerprint>;
   /** Whether the cluster accepts writes. Tried once the data have been compared. */
-  readonly write?: Refusal & { readonly taken: boolean };
+  readonly write?: CallFailure & { readonly taken: boolean };
 }
 
 /** The cluster that a restore creates. Absent if it replaces the data of an existing one. */
 export const newClusterOf = ({ spec }: RaftRestore) => spec.target.newCluster!;
 
-export type NewClusterObserved = RestoreObserved & MembersSaid;
+export type NewClusterObserved = RestoreObserved & MemberAnswers;

@@ -13,29 +13,29 @@ import type { Dependencies } from '../../resources/dependencies.ts';
 import { memberNames } from '../../resources/names.ts';
 import { podReady } from '../../resources/pods.ts';
 import { type Answer, Polls, type Question } from '../../runtime/polls.ts';
-import { refusalOf, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
-import { compare, serves } from './new-cluster-plan.ts';
-import type { MemberFingerprint, MembersSaid } from './new-cluster-types.ts';
+import { readCallFailure, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
+import { compare, isServing } from './new-cluster-plan.ts';
+import type { MemberAnswers, MemberFingerprint } from './new-cluster-types.ts';
 
 const CALL_TIMEOUT_MS = 5_000;
 const LOOK_MS = 2_000;
 const RETRY_MS = { first: 1_000, most: 30_000 } as const;
 
-const NOTHING: MembersSaid = { inherited: [], proofs: new Map() };
+const NOTHING: MemberAnswers = { inherited: [], fingerprints: new Map() };
 
 /** The part of a member's status that tells which member raised an alarm. */
 type AlarmReport = Pick<MemberStatus, 'memberId' | 'members' | 'alarms'>;
 
 export interface RestoredMembers {
   /** Continues to ask, given what is known now, and returns the answers so far. */
-  said(key: Key, restore: Live<RaftRestore>, target: Live<RaftCluster>, pods: readonly Live<Pod>[]): MembersSaid;
+  poll(key: Key, restore: Live<RaftRestore>, target: Live<RaftCluster>, pods: readonly Live<Pod>[]): MemberAnswers;
   /** Stops asking. */
-  forget(key: Key): MembersSaid;
+  forget(key: Key): MemberAnswers;
   close(): void;
 }
 
 export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): RestoredMembers {
-  const polls = <T>(everyMs: number | undefined, timeoutMs: number) =>
+  const createPolls = <T>(everyMs: number | undefined, timeoutMs: number) =>
     new Polls<T>({
       clock: deps.clock,
       everyMs: ({ failures }) => (failures > 0 ? retryMs(failures) : everyMs),
@@ -43,16 +43,16 @@ export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): R
       concurrency: 8,
       wake,
     });
-  const looks = polls<AlarmReport>(LOOK_MS, CALL_TIMEOUT_MS);
+  const statusPolls = createPolls<AlarmReport>(LOOK_MS, CALL_TIMEOUT_MS);
   // A disarmed alarm, an accepted write and the data at one revision never change: one answer is enough.
-  const lifted = polls<true>(undefined, CALL_TIMEOUT_MS);
-  const proofs = polls<Fingerprint>(undefined, WHOLE_READ_MS);
-  const writes = polls<true>(undefined, CALL_TIMEOUT_MS);
-  const all = [looks, lifted, proofs, writes];
+  const lifted = createPolls<true>(undefined, CALL_TIMEOUT_MS);
+  const fingerprintPolls = createPolls<Fingerprint>(undefined, WHOLE_READ_MS);
+  const writes = createPolls<true>(undefined, CALL_TIMEOUT_MS);
+  const all = [statusPolls, lifted, fingerprintPolls, writes];
 
   /** Disarms alarms that no member of this cluster can have raised. */
-  function lift(key: Key, engine: Engine, endpoints: readonly Endpoint[], formed: boolean): MembersSaid['inherited'] {
-    const statuses = [...looks.answers(key).values()].flatMap(({ value }) => value ?? []);
+  function lift(key: Key, engine: Engine, endpoints: readonly Endpoint[], formed: boolean): MemberAnswers['inherited'] {
+    const statuses = [...statusPolls.answers(key).values()].flatMap(({ value }) => value ?? []);
     const alarms = inheritedAlarms(statuses, formed);
     const idOf = ({ type, memberId }: Alarm) => `${type} ${memberId}`;
     lifted.ask(
@@ -67,16 +67,16 @@ export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): R
       })),
     );
     const answers = lifted.answers(key);
-    return alarms.map((alarm) => ({ ...alarm, ...refusalOf(answers.get(idOf(alarm))) }));
+    return alarms.map((alarm) => ({ ...alarm, ...readCallFailure(answers.get(idOf(alarm))) }));
   }
 
-  function forget(key: Key): MembersSaid {
+  function forget(key: Key): MemberAnswers {
     for (const each of all) each.ask(key, []);
     return NOTHING;
   }
 
   return {
-    said(key, restore, target, pods) {
+    poll(key, restore, target, pods) {
       const { archive, restored } = restore.status ?? {};
       if (archive?.revision === undefined) return forget(key);
       const engine = deps.engine(target.spec.engine.type);
@@ -87,7 +87,7 @@ export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): R
         return endpoint ? [{ pod, endpoint, id: pod.metadata.name, of: `${pod.metadata.uid} ${endpoint.url}` }] : [];
       });
       const endpoints = reached.map(({ endpoint }) => endpoint);
-      looks.ask(
+      statusPolls.ask(
         key,
         reached.map(({ id, of, endpoint }) => ({
           id,
@@ -100,8 +100,8 @@ export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): R
         })),
       );
       const inherited = lift(key, engine, endpoints, target.status?.formed === true);
-      const ready = serves(target);
-      proofs.ask(
+      const ready = isServing(target);
+      fingerprintPolls.ask(
         key,
         ready && restored === undefined
           ? reached
@@ -109,13 +109,15 @@ export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): R
               .map(({ id, of, endpoint }) => ({
                 id,
                 of: `${of} ${revision}`,
-                ask: (signal) => dataOf(engine, endpoint, revision, archived, signal),
+                ask: (signal) => readFingerprint(engine, endpoint, revision, archived, signal),
               }))
           : [],
       );
-      const proven = new Map([...proofs.answers(key)].map(([name, answer]) => [name, proofOf(answer)]));
+      const fingerprints = new Map(
+        [...fingerprintPolls.answers(key)].map(([name, answer]) => [name, toMemberFingerprint(answer)]),
+      );
       const names = memberNames(target.metadata.name, target.spec.replicas);
-      const compared = restored !== undefined || compare(archive, names, proven).kind === 'equal';
+      const compared = restored !== undefined || compare(archive, names, fingerprints).kind === 'equal';
       const question: Question<true> = {
         id: 'write',
         // Once alarms are disarmed, the answer may change.
@@ -129,8 +131,8 @@ export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): R
       const write = writes.answers(key).get('write');
       return {
         inherited,
-        proofs: proven,
-        ...(write && { write: { taken: write.value === true, ...refusalOf(write) } }),
+        fingerprints,
+        ...(write && { write: { taken: write.value === true, ...readCallFailure(write) } }),
       };
     },
     forget,
@@ -157,7 +159,7 @@ export function inheritedAlarms(statuses: readonly AlarmReport[], formed: boolea
 }
 
 /** Members of an image of Raftsman 0.1.0 keep the archive's revision, and have not reached the one that it becomes today. */
-async function dataOf(
+async function readFingerprint(
   engine: Engine,
   endpoint: Endpoint,
   revision: number,
@@ -173,6 +175,6 @@ function retryMs(failures: number): number {
   return Math.min(RETRY_MS.most, RETRY_MS.first * 2 ** Math.min(10, failures - 1));
 }
 
-function proofOf(answer: Answer<Fingerprint>): MemberFingerprint {
-  return answer.value ? { fingerprint: answer.value } : refusalOf(answer);
+function toMemberFingerprint(answer: Answer<Fingerprint>): MemberFingerprint {
+  return answer.value ? { fingerprint: answer.value } : readCallFailure(answer);
 }

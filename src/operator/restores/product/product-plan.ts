@@ -18,7 +18,7 @@ import { storeFor } from '../../resources/store-readiness.ts';
 import { entries } from '../../resources/units.ts';
 import { inShort, note } from '../../runtime/event-words.ts';
 import { hashOf } from '../../runtime/manifests.ts';
-import { retryDelay } from '../../runtime/retry.ts';
+import { REQUEUE_NOW, retryDelay } from '../../runtime/retry.ts';
 import { howToAcknowledge, planEnd, planProgress, planWait, restoreStatus } from '../restore-status.ts';
 import type { RestoreAction, RestoreObserved, RestorePlan, RestoreTarget } from '../restore-types.ts';
 import { phrasesOfExisting } from '../restore-types.ts';
@@ -109,7 +109,7 @@ function planNextStep(into: Into, now: Date): RestorePlan {
 
 function recordStep(into: Into, sending: Omit<Sending, 'since'>, message: string, now: Date): RestorePlan {
   const facts = { sending: { ...sending, since: timestamp(now) }, clusterName: into.cluster.metadata.name };
-  return { ...planProgress(into, sending.step, message, now, facts), requeueAfterMs: 1 };
+  return { ...planProgress(into, sending.step, message, now, facts), requeueAfterMs: REQUEUE_NOW };
 }
 
 /** It stands for this restore and these servers, so that no manifest has it in advance. */
@@ -121,7 +121,8 @@ function acquireLock(into: Into, now: Date): RestorePlan | undefined {
   const { restore, cluster } = into;
   const name = `RaftCluster "${cluster.metadata.name}"`;
   const operation = lockedAgainst(cluster, restore);
-  if (cluster.metadata.beyond !== undefined) return planWait(into, 'SpecNotKnown', cluster.metadata.beyond, now);
+  if (cluster.metadata.unknownFields !== undefined)
+    return planWait(into, 'SpecNotKnown', cluster.metadata.unknownFields, now);
   if (cluster.spec.paused)
     return planWait(into, 'ClusterPaused', `${name} is paused: the restore goes on once it is not`, now);
   if (holdsLock(cluster, restore)) return undefined;
@@ -132,7 +133,7 @@ function acquireLock(into: Into, now: Date): RestorePlan | undefined {
       `${operation.holder} is in progress: the restore goes on after that`,
       now,
     );
-  return { actions: [takeLock(restore, { type: 'Restore' }, now)], requeueAfterMs: 1 };
+  return { actions: [takeLock(restore, { type: 'Restore' }, now)], requeueAfterMs: REQUEUE_NOW };
 }
 
 /** Runs a Job that compares the archive with the servers' data until `then` accepts its result. It changes nothing. */
@@ -149,22 +150,24 @@ function runComparison(
   const [job, state] = currentJob(into, [name], now);
   const wanted = jobOf(into, name, 'compare', args);
   const after = sending === undefined ? '' : `${productName} has got the archive, and its data are not compared yet: `;
-  const stops = (reason: string, why: string, lead = after) =>
+  const planStop = (reason: string, why: string, lead = after) =>
     planWait(into, reason, `${lead}${why}${sending?.keys ? `. ${sending.keys}` : ''}`, now);
-  const says = (message: string) => planProgress(into, 'Comparing', message, now, {});
-  if (typeof wanted === 'string') return stops('StoreNotReady', wanted);
+  const planComparing = (message: string) => planProgress(into, 'Comparing', message, now, {});
+  if (typeof wanted === 'string') return planStop('StoreNotReady', wanted);
   if (!job || !state) {
     if (!isTrue(cluster.status?.conditions, 'Available', cluster.metadata.generation))
-      return stops(
+      return planStop(
         'ClusterNotReady',
         findCondition(cluster.status?.conditions, 'Ready')?.message ?? 'the servers are being asked',
       );
-    return startJob(into, wanted, says(`the archive is compared with the data of ${productName}`), now);
+    return startJob(into, wanted, planComparing(`the archive is compared with the data of ${productName}`), now);
   }
   if (job.metadata.deletionTimestamp !== undefined || state.kind === 'running') return { actions: [] };
   if (state.kind === 'ending') return { actions: [], requeueAfterMs: RECHECK_MS };
   if (state.kind === 'starting')
-    return { actions: [...(state.obstacle ? says(state.obstacle).actions : []), ...remedy(job, state, wanted)] };
+    return {
+      actions: [...(state.obstacle ? planComparing(state.obstacle).actions : []), ...remedy(job, state, wanted)],
+    };
   const result = state.kind === 'succeeded' && 'comparison' in state.result ? state.result : undefined;
   const failure = state.kind === 'failed' ? state.message : 'the result of the Job was lost';
   const outcome = result?.comparison ? then({ ...result, comparison: result.comparison }) : failure;
@@ -175,7 +178,10 @@ function runComparison(
   const isOutdated = wanted.metadata.annotations?.[TEMPLATE] !== job.metadata.annotations?.[TEMPLATE];
   if (isOutdated || !(waitMs > 0 && waitMs <= MOST_WAIT_MS))
     return { actions: [{ kind: 'deleteJob', name, uid: job.metadata.uid }], requeueAfterMs: RECHECK_MS };
-  return { ...stops('NeedsYou', `${outcome}. The operator tries again`, result ? '' : after), requeueAfterMs: waitMs };
+  return {
+    ...planStop('NeedsYou', `${outcome}. The operator tries again`, result ? '' : after),
+    requeueAfterMs: waitMs,
+  };
 }
 
 /** Or why a store keeps it from being made. */
@@ -241,7 +247,7 @@ function ask(into: Into, result: ArchiveResult & { readonly comparison: Comparis
       sending,
     },
   );
-  return { actions: [...plan.actions, ...expiries(into.jobs, now)], requeueAfterMs: 1 };
+  return { actions: [...plan.actions, ...expiries(into.jobs, now)], requeueAfterMs: REQUEUE_NOW };
 }
 
 /** By major and minor version: a patch release does not change the form of the data. */
@@ -260,17 +266,17 @@ function sendArchive(into: Into, sending: Sending, now: Date): RestorePlan {
   const { restore, productName } = into;
   const name = jobNames.send(restore.metadata.name);
   const [job, state] = currentJob(into, [name], now);
-  const compares = (failure?: string) =>
+  const beginComparing = (failure?: string) =>
     recordStep(
       into,
       { ...sending, step: 'Comparing', ...(failure && { failure }) },
       `the data of ${productName} are compared with the archive`,
       now,
     );
-  const says = (message: string) =>
+  const planSending = (message: string) =>
     planProgress(into, 'Sending', message, now, { sending: { ...sending, job: job?.metadata.uid } });
   if (!job || !state) {
-    if (sending.job !== undefined) return compares('the Job that sent the archive was deleted');
+    if (sending.job !== undefined) return beginComparing('the Job that sent the archive was deleted');
     const wanted = jobOf(into, name, 'send', sending.force ? ['--force'] : []);
     return typeof wanted === 'string'
       ? planWait(into, 'StoreNotReady', wanted, now)
@@ -279,11 +285,11 @@ function sendArchive(into: Into, sending: Sending, now: Date): RestorePlan {
   switch (state.kind) {
     case 'starting':
       return state.isCutOff
-        ? compares(state.obstacle)
-        : says(state.obstacle ?? `the archive is sent to ${productName}`);
+        ? beginComparing(state.obstacle)
+        : planSending(state.obstacle ?? `the archive is sent to ${productName}`);
     case 'running':
     case 'ending':
-      return { ...says(`the archive is sent to ${productName}`), requeueAfterMs: RECHECK_MS };
+      return { ...planSending(`the archive is sent to ${productName}`), requeueAfterMs: RECHECK_MS };
     case 'failed':
       return state.code === NOT_SENT
         ? planEnd(
@@ -295,11 +301,11 @@ function sendArchive(into: Into, sending: Sending, now: Date): RestorePlan {
               failureCode: state.code,
             },
           )
-        : compares(inShort(state.message));
+        : beginComparing(inShort(state.message));
     case 'lost':
-      return compares('the result of the Job that sent the archive was lost');
+      return beginComparing('the result of the Job that sent the archive was lost');
     default:
-      return compares();
+      return beginComparing();
   }
 }
 

@@ -8,7 +8,7 @@ import type { RaftCluster } from '../../../api/cluster.ts';
 import { hibernates } from '../../../api/cluster.ts';
 import { findCondition, timestamp, upTo } from '../../../api/conditions.ts';
 import type { RaftRecovery, RaftRecoveryStatus, RecoveryStep, Survivor } from '../../../api/recovery.ts';
-import { type LastWords, raisedAbove, wordsIn } from '../../../base/lineage.ts';
+import { type LastWords, parseLastWords, raisedAbove } from '../../../base/lineage.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -19,6 +19,7 @@ import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources
 import { diskOf, memberNames } from '../../resources/names.ts';
 import { endsOf, obstacleOf } from '../../resources/pods.ts';
 import { note } from '../../runtime/event-words.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { Questions } from '../replacement/replaced-members.ts';
 import { beginningAt, cureOfFull, isFull } from '../replacement/replaced-members.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
@@ -31,7 +32,7 @@ const SPEAK_MS = 60_000;
 /** A recovery fails when this number of chosen members have not started. */
 const MOST_ATTEMPTS = 2;
 /** The member that the recovery goes on with. */
-export const chosen = ({ replacement }: RaftRecoveryStatus): string | undefined =>
+export const findChosen = ({ replacement }: RaftRecoveryStatus): string | undefined =>
   replacement?.step === 'Choosing' ? undefined : replacement?.lineage?.members?.[0];
 
 /** What the members are asked, and told to do, in the present step. Asked only while this recovery holds the lock. */
@@ -79,13 +80,13 @@ export function begin(observed: RecoveryObserved, cluster: Live<RaftCluster>, le
 /** The lineage of the members' data, if a recovery that failed has left them saying where their logs end. Then only another one starts them. */
 export function unrecoveredLineage({ pods }: RecoveryObserved, { status }: Live<RaftCluster>): number | undefined {
   const { lineage = 1, keptAside } = status ?? {};
-  const said = pods.flatMap((pod) => {
-    const words = lastWordsOf(pod, lineage);
+  const lineages = pods.flatMap((pod) => {
+    const words = readLastWords(pod, lineage);
     return words && 'logEnd' in words ? [words.logEnd.lineage] : [];
   });
-  if (said.length === 0) return undefined;
+  if (lineages.length === 0) return undefined;
   const failed = keptAside?.find((one) => isOfRecovery(one) && lastLineageOf(one) === lineage - 1);
-  return failed?.lineage ?? Math.max(...said);
+  return failed?.lineage ?? Math.max(...lineages);
 }
 
 type Facts = Partial<RaftRecoveryStatus>;
@@ -103,7 +104,7 @@ function recordStep(
   const replacement = { ...(attempts && { attempts }), ...next, since: timestamp(now) };
   return {
     ...planStatus(observed, { state: next.step, reason, message }, now, { ...facts, replacement }),
-    requeueAfterMs: 1,
+    requeueAfterMs: REQUEUE_NOW,
   };
 }
 
@@ -177,7 +178,7 @@ export function planNextStep(observed: RecoveryObserved, cluster: Live<RaftClust
   if (operation) return planWait(observed, `${operation.holder} is in progress: the recovery goes on after that`, now);
   if (!holdsLock(cluster, recovery)) {
     const message = 'the cluster goes on with the data of a member that is left';
-    return { actions: [takeLock(recovery, { type: 'Restore', message }, now)], requeueAfterMs: 1 };
+    return { actions: [takeLock(recovery, { type: 'Restore', message }, now)], requeueAfterMs: REQUEUE_NOW };
   }
   if (cluster.spec.paused || hibernates(cluster)) {
     const [reason, how] = cluster.spec.paused ? ['ClusterPaused', 'is paused'] : ['ClusterHibernated', 'hibernates'];
@@ -255,10 +256,10 @@ function fail(observed: RecoveryObserved, message: string, now: Date): RecoveryP
 }
 
 /** What a member said when it last ended, in a pod of this lineage or a later one. */
-function lastWordsOf(pod: Live<Pod>, number: number): LastWords | undefined {
+function readLastWords(pod: Live<Pod>, number: number): LastWords | undefined {
   if (lineageOn(pod.metadata) < number) return undefined;
   return endsOf(pod)
-    .flatMap(({ message }) => wordsIn(message) ?? [])
+    .flatMap(({ message }) => parseLastWords(message) ?? [])
     .at(-1);
 }
 
@@ -278,20 +279,20 @@ function chooseSurvivor(
   const { recovery, pods } = observed;
   const { lineage, before } = replacement;
   const { survivors = [], others = [], lostAt } = recovery.status!;
-  const said = new Map(pods.map((pod) => [pod.metadata.name, lastWordsOf(pod, lineage!.number)]));
-  const ends = [...said].flatMap(([member, words]): (LogEnd & { readonly member: string })[] =>
+  const lastWords = new Map(pods.map((pod) => [pod.metadata.name, readLastWords(pod, lineage!.number)]));
+  const ends = [...lastWords].flatMap(([member, words]): (LogEnd & { readonly member: string })[] =>
     words && 'logEnd' in words && words.logEnd.lineage >= before.lineage ? [{ member, ...words.logEnd }] : [],
   );
-  const damaged = [...said].flatMap(([member, words]) =>
+  const damaged = [...lastWords].flatMap(([member, words]) =>
     words && 'damage' in words ? [damageWords(member, words)] : [],
   );
-  const silent = survivors.filter(({ member }) => said.get(member) === undefined);
+  const silent = survivors.filter(({ member }) => lastWords.get(member) === undefined);
   if (silent.length > 0 && ageMs(replacement, now) < SPEAK_MS)
-    return planWait(observed, `${listed(silent)} still to say where the log ends`, now);
+    return planWait(observed, `${joinNames(silent)} still to say where the log ends`, now);
   const [best] = ends.sort((a, b) => b.lineage - a.lineage || b.term - a.term || b.index - a.index);
   const problem = damaged.length === 0 ? '' : `${damaged.join(', and ')}. `;
   if (best === undefined) {
-    const why = problem || `${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not start. `;
+    const why = problem || `${joinNames(silent)} ${silent.length === 1 ? 'does' : 'do'} not start. `;
     const failure = `${why}No other member has its data`;
     if (!isOverdue(observed, replacement, now))
       return planWait(observed, `${failure}. ${restoreInstead(cluster.status)}. ${COMES_BACK}`, now, 'NoSurvivor');
@@ -319,7 +320,7 @@ function chooseSurvivor(
   return goOnWith(observed, cluster, best.member, known, now, left);
 }
 
-const listed = (members: readonly Survivor[]) => members.map(({ member }) => member).join(' and ');
+const joinNames = (members: readonly Survivor[]) => members.map(({ member }) => member).join(' and ');
 
 /** The survivors are those whose logs are whole. */
 function leftWith(
@@ -353,10 +354,10 @@ function awaitSurvivor(
 ): RecoveryPlan {
   const { pods, replaced, recovery } = observed;
   const { lineage, before, step: present } = replacement;
-  const member = chosen(recovery.status!)!;
+  const member = findChosen(recovery.status!)!;
   const { number, revision: least = 0 } = lineage!;
   const pod = pods.find(({ metadata }) => metadata.name === member);
-  const words = pod && lastWordsOf(pod, number);
+  const words = pod && readLastWords(pod, number);
   if (words && 'damage' in words)
     return askForLogEnds(observed, cluster, before, now, {}, `${damageWords(member, words)}. So `);
   const there = replaced?.members.find(({ name }) => name === member);
@@ -390,7 +391,7 @@ function awaitInTime(observed: RecoveryObserved, cluster: Live<RaftCluster>, mes
   const attempts = (replacement.attempts ?? 0) + 1;
   const failure =
     attempts < MOST_ATTEMPTS ? {} : { failure: upTo(2048, `no chosen member has started. Last: ${message}`) };
-  const why = `${chosen(status)} has not started for ten minutes. So `;
+  const why = `${findChosen(status)} has not started for ten minutes. So `;
   return askForLogEnds(observed, cluster, replacement.before, now, {}, why, { attempts, ...failure });
 }
 
@@ -438,7 +439,7 @@ function letClientsIn(
 ): RecoveryPlan {
   const { replaced, recovery } = observed;
   const { lineage } = replacement;
-  const member = chosen(recovery.status!)!;
+  const member = findChosen(recovery.status!)!;
   if (!replaced?.takesWrites) {
     const why = replaced?.shutCall?.error === undefined ? '' : `: ${replaced.shutCall.error}`;
     const { name } = cluster.metadata;

@@ -23,7 +23,7 @@ import {
   watch,
 } from '../../runtime/runtime-types.ts';
 import { replacedMembers, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
-import { chosen, questionsOf } from './recovering.ts';
+import { findChosen, questionsOf } from './recovering.ts';
 import { planRecovery } from './recovery-plan.ts';
 import type { RecoveryAction, RecoveryObserved } from './recovery-types.ts';
 import { oldDataOf } from './regrowing.ts';
@@ -57,12 +57,12 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
     wake,
   });
   // A member says only once that it has put old data aside, and its pod may be deleted before the next reconcile. By recovery and member.
-  const told = new Map<Key, Map<string, Live<Pod>>>();
+  const oldDataPods = new Map<Key, Map<string, Live<Pod>>>();
   const listen = (key: Key, pod: Live<Pod>) => {
-    if (oldDataOf(pod)) told.set(key, (told.get(key) ?? new Map()).set(pod.metadata.name, pod));
+    if (oldDataOf(pod)) oldDataPods.set(key, (oldDataPods.get(key) ?? new Map()).set(pod.metadata.name, pod));
   };
   const forget = (key: Key) => {
-    told.delete(key);
+    oldDataPods.delete(key);
     replaced.forget(key);
     hashes.ask(key, []);
   };
@@ -100,7 +100,7 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
     const members = views.pods.byIndex('cluster', clusterKey).filter(isMember);
     const answers = polled.members(clusterKey);
     const isHolder = holdsLock(own, recovery);
-    const member = status && chosen(status);
+    const member = status && findChosen(status);
     const asked = member === undefined ? members : members.filter(({ metadata }) => metadata.name === member);
     return {
       recovery,
@@ -108,13 +108,13 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
       others: cluster ? [] : allClusters(views),
       pods: members,
       disks: views.disks.byIndex('cluster', clusterKey),
-      told: [...(told.get(key)?.values() ?? [])],
+      oldDataPods: [...(oldDataPods.get(key)?.values() ?? [])],
       unreachable: polled.unreachable(clusterKey),
       answers,
       ...(own && status?.completionTime === undefined
         ? {
             hash: hashOf(recovery, own, answers),
-            replaced: replaced.said(key, isHolder ? questionsOf(recovery) : undefined, own, asked),
+            replaced: replaced.poll(key, isHolder ? questionsOf(recovery) : undefined, own, asked),
           }
         : {}),
     };

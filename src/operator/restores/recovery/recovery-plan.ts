@@ -13,6 +13,7 @@ import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources
 import { notFound } from '../../resources/not-found.ts';
 import { mayHaveRun, pastOf } from '../../resources/outcome.ts';
 import { note } from '../../runtime/event-words.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
 import { begin, planNextStep, unrecoveredLineage } from './recovering.ts';
 import { planStatus } from './recovery-status.ts';
@@ -142,7 +143,7 @@ function obstacleOf({ recovery, cluster, others }: RecoveryObserved): Obstacle |
     };
   }
   const { metadata, spec, status } = cluster;
-  const unknown = recovery.metadata.beyond ?? metadata.beyond;
+  const unknown = recovery.metadata.unknownFields ?? metadata.unknownFields;
   if (unknown !== undefined) return { reason: 'SpecNotKnown', message: unknown };
   if (spec.paused)
     return {
@@ -182,12 +183,12 @@ function waitsFor(
   if (survivors.length >= quorumOf(all) && unrecoveredLineage(observed, cluster) === undefined)
     return {
       reason: 'MembersStarting',
-      message: `${listed(survivors)} still ${survivors.length === 1 ? 'has its' : 'have their'} data, which is a majority of ${name}: without any loss, it serves again once they do. kubectl describe raftcluster ${metadata.name} says what they wait for`,
+      message: `${joinNames(survivors)} still ${survivors.length === 1 ? 'has its' : 'have their'} data, which is a majority of ${name}: without any loss, it serves again once they do. kubectl describe raftcluster ${metadata.name} says what they wait for`,
     };
   if (refused.length > 0 && survivors.length + refused.length >= quorumOf(all))
     return {
       reason: 'PodsRefused',
-      message: `${listed(refused)} still ${refused.length === 1 ? 'has its volume, but no pod' : 'have their volumes, but no pods'}. ${refused[0]!.member}: ${refused[0]!.message}. Fix that, and ${name} serves again without any loss. A recovery would need new pods too`,
+      message: `${joinNames(refused)} still ${refused.length === 1 ? 'has its volume, but no pod' : 'have their volumes, but no pods'}. ${refused[0]!.member}: ${refused[0]!.message}. Fix that, and ${name} serves again without any loss. A recovery would need new pods too`,
     };
   if (unseen.length > 0)
     return {
@@ -206,7 +207,8 @@ function waitsFor(
   };
 }
 
-const listed = (members: readonly { readonly member: string }[]) => members.map(({ member }) => member).join(' and ');
+const joinNames = (members: readonly { readonly member: string }[]) =>
+  members.map(({ member }) => member).join(' and ');
 
 /** Begins, if the user has accepted what may be lost by what is known now. */
 function beginIfAcknowledged(
@@ -219,7 +221,7 @@ function beginIfAcknowledged(
   if (recovery.spec.acknowledge !== acknowledgementFor(cluster, left)) return undefined;
   if (!holdsLock(cluster, recovery)) {
     const message = 'the cluster has lost its majority, and goes on with the data of a member that is left';
-    return { actions: [takeLock(recovery, { type: 'Restore', message }, now)], requeueAfterMs: 1 };
+    return { actions: [takeLock(recovery, { type: 'Restore', message }, now)], requeueAfterMs: REQUEUE_NOW };
   }
   // The members are asked once more, now that nothing else changes the cluster.
   const asked = observed.replaced?.members.filter(({ name }) => observed.answers.has(name)) ?? [];

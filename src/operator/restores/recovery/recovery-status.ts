@@ -7,7 +7,7 @@ import type { RecoveryAction, RecoveryObserved, RecoveryPlan } from './recovery-
 
 const results: readonly RecoveryState[] = ['Complete', 'NotNeeded', 'Rejected', 'Failed'];
 
-export interface Said {
+export interface RecoveryReport {
   readonly state: RecoveryState;
   readonly message: string;
   /** Why nothing can be done yet. Default: the state. */
@@ -17,7 +17,7 @@ export interface Said {
 /** Fields of `facts` that are undefined are removed from the status. */
 export function planStatus(
   { recovery }: Pick<RecoveryObserved, 'recovery'>,
-  { state, message, reason = state }: Said,
+  { state, message, reason = state }: RecoveryReport,
   now: Date,
   facts: { readonly [Field in keyof RaftRecoveryStatus]?: RaftRecoveryStatus[Field] | undefined } = {},
 ): RecoveryPlan {

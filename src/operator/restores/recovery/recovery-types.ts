@@ -19,7 +19,7 @@ export interface RecoveryObserved {
   readonly pods: readonly Live<Pod>[];
   readonly disks?: readonly Live<PersistentVolumeClaim>[];
   /** Pods, also deleted ones, whose members have said that they came back with old data. */
-  readonly told?: readonly Live<Pod>[];
+  readonly oldDataPods?: readonly Live<Pod>[];
   /** The members whose machines do not answer. */
   readonly unreachable?: ReadonlySet<string>;
   /** The last answers of the members, as the controller of the cluster has them. */

@@ -3,7 +3,7 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftRecoveryStatus, ReturnedMember } from '../../../api/recovery.ts';
-import { type LastWords, wordsIn } from '../../../base/lineage.ts';
+import { type LastWords, parseLastWords } from '../../../base/lineage.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { lineageOn } from '../../resources/labels.ts';
@@ -16,11 +16,11 @@ import { planStatus } from './recovery-status.ts';
 import type { RecoveryAction, RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
 
 export function planGrowth(observed: RecoveryObserved, cluster: Live<RaftCluster>, now: Date): RecoveryPlan {
-  const { recovery, pods, told = [] } = observed;
+  const { recovery, pods, oldDataPods = [] } = observed;
   const { metadata, spec, status } = cluster;
   const name = `RaftCluster "${metadata.name}"`;
   const release = releaseLock(cluster, recovery);
-  const returned = returnedIn(recovery.status!, [...pods, ...told]);
+  const returned = returnedIn(recovery.status!, [...pods, ...oldDataPods]);
   const news = returned.filter(({ member }) => !recovery.status?.returned?.some((one) => one.member === member));
   const events = news.map(
     (one): RecoveryAction => ({
@@ -67,7 +67,7 @@ export function planGrowth(observed: RecoveryObserved, cluster: Live<RaftCluster
 /** What the member in this pod has said of data that it does not use. */
 export function oldDataOf(pod: Live<Pod>): Extract<LastWords, { old: unknown }>['old'] | undefined {
   return endsOf(pod).flatMap(({ message }) => {
-    const words = wordsIn(message);
+    const words = parseLastWords(message);
     return words && 'old' in words ? [words.old] : [];
   })[0];
 }

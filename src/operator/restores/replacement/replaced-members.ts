@@ -20,7 +20,7 @@ const CALL_TIMEOUT_MS = 5_000;
 export const WHOLE_READ_MS = 600_000;
 
 /** Why members have refused a request. */
-export interface Refusal {
+export interface CallFailure {
   /** The code of the engine's error. */
   readonly code?: string;
   readonly error?: string;
@@ -51,7 +51,7 @@ export interface ReplacedMember {
     readonly isFull?: boolean;
   };
   /** The hash of its data at the revision that matters now, or why there is none. */
-  readonly data?: Refusal & {
+  readonly data?: CallFailure & {
     readonly hash?: number;
     /** The hash of its fingerprint. Requested if the other hashes differ. */
     readonly content?: string;
@@ -62,7 +62,7 @@ export interface ReplacedMember {
 export interface ReplacedMembers {
   readonly members: readonly ReplacedMember[];
   /** Why clients could not be kept out, or let in again, so far. */
-  readonly shutCall?: Refusal;
+  readonly shutCall?: CallFailure;
   /** For how long this operator has asked the members in the present step. */
   readonly askedMs: number;
   /** Clients are let in, and a write has gone through. */
@@ -89,7 +89,7 @@ export interface Questions {
 
 export interface ReplacedMembersPolls {
   /** Continues to ask, and returns the answers so far. Undefined: there is nothing to ask. */
-  said(
+  poll(
     key: Key,
     questions: Questions | undefined,
     target: Live<RaftCluster>,
@@ -100,7 +100,7 @@ export interface ReplacedMembersPolls {
 }
 
 export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): ReplacedMembersPolls {
-  const polls = <T>(everyMs: number | undefined, timeoutMs: number) =>
+  const createPolls = <T>(everyMs: number | undefined, timeoutMs: number) =>
     new Polls<T>({
       clock: deps.clock,
       everyMs: ({ failures }) => (failures > 0 ? LOOK_MS : everyMs),
@@ -108,11 +108,11 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
       concurrency: 32,
       wake,
     });
-  const statusPolls = polls<Look>(LOOK_MS, CALL_TIMEOUT_MS);
+  const statusPolls = createPolls<Look>(LOOK_MS, CALL_TIMEOUT_MS);
   // The data at one revision never change, and clients stay kept out or let in: one answer is enough.
-  const hashes = polls<number>(undefined, WHOLE_READ_MS);
-  const shutCalls = polls<true>(undefined, CALL_TIMEOUT_MS);
-  const fingerprints = polls<string>(undefined, WHOLE_READ_MS);
+  const hashes = createPolls<number>(undefined, WHOLE_READ_MS);
+  const shutCalls = createPolls<true>(undefined, CALL_TIMEOUT_MS);
+  const fingerprints = createPolls<string>(undefined, WHOLE_READ_MS);
   const all = [statusPolls, hashes, fingerprints, shutCalls];
   /** Since when the members are asked in the present step. */
   const steps = new Map<Key, { readonly step: string; readonly at: number }>();
@@ -122,7 +122,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
   };
 
   return {
-    said(key, questions, target, pods) {
+    poll(key, questions, target, pods) {
       if (questions === undefined) {
         forget(key);
         return { members: [], askedMs: 0, takesWrites: false };
@@ -156,7 +156,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
           id,
           of: `${of} ${revision}`,
           ask: async (signal) =>
-            (await engine.recordsHash(endpoint, revision!, await answering(engine, endpoint, signal))).hash,
+            (await engine.recordsHash(endpoint, revision!, await awaitAnswer(engine, endpoint, signal))).hash,
         })),
       );
       const known = [...hashes.answers(key).values()].map(({ value }) => value);
@@ -167,7 +167,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
           id,
           of: `${of} ${revision}`,
           ask: async (signal) =>
-            (await engine.fingerprint(endpoint, revision, await answering(engine, endpoint, signal))).hash,
+            (await engine.fingerprint(endpoint, revision, await awaitAnswer(engine, endpoint, signal))).hash,
         })),
       );
       const [statuses, data] = [statusPolls.answers(key), hashes.answers(key)];
@@ -187,7 +187,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
             ...(hash || content
               ? {
                   data: {
-                    ...refusalOf(hash),
+                    ...readCallFailure(hash),
                     ...(hash?.value === undefined ? {} : { hash: hash.value }),
                     ...(content && { content }),
                   },
@@ -195,7 +195,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
               : {}),
           };
         }),
-        ...(shutCall && { shutCall: refusalOf(shutCall) }),
+        ...(shutCall && { shutCall: readCallFailure(shutCall) }),
         askedMs: deps.clock.monotonic() - steps.get(key)!.at,
         takesWrites: move === 'Opening' && shutCall?.value === true,
       };
@@ -233,7 +233,7 @@ async function look(engine: Engine, endpoint: Endpoint, signal: AbortSignal): Pr
  * Rejects unless the member answers, and gives the options for reading its data. A status has a connection of its own. Once gRPC has found a
  * port closed a few times, it waits a second before it tries again, and clients would wait with it.
  */
-async function answering(engine: Engine, endpoint: Endpoint, signal: AbortSignal) {
+async function awaitAnswer(engine: Engine, endpoint: Endpoint, signal: AbortSignal) {
   await engine.status(endpoint, { signal, timeoutMs: CALL_TIMEOUT_MS });
   return { signal, timeoutMs: WHOLE_READ_MS };
 }
@@ -254,7 +254,7 @@ async function shutOrOpen(
   return true;
 }
 
-export function refusalOf(answer: Answer<unknown> | undefined): Refusal {
+export function readCallFailure(answer: Answer<unknown> | undefined): CallFailure {
   const { error, failures = 0 } = answer ?? {};
   if (failures === 0) return {};
   const code = (error as { code?: unknown } | undefined)?.code;

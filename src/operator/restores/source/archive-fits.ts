@@ -63,8 +63,8 @@ function quotaMisfit({ spec, phrases }: RestoreTarget, held: Holdings): string |
   const bounded = boundedBytes(spec, held);
   const quota = quotaOf({ spec });
   if (bounded === undefined || bounded - FRAME_BYTES < quota) return undefined;
-  const said = spec.engine.quotaBytes === undefined ? 'is not set, which means' : 'is';
-  return `${phrases.specField}.engine.quotaBytes ${said} ${quota} (${inUnits(quota)}), and the data in the archive take ${bounded} bytes (${inUnits(bounded)}): every write would be refused. Set it to ${roomFor(bounded)} or more`;
+  const verb = spec.engine.quotaBytes === undefined ? 'is not set, which means' : 'is';
+  return `${phrases.specField}.engine.quotaBytes ${verb} ${quota} (${inUnits(quota)}), and the data in the archive take ${bounded} bytes (${inUnits(bounded)}): every write would be refused. Set it to ${roomFor(bounded)} or more`;
 }
 
 function diskMisfit({ spec, phrases }: RestoreTarget, { stateBytes }: Holdings): string | undefined {
@@ -79,11 +79,13 @@ function diskMisfit({ spec, phrases }: RestoreTarget, { stateBytes }: Holdings):
  */
 const DISK_FACTOR = 3;
 
-/** What may go wrong, for users to know while there is time. `isProof`: no client will ever write to this cluster. */
-export function doubts(target: RestoreTarget, held: Holdings, isProof = false): string[] {
-  return [isProof ? undefined : quotaDoubt(target, held), diskDoubt(target, held), usersDoubt(target, held)].filter(
-    (doubt) => doubt !== undefined,
-  );
+/** What may go wrong, for users to know while there is time. `isRestoreTest`: no client will ever write to this cluster. */
+export function listDoubts(target: RestoreTarget, held: Holdings, isRestoreTest = false): string[] {
+  return [
+    isRestoreTest ? undefined : quotaDoubt(target, held),
+    diskDoubt(target, held),
+    usersDoubt(target, held),
+  ].filter((doubt) => doubt !== undefined);
 }
 
 /** From this share of its quota on, a cluster that has just been restored counts as nearly full. */

@@ -57,16 +57,16 @@ export function planSafetySnapshot(
   const { safety } = observed;
   if (storeName === undefined) return undefined;
   const name = safetyNameOf(observed);
-  const says = (message: string) => planProgress(observed, 'Saving', message, now, { started: true });
+  const planSaving = (message: string) => planProgress(observed, 'Saving', message, now, { started: true });
   if (safety === undefined) {
-    const plan = says(`RaftSnapshot "${name}" is taken first`);
+    const plan = planSaving(`RaftSnapshot "${name}" is taken first`);
     return {
       actions: [...plan.actions, { kind: 'createSnapshot', snapshot: safetySnapshot(observed, name, storeName) }],
     };
   }
   if (isTrue(safety.status?.conditions, 'Complete')) return undefined;
   const why = findCondition(safety.status?.conditions, 'Complete')?.message ?? 'it has not begun yet';
-  if (safety.status?.completionTime === undefined) return says(`RaftSnapshot "${name}" is taken first: ${why}`);
+  if (safety.status?.completionTime === undefined) return planSaving(`RaftSnapshot "${name}" is taken first: ${why}`);
   return planEnd(observed, 'Failed', `the snapshot of the present data failed: ${why}. Nothing was changed`, now);
 }
 

@@ -16,9 +16,10 @@ import { accessOf, whyUnreadable } from '../../resources/store-access.ts';
 import { storeFor } from '../../resources/store-readiness.ts';
 import { counted, heldWords } from '../../resources/units.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { planEnd, planProgress, planWait, refuseArchive, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
 import type { Archive, RestoreAction, RestoreObserved, RestorePlan, RestoreTarget } from '../restore-types.ts';
-import { doubts, misfit } from './archive-fits.ts';
+import { listDoubts, misfit } from './archive-fits.ts';
 import { planWithoutArchive, sourceOf } from './named-archive.ts';
 import { verifyJob } from './source-jobs.ts';
 
@@ -51,10 +52,10 @@ export function planVerification(
   const [first, again] = namesOf(observed.restore);
   const [job, state] = currentJob(observed, [again, first], now);
   if (!job || !state) return startVerifying(observed, archive, first, now);
-  const reads = (message: string) => planProgress(observed, 'Verifying', message, now, { archive });
+  const planReading = (message: string) => planProgress(observed, 'Verifying', message, now, { archive });
   switch (state.kind) {
     case 'starting': {
-      const plan = reads(state.obstacle ?? 'the Job that verifies the archive is starting');
+      const plan = planReading(state.obstacle ?? 'the Job that verifies the archive is starting');
       const today = observed.store && jobOf(observed, observed.store, archive, job.metadata.name);
       return { ...plan, actions: [...plan.actions, ...remedy(job, state, today)] };
     }
@@ -64,7 +65,7 @@ export function planVerification(
         ...readSoFar(observed.progress),
       });
     case 'ending':
-      return { ...reads('the archive has been read'), requeueAfterMs: RECHECK_MS };
+      return { ...planReading('the archive has been read'), requeueAfterMs: RECHECK_MS };
     case 'lost': {
       if (job.metadata.name !== again) return startVerifying(observed, archive, again, now);
       const message = 'the Job that verified the archive ended, but its pod was removed before its result was read';
@@ -265,18 +266,18 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
   const chosen = newest && archive.key === undefined ? `; it is ${describeArchive(restore, archive)}` : '';
   const passedOver = notes.length === 0 ? '' : `. ${newest ? 'Newer ones were skipped: ' : ''}${notes.join('; ')}`;
   const users = moment ? '; users and roles are those of the archive' : '';
-  const said = `${whole}${users}${chosen}${passedOver}${sealOf(result)}`;
+  const summary = `${whole}${users}${chosen}${passedOver}${sealOf(result)}`;
   const wrong = misfit(receiver, result);
   if (wrong !== undefined)
     return planEnd(observed, 'Rejected', `${wrong}. ${nothingDone(observed)}; create another RaftRestore`, now, {
-      verified: { status: 'True', reason: 'ArchiveWhole', message: said },
+      verified: { status: 'True', reason: 'ArchiveWhole', message: summary },
       archive: facts,
     });
-  const mind = doubts(receiver, result, restore.metadata.labels?.[PROOF] !== undefined);
+  const mind = listDoubts(receiver, result, restore.metadata.labels?.[PROOF] !== undefined);
   const status = restoreStatus(
     restore,
     [
-      { type: 'Verified', status: 'True', reason: 'ArchiveWhole', message: [said, ...mind].join('. Note: ') },
+      { type: 'Verified', status: 'True', reason: 'ArchiveWhole', message: [summary, ...mind].join('. Note: ') },
       { type: 'Complete', status: 'False', reason: 'Restoring', message: `${whole}; ${receiver.phrases.next}` },
     ],
     now,
@@ -300,7 +301,7 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
   return {
     actions: [
       { kind: 'status', status },
-      { kind: 'event', event: note('RestoreVerified', 'VerifyArchive', said) },
+      { kind: 'event', event: note('RestoreVerified', 'VerifyArchive', summary) },
       ...warnings,
       ...expiries(observed.jobs, now),
     ],
@@ -327,7 +328,10 @@ function acceptArchiveOfProduct(
     { archive: { ...archive, key, sizeBytes, ...archiveFacts(result) }, percent: VERIFIED_PERCENT },
   );
   const event = note('RestoreVerified', 'VerifyArchive', message);
-  return { actions: [{ kind: 'status', status }, { kind: 'event', event }, ...expiries(jobs, now)], requeueAfterMs: 1 };
+  return {
+    actions: [{ kind: 'status', status }, { kind: 'event', event }, ...expiries(jobs, now)],
+    requeueAfterMs: REQUEUE_NOW,
+  };
 }
 
 /** Says how far a file from another program can be trusted. Raftsman's own archives have hashes of everything. */

@@ -26,7 +26,7 @@ export interface MeasuredMember {
   readonly cluster: Live<AnyCluster>;
   readonly member: ListedMember;
   /** Its last answer, unless it has been silent since. */
-  readonly said: MemberStatus | undefined;
+  readonly answer: MemberStatus | undefined;
 }
 
 export const clusterMeasures: readonly Measure<MeasuredCluster>[] = [
@@ -114,12 +114,12 @@ export const memberMeasures: readonly Measure<MeasuredMember>[] = [
   {
     name: 'raftsman_member_database_size_bytes',
     help: 'What the data of the member take, free space in their file included.',
-    of: ({ said }) => said?.sizeBytes,
+    of: ({ answer }) => answer?.sizeBytes,
   },
   {
     name: 'raftsman_member_database_in_use_bytes',
     help: 'How much of that is in use.',
-    of: ({ said }) => said?.sizeInUseBytes,
+    of: ({ answer }) => answer?.sizeInUseBytes,
   },
   {
     name: 'raftsman_member_database_quota_bytes',
@@ -132,7 +132,7 @@ export const memberMeasures: readonly Measure<MeasuredMember>[] = [
     of(measured) {
       const quota = quotaOfMember(measured);
       const type = engineTypeOf(measured.cluster);
-      return type && measured.said && quota && measured.said[profileOf(type).quotaBounds] / quota;
+      return type && measured.answer && quota && measured.answer[profileOf(type).quotaBounds] / quota;
     },
   },
 ];
@@ -149,7 +149,7 @@ export const alarmMeasures: readonly Measure<Alarm>[] = [
   },
 ];
 
-function quotaOfMember({ said, cluster }: MeasuredMember): number | undefined {
-  const quota = said && (said.quotaBytes ?? quotaOf(cluster));
+function quotaOfMember({ answer, cluster }: MeasuredMember): number | undefined {
+  const quota = answer && (answer.quotaBytes ?? quotaOf(cluster));
   return quota !== undefined && quota > 0 && Number.isFinite(quota) ? quota : undefined;
 }

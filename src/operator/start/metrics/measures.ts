@@ -49,8 +49,8 @@ export function between(from: string | undefined, to: string | undefined): numbe
 
 /** What a condition of an object says. Undefined: the object does not have it, or it is Unknown. */
 export function holds({ status }: Observed, type: string): boolean | undefined {
-  const said = findCondition(status?.conditions, type)?.status;
-  return said === 'True' ? true : said === 'False' ? false : undefined;
+  const actual = findCondition(status?.conditions, type)?.status;
+  return actual === 'True' ? true : actual === 'False' ? false : undefined;
 }
 
 interface Observed {

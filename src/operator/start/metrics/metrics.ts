@@ -44,7 +44,7 @@ export function registerMetrics(registry: Registry, source: MetricsSource): void
   registerClusters(registry, source);
   registerMembers(registry, source);
   registerArchives(registry, source);
-  registerBeyond(registry, source);
+  registerUnknownFields(registry, source);
   const { views } = source;
   const snapshots = policiesOf(source, views.policies as unknown as Latest<ScheduledPolicy>, views.snapshots);
   register(registry, snapshots, [...policyMeasures('snapshot'), ...snapshotPolicyMeasures]);
@@ -112,13 +112,13 @@ function registerMembers(registry: Registry, source: MetricsSource): void {
         return (cluster.status?.members ?? []).map((member) => {
           return [
             { ...labelsOf(cluster), member: member.name },
-            { cluster, member, said: answers.get(member.name) },
+            { cluster, member, answer: answers.get(member.name) },
           ] as const;
         });
       });
   register(registry, all, memberMeasures);
   const informed = () =>
-    all().flatMap(([labels, one]) => (one.said ? [[{ ...labels, version: one.said.version }, one] as const] : []));
+    all().flatMap(([labels, one]) => (one.answer ? [[{ ...labels, version: one.answer.version }, one] as const] : []));
   register(registry, informed, memberInfo);
 }
 
@@ -137,14 +137,14 @@ function registerArchives(registry: Registry, source: MetricsSource): void {
 }
 
 /** Objects whose spec this operator does not know whole. */
-function registerBeyond(registry: Registry, source: MetricsSource): void {
+function registerUnknownFields(registry: Registry, source: MetricsSource): void {
   const { clusters, external, stores, snapshots, policies, fleets, recoveries, compactions, compactionPolicies } =
     source.views;
   const views = [clusters, external, stores, snapshots, policies, fleets, recoveries, compactions, compactionPolicies];
   const all = () =>
     views
       .flatMap((view) => own(source, view as unknown as Latest<KubeObject>))
-      .filter(({ metadata }) => metadata.beyond !== undefined)
+      .filter(({ metadata }) => metadata.unknownFields !== undefined)
       .map((object) => {
         const { kind, metadata } = object;
         return [{ namespace: metadata.namespace ?? '', kind, name: metadata.name }, object] as const;

@@ -65,7 +65,7 @@ describe('the selected clusters', () => {
 
 describe('the policy for each cluster', () => {
   test('is not changed by a policy with unknown fields, and new ones delete nothing', () => {
-    const policy = fleetOf({}, { beyond: 'spec.decades is of a newer version' });
+    const policy = fleetOf({}, { unknownFields: 'spec.decades is of a newer version' });
     const clusters = ['a', 'b'].map((name) => clusterOf(name, {}, undefined, shop));
     const parts = partsOf({ policy, clusters: clusters.slice(0, 1), parts: [] });
     const made = partsOf({ policy, clusters, parts });

@@ -45,7 +45,7 @@ describe('a new cluster', () => {
 
   test('has its own network policy, and an existing one is not changed while the operator does not know all fields of the spec', () => {
     const observed = look();
-    const metadata = { ...observed.cluster.metadata, beyond: 'spec.networkPolicy.egress is of a newer version' };
+    const metadata = { ...observed.cluster.metadata, unknownFields: 'spec.networkPolicy.egress is of a newer version' };
     const ownerReferences = [ownerOf('RaftCluster', 'c', metadata.uid)];
     const there = { networkPolicy: { metadata: meta('c', { ownerReferences }) } as never };
     const unknown = { ...observed, cluster: { ...observed.cluster, metadata } };

@@ -78,7 +78,7 @@ async function run(own: readonly string[], there: string | undefined) {
     done.push('member' in work ? `${work.kind} ${work.member}` : work.kind);
     switch (work.kind) {
       case 'done':
-        return { done: done.slice(0, -1), said: whatWasDone(spec, status, live, work.said) };
+        return { done: done.slice(0, -1), said: whatWasDone(spec, status, live, work.remarks) };
       case 'compact':
         status = { compactedAt: 'now', compactedRevision: work.revision };
         break;

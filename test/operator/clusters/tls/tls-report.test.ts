@@ -7,8 +7,8 @@ import { type Finding, inspect } from '../../../../src/operator/clusters/tls/ins
 import type { OwnSecrets } from '../../../../src/operator/clusters/tls/issue-certificates.ts';
 import {
   CALM_MS,
+  type CertificateFindings,
   FAULT_MS,
-  type Found,
   recheckMsOf,
   recordedState,
   recordOf,
@@ -22,7 +22,7 @@ import { ca, DAY, leafSecretOf, otherCa } from './secrets.ts';
 const names = { server: 's', peer: 'p', client: 'k', operator: 'o' };
 type Given = { [R in Role]?: Secret | null };
 
-function found(given: Given = {}, more: Partial<Found> = {}, at = now): Found {
+function found(given: Given = {}, more: Partial<CertificateFindings> = {}, at = now): CertificateFindings {
   const of = (role: Role): Finding =>
     inspect(role, names[role], given[role] === null ? undefined : (given[role] ?? leafSecretOf(role)), [], at);
   const secrets = { server: of('server'), peer: of('peer'), client: of('client'), operator: of('operator') };

@@ -4,7 +4,7 @@ import { EngineError } from '../../../../src/base/engine-error.ts';
 import { inSpec, type ServerState } from '../../../../src/engines/products/product.ts';
 import { type Answered, explainAnswer } from '../../../../src/engines/products/troubles.ts';
 import {
-  type ServersSaid,
+  type ServerAnswers,
   seenOfServers,
 } from '../../../../src/operator/resources/external-members/product-members.ts';
 
@@ -21,7 +21,7 @@ const names = { leader: 'https://vault-0.vault-internal:8201', leaderUrl: 'https
 const standby = (hearsLeader?: boolean) => says(1, { role: 'Follower', ...names, hearsLeader });
 const named = (role: ServerState['role']) => hear({ url: names.leaderUrl, state: { role } });
 
-test.each<[string, ServersSaid, boolean]>([
+test.each<[string, ServerAnswers, boolean]>([
   ['says so itself', { answers: [says(0, { role: 'Leader', ...names }), standby(false)] }, true],
   ['says so at its own address', { answers: [standby(false)], named: named('Leader') }, true],
   ['is sealed', { answers: [standby(true), says(0, { role: 'Sealed' })] }, false],

@@ -81,7 +81,7 @@ function planAfter(step: RestoreStep, look: Look = {}) {
     pods: [],
     disks: [],
     inherited: [],
-    proofs: new Map(),
+    fingerprints: new Map(),
     settings,
     ...more,
   };

@@ -50,7 +50,7 @@ function look(more: Partial<AnyRestoreObserved> = {}): AnyRestoreObserved {
     pods: [],
     disks: [],
     inherited: [],
-    proofs: new Map(),
+    fingerprints: new Map(),
     settings,
     ...more,
   };

@@ -151,7 +151,7 @@ class World {
       pods: [],
       disks: [],
       inherited: [],
-      proofs: new Map(),
+      fingerprints: new Map(),
       settings,
     };
   }

@@ -24,7 +24,7 @@ test.each([
     },
   });
   const members = restoredMembers(deps, () => {});
-  members.said(keyOf(restore), restore, target, [memberPod('c2', 0)]);
+  members.poll(keyOf(restore), restore, target, [memberPod('c2', 0)]);
   expect(await asked.promise).toBe(expected);
   members.close();
 });

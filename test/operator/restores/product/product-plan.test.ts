@@ -65,7 +65,7 @@ function restore({ source = { snapshotName: 'n' }, acknowledge, sending, archive
 }
 
 function plan(more: Partial<AnyRestoreObserved> = {}) {
-  const empty = { jobs: [], pods: [], disks: [], inherited: [], proofs: new Map() };
+  const empty = { jobs: [], pods: [], disks: [], inherited: [], fingerprints: new Map() };
   const { actions } = planRestore(
     { restore: restore(), target: vault(), store: storeOf(), settings, ...empty, ...more },
     now,

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import type { QuorumLoss, RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import { timestamp } from '../../../../src/api/conditions.ts';
 import type { RaftRecovery } from '../../../../src/api/recovery.ts';
-import { revisionStep, survivorRevision, wordsOf } from '../../../../src/base/lineage.ts';
+import { formatLastWords, revisionStep, survivorRevision } from '../../../../src/base/lineage.ts';
 import { type MemberStatus, quorumOf } from '../../../../src/engines/engine.ts';
 import type { Pod } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
@@ -249,16 +249,16 @@ class World {
     const { number, members, origin, revision } = lineage;
     Object.assign(member, { pod: number, serves: undefined, words: 'its cluster is being recovered' });
     if (!data || !members?.includes(name)) {
-      if (data) member.words = `it ended. ${wordsOf({ old: data })}`;
+      if (data) member.words = `it ended. ${formatLastWords({ old: data })}`;
       return;
     }
     if (isDamaged && origin?.aside === undefined) {
-      member.words = wordsOf({ damage: { file: 'wal/1', at: 7, why: 'its checksum is wrong' } });
+      member.words = formatLastWords({ damage: { file: 'wal/1', at: 7, why: 'its checksum is wrong' } });
       return;
     }
     if (origin?.logEnd) {
       const { term } = data.log.at(-1)!;
-      member.words = wordsOf({ logEnd: { lineage: data.lineage, term, index: data.log.length } });
+      member.words = formatLastWords({ logEnd: { lineage: data.lineage, term, index: data.log.length } });
       return;
     }
     member.words = undefined;

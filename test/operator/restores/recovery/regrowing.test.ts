@@ -1,7 +1,7 @@
 /** What a recovery says while the other members join: who has come back with old data, and what a user has to do. */
 import { expect, test } from '@jest/globals';
 import type { RaftRecovery } from '../../../../src/api/recovery.ts';
-import { wordsOf } from '../../../../src/base/lineage.ts';
+import { formatLastWords } from '../../../../src/base/lineage.ts';
 import { type Pod, pods as podType } from '../../../../src/kube/kinds.ts';
 import { keyOf, type Live } from '../../../../src/kube/objects.ts';
 import { LINEAGE } from '../../../../src/operator/resources/labels.ts';
@@ -30,7 +30,7 @@ const recovery = recoveryOf(
 /** A pod of `lineage` whose member has said that it has old data. */
 function podOf(lineage: number, old: { lineage: number; revision: number }): Live<Pod> {
   const { metadata, status, ...pod } = memberPod('c', 0);
-  const lastState = { terminated: { exitCode: 1, message: `it joins at its next start. ${wordsOf({ old })}` } };
+  const lastState = { terminated: { exitCode: 1, message: `it joins at its next start. ${formatLastWords({ old })}` } };
   return {
     ...pod,
     metadata: { ...metadata, annotations: { [LINEAGE]: String(lineage) } },

@@ -2,7 +2,12 @@ import { describe, expect, test } from '@jest/globals';
 import type { NewClusterSpec } from '../../../../src/api/cluster.ts';
 import { defaultQuotaBytes } from '../../../../src/member/flags/node-options.ts';
 import { phrasesOfNew } from '../../../../src/operator/restores/new-cluster/new-cluster-plan.ts';
-import { doubts, type Holdings, misfit, restoredSpec } from '../../../../src/operator/restores/source/archive-fits.ts';
+import {
+  type Holdings,
+  listDoubts,
+  misfit,
+  restoredSpec,
+} from '../../../../src/operator/restores/source/archive-fits.ts';
 import { restoreOf } from '../../resources/objects.ts';
 
 const MiB = 1024 ** 2;
@@ -77,7 +82,7 @@ describe('a spec that may work is accepted', () => {
   });
 
   test('warns of a disk without room for the data twice, and of an operator that is no user', () => {
-    const said = (spec: NewClusterSpec, held: Holdings) => doubts(into(spec), held);
+    const said = (spec: NewClusterSpec, held: Holdings) => listDoubts(into(spec), held);
     expect(said(embedded({}, { storage: { size: '64Mi' } }), { stateBytes: 40 * MiB })).toEqual([
       expect.stringContaining('the data take 40.0 MiB and members need room for them twice'),
     ]);
@@ -102,10 +107,10 @@ test.each<[number, NewClusterSpec, Holdings]>([
   [1, embedded(), { stateBytes: 1.9 * GiB }],
   [0, embedded(), {}],
 ])('warns of data that nearly fill the quota, with the field to change: %d', (count, spec, held) => {
-  const said = doubts(into(spec), held);
+  const said = listDoubts(into(spec), held);
   expect(said).toHaveLength(count);
   // Clients do not write to the cluster of a proof.
-  expect(doubts(into(spec), held, true)).toEqual([]);
+  expect(listDoubts(into(spec), held, true)).toEqual([]);
   for (const words of said) expect(words).toMatch(/set spec\.engine\.quotaBytes of RaftCluster "c2" to \d+ or more$/);
 });
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { EtcdFile } from '../../../../src/archives/state/embedded/etcd-file.ts';
 import { openEtcdHistory } from '../../../../src/archives/state/etcd/etcd-history.ts';
-import { type Lineage, volumeReportIn, wordsIn } from '../../../../src/base/lineage.ts';
+import { type Lineage, parseLastWords, volumeReportIn } from '../../../../src/base/lineage.ts';
 import { MvccStore } from '../../../../src/member/mvcc/store.ts';
 import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { makeMember } from '../../../../src/tools/jobs/prepare/new-member.ts';
@@ -158,7 +158,10 @@ describe('a member whose cluster gets another lineage', () => {
     expect(await prepare(second, { RAFTSMAN_JOINING: 'c-1' })).toMatchObject({ status: 0 });
     expect([folders(), readdirSync(join(disk, 'etcd/member'))]).toEqual([['before-1', 'etcd'], ['lineage']]);
     const said = readFileSync(message, 'utf8');
-    expect([volumeReportIn(said)?.aside.length, wordsIn(said)]).toEqual([1, { old: { lineage: 1, revision: last } }]);
+    expect([volumeReportIn(said)?.aside.length, parseLastWords(said)]).toEqual([
+      1,
+      { old: { lineage: 1, revision: last } },
+    ]);
   });
 
   test('reports its volume at each start, with the users that its data began with', async () => {
@@ -176,7 +179,7 @@ describe('a member whose cluster gets another lineage', () => {
   test('begins its log at the index that it is told, and can say where that log ends', async () => {
     await prepare({ ...second, index: later });
     const { last: words } = await prepare({ number: 3, origin: { logEnd: true } });
-    expect(wordsIn(words)).toEqual({ logEnd: { lineage: 2, term: 1, index: later } });
+    expect(parseLastWords(words)).toEqual({ logEnd: { lineage: 2, term: 1, index: later } });
   });
 
   test('takes no damaged data', async () => {

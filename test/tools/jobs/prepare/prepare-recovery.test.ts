@@ -4,7 +4,7 @@ import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { EtcdFile } from '../../../../src/archives/state/embedded/etcd-file.ts';
-import { type Lineage, wordsIn } from '../../../../src/base/lineage.ts';
+import { type Lineage, parseLastWords } from '../../../../src/base/lineage.ts';
 import { MvccStore } from '../../../../src/member/mvcc/store.ts';
 import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { othersIn } from '../../../../src/tools/jobs/prepare/etcd-log.ts';
@@ -75,7 +75,7 @@ async function prepare(lineage: Lineage, env: Record<string, string> = {}) {
     ...env,
   };
   const status = await runJob(['prepare', `--data-dir=${join(disk, 'etcd')}`], given, { stdout: say, stderr: say });
-  return { status, last: said.trimEnd().split('\n').at(-1) ?? '', said: wordsIn(said) };
+  return { status, last: said.trimEnd().split('\n').at(-1) ?? '', said: parseLastWords(said) };
 }
 
 function content(): Record<string, string> {
@@ -229,7 +229,7 @@ describe('a member that returns after the recovery', () => {
       said: old,
     });
     expect(await prepare(after, { RAFTSMAN_JOINING: 'c-1' })).toMatchObject({ status: 0 });
-    expect(wordsIn(readFileSync(message, 'utf8'))).toEqual(old);
+    expect(parseLastWords(readFileSync(message, 'utf8'))).toEqual(old);
     expect(readdirSync(disk)).toEqual(['before-1', 'etcd']);
     expect((await readSurvivor(join(disk, 'before-1'))).log.last).toEqual({ index: 4, term: 2 });
   });

@@ -135,7 +135,7 @@ export function unreachableIn(views: MemberViews): ReadonlySet<string> {
   return new Set(gone.map(([name]) => name));
 }
 
-type Found = Pick<MemberObserved, 'state' | 'late' | 'message'>;
+type MemberCondition = Pick<MemberObserved, 'state' | 'late' | 'message'>;
 
 function stateOf(
   input: MembersInput,
@@ -145,7 +145,7 @@ function stateOf(
   newest: (Required<Pick<MemberView, 'status'>> & MemberView) | undefined,
   /** Whether any member answers the operator. */
   isAnyHeard: boolean,
-): Found {
+): MemberCondition {
   const away = input.formed ? 'Dead' : 'Starting';
   if (!pod) return { state: away, message: input.refusedPods?.[name] ?? 'it has no pod' };
   if (pod.metadata.deletionTimestamp !== undefined) return { state: away, message: 'its pod is being deleted' };
@@ -181,19 +181,19 @@ function stateOf(
   const started = leads && (pod.status?.containerStatuses?.every(hasStarted) ?? false);
   const wasUp = answered !== undefined || podReady(pod) || started;
   if (!failed || !wasUp) return { state: 'Starting', message: 'it is not ready yet' };
-  const said = view?.error ?? 'no reason given';
+  const cause = view?.error ?? 'no reason given';
   switch (view?.reason) {
     case 'timeout':
     case 'noLeader':
     case 'cancelled':
     case undefined:
-      return { state: 'Hung', message: `it listens on its port, but does not answer: ${said}` };
+      return { state: 'Hung', message: `it listens on its port, but does not answer: ${cause}` };
     case 'refused':
     case 'unreachable':
     case 'interrupted':
-      return { state: away, message: `it cannot be reached: ${said}` };
+      return { state: away, message: `it cannot be reached: ${cause}` };
     case 'tls':
-      return { state: 'Dead', message: `its certificates are not accepted: ${said}` };
+      return { state: 'Dead', message: `its certificates are not accepted: ${cause}` };
   }
 }
 
@@ -216,7 +216,7 @@ function ofAnswer(
   view: MemberView,
   status: MemberStatus,
   newest: MemberView | undefined,
-): Found {
+): MemberCondition {
   const { members: before } = cluster.status ?? {};
   if (status.clusterId !== (clusterId ?? status.clusterId))
     return {

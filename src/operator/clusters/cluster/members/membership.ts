@@ -39,7 +39,7 @@ export interface MembershipPlan extends Work {
   /** Members on the list that do not belong to this RaftCluster. */
   readonly strangers?: readonly Member[];
   /** Some members left without the consent of a majority, as after `--force-new-cluster`, and their disks are still there. */
-  readonly isApart?: boolean;
+  readonly hasDiverged?: boolean;
 }
 
 /** How soon a step that the cluster refused for now is tried again, in milliseconds. Costs no API request. */
@@ -57,9 +57,9 @@ export function planMembership(input: MembershipInput): MembershipPlan {
   const joining = view.learners.filter((member) => !member.started && !holdsOwn(view, member)).map(({ name }) => name);
   const names = view.listed.map(({ name }) => name);
   const voters = view.voters.map(({ name }) => name);
-  const isApart = input.members.some(({ name }) => view.holds.get(diskOf(name))?.as === 'apart');
-  const told = { ...(isApart && { isApart }), ...(strangers.length > 0 && { strangers }) };
-  return { ...work, marks: view.marks, names, voters, joining, ...told };
+  const hasDiverged = input.members.some(({ name }) => view.holds.get(diskOf(name))?.as === 'apart');
+  const warnings = { ...(hasDiverged && { hasDiverged }), ...(strangers.length > 0 && { strangers }) };
+  return { ...work, marks: view.marks, names, voters, joining, ...warnings };
 }
 
 /** The members that a step adds. The configuration that they start with is written before the step. */
@@ -83,7 +83,7 @@ function leaderless({ cluster, members, size }: MembershipInput): Work & Pick<Me
     newest?.members.some((member) => !member.isLearner && identityOf(cluster, member)?.name === name) ?? true;
   const voters = members.filter(votes);
   const strangers = strangersIn(cluster, newest?.members ?? []);
-  const told = {
+  const listing = {
     ...(newest && { voters: voters.map(({ name }) => name) }),
     ...(strangers.length > 0 && { strangers }),
   };
@@ -94,20 +94,20 @@ function leaderless({ cluster, members, size }: MembershipInput): Work & Pick<Me
   // Until a member says which members vote, those without data may be learners that never had any.
   const unsure = newest === undefined && (changes || members.some(({ state }) => state === 'Starting'));
   if (lost.length > 0 && voters.length - lost.length < quorumOf(voters.length) && !unsure)
-    return { ...told, waiting: dataLost(cluster, lost, voters.length) };
+    return { ...listing, waiting: dataLost(cluster, lost, voters.length) };
   if (changes) {
     const { type, member } = before;
-    return { ...told, operation: { type, member, message: 'waits until the members have a leader' } };
+    return { ...listing, operation: { type, member, message: 'waits until the members have a leader' } };
   }
   if (lost.length > 0 && !unsure)
-    return { ...told, ...waits('MemberLost', `${lostWords(lost)}: it is replaced once the others have a leader`) };
+    return { ...listing, ...waits('MemberLost', `${lostWords(lost)}: it is replaced once the others have a leader`) };
   const away = members.some(({ state, status }) => state !== 'Starting' && status?.leaderId === undefined);
   return size !== cluster.spec.replicas && away
     ? {
-        ...told,
+        ...listing,
         ...waits('QuorumLost', 'members cannot be added or removed: none of those that answer knows a leader'),
       }
-    : told;
+    : listing;
 }
 
 /** Too few members have their data to agree on new ones, and an empty disk must not make the cluster forget acknowledged writes. */

@@ -165,8 +165,8 @@ function lossOf(
 ): QuorumLoss {
   const before = status?.quorumLoss;
   const ago = (milliseconds: number) => timestamp(new Date(now.getTime() - milliseconds));
-  const members = voters.map(({ name, status: said, state }): QuorumLoss['members'][number] => {
-    const answers = said !== undefined;
+  const members = voters.map(({ name, status: answer, state }): QuorumLoss['members'][number] => {
+    const answers = answer !== undefined;
     if (state === 'Lost') return { name, answers };
     const known = before?.members.find((one) => one.name === name);
     const { seenMs, index = known?.index, hasAllMs } = heard.get(name) ?? {};

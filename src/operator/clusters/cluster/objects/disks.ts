@@ -149,11 +149,14 @@ function obstacle(
 /** What the kubelet and the storage driver report about a disk that grows. */
 function underway(disk: Live<PersistentVolumeClaim>, size: string) {
   const { name } = disk.metadata;
-  const said = disk.status?.conditions?.find(({ status, message }) => status === 'True' && message);
+  const condition = disk.status?.conditions?.find(({ status, message }) => status === 'True' && message);
   const infeasible = Object.values(disk.status?.allocatedResourceStatuses ?? {}).find((state) =>
     state.endsWith('Infeasible'),
   );
-  const detail = [...(infeasible ? [infeasible] : []), ...(said ? [`${said.type}: ${said.message}`] : [])];
+  const detail = [
+    ...(infeasible ? [infeasible] : []),
+    ...(condition ? [`${condition.type}: ${condition.message}`] : []),
+  ];
   return {
     member: name.slice(`${DISK}-`.length),
     message: upTo(1024, `${name} grows to ${size}${detail.length === 0 ? '' : ` (${detail.join('; ')})`}`),

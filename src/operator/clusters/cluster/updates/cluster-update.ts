@@ -211,8 +211,8 @@ function successorOf(input: UpdateInput, leader: MemberObserved): MemberObserved
 }
 
 function waitFor({ member, kind, why }: Trouble, left?: string): Work {
-  const said = `${member.name}: ${why}`;
-  const message = left === undefined ? `waits for ${said}` : `${left}; waits for ${said}`;
+  const obstacle = `${member.name}: ${why}`;
+  const message = left === undefined ? `waits for ${obstacle}` : `${left}; waits for ${obstacle}`;
   const operation = { type: 'Update', member: member.name, message } as const;
   // No watch reports that a cluster has been without a quorum for long.
   const recheck = { recheckMs: LOST_AFTER_MS };

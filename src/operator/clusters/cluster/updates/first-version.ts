@@ -18,13 +18,13 @@ interface Template {
   readonly spec: Json & { readonly containers: readonly (Container & { readonly name: string })[] };
 }
 
-interface Found {
+interface ExistingObjects {
   readonly config?: Live<ConfigMap>;
   readonly statefulSet?: Live<StatefulSet>;
 }
 
 /** Undefined for a cluster that has not been created yet. */
-export function beforeOf(cluster: Live<RaftCluster>, { config, statefulSet }: Found): Before | undefined {
+export function beforeOf(cluster: Live<RaftCluster>, { config, statefulSet }: ExistingObjects): Before | undefined {
   const kept = config?.metadata.annotations ?? {};
   const asked = kept[ASKED];
   if (asked !== undefined)

@@ -100,7 +100,7 @@ function timeOf({ cluster, now }: TurnInput, pace: Pace, unwell: Trouble | undef
   const { maintenanceWindow } = cluster.spec;
   const { operatorUpdate: before, operation } = cluster.status ?? {};
   const wait = (reason: string, why: string, recheckMs = RECHECK_MS): Turn => ({
-    waiting: { reason, message: told(cluster, why, keeps) },
+    waiting: { reason, message: describeUpdate(cluster, why, keeps) },
     recheckMs,
   });
   const closed = maintenanceWindow && whyClosed(maintenanceWindow, now);
@@ -116,7 +116,7 @@ function timeOf({ cluster, now }: TurnInput, pace: Pace, unwell: Trouble | undef
 }
 
 /** Includes the command that updates now, and the setting that keeps what members run. */
-function told({ metadata }: Live<RaftCluster>, why: string, keeps: string | undefined): string {
+function describeUpdate({ metadata }: Live<RaftCluster>, why: string, keeps: string | undefined): string {
   const { name, namespace = 'default' } = metadata;
   const now = `kubectl --namespace=${namespace} rollout restart statefulset/${clusterNames(name).statefulSet}`;
   const never = keeps === undefined ? '' : `. To keep what members run: set ${keeps}`;

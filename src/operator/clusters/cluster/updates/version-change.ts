@@ -103,8 +103,9 @@ function withoutDowngrade(members: readonly MemberVersion[]): VersionPlan {
 
 /** The versions that members report. While none answers, those that they reported last. */
 function runningVersions({ cluster, members }: VersionInput): string[] {
-  const said = members.flatMap(({ version }) => version ?? []);
-  const versions = said.length > 0 ? said : (cluster.status?.version ?? '').split(', ').filter((one) => one !== '');
+  const reported = members.flatMap(({ version }) => version ?? []);
+  const versions =
+    reported.length > 0 ? reported : (cluster.status?.version ?? '').split(', ').filter((one) => one !== '');
   return [...new Set(versions)].sort();
 }
 
@@ -131,8 +132,8 @@ function snapshotFirst(input: VersionInput, from: string, to: string): VersionPl
           message: `the update from ${from} to ${to} waits: RaftSnapshot "${name}", which has to come first, has failed: ${complete?.message ?? 'no reason given'}. Fix the cause and delete that RaftSnapshot, or change spec: the operator then takes another one`,
         },
       };
-    const said = complete === undefined ? '' : `: ${complete.message}`;
-    return { kind: 'snapshot', message: `RaftSnapshot "${name}" is taken before the update to ${to}${said}` };
+    const detail = complete === undefined ? '' : `: ${complete.message}`;
+    return { kind: 'snapshot', message: `RaftSnapshot "${name}" is taken before the update to ${to}${detail}` };
   }
   const none = (why: string): VersionPlan => ({
     kind: 'free',

@@ -4,11 +4,11 @@ import type { KubeObject, Live } from '../../kube/objects.ts';
 import { warning } from '../runtime/event-words.ts';
 import type { ControllerDefinition, Manager } from '../runtime/runtime-types.ts';
 
-export class TellBeyond {
+export class UnknownFieldsReporter {
   readonly #manager: Manager;
   readonly #events: EventRecorder;
   /** What was reported, by the UID of the object. Several controllers look at the same object. */
-  readonly #told = new Map<string, string>();
+  readonly #reported = new Map<string, string>();
 
   constructor(manager: Manager, events: EventRecorder) {
     this.#manager = manager;
@@ -22,11 +22,14 @@ export class TellBeyond {
       ...definition,
       reconcile: (key, context) => {
         const object: Live | undefined = objects.get(key);
-        const { uid = '', beyond } = object?.metadata ?? {};
-        if (object && beyond !== undefined && this.#told.get(uid) !== beyond) {
-          context.log.warn('the spec has fields or values that this operator does not know', { object: key, beyond });
-          this.#events.record(object, warning('SpecNotKnown', 'ReadSpec', beyond));
-          this.#told.set(uid, beyond);
+        const { uid = '', unknownFields } = object?.metadata ?? {};
+        if (object && unknownFields !== undefined && this.#reported.get(uid) !== unknownFields) {
+          context.log.warn('the spec has fields or values that this operator does not know', {
+            object: key,
+            beyond: unknownFields,
+          });
+          this.#events.record(object, warning('SpecNotKnown', 'ReadSpec', unknownFields));
+          this.#reported.set(uid, unknownFields);
         }
         return definition.reconcile(key, context);
       },

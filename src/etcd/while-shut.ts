@@ -2,4 +2,4 @@
  * The gRPC metadata with which root changes users while the alarm `CORRUPT` is active. The embedded engine refuses such changes without it.
  * etcd ignores it, and always lets them pass.
  */
-export const passDoorMetadata = 'raftsman-pass-door';
+export const whileShutMetadata = 'raftsman-pass-door';
