@@ -132,6 +132,15 @@ describe('what a member says when it ends', () => {
       expect(parseLastWords(log)).toEqual(said);
   });
 
+  test('the sentences are a format, which members and operators of other versions write and read', () => {
+    expect(all.map(formatLastWords)).toEqual([
+      'LOG_ENDS: the last entry of lineage 3 has term 14 and index 901877',
+      `LOG_DAMAGED: ${file} is damaged at byte 4096: its checksum is wrong`,
+      'LOG_DAMAGED: /data/snap/db is damaged: page 7 is cut off: it has 3 bytes',
+      'The data of lineage 2 end at revision 812540 and stay on the disk',
+    ]);
+  });
+
   test('data of an older lineage are named after the reason why the member ended', () => {
     const old = { lineage: 1, revision: 7 };
     expect(parseLastWords(`ETCD_DATA_LOST: it does not start empty. ${formatLastWords({ old })}\n`)).toEqual({ old });

@@ -151,9 +151,3 @@ function incomplete(reason: string, message: string): Observation {
 export function allBytesOf({ sizeBytes }: Archive): Pick<RestoreFacts, 'bytes' | 'totalBytes'> {
   return sizeBytes === undefined ? {} : { bytes: sizeBytes, totalBytes: sizeBytes };
 }
-
-export function howToAcknowledge({ metadata, spec }: Live<RaftRestore>, acknowledge: string): string {
-  const wrong =
-    spec.acknowledge === undefined ? '' : `spec.acknowledge is "${spec.acknowledge}", which is not this value. `;
-  return `To go on: ${wrong}kubectl patch raftrestore ${metadata.name} --namespace ${metadata.namespace} --type merge -p '{"spec":{"acknowledge":"${acknowledge}"}}'`;
-}

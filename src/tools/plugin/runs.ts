@@ -1,4 +1,5 @@
 /** Creates objects that run once, and waits for their end: all that `snapshot` and `compact` do, and what `restore` and `recover` build on. */
+
 import { findCondition } from '../../api/conditions.ts';
 import { raftCompaction, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../api/kinds.ts';
 import { apiVersion } from '../../api/meta.ts';
@@ -10,6 +11,7 @@ import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import { kubectlCommand, namedAs } from '../../operator/overview/cluster-state.ts';
 import { outcomeOf, type Run, runRow } from '../../operator/overview/rows.ts';
 import { notFound } from '../../operator/resources/not-found.ts';
+import { parseQuestionFacts } from '../../operator/resources/question.ts';
 import { askToGoOn, tellFacts } from './consent.ts';
 import { describeKept, parseKeep } from './kept-history.ts';
 import type { PluginCommand } from './plugin-flags.ts';
@@ -86,12 +88,8 @@ export async function follow<T extends Run>(
   }
 }
 
-/** What a run asks a user. Sentences that quote a value for `spec.acknowledge` are for those who answer with kubectl, and are left out. */
-export function describeQuestion(run: RaftRestore | RaftRecovery): string {
-  const quoted = [askedValue(run), run.spec.acknowledge].flatMap((value) => (value === undefined ? [] : `"${value}"`));
-  const sentences = runRow(run).message.split(/(?<=\.) /);
-  return sentences.filter((sentence) => !quoted.some((value) => sentence.includes(value))).join(' ');
-}
+/** What a run asks a user, without the command for those who answer with kubectl. */
+export const describeQuestion = (run: RaftRestore | RaftRecovery): string => parseQuestionFacts(runRow(run).message);
 
 /** Says how a run has ended, or how far it is. Throws if it has failed. */
 export function report({ screen, flags: { output } }: Session, run: Run): void {

@@ -4,7 +4,7 @@ import { raftCompaction } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { clusterController } from '../../../src/operator/clusters/cluster/cluster-controller.ts';
-import { holderEnded } from '../../../src/operator/resources/lock.ts';
+import { holderEnded, isAbandonRecorded, recordAbandon } from '../../../src/operator/resources/lock.ts';
 import { fakeDependencies } from './fake-dependencies.ts';
 import { clusterOf, formedStatus, meta, view } from './objects.ts';
 
@@ -33,4 +33,15 @@ test('the cluster is reconciled again when the holder is deleted, and not at eve
   const watch = watches.find(({ kind }) => kind === raftCompaction)!;
   expect(watch.keys(compaction())).toEqual(['default/c']);
   expect(watch.changed?.(compaction(), compaction({ startTime: 'x' }))).toBe(false);
+});
+
+test('the sentence of an abandoned restore is a format, which the next operator reads', () => {
+  const operation = {
+    type: 'Restore',
+    since: '2026-11-22T00:00:00Z',
+    message: 'the cluster keeps the data that it has',
+  } as const;
+  expect(recordAbandon(compaction(), new Date(operation.since))).toMatchObject({ operation });
+  expect(isAbandonRecorded(operation)).toBe(true);
+  expect(isAbandonRecorded({ ...operation, message: 'clients are kept out' })).toBe(false);
 });

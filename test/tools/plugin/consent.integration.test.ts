@@ -8,9 +8,9 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { raftRecovery } from '../../../src/api/kinds.ts';
 import { configMaps } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import { formatRestoreQuestion } from '../../../src/operator/resources/question.ts';
 import { encodeRecord } from '../../../src/operator/resources/revision-record.ts';
 import { planQuestion } from '../../../src/operator/restores/recovery/asking.ts';
-import { howToAcknowledge } from '../../../src/operator/restores/restore-status.ts';
 import { describeQuestion } from '../../../src/tools/plugin/runs.ts';
 import { condition, LONG_AGO, Place, small } from '../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
@@ -94,7 +94,7 @@ test.each([undefined, 'earlier'])(
   "of the operator's question for a restore, only the doubt is shown (%s)",
   (acknowledge) => {
     const restore = { kind: 'RaftRestore', metadata: here.ref('oops'), spec: { target: { cluster: {} }, acknowledge } };
-    const message = `It is doubtful. ${howToAcknowledge(restore as unknown as Live<never>, 'replace-abc')}`;
+    const message = formatRestoreQuestion(restore as unknown as Live<never>, 'It is doubtful.', 'replace-abc');
     const conditions = [condition('Complete', 'False', 'NeedsAcknowledgement', message)];
     const run = { ...restore, status: { acknowledge: 'replace-abc', conditions } };
     expect(describeQuestion(run as never)).toBe('It is doubtful.');

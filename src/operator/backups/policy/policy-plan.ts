@@ -120,7 +120,7 @@ function readSchedule({ spec }: ScheduledPolicy): Schedule | ScheduleError {
   } catch (error) {
     if (!(error instanceof ScheduleError)) throw error;
     const field = error.code === 'SCHEDULE_TIME_ZONE' ? 'spec.timeZone' : 'spec.schedule';
-    return error.message.includes(field) ? error : new ScheduleError(error.code, `${field}: ${error.message}`);
+    return new ScheduleError(error.code, `${field}: ${error.message}`);
   }
 }
 

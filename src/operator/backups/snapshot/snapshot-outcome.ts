@@ -7,8 +7,11 @@ import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import { keyOfArchive } from '../store/archive-ownership.ts';
 import { lockOf } from './snapshot-jobs.ts';
-import { again, type SnapshotFacts, snapshotStatus } from './snapshot-status.ts';
+import { type SnapshotFacts, snapshotStatus } from './snapshot-status.ts';
 import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
+
+/** The end of the message of a failed snapshot. Under older CRDs, `failedWith` finds the code in front of it. */
+const again = 'To try again, create another RaftSnapshot';
 
 export interface Saying {
   /** Carried out after the status is written: a snapshot is recorded as started before its Job is created. */

@@ -72,13 +72,13 @@ export function archiveFacts(result: ArchiveResult) {
   };
 }
 
-/** The end of the message of a failed snapshot. */
-export const again = 'To try again, create another RaftSnapshot';
-
 /** Whether the snapshot's Job failed with this code. */
 export function failedWith({ status }: RaftSnapshot, code: string): boolean {
   if (status?.failureCode !== undefined) return status.failureCode === code;
   // Older versions wrote the code into the message only, and older CRDs have no field for it. Users cannot write text at that place.
   const complete = findCondition(status?.conditions, 'Complete');
-  return complete?.reason === 'Failed' && complete.message.endsWith(` (${code}). ${again}`);
+  return complete?.reason === 'Failed' && complete.message.endsWith(formatOldFailureEnd(code));
 }
+
+/** How those versions ended the message. It is a stored format, whatever today's messages say. */
+const formatOldFailureEnd = (code: string) => ` (${code}). To try again, create another RaftSnapshot`;

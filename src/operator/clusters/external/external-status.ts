@@ -130,6 +130,7 @@ export function scaleEvent(cluster: ExternalCluster): EventInput | undefined {
   return message === undefined || isKnown ? undefined : warning('NotScaled', 'Scale', message);
 }
 
+/** The status records the twin only by this sentence, and the next operator reads it. It is a format: do not change it. */
 const formatTwinRemark = (twin: string) =>
   `RaftCluster "${twin}" has the same members, and only that one compacts them`;
 

@@ -11,8 +11,8 @@ import type { Live } from '../../../kube/objects.ts';
 import { isOfRecovery } from '../../resources/kept-aside.ts';
 import { holderName } from '../../resources/lock.ts';
 import { notFound } from '../../resources/not-found.ts';
+import { formatRestoreQuestion } from '../../resources/question.ts';
 import { hashOf } from '../../runtime/manifests.ts';
-import { howToAcknowledge } from '../restore-status.ts';
 import type { Obstacle, WithCluster } from './in-place-types.ts';
 
 /** A tool that applies a cluster and its restore together may create them in any order. */
@@ -79,7 +79,8 @@ export function questionOf(observed: WithCluster): Obstacle | undefined {
   const doubt = doubtOf(observed);
   const acknowledge = `replace-${hashOf([restore.metadata.uid, target.metadata.uid, target.status?.lineage]).slice(0, 6)}`;
   if (doubt === undefined || restore.spec.acknowledge === acknowledge) return undefined;
-  const message = `${doubt}. Nothing was changed: delete this RaftRestore if you do not want it. ${howToAcknowledge(restore, acknowledge)}`;
+  const facts = `${doubt}. Nothing was changed: delete this RaftRestore if you do not want it.`;
+  const message = formatRestoreQuestion(restore, facts, acknowledge);
   return { reason: 'NeedsAcknowledgement', message, acknowledge };
 }
 

@@ -260,6 +260,7 @@ export function compare(
       else findings.differs.push(has);
     } else if (code === 'ENGINE_REVISION_UNAVAILABLE') {
       // It is no difference if a client has compacted the revision away. It is one if the member never reached it.
+      // The word is from etcd's protocol (`ETCD_COMPACTED`), which both engines speak.
       findings[/compacted/.test(error) ? 'unprovable' : 'differs'].push(`${member}: ${error}`);
     } else if (code === 'ENGINE_FORBIDDEN') findings.forbidden.push(`${member}: ${error}`);
     else findings.open.push(fingerprints.get(member)?.error === undefined ? member : `${member} (${error})`);

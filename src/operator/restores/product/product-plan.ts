@@ -14,12 +14,13 @@ import { cureOf, currentJob, expiries, remedy } from '../../resources/job-state.
 import { TEMPLATE } from '../../resources/labels.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources/lock.ts';
 import { jobNames } from '../../resources/names.ts';
+import { formatRestoreQuestion, parseQuestionFacts } from '../../resources/question.ts';
 import { storeFor } from '../../resources/store-readiness.ts';
 import { entries } from '../../resources/units.ts';
 import { inShort, note } from '../../runtime/event-words.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { REQUEUE_NOW, retryDelay } from '../../runtime/retry.ts';
-import { howToAcknowledge, planEnd, planProgress, planWait, restoreStatus } from '../restore-status.ts';
+import { planEnd, planProgress, planWait, restoreStatus } from '../restore-status.ts';
 import type { RestoreAction, RestoreObserved, RestorePlan, RestoreTarget } from '../restore-types.ts';
 import { phrasesOfExisting } from '../restore-types.ts';
 import type { SafetyFacts } from '../source/safety-snapshot.ts';
@@ -241,7 +242,7 @@ function ask(into: Into, result: ArchiveResult & { readonly comparison: Comparis
   const plan = planWait(
     into,
     'NeedsAcknowledgement',
-    `${words.join('. ')}. ${howToAcknowledge(into.restore, sending.acknowledge)}`,
+    formatRestoreQuestion(restore, `${words.join('. ')}.`, sending.acknowledge),
     now,
     {
       sending,
@@ -257,8 +258,8 @@ function isNewer(one: string, other: string): boolean {
 }
 
 function askAgain(into: Into, sending: Sending, now: Date): RestorePlan {
-  const [facts] = findCondition(into.restore.status?.conditions, 'Complete')?.message.split('To go on: ') ?? [];
-  return planWait(into, 'NeedsAcknowledgement', `${facts}${howToAcknowledge(into.restore, sending.acknowledge)}`, now);
+  const facts = parseQuestionFacts(findCondition(into.restore.status?.conditions, 'Complete')?.message ?? '');
+  return planWait(into, 'NeedsAcknowledgement', formatRestoreQuestion(into.restore, facts, sending.acknowledge), now);
 }
 
 /** The Job runs once at most. Whatever else becomes of it, the servers' data tell what has happened. */

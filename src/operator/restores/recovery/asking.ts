@@ -1,7 +1,9 @@
 /** Asks the user to accept what may be lost, and says how. Pure. */
+
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RaftRecoveryStatus } from '../../../api/recovery.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { formatRecoveryQuestion } from '../../resources/question.ts';
 import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
 import { acknowledgementFor, bestOf, clockTime, type Facts, lossOf, lossWords } from './what-is-left.ts';
@@ -26,8 +28,6 @@ export function planQuestion(
   now: Date,
   more: More = {},
 ): RecoveryPlan {
-  const { metadata, spec } = observed.recovery;
-  const given = spec.acknowledge;
   const { survivors, others, lostAt } = left;
   const member = more.best ?? bestOf(survivors)?.member ?? '';
   const seconds = lossOf(survivors, lostAt);
@@ -52,12 +52,7 @@ export function planQuestion(
   const first = names
     ? ` Kubernetes cannot start ${names}, and status.others says why: if you fix that instead, their data may come back.`
     : '';
-  const old =
-    given === undefined || given === acknowledge
-      ? ''
-      : ` spec.acknowledge is "${given}", which stands for other facts than these.`;
-  const patch = `kubectl patch raftrecovery ${metadata.name} --namespace ${metadata.namespace} --type merge -p '{"spec":{"acknowledge":"${acknowledge}"}}'`;
-  const message = `${more.problem ?? ''}${loss}.${first}${off}${old} To go on: ${patch}`;
+  const message = formatRecoveryQuestion(observed.recovery, `${more.problem ?? ''}${loss}.${first}${off}`, acknowledge);
   const facts = { best: member, mayLose, acknowledge, survivors, others, lostAt, ...more.facts };
   return {
     ...planStatus(observed, { state: 'NeedsAcknowledgement', message }, now, facts),

@@ -95,9 +95,10 @@ export function planVerification(
       if (isArchiveResult(state.result))
         return (receiver.product ? acceptArchiveOfProduct : acceptArchive)(observed, archive, state.result, now);
       if (observed.restore.spec.source.newest && state.result.key === '') {
+        const wanted = describeWanted(observed.restore.spec.source.newest, archive.storeName);
         const { notes = [] } = state.result;
         const why = notes.length === 0 ? '' : `: ${notes.join('; ')}`;
-        const message = `there is no good ${describeArchive(observed.restore, archive).replace(/^the newest /, '')}${why}. ${nothingDone(observed)}. kubectl get raftsnapshots shows the clusters that have archives`;
+        const message = `there is no good ${wanted}${why}. ${nothingDone(observed)}. kubectl get raftsnapshots shows the clusters that have archives`;
         return planEnd(observed, 'Rejected', message, now);
       }
       return planEnd(observed, 'Failed', 'the Job left the result of another task', now);
@@ -154,9 +155,16 @@ function describeArchive({ spec }: RestoreObserved['restore'], { storeName, key 
   const { newest, moment } = spec.source;
   if (moment) return `${describeMoment(moment)} in RaftSnapshotStore "${storeName}"`;
   if (key !== undefined || !newest) return `archive "${key}" in RaftSnapshotStore "${storeName}"`;
-  const proven = newest.verified ? ' proven' : '';
+  return `the newest ${describeWanted(newest, storeName)}`;
+}
+
+function describeWanted(
+  newest: NonNullable<RestoreObserved['restore']['spec']['source']['newest']>,
+  storeName?: string,
+): string {
+  const proven = newest.verified ? 'proven ' : '';
   const until = newest.notAfter === undefined ? '' : ` and not later than ${newest.notAfter}`;
-  return `the newest${proven} archive of cluster "${newest.clusterName}" in RaftSnapshotStore "${storeName}"${until}`;
+  return `${proven}archive of cluster "${newest.clusterName}" in RaftSnapshotStore "${storeName}"${until}`;
 }
 
 function describeMoment({ clusterName, revision, time, before }: Moment): string {

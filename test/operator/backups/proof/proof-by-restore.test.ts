@@ -1,4 +1,5 @@
 /** Proofs by a temporary cluster: its spec, the verdict, and that nothing is left. */
+
 import { describe, expect, test } from '@jest/globals';
 import { raftRestore, withDefaults } from '../../../../src/api/kinds.ts';
 import type { RaftRestore } from '../../../../src/api/restore.ts';
@@ -6,6 +7,7 @@ import { rangeOf } from '../../../../src/engines/count-keys.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import type { ProofObserved } from '../../../../src/operator/backups/proof/proof-types.ts';
 import { PROOF } from '../../../../src/operator/resources/labels.ts';
+import { phrasesOfNew } from '../../../../src/operator/restores/new-cluster/new-cluster-plan.ts';
 import { checksumHex, clusterOf, condition, meta, ownerOf, policyOf } from '../../resources/objects.ts';
 import { archived, facts, planned } from './planned.ts';
 
@@ -150,11 +152,11 @@ describe('the result of a proof', () => {
 
   test('a field that is too small is named as in the user’s object', () => {
     const said = (words: string) => {
-      const conditions = [condition('Complete', 'False', 'Rejected', `spec.target.newCluster.${words} is 1`)];
+      const conditions = [condition('Complete', 'False', 'Rejected', `${phrasesOfNew.specField}.${words} is 1`)];
       return plan({ restore: restore({ conditions, completionTime }) }).verified?.message;
     };
-    expect(said('spec.storage.size')).toContain(': spec.verification.storage.size is 1');
-    expect(said('spec.engine.quotaBytes')).toContain(': spec.engine.quotaBytes of RaftCluster "c" is 1');
+    expect(said('storage.size')).toContain(': spec.verification.storage.size is 1');
+    expect(said('engine.quotaBytes')).toContain(': spec.engine.quotaBytes of RaftCluster "c" is 1');
   });
 
   test('a proof that takes too long is given up, with what it waited for', () => {

@@ -4,7 +4,11 @@ import type { ExternalCluster } from '../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { MemberStatus } from '../../../../src/engines/engine.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
-import { externalStatus, scaleEvent } from '../../../../src/operator/clusters/external/external-status.ts';
+import {
+  externalStatus,
+  isTwinRecorded,
+  scaleEvent,
+} from '../../../../src/operator/clusters/external/external-status.ts';
 import type { Seen } from '../../../../src/operator/resources/external-members/external-members.ts';
 import { meta, now } from '../../resources/objects.ts';
 
@@ -103,6 +107,14 @@ test('the second of two for the same members says that it leaves compaction to t
   expect(findCondition(status.conditions, 'Ready')?.message).toMatch(
     /RaftCluster "default\/first" has the same members/,
   );
+});
+
+test('the sentence about a twin is a format, which the next operator reads', () => {
+  const stored = 'RaftCluster "default/first" has the same members, and only that one compacts them';
+  const status = look(seen(serving('a')), { twin: 'default/first' });
+  expect(findCondition(status.conditions, 'Ready')?.message).toContain(stored);
+  expect(isTwinRecorded('default/first', { status } as ExternalCluster)).toBe(true);
+  expect(isTwinRecorded('default/fir', { status } as ExternalCluster)).toBe(false);
 });
 
 test('scaling it leads to an event that this has no effect, once for each number', () => {
