@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
+import { failedWith } from '../../../../src/operator/backups/snapshot/snapshot-status.ts';
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
 import { OUTCOME, outcomeOf } from '../../../../src/operator/resources/outcome.ts';
 import { expectGolden } from '../../resources/golden.ts';
@@ -214,6 +215,8 @@ describe('taking a snapshot', () => {
     const observed = look({ jobs: [job], pods: [endedPod(job, message, 1)] });
     expect(complete(observed)).toMatchObject({ status: 'False', reason: 'Failed' });
     expect(complete(observed)?.message).toContain('no room left (STORE_FULL)');
+    // Older CRDs drop status.failureCode.
+    expect(failedWith({ status: { conditions: [complete(observed)] } } as never, 'STORE_FULL')).toBe(true);
     expect(statusOf(observed)).toMatchObject({ completionTime: expect.any(String), failureCode: 'STORE_FULL' });
     expect(events(observed)).toEqual(['SnapshotFailed']);
   });
