@@ -176,7 +176,6 @@ export const families: Vocabulary['families'] = [
       DATA_DIR_LOCKED: 'Another process uses the data directory. Stop it, or choose another directory.',
       DATA_DIR_UNUSABLE:
         'The data directory cannot be created, locked or read. Check its owner, its free space and how it is mounted.',
-      DATA_DIR_FOREIGN: 'Reserved for a data directory of another member.',
       LINEAGE_AHEAD:
         "The member's data are from a later restore than the cluster's ConfigMap records. Nothing was changed. Check whether the ConfigMap comes from a backup.",
       RECOVERY_WAITS: 'The cluster is being recovered with the data of another member. This one starts afterwards.',

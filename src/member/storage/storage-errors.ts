@@ -18,7 +18,6 @@ export type StorageErrorCode =
   | 'SNAPSHOT_UNUSABLE'
   | 'DATA_DIR_LOCKED'
   | 'DATA_DIR_UNUSABLE'
-  | 'DATA_DIR_FOREIGN'
   /** The data are of a later lineage than the cluster is said to have. */
   | 'LINEAGE_AHEAD'
   /** The cluster is being recovered, and not with this member's data. */
