@@ -178,7 +178,7 @@ export function parseOutcome(message: string | undefined): Outcome | undefined {
     const contents = value['contents'];
     const moment = momentIn(value);
     if (moment.recordsHash !== undefined)
-      return { key, ...(moment as MomentFacts), ...numbers(value, ['lineage']), ...notesIn(value) };
+      return { key, ...(moment as MomentFacts), ...pickNumbers(value, ['lineage']), ...notesIn(value) };
     return { key, ...notesIn(value), ...(contents === undefined ? {} : { contents: contents as PackedContents }) };
   }
   const { index, term, sizeBytes, checksum } = value;
@@ -191,8 +191,8 @@ export function parseOutcome(message: string | undefined): Outcome | undefined {
     sizeBytes,
     checksum: inHex(checksum),
     ...momentIn(value),
-    ...numbers(value, ['stateBytes', 'dbSizeInUse']),
-    ...strings(value, [
+    ...pickNumbers(value, ['stateBytes', 'dbSizeInUse']),
+    ...pickStrings(value, [
       'engine',
       'engineVersion',
       'clusterId',
@@ -217,7 +217,7 @@ export function parseProgress(body: string): Progress | undefined {
   return {
     phase: value['phase'] as Phase,
     bytes: value['bytes'],
-    ...numbers(value, ['totalBytes', 'percent']),
+    ...pickNumbers(value, ['totalBytes', 'percent']),
   };
 }
 
@@ -230,8 +230,8 @@ export function isArchiveResult(outcome: Outcome): outcome is ArchiveResult {
 }
 
 const momentIn = (value: Record<string, unknown>) => ({
-  ...numbers(value, ['revision', 'keys', 'recordsHash', 'oldestRevision', 'newestRevision', 'newerChanges']),
-  ...strings(value, ['hash', 'reachedAt']),
+  ...pickNumbers(value, ['revision', 'keys', 'recordsHash', 'oldestRevision', 'newestRevision', 'newerChanges']),
+  ...pickStrings(value, ['hash', 'reachedAt']),
 });
 
 function notesIn({ notes }: Record<string, unknown>): Pick<DeleteResult, 'notes'> {
@@ -250,13 +250,13 @@ function parseObject(text: string | undefined): Record<string, unknown> | undefi
   }
 }
 
-function numbers<K extends string>(value: Record<string, unknown>, keys: readonly K[]): { [P in K]?: number } {
+function pickNumbers<K extends string>(value: Record<string, unknown>, keys: readonly K[]): { [P in K]?: number } {
   const picked: { [P in K]?: number } = {};
   for (const key of keys) if (typeof value[key] === 'number') picked[key] = value[key];
   return picked;
 }
 
-function strings<K extends string>(value: Record<string, unknown>, keys: readonly K[]): { [P in K]?: string } {
+function pickStrings<K extends string>(value: Record<string, unknown>, keys: readonly K[]): { [P in K]?: string } {
   const picked: { [P in K]?: string } = {};
   for (const key of keys) if (typeof value[key] === 'string') picked[key] = value[key];
   return picked;

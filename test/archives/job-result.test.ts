@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type ArchiveResult, parseOutcome, parseProgress } from '../../src/archives/job-result.ts';
-import { Tracker, terminationMessage } from '../../src/tools/jobs/job-report.ts';
+import { formatTerminationMessage, Tracker } from '../../src/tools/jobs/job-report.ts';
 
 const result: ArchiveResult = {
   key: 'ns/a.tar.gz',
@@ -36,17 +36,17 @@ describe('the result of a job', () => {
       { key: 'k' },
       { error: { code: 'X', message: 'why', permanent: true } },
     ]) {
-      expect(parseOutcome(terminationMessage(outcome))).toEqual(outcome);
+      expect(parseOutcome(formatTerminationMessage(outcome))).toEqual(outcome);
     }
   });
 
   test('loses only the longest facts of an archive if it is too long', () => {
     const long = { ...result, cluster: 'é'.repeat(5_000), engineVersion: 'x'.repeat(4_000) };
-    const message = terminationMessage(long);
+    const message = formatTerminationMessage(long);
     expect(Buffer.byteLength(message)).toBeLessThanOrEqual(4096);
     const { cluster: _, engineVersion: __, ...rest } = result;
     expect(parseOutcome(message)).toEqual(rest);
-    expect(terminationMessage({ key: 'k'.repeat(5_000) })).toContain('kkk');
+    expect(formatTerminationMessage({ key: 'k'.repeat(5_000) })).toContain('kkk');
   });
 
   test('has its users and alarms completely or not at all', () => {
@@ -75,7 +75,7 @@ describe('the result of a job', () => {
 
   test('fits with a message of any length and any characters, and stays readable', () => {
     for (const letter of ['x', 'é', '"', '\u0001', '😀']) {
-      const text = terminationMessage({ error: { code: 'X', message: letter.repeat(5000), permanent: false } });
+      const text = formatTerminationMessage({ error: { code: 'X', message: letter.repeat(5000), permanent: false } });
       expect(Buffer.byteLength(text)).toBeLessThanOrEqual(4096);
       expect(Buffer.byteLength(text)).toBeGreaterThan(3000);
       expect(parseOutcome(text)).toMatchObject({ error: { code: 'X' } });

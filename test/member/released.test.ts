@@ -10,7 +10,7 @@ import { cp, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { parseOutcome } from '../../src/archives/job-result.ts';
-import { verifyFound } from '../../src/archives/state/verify-found.ts';
+import { verifyAnyForm } from '../../src/archives/state/verify-any-form.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import { knownLevel } from '../../src/member/peers/member-level.ts';
 import type { KeyValues } from '../../src/member/state/kv.ts';
@@ -93,7 +93,10 @@ test('an archive in a store: its verification finds the hash that today’s memb
     expect(await runJob(['fetch', '--key=a.snap', '--engine=Etcd', '--extract', `--output=${file}`], env, said)).toBe(
       0,
     );
-    expect((await verifyFound(createReadStream(file))).meta.raftsman).toMatchObject({ engine: 'Etcd', ...fingerprint });
+    expect((await verifyAnyForm(createReadStream(file))).meta.raftsman).toMatchObject({
+      engine: 'Etcd',
+      ...fingerprint,
+    });
   } finally {
     engine.close();
     await member.close();

@@ -41,7 +41,7 @@ export function expectEngine({ raftsman: facts }: ArchiveMeta, engine: string): 
   const who = facts !== undefined && isTaken(facts) ? `; a cluster whose engine.type is ${facts.engine} can` : '';
   throw new ArchiveError(
     'ARCHIVE_FOREIGN',
-    `the archive is whole, but ${whose(facts)}: the engine ${engine} cannot use it${who}`,
+    `the archive is whole, but ${describeOrigin(facts)}: the engine ${engine} cannot use it${who}`,
   );
 }
 
@@ -56,7 +56,7 @@ export function isTaken(facts: ArchiveFacts): facts is TakenFacts {
   return !('convertedFrom' in facts);
 }
 
-function whose(facts: ArchiveFacts | undefined): string {
+function describeOrigin(facts: ArchiveFacts | undefined): string {
   if (facts === undefined) return 'it was not made by Raftsman';
   if (isTaken(facts)) return `it holds the state of the engine ${facts.engine}`;
   return `its state.bin is the state of ${facts.engine}, converted from a ${facts.convertedFrom}, and no key-values`;

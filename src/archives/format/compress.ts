@@ -43,7 +43,7 @@ export async function* gzip(source: AsyncIterable<Uint8Array>): AsyncGenerator<U
       size += block.length;
       const search = size > searchedBytes ? quickSearch : fullSearch;
       current = await blocks.next();
-      underWay.push(compressed(block, { before, isLast: current.done === true, search }, spent));
+      underWay.push(compressBlock(block, { before, isLast: current.done === true, search }, spent));
       before = Buffer.from(block.subarray(-windowBytes));
       if (underWay.length === atOnce) yield* await underWay.shift()!;
     }
@@ -64,14 +64,14 @@ interface Place {
 }
 
 /** The result ends at a full byte, so that any kind of block can follow. */
-async function compressed(
+async function compressBlock(
   block: Buffer,
   { before, isLast, search }: Place,
   spent: Buffer[],
 ): Promise<readonly Uint8Array[]> {
-  const way = await cheapest(block, search);
+  const way = await chooseMethod(block, search);
   // A stored block is handed out itself, and the caller may keep it. So its memory is not used again.
-  if (way === undefined) return stored(block, isLast);
+  if (way === undefined) return encodeStored(block, isLast);
   const dictionary = before.length === 0 ? {} : { dictionary: before };
   const finishFlush = isLast ? constants.Z_FINISH : constants.Z_SYNC_FLUSH;
   const bytes = await deflate(block, { ...way, ...dictionary, finishFlush });
@@ -80,7 +80,7 @@ async function compressed(
 }
 
 /** The fastest method among those that give about the same size. Undefined: store the block uncompressed. */
-async function cheapest(block: Uint8Array, search: ZlibOptions): Promise<ZlibOptions | undefined> {
+async function chooseMethod(block: Uint8Array, search: ZlibOptions): Promise<ZlibOptions | undefined> {
   const sample = Buffer.concat(
     Array.from({ length: slices }, (_, n) => {
       const at = Math.floor((n * block.length) / slices);
@@ -97,7 +97,7 @@ async function cheapest(block: Uint8Array, search: ZlibOptions): Promise<ZlibOpt
   return { ...search, chunkSize };
 }
 
-function stored(block: Uint8Array, isLast: boolean): Uint8Array[] {
+function encodeStored(block: Uint8Array, isLast: boolean): Uint8Array[] {
   const parts: Uint8Array[] = [];
   for (let at = 0; at < block.length; at += storedLimit) {
     const bytes = block.subarray(at, at + storedLimit);

@@ -4,7 +4,7 @@ import { writeAll } from '../../base/durable-files.ts';
 import { readBytes, writeAside } from './file.ts';
 import { largestMeta } from './meta.ts';
 import { passArchive } from './passing.ts';
-import { named, type Source } from './sources/source.ts';
+import { addSourcePath, type Source } from './sources/source.ts';
 import { ArchiveError, type ArchiveSummary, type ArchiveWriting, type Packing } from './types.ts';
 import { verifyArchive } from './verify.ts';
 import { writeArchive } from './write.ts';
@@ -30,7 +30,7 @@ export function convertSource(source: Source, { now, signal, compression, key }:
         kept ??
         (facts ? { ...facts, takenFrom: convertedFrom } : { engine, convertedFrom, convertedAt: now.toISOString() }),
     },
-    unchanged(source),
+    readUnchanged(source),
     {
       modifiedAt: now,
       signal,
@@ -43,7 +43,7 @@ export function convertSource(source: Source, { now, signal, compression, key }:
 }
 
 /** Reads the state again, and throws if it is no longer the one that was verified. */
-async function* unchanged(source: Source): AsyncGenerator<Uint8Array, void, undefined> {
+async function* readUnchanged(source: Source): AsyncGenerator<Uint8Array, void, undefined> {
   const hash = createHash('sha256');
   let size = 0;
   try {
@@ -54,7 +54,7 @@ async function* unchanged(source: Source): AsyncGenerator<Uint8Array, void, unde
       yield chunk;
     }
   } catch (error) {
-    throw named(source.path, error);
+    throw addSourcePath(source.path, error);
   }
   if (hash.digest('hex') === source.stateHash) return;
   throw new ArchiveError(
@@ -71,17 +71,17 @@ export async function convertToFile(source: Source, target: string, options: Con
       const writing = convertSource(source, options);
       for await (const chunk of writing.chunks) await writeAll(file, chunk);
       const written = createReadStream(target, { fd: file, start: 0, autoClose: false, highWaterMark: readBytes });
-      return proven(writing.summary(), written, options);
+      return verifyWritten(writing.summary(), written, options);
     },
     { overwrite: false },
   );
 }
 
 /**
- * Reads the written archive back: it must be undamaged and have the checksum of what was written. `unchanged` has compared its state with
+ * Reads the written archive back: it must be undamaged and have the checksum of what was written. `readUnchanged` has compared its state with
  * that of the source.
  */
-export async function proven(
+export async function verifyWritten(
   summary: ArchiveSummary,
   written: AsyncIterable<Uint8Array>,
   { signal, key }: ConvertOptions,

@@ -2,7 +2,7 @@ import { exactJson } from './json.ts';
 import type { ArchiveSummary } from './types.ts';
 
 /** Describes an archive as JSON for people and scripts. Numbers above 2^53 keep all their digits. */
-export function describeArchive({ meta, sizeBytes, checksum, found, contents }: ArchiveSummary): string {
+export function describeArchive({ meta, sizeBytes, checksum, foreign, contents }: ArchiveSummary): string {
   return JSON.stringify(
     {
       id: meta.id,
@@ -14,7 +14,7 @@ export function describeArchive({ meta, sizeBytes, checksum, found, contents }: 
       stateBytes: meta.size,
       sizeBytes,
       checksum,
-      ...found,
+      ...foreign,
       ...meta.raftsman,
       ...(contents && { contents }),
     },

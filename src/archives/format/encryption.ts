@@ -28,7 +28,7 @@ export function isEncrypted(head: Uint8Array): boolean {
   return head.length > 0 && magic.subarray(0, head.length).equals(head.subarray(0, magic.length));
 }
 
-export async function* encrypted(
+export async function* encrypt(
   source: AsyncIterable<Uint8Array>,
   { id, key }: ArchiveKey,
 ): AsyncGenerator<Uint8Array, void, undefined> {
@@ -57,7 +57,7 @@ export async function* encrypted(
 }
 
 /** Decrypts an archive. One that is not encrypted passes unchanged. */
-export async function* decrypted(
+export async function* decrypt(
   source: AsyncIterable<Uint8Array>,
   keys: Keys | undefined,
 ): AsyncGenerator<Uint8Array, void, undefined> {
@@ -80,10 +80,10 @@ async function* opened(input: ByteReader, keys: Keys | undefined): AsyncGenerato
   for (let [number, isLast] = [0, false]; !isLast; number++) {
     const { place } = input;
     const what = `chunk ${number + 1} of what is encrypted`;
-    const said = Buffer.from(await input.exactly(lengthBytes, what)).readUInt32BE();
-    isLast = said >= lastBit;
-    const length = isLast ? said - lastBit : said;
-    if (isLast ? length > chunkBytes : length !== chunkBytes) throw damaged(place.offset);
+    const lengthField = Buffer.from(await input.exactly(lengthBytes, what)).readUInt32BE();
+    isLast = lengthField >= lastBit;
+    const length = isLast ? lengthField - lastBit : lengthField;
+    if (isLast ? length > chunkBytes : length !== chunkBytes) throw damageError(place.offset);
     const bytes = await input.exactly(length + tagBytes, what);
     const decipher = createDecipheriv(algorithm, own, nonceOf(number, isLast), { authTagLength: tagBytes })
       .setAAD(line)
@@ -92,7 +92,7 @@ async function* opened(input: ByteReader, keys: Keys | undefined): AsyncGenerato
     try {
       decipher.final();
     } catch {
-      throw damaged(place.offset);
+      throw damageError(place.offset);
     }
     if (plain.length > 0) yield plain;
   }
@@ -124,7 +124,7 @@ async function readLine(input: ByteReader): Promise<Buffer> {
   const bytes = Buffer.from(await input.upTo(lineLimit));
   const end = bytes.indexOf('\n') + 1;
   if (end === 0 && bytes.length < lineLimit) throw input.truncated('its first line');
-  if (end === 0) throw damaged(0);
+  if (end === 0) throw damageError(0);
   input.unread(bytes.subarray(end));
   return bytes.subarray(0, end);
 }
@@ -132,7 +132,7 @@ async function readLine(input: ByteReader): Promise<Buffer> {
 function readingOf(line: Buffer): { readonly id: string; readonly wrapped: Buffer } {
   const text = line.toString('latin1', 0, line.length - 1);
   const end = text.lastIndexOf(' ') + 1;
-  if (text.slice(end) !== checksumOf(text.slice(0, end))) throw damaged(0);
+  if (text.slice(end) !== checksumOf(text.slice(0, end))) throw damageError(0);
   const [, version, id = '', wrapped = ''] = text.split(' ');
   if (version === '1') return { id, wrapped: Buffer.from(wrapped, 'base64') };
   throw new ArchiveError(
@@ -161,7 +161,7 @@ function unwrap(
   }
 }
 
-function damaged(offset: number): ArchiveError {
+function damageError(offset: number): ArchiveError {
   return new ArchiveError(
     'ARCHIVE_ENCRYPTION_CORRUPT',
     `damaged archive: the encrypted data from byte ${offset} on are not as they were written`,

@@ -126,9 +126,9 @@ async function feed(input: ByteReader, inflate: InflateRaw, pieceBytes: number):
         throw corrupt(failure ?? error);
       });
       if (failure !== undefined) throw corrupt(failure);
-      const beyond = input.offset - start - consumed();
-      if (beyond > 0) {
-        input.unread(chunk.subarray(chunk.length - beyond));
+      const unreadBytes = input.offset - start - consumed();
+      if (unreadBytes > 0) {
+        input.unread(chunk.subarray(chunk.length - unreadBytes));
         return;
       }
       if (inflate.destroyed) return;

@@ -74,8 +74,8 @@ export class JsonFields {
     const whole = typeof value === 'bigint' || (typeof value === 'number' && Number.isSafeInteger(value));
     const exact = whole ? BigInt(value) : -1n;
     if (exact >= 0n && exact < uint64Limit) return exact;
-    const said = typeof value === 'object' ? 'an object' : shortened(String(value));
-    throw this.#invalid(`${name} is ${said}, not an unsigned 64-bit integer`);
+    const quoted = typeof value === 'object' ? 'an object' : shorten(String(value));
+    throw this.#invalid(`${name} is ${quoted}, not an unsigned 64-bit integer`);
   }
 
   /** A uint64 that a double holds. */
@@ -87,6 +87,6 @@ export class JsonFields {
 }
 
 /** Shortens text from a file for use in messages: it can have any length. */
-export function shortened(text: string): string {
+export function shorten(text: string): string {
   return text.length > 80 ? `${text.slice(0, 80)}…` : text;
 }

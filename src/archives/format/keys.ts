@@ -11,18 +11,18 @@ export const keyId = /^[-._a-zA-Z0-9]{1,253}$/;
 /** The key whose id an archive names. */
 export async function keyOf(id: string, keys: Keys | undefined): Promise<Uint8Array> {
   if (keys === undefined)
-    throw missing(
+    throw missingKeyError(
       `the archive is encrypted with the key "${id}", and no keys were given: name the Secret that has it in spec.encryption of the RaftSnapshotStore, or its folder or file with --keys`,
     );
   const held = await keys.held();
   if (held === undefined)
-    throw missing(
+    throw missingKeyError(
       `the archive is encrypted with the key "${id}", and ${keys.place}, which should have it, does not exist: put it back`,
     );
   const value = keys.isAny ? held.values().next().value : held.get(id);
   if (value === undefined)
-    throw missing(
-      `the archive is encrypted with the key "${id}", which ${keys.place} does not have (${listed(held)}): put it back under that name`,
+    throw missingKeyError(
+      `the archive is encrypted with the key "${id}", which ${keys.place} does not have (${formatIds(held)}): put it back under that name`,
     );
   return keyIn(value, id, keys.place);
 }
@@ -31,18 +31,20 @@ export async function keyOf(id: string, keys: Keys | undefined): Promise<Uint8Ar
 export async function keyForNew(id: string | undefined, keys: Keys): Promise<ArchiveKey> {
   const held = await keys.held();
   if (held === undefined)
-    throw missing(
-      `${keys.place} does not exist, but new archives are to be encrypted with a key in it. ${howToMake(keys.place, id, false)}`,
+    throw missingKeyError(
+      `${keys.place} does not exist, but new archives are to be encrypted with a key in it. ${adviseMakingKey(keys.place, id, false)}`,
     );
   const [first, another] = held.keys();
-  if (first === undefined) throw missing(`${keys.place} has no key. ${howToMake(keys.place, id)}`);
+  if (first === undefined) throw missingKeyError(`${keys.place} has no key. ${adviseMakingKey(keys.place, id)}`);
   if (id === undefined && another !== undefined)
-    throw missing(`${keys.place} has several keys (${listed(held)}): say in keyId which one new archives get`);
+    throw missingKeyError(
+      `${keys.place} has several keys (${formatIds(held)}): say in keyId which one new archives get`,
+    );
   const chosen = id ?? first;
   const value = keys.isAny ? held.get(first) : held.get(chosen);
   if (value === undefined)
-    throw missing(
-      `keyId is "${chosen}", and ${keys.place} has no such key (${listed(held)}): add it, or name one of those`,
+    throw missingKeyError(
+      `keyId is "${chosen}", and ${keys.place} has no such key (${formatIds(held)}): add it, or name one of those`,
     );
   if (!keyId.test(chosen))
     throw new ArchiveError(
@@ -52,7 +54,7 @@ export async function keyForNew(id: string | undefined, keys: Keys): Promise<Arc
   return { id: chosen, key: keyIn(value, chosen, keys.place) };
 }
 
-function listed(held: ReadonlyMap<string, unknown>): string {
+function formatIds(held: ReadonlyMap<string, unknown>): string {
   const ids = [...held.keys()];
   if (ids.length === 0) return 'it has none';
   const [shown, more] = [
@@ -81,11 +83,11 @@ function keyIn(value: Uint8Array, id: string, place: string): Uint8Array {
     return value.subarray(0, keyBytes);
   throw new ArchiveError(
     'ARCHIVE_KEY_INVALID',
-    `the key "${id}" in ${place} is not a key: it has ${value.length} bytes instead of 32, as they are or in Base64 or hex. ${howToMake(place, id)}`,
+    `the key "${id}" in ${place} is not a key: it has ${value.length} bytes instead of 32, as they are or in Base64 or hex. ${adviseMakingKey(place, id)}`,
   );
 }
 
-function howToMake(place: string, id = new Date().toISOString().slice(0, 7), isThere = true): string {
+function adviseMakingKey(place: string, id = new Date().toISOString().slice(0, 7), isThere = true): string {
   const secret = /^Secret "(\S+)"$/.exec(place)?.[1];
   return `To create a new one: ${secret === undefined ? `openssl rand -base64 32 > ${id}` : newKeyIn(secret, id, isThere)}`;
 }
@@ -98,7 +100,7 @@ export function newKeyIn(secret: string, id: string, isThere: boolean): string {
     : `kubectl create secret generic ${secret} --from-literal=${id}="${key}"`;
 }
 
-function missing(message: string): ArchiveError {
+function missingKeyError(message: string): ArchiveError {
   return new ArchiveError('ARCHIVE_KEY_MISSING', message);
 }
 

@@ -42,8 +42,9 @@ function encoded(meta: ArchiveMeta, raftsman: object | undefined): Uint8Array {
     Raftsman: raftsman,
   });
   const bytes = Buffer.from(`${text}\n`);
-  if (meta.version !== 1) throw unsupported(meta.version);
-  if (!Number.isSafeInteger(meta.size) || meta.size < 0) throw invalid(`Size is ${meta.size}, not a number of bytes`);
+  if (meta.version !== 1) throw unsupportedMetaError(meta.version);
+  if (!Number.isSafeInteger(meta.size) || meta.size < 0)
+    throw invalidMetaError(`Size is ${meta.size}, not a number of bytes`);
   return bytes;
 }
 
@@ -54,13 +55,13 @@ export function decodeMeta(bytes: Uint8Array): ArchiveMeta {
   } catch (cause) {
     throw new ArchiveError('ARCHIVE_META_INVALID', `meta.json is not JSON: ${(cause as Error).message}`, { cause });
   }
-  return metaOf(new JsonFields(parsed, 'meta.json', invalid));
+  return metaOf(new JsonFields(parsed, 'meta.json', invalidMetaError));
 }
 
 /** Reads HashiCorp's snapshot metadata, from an archive or from another snapshot. */
 export function metaOf(fields: JsonFields): ArchiveMeta {
   const version = Number(fields.uint64('Version'));
-  if (version > 1) throw unsupported(version);
+  if (version > 1) throw unsupportedMetaError(version);
   const peers = fields.base64('Peers');
   const facts = fields.get('Raftsman');
   const times = decodeTimes((facts as { readonly times?: unknown } | undefined)?.times);
@@ -80,16 +81,16 @@ export function metaOf(fields: JsonFields): ArchiveMeta {
 
 function decodeServers(configuration: unknown): ArchiveServer[] {
   if (configuration === undefined) return [];
-  return new JsonFields(configuration, 'Configuration', invalid).list('Servers').map((item) => {
-    const server = new JsonFields(item, 'Configuration.Servers', invalid);
+  return new JsonFields(configuration, 'Configuration', invalidMetaError).list('Servers').map((item) => {
+    const server = new JsonFields(item, 'Configuration.Servers', invalidMetaError);
     const suffrage = suffrages[Number(server.uint64('Suffrage'))];
-    if (suffrage === undefined) throw invalid('Suffrage is none of 0, 1 and 2');
+    if (suffrage === undefined) throw invalidMetaError('Suffrage is none of 0, 1 and 2');
     return { suffrage, id: server.string('ID'), address: server.string('Address') };
   });
 }
 
 function decodeFacts(value: unknown): ArchiveFacts {
-  const facts = new JsonFields(value, 'Raftsman', invalid);
+  const facts = new JsonFields(value, 'Raftsman', invalidMetaError);
   const engine = facts.string('engine');
   if (facts.get('convertedFrom') !== undefined) {
     return { engine, convertedFrom: facts.string('convertedFrom'), convertedAt: facts.string('convertedAt') };
@@ -130,14 +131,14 @@ export function decodePeers(bytes: Uint8Array): ArchiveServer[] {
   let at = 0;
   const take = (size: number): number => {
     at += size;
-    if (at > view.length) throw invalid('Peers ends in the middle');
+    if (at > view.length) throw invalidMetaError('Peers ends in the middle');
     return at - size;
   };
   const length = (sizes: Readonly<Record<number, number>>, small: number, smallLimit: number): number => {
     const head = view.readUInt8(take(1));
     if (head >= small && head < small + smallLimit) return head - small;
     const wide = sizes[head];
-    if (wide === undefined) throw invalid('Peers is not a list of addresses');
+    if (wide === undefined) throw invalidMetaError('Peers is not a list of addresses');
     return view.readUIntBE(take(wide), wide);
   };
   const servers: ArchiveServer[] = [];
@@ -147,20 +148,20 @@ export function decodePeers(bytes: Uint8Array): ArchiveServer[] {
     const address = view.toString('utf8', from, at);
     servers.push({ suffrage: 'voter', id: address, address });
   }
-  if (at < view.length) throw invalid('bytes follow the end of Peers');
+  if (at < view.length) throw invalidMetaError('bytes follow the end of Peers');
   return servers;
 }
 
 function digits(value: bigint, name: string): unknown {
-  if (value < 0n || value >= uint64Limit) throw invalid(`${name} is ${value}, not an unsigned 64-bit integer`);
+  if (value < 0n || value >= uint64Limit) throw invalidMetaError(`${name} is ${value}, not an unsigned 64-bit integer`);
   return exactJson(value);
 }
 
-function invalid(problem: string): ArchiveError {
+function invalidMetaError(problem: string): ArchiveError {
   return new ArchiveError('ARCHIVE_META_INVALID', `meta.json: ${problem}`);
 }
 
-function unsupported(version: number): ArchiveError {
+function unsupportedMetaError(version: number): ArchiveError {
   return new ArchiveError(
     'ARCHIVE_VERSION_UNSUPPORTED',
     `unsupported snapshot version ${version}: this reader knows 0 and 1`,

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { checksumOf } from './checksum.ts';
-import { encrypted } from './encryption.ts';
+import { encrypt } from './encryption.ts';
 import {
   ArchiveError,
   type ArchiveKey,
@@ -44,7 +44,7 @@ export function passArchive(source: AsyncIterable<Uint8Array>, options: PassingO
     // The archive as it was received has a checksum already.
     const hash = key === undefined && options.keys === undefined ? undefined : createHash('sha256');
     let sizeBytes = 0;
-    for await (const chunk of key === undefined ? plain() : encrypted(plain(), key)) {
+    for await (const chunk of key === undefined ? plain() : encrypt(plain(), key)) {
       hash?.update(chunk);
       sizeBytes += chunk.length;
       yield chunk;

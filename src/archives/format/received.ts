@@ -1,6 +1,6 @@
 import { createHash, type Hash } from 'node:crypto';
 import { checksumOf } from './checksum.ts';
-import { decrypted } from './encryption.ts';
+import { decrypt } from './encryption.ts';
 import { ArchiveError, type VerifyOptions } from './types.ts';
 
 type Options = Pick<VerifyOptions, 'keys' | 'signal' | 'checksum'> & { readonly onBytes?: () => void };
@@ -25,7 +25,7 @@ export class Received {
 
   /** The decrypted archive. Read either this or `raw`, and only once. */
   plain(): AsyncGenerator<Uint8Array, void, undefined> {
-    return decrypted(this.raw(), this.#options.keys);
+    return decrypt(this.raw(), this.#options.keys);
   }
 
   /** Call it after the archive was read to its end. Empty if no checksum was wanted. */

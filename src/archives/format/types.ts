@@ -71,7 +71,7 @@ export interface ArchiveSummary {
   /** `sha-256=` and the base64 of SHA-256 over the compressed bytes (NS-05). */
   readonly checksum: string;
   /** Present if the file is a snapshot but no archive. Then `meta` was derived from its content. */
-  readonly found?: FoundForm;
+  readonly foreign?: ForeignForm;
   /** Present if the state is one of Vault, Nomad or Consul. */
   readonly contents?: Contents;
   /** It has `SHA256SUMS.sealed`, which Vault writes last. */
@@ -152,7 +152,7 @@ export interface Keyring {
   readonly isInKeystore: boolean;
 }
 
-export interface FoundForm {
+export interface ForeignForm {
   /** For people, such as `etcd snapshot, gzip`. */
   readonly form: string;
   /** Whether it ends with the checksum that `etcdctl snapshot save` appends, and that checksum is right. */

@@ -75,7 +75,7 @@ export async function* readArchive(
       }
       switch (entry.name) {
         case 'meta.json': {
-          const bytes = await small(tar, entry, largestMeta);
+          const bytes = await readSmallFile(tar, entry, largestMeta);
           hashes.set(entry.name, createHash('sha256').update(bytes).digest());
           try {
             meta = decodeMeta(bytes);
@@ -89,7 +89,7 @@ export async function* readArchive(
         case 'state.bin': {
           // The caller has room for the announced size only, so a state of another size is not handed out.
           const isAsSaid = meta === undefined || meta.size === entry.size;
-          if (meta !== undefined && entry.size - meta.size > damagedBytes) throw wrongSize(meta.size, entry.size);
+          if (meta !== undefined && entry.size - meta.size > damagedBytes) throw wrongSizeError(meta.size, entry.size);
           const hash = digest && options.stateHash === undefined ? createHash('sha256') : undefined;
           const isOurs = meta?.raftsman !== undefined && isTaken(meta.raftsman);
           contents = isOurs ? undefined : new ContentsReader(options.onEntry);
@@ -103,10 +103,10 @@ export async function* readArchive(
           break;
         }
         case 'SHA256SUMS':
-          sums = await small(tar, entry, sumsLimit);
+          sums = await readSmallFile(tar, entry, sumsLimit);
           break;
         case sealedSums:
-          await small(tar, entry, sumsLimit);
+          await readSmallFile(tar, entry, sumsLimit);
           break;
         default:
           throw new ArchiveError('ARCHIVE_UNEXPECTED_FILE', `unexpected file "${entry.name}" in snapshot`, { place });
@@ -120,7 +120,7 @@ export async function* readArchive(
   if (digest) checkSums(sums, hashes, present);
   if (metaFailure !== undefined) throw metaFailure;
   if (meta === undefined) throw new ArchiveError('ARCHIVE_FILE_MISSING', 'file missing for "meta.json"');
-  if (meta.size !== seen.stateBytes) throw wrongSize(meta.size, seen.stateBytes);
+  if (meta.size !== seen.stateBytes) throw wrongSizeError(meta.size, seen.stateBytes);
   report();
   const held = contents?.end();
   return {
@@ -133,7 +133,7 @@ export async function* readArchive(
 }
 
 /** A file that is kept in memory, hence capped (NS-22, D19). */
-async function small(tar: TarReader, entry: TarEntry, limit: number): Promise<Uint8Array> {
+async function readSmallFile(tar: TarReader, entry: TarEntry, limit: number): Promise<Uint8Array> {
   if (entry.size >= limit) {
     throw new ArchiveError(
       'ARCHIVE_FILE_TOO_LARGE',
@@ -146,6 +146,6 @@ async function small(tar: TarReader, entry: TarEntry, limit: number): Promise<Ui
   return Buffer.concat(parts);
 }
 
-function wrongSize(said: number, is: number): ArchiveError {
-  return new ArchiveError('ARCHIVE_SIZE_MISMATCH', `state.bin has ${is} bytes, and meta.json says ${said}`);
+function wrongSizeError(stated: number, is: number): ArchiveError {
+  return new ArchiveError('ARCHIVE_SIZE_MISMATCH', `state.bin has ${is} bytes, and meta.json says ${stated}`);
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { checksumOf } from './checksum.ts';
 import { gzip } from './compress.ts';
-import { encrypted } from './encryption.ts';
+import { encrypt } from './encryption.ts';
 import { encodeMeta } from './meta.ts';
 import { encodeSums } from './sums.ts';
 import { encodeHeader, padding, tarEnd } from './tar.ts';
@@ -45,11 +45,11 @@ export function writeArchive(
       options.signal?.throwIfAborted();
       stateBytes += chunk.length;
       // Bytes beyond the size would shift what follows: stop before them.
-      if (stateBytes > meta.size) throw wrongSize(`more bytes than the ${meta.size} announced`);
+      if (stateBytes > meta.size) throw wrongSizeError(`more bytes than the ${meta.size} announced`);
       stateHash?.update(chunk);
       yield chunk;
     }
-    if (stateBytes < meta.size) throw wrongSize(`${stateBytes} bytes instead of the ${meta.size} announced`);
+    if (stateBytes < meta.size) throw wrongSizeError(`${stateBytes} bytes instead of the ${meta.size} announced`);
     hashes.set('state.bin', stateHash?.digest() ?? options.stateHash!());
     yield new Uint8Array(padding(meta.size));
     yield whole('SHA256SUMS', encodeSums(hashes));
@@ -58,7 +58,7 @@ export function writeArchive(
 
   async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
     const packed = options.compression === 'Zstd' ? zstd(tar()) : gzip(tar());
-    for await (const chunk of options.key === undefined ? packed : encrypted(packed, options.key)) {
+    for await (const chunk of options.key === undefined ? packed : encrypt(packed, options.key)) {
       hash.update(chunk);
       sizeBytes += chunk.length;
       options.onProgress?.({ bytes: sizeBytes, stateBytes, stateTotal: meta.size });
@@ -76,6 +76,6 @@ export function writeArchive(
   };
 }
 
-function wrongSize(got: string): ArchiveError {
+function wrongSizeError(got: string): ArchiveError {
   return new ArchiveError('ARCHIVE_SIZE_MISMATCH', `the state has ${got}`);
 }

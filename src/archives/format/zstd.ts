@@ -139,9 +139,9 @@ async function unpack({ bytes, room, start, size }: Frame, spent: Buffer[]): Pro
     spent.push(room);
     if (unpacked.length === size) return unpacked;
   } catch (cause) {
-    throw damaged(start, (cause as Error).message, cause);
+    throw damageError(start, (cause as Error).message, cause);
   }
-  throw damaged(start, 'it holds another number of bytes than it says');
+  throw damageError(start, 'it holds another number of bytes than it says');
 }
 
 /**
@@ -155,24 +155,26 @@ async function nextFrame(input: ByteReader, checksum: number, spent: Buffer[]): 
   if (endMagic.subarray(0, head.length).equals(head)) {
     const end = Buffer.concat([head, await input.exactly(endMagic.length, what)]);
     const isRight = end.indexOf(endMagic) === 0 && end.readUInt32LE(endMagic.length) === checksum;
-    if (!isRight) throw damaged(start, 'the checksum at its end is another than that of the data');
+    if (!isRight) throw damageError(start, 'the checksum at its end is another than that of the data');
     return undefined;
   }
-  if (!magic.equals(head)) throw damaged(start, 'no zstd data begin here');
+  if (!magic.equals(head)) throw damageError(start, 'no zstd data begin here');
   const [descriptor = 0] = await input.exactly(1, what);
   // In one segment, with a checksum, and without a dictionary. The highest two bits say how long the size is.
-  if ((descriptor & 0x3f) !== 0x24) throw damaged(start, 'its frames are not as Raftsman writes them');
+  if ((descriptor & 0x3f) !== 0x24) throw damageError(start, 'its frames are not as Raftsman writes them');
   const sizeBytes = 2 ** (descriptor >> 6);
-  const said = Buffer.from(await input.exactly(sizeBytes, what));
+  const sizeField = Buffer.from(await input.exactly(sizeBytes, what));
   const size =
-    sizeBytes === 8 ? Number(said.readBigUInt64LE()) : said.readUIntLE(0, sizeBytes) + (sizeBytes === 2 ? 256 : 0);
-  if (size > largestFrame) throw damaged(start, `a frame of ${size} bytes is more than Raftsman writes`);
+    sizeBytes === 8
+      ? Number(sizeField.readBigUInt64LE())
+      : sizeField.readUIntLE(0, sizeBytes) + (sizeBytes === 2 ? 256 : 0);
+  if (size > largestFrame) throw damageError(start, `a frame of ${size} bytes is more than Raftsman writes`);
   const most = packedBytes(size);
   const last = spent.pop();
   const room = last !== undefined && last.length >= most ? last : Buffer.allocUnsafeSlow(most);
-  let end = Buffer.concat([head, Uint8Array.of(descriptor), said]).copy(room);
+  let end = Buffer.concat([head, Uint8Array.of(descriptor), sizeField]).copy(room);
   const take = async (length: number) => {
-    if (end + length > most) throw damaged(start, 'a frame is longer than what it holds');
+    if (end + length > most) throw damageError(start, 'a frame is longer than what it holds');
     const taken = room.subarray(end, end + length);
     await input.fill(taken, what);
     end += length;
@@ -191,7 +193,7 @@ async function nextFrame(input: ByteReader, checksum: number, spent: Buffer[]): 
 /** The most bytes that a frame with this content can have. */
 const packedBytes = (size: number): number => size + (size >> 8) + 128;
 
-function damaged(offset: number, why: string, cause?: unknown): ArchiveError {
+function damageError(offset: number, why: string, cause?: unknown): ArchiveError {
   return new ArchiveError('ARCHIVE_ZSTD_CORRUPT', `damaged zstd data from byte ${offset} on: ${why}`, {
     place: { layer: 'zstd', offset },
     cause,

@@ -11,7 +11,7 @@ import type { Store } from '../stores/store.ts';
 import type { MomentPlan } from './plan-moment.ts';
 import { stateForms } from './state-forms.ts';
 import type { StateHistory } from './state-history.ts';
-import { beginningOf, verifyFound } from './verify-found.ts';
+import { detectForm, verifyAnyForm } from './verify-any-form.ts';
 
 export interface OpenedHistory {
   readonly history: StateHistory;
@@ -55,8 +55,8 @@ export async function unpackHistory(
   const file = await openNameless(folder);
   const isForRestore = restoreInto !== undefined;
   try {
-    const { form, whole } = await beginningOf(source);
-    const summary = await verifyFound(whole, {
+    const { form, whole } = await detectForm(source);
+    const summary = await verifyAnyForm(whole, {
       keys,
       signal,
       folder,

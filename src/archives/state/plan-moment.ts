@@ -53,7 +53,7 @@ export async function planMoment(
   const [newest] = known;
   if (newest === undefined) throw momentMissing(`${store.location} has no archive of ${prefix.slice(0, -1)}`);
   const likely = orderCandidates(known, moment);
-  if (likely.length === 0) throw refuseTooNew(newest, moment);
+  if (likely.length === 0) throw tooNewError(newest, moment);
   return likely.map(({ key }) => ({ objects: [key], samples: known }));
 }
 
@@ -108,7 +108,7 @@ function orderCandidates(known: readonly Candidate[], moment: Moment): readonly 
   return [first, ...before, ...newer].slice(0, mostRead);
 }
 
-function refuseTooNew({ key, time, revision }: Candidate, moment: Moment): ArchiveError {
+function tooNewError({ key, time, revision }: Candidate, moment: Moment): ArchiveError {
   const what = moment.kind === 'revision' ? `revision ${moment.revision}` : 'that time';
   return momentMissing(
     `no archive was taken after ${what}: the newest one, "${key}", has revision ${revision} of ${new Date(time).toISOString()}. If the cluster still runs, take a snapshot of it first`,

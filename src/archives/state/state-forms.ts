@@ -5,7 +5,7 @@ import type { ReadAt } from '../format/etcd/bolt.ts';
 import type { HeldFacts } from '../format/held.ts';
 import { digestState, openEmbeddedHistory } from './embedded/embedded-history.ts';
 import { openEtcdHistory } from './etcd/etcd-history.ts';
-import { heldFacts } from './etcd/users-and-alarms.ts';
+import { readHeldFacts } from './etcd/users-and-alarms.ts';
 import type { StateHistory } from './state-history.ts';
 
 export interface StateForm {
@@ -30,5 +30,5 @@ export const stateForms: Readonly<Record<EngineType, StateForm>> = {
     openHistory: openEmbeddedHistory,
     earlierHash: { is: (hash) => hash.length === 8, renew: async (...state) => (await digestState(...state)).hash },
   },
-  Etcd: { openHistory: openEtcdHistory, heldIn: heldFacts },
+  Etcd: { openHistory: openEtcdHistory, heldIn: readHeldFacts },
 };

@@ -77,14 +77,14 @@ export async function askForToken(
   const exchange = new Exchange(server, options);
   try {
     const answer = await exchange.send(() => request, signal);
-    const said = jsonOf(answer.body);
-    if (isPassing(answer.status) || notNow.has(said['error']))
+    const fields = jsonOf(answer.body);
+    if (isPassing(answer.status) || notNow.has(fields['error']))
       throw new StoreError(
         'STORE_UNREACHABLE',
         `${server.name}, which gives tokens for the store, cannot answer just now (status ${answer.status}): try again later`,
       );
     const isOther =
-      Object.keys(said).length === 0 && (answer.status !== 200 || isPage(answer.body.toString('utf8', 0, 200)));
+      Object.keys(fields).length === 0 && (answer.status !== 200 || isPage(answer.body.toString('utf8', 0, 200)));
     if (server.kind !== undefined && isOther) throw exchange.stranger(server.kind, answer);
     return answer;
   } finally {
@@ -96,11 +96,11 @@ export async function askForToken(
 export function tokenIn(answer: Answer, why: string): Token {
   const { access_token: value, expires_in: lifetime } = jsonOf(answer.body);
   if (answer.status === 200 && typeof value === 'string') return { value, lifetime: Number(lifetime) || 3600 };
-  throw refused(answer, why);
+  throw refusalError(answer, why);
 }
 
 /** Shows only the error of a JSON answer, and never what may be half a token: the message appears in the status of a store. */
-export function refused({ status, body }: Answer, why: string): StoreError {
+export function refusalError({ status, body }: Answer, why: string): StoreError {
   if (status === 200)
     return new StoreError(
       'STORE_UNREACHABLE',
@@ -109,12 +109,12 @@ export function refused({ status, body }: Answer, why: string): StoreError {
   const answer = jsonOf(body);
   const { error, error_description: described } = answer;
   const text = Object.keys(answer).length === 0 ? body.toString('utf8') : undefined;
-  const said = described ?? (error as { message?: unknown } | undefined)?.message ?? error ?? text ?? '';
-  const words = String(said).trim().split('\n')[0]?.slice(0, 300);
-  return denied(`${why}: ${words || `status ${status}`}`);
+  const reason = described ?? (error as { message?: unknown } | undefined)?.message ?? error ?? text ?? '';
+  const firstLine = String(reason).trim().split('\n')[0]?.slice(0, 300);
+  return deniedError(`${why}: ${firstLine || `status ${status}`}`);
 }
 
-export function form(url: string, fields: Readonly<Record<string, string>>): Outgoing {
+export function encodeForm(url: string, fields: Readonly<Record<string, string>>): Outgoing {
   return {
     method: 'POST',
     url: new URL(url),
@@ -128,10 +128,10 @@ export async function readCredentials(path: string, what: string): Promise<strin
   try {
     return (await readFile(path, 'utf8')).trim();
   } catch (cause) {
-    throw denied(`${what} cannot be read: ${(cause as Error).message}`, cause);
+    throw deniedError(`${what} cannot be read: ${(cause as Error).message}`, cause);
   }
 }
 
-export function denied(message: string, cause?: unknown): StoreError {
+export function deniedError(message: string, cause?: unknown): StoreError {
   return new StoreError('STORE_ACCESS_DENIED', message, { cause });
 }

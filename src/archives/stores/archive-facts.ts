@@ -41,24 +41,24 @@ export function isKeyOfFacts(key: string): boolean {
 }
 
 /** Undefined if the file is damaged, comes from another program, or has an unknown version. */
-export function parseFacts(said: string): ArchiveFacts | undefined {
+export function parseFacts(json: string): ArchiveFacts | undefined {
   let value: unknown;
   try {
-    value = JSON.parse(said);
+    value = JSON.parse(json);
   } catch {
     return undefined;
   }
   if (!Check(schema, value)) return undefined;
-  const { version: _, ...facts } = known(schema.properties, value);
+  const { version: _, ...facts } = pickDefined(schema.properties, value);
   return facts;
 }
 
 export function factsText(facts: ArchiveFacts): string {
-  return `${JSON.stringify({ version, ...known(schema.properties, facts) })}\n`;
+  return `${JSON.stringify({ version, ...pickDefined(schema.properties, facts) })}\n`;
 }
 
 /** Only the fields that the file has. */
-function known<T extends object>(fields: object, value: T): T {
+function pickDefined<T extends object>(fields: object, value: T): T {
   return Object.fromEntries(
     Object.entries(value).filter(([name, fact]) => Object.hasOwn(fields, name) && fact !== undefined),
   ) as T;
@@ -99,7 +99,7 @@ export async function writeFacts(
   const name = keyOfFacts(key);
   if (name === undefined) return;
   const bytes = Buffer.from(factsText(facts));
-  await store.put(name, once(bytes), { ...options, sizeHint: bytes.length });
+  await store.put(name, yieldOnce(bytes), { ...options, sizeHint: bytes.length });
 }
 
 /** Call it after the archive was deleted. If it fails, the facts that remain are harmless. */
@@ -108,6 +108,6 @@ export async function deleteFacts(store: Store, key: string, options: StoreCallO
   if (name !== undefined) await store.delete(name, options);
 }
 
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+async function* yieldOnce(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
 }

@@ -29,11 +29,11 @@ export function sourceOf({ configMap, secret }: NonNullable<S3Spec['ca']>): Auth
 }
 
 /** Names the field and its source in messages. */
-const wordsFor = ({ kind, name, key }: AuthoritiesSource) => `spec.s3.ca: ${kind} ${name}, key ${key}`;
+const describeSource = ({ kind, name, key }: AuthoritiesSource) => `spec.s3.ca: ${kind} ${name}, key ${key}`;
 
 /** The certificates, each on its own. */
 export function readAuthorities(bytes: Uint8Array | undefined, source: AuthoritiesSource): readonly string[] {
-  const wrong = (why: string) => new StoreError('STORE_SPEC_INVALID', `${wordsFor(source)}, ${why}`);
+  const wrong = (why: string) => new StoreError('STORE_SPEC_INVALID', `${describeSource(source)}, ${why}`);
   if (bytes === undefined) throw wrong('does not exist: create it, or name the one with the certificate of the CA');
   // These bytes begin a certificate in DER, and never a text.
   if (bytes[0] === 0x30 && (bytes[1] ?? 0) >= 0x80)
@@ -57,7 +57,7 @@ export function readAuthorities(bytes: Uint8Array | undefined, source: Authoriti
     // A self-signed certificate is its own CA.
     if (!certificate.ca && !certificate.verify(certificate.publicKey))
       throw wrong(
-        `${which} is that of a server and signs no others: put in the certificate of the CA that signed it, ${oneLine(certificate.issuer)}`,
+        `${which} is that of a server and signs no others: put in the certificate of the CA that signed it, ${joinLines(certificate.issuer)}`,
       );
   }
   return found;
@@ -67,7 +67,7 @@ export function readAuthorities(bytes: Uint8Array | undefined, source: Authoriti
 let made: { readonly of: string; readonly context: SecureContext } | undefined;
 
 /** Trusts these CAs besides the public ones. Any certificate of the server's chain may be among them. */
-export function trusting(authorities: readonly string[]): SecureContext {
+export function makeSecureContext(authorities: readonly string[]): SecureContext {
   const of = authorities.join('\n');
   if (made?.of === of) return made.context;
   const ca = [...getCACertificates('default'), ...authorities].join('\n');
@@ -75,6 +75,6 @@ export function trusting(authorities: readonly string[]): SecureContext {
   return made.context;
 }
 
-function oneLine(name: string): string {
+function joinLines(name: string): string {
   return name.replaceAll('\n', ', ').slice(0, 200);
 }

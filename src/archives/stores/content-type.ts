@@ -13,7 +13,7 @@ export interface Typed {
   close(): Promise<unknown>;
 }
 
-export async function typed(source: AsyncIterable<Uint8Array>): Promise<Typed> {
+export async function detectContentType(source: AsyncIterable<Uint8Array>): Promise<Typed> {
   const iterator = source[Symbol.asyncIterator]();
   let start: Uint8Array = Buffer.alloc(0);
   for (let next = await iterator.next(); next.done !== true; next = await iterator.next()) {
@@ -23,10 +23,10 @@ export async function typed(source: AsyncIterable<Uint8Array>): Promise<Typed> {
   const [type = 'application/octet-stream'] =
     types.find(([, bytes]) => bytes.equals(start.subarray(0, bytes.length))) ?? [];
   const rest: AsyncIterable<Uint8Array> = { [Symbol.asyncIterator]: () => iterator };
-  return { type, chunks: both(start, rest), close: async () => iterator.return?.() };
+  return { type, chunks: rejoin(start, rest), close: async () => iterator.return?.() };
 }
 
-async function* both(start: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* rejoin(start: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   if (start.length > 0) yield start;
   yield* rest;
 }

@@ -6,7 +6,7 @@ import { type Store, type StoreCallOptions, type StoredObject, StoreError } from
 const enough = 16 * 1024;
 
 /** What the file is, in words for messages. Undefined if it is an archive of ours, or if that cannot be told. */
-export async function strangerUnder(
+export async function describeForeignObject(
   store: Store,
   { key, sizeBytes }: Pick<StoredObject, 'key' | 'sizeBytes'>,
   options: StoreCallOptions = {},
@@ -26,7 +26,7 @@ export async function strangerUnder(
       return undefined;
     throw error;
   }
-  return strangerIn(Buffer.concat(chunks));
+  return describeForeignHead(Buffer.concat(chunks));
 }
 
 const zstd = Buffer.from('28b52ffd', 'hex');
@@ -34,7 +34,7 @@ const gzip = Buffer.from('1f8b', 'hex');
 /** Files of bbolt have this at byte 16. */
 const bolt = Buffer.from('edda0ced', 'hex');
 
-export function strangerIn(head: Buffer): string | undefined {
+export function describeForeignHead(head: Buffer): string | undefined {
   const begins = (bytes: Uint8Array) => head.subarray(0, bytes.length).equals(bytes);
   if (begins(Buffer.from('raftsman-encrypted ')) || begins(zstd)) return undefined;
   if (head.subarray(16, 20).equals(bolt)) return 'a snapshot as etcdctl saves it';

@@ -13,7 +13,7 @@ const most = 2000;
  * The names in a folder that holds files but no archive, and so belongs to another program. Undefined if it has no files, or holds an
  * archive. `within`: the subfolder for the caller's archives.
  */
-export async function foreignFiles(folder: string, within = ''): Promise<readonly string[] | undefined> {
+export async function listForeignFiles(folder: string, within = ''): Promise<readonly string[] | undefined> {
   // Searched first, so that an archive there is found however many files lie beside it.
   if (within !== '' && (await contentOf(join(folder, within))) === 'archives') return undefined;
   return (await contentOf(folder)) === 'others'

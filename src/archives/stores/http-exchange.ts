@@ -15,8 +15,8 @@ import {
   isLasting,
   readAnswer,
   readArchive,
-  silent,
   slices,
+  timeoutError,
 } from './store-transfer.ts';
 
 export interface Outgoing {
@@ -113,11 +113,11 @@ export class Exchange {
         'STORE_REDIRECTED',
         `${name} answers with a redirect (status ${status}), which is not followed; ${location === undefined ? `check ${field}` : `it names ${location.slice(0, 255)}: if that is right, set ${field}`}`,
       );
-    const said =
+    const content =
       body.length === 0 ? 'nothing' : isPage(body.toString('utf8', 0, 200)) ? 'an HTML page' : 'something else';
     return new StoreError(
       'STORE_ANSWER_INVALID',
-      `${name} is no ${kind}, or a proxy answers in its place: it answers with ${said} and status ${status}; check ${field}`,
+      `${name} is no ${kind}, or a proxy answers in its place: it answers with ${content} and status ${status}; check ${field}`,
     );
   }
 
@@ -164,7 +164,7 @@ export class Exchange {
         resolve(begun);
       });
       request.on('error', reject);
-      request.on('timeout', () => (answer ?? request).destroy(silent()));
+      request.on('timeout', () => (answer ?? request).destroy(timeoutError()));
       Readable.from(slices(body), { objectMode: false }).pipe(request);
     });
   }

@@ -36,10 +36,10 @@ export function openStore(spec: StoreSpec, options: OpenOptions = {}): Store {
 }
 
 /** `RAFTSMAN_STORE_PATIENCE`: for how many seconds to wait for a server that has answered before, or that is overloaded. */
-function patienceIn({ RAFTSMAN_STORE_PATIENCE: said }: Environment): number | undefined {
-  if (said === undefined) return undefined;
-  if (/^\d{1,6}$/.test(said)) return Number(said) * 1000;
-  throw new StoreError('STORE_SPEC_INVALID', `RAFTSMAN_STORE_PATIENCE is "${said}": give a number of seconds`);
+function patienceIn({ RAFTSMAN_STORE_PATIENCE: seconds }: Environment): number | undefined {
+  if (seconds === undefined) return undefined;
+  if (/^\d{1,6}$/.test(seconds)) return Number(seconds) * 1000;
+  throw new StoreError('STORE_SPEC_INVALID', `RAFTSMAN_STORE_PATIENCE is "${seconds}": give a number of seconds`);
 }
 
 /** `AWS_ACCESS_KEY_ID` and its companions; undefined when they are not set. */

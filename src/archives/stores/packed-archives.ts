@@ -17,7 +17,7 @@ export interface PackedContents {
   readonly earlier?: string;
 }
 
-export function packed({ count, bytes, pages, newest, earlier }: Contents): PackedContents {
+export function packContents({ count, bytes, pages, newest, earlier }: Contents): PackedContents {
   return {
     count,
     bytes,
@@ -27,7 +27,7 @@ export function packed({ count, bytes, pages, newest, earlier }: Contents): Pack
   };
 }
 
-/** Undefined for anything that `packed` does not write. */
+/** Undefined for anything that `packContents` does not write. */
 export function unpacked(contents: Partial<PackedContents> | undefined): Contents | undefined {
   const { count, bytes, pages, newest, earlier } = contents ?? {};
   if (!isCount(count) || !isCount(bytes) || !isCount(pages)) return undefined;
@@ -58,14 +58,14 @@ export function pack(archives: readonly Known[], room: number): string {
       held.key,
       held.sizeBytes,
       Math.floor(held.takenAt.getTime() / 1000),
-      ...(facts ? [factsText(inShort(facts)).trimEnd()] : []),
+      ...(facts ? [factsText(shorten(facts)).trimEnd()] : []),
     ]);
     const text = deflateRawSync(JSON.stringify(rows), { level: 9 }).toString('base64');
     if (text.length <= room || kept.length === 0) return text;
   }
 }
 
-function inShort({ sizeBytes, revision, keys, engine, engineVersion, clusterId, verification }: ArchiveFacts) {
+function shorten({ sizeBytes, revision, keys, engine, engineVersion, clusterId, verification }: ArchiveFacts) {
   return { sizeBytes, revision, keys, engine, engineVersion, clusterId, verification };
 }
 

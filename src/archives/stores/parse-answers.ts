@@ -1,6 +1,6 @@
 /** Parses a server's time. Undefined if there is none, or it cannot be read. */
-export function timeOf(said: string | undefined): Date | undefined {
-  const time = new Date(said ?? Number.NaN);
+export function timeOf(text: string | undefined): Date | undefined {
+  const time = new Date(text ?? Number.NaN);
   return Number.isNaN(time.getTime()) ? undefined : time;
 }
 

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { checkKey, readFirst, readingsOf } from './archive-key.ts';
-import { typed } from './content-type.ts';
+import { detectContentType } from './content-type.ts';
 import { checkRights, type Probes } from './credential-rights.ts';
 import { begin, type Read, type Reading, readOn } from './resume-reading.ts';
 import {
@@ -16,9 +16,9 @@ import {
   type StoredObject,
   StoreError,
 } from './store.ts';
-import { notLockable, type Operation, stopped } from './store-operation.ts';
+import { notLockableError, type Operation, stoppedError } from './store-operation.ts';
 
-export interface Found {
+export interface ObjectHead {
   readonly sizeBytes: number;
   readonly etag?: string;
   /** The `id` of the upload that wrote it, if the server keeps it. */
@@ -96,7 +96,7 @@ export abstract class RemoteStore implements Store {
    * These three concern the object of `operation.key`, whose full name `nameOf` returns. Each throws the server's refusal as a StoreError.
    */
   protected abstract read(operation: Operation, headers: Headers): Promise<Read>;
-  protected abstract look(operation: Operation): Promise<Found>;
+  protected abstract readHead(operation: Operation): Promise<ObjectHead>;
   protected abstract remove(operation: Operation): Promise<void>;
   /** Throws unless the store can be listed below `prefix`: a key, or half of one. */
   protected abstract lookInto(operation: Operation, prefix: string): Promise<unknown>;
@@ -110,7 +110,7 @@ export abstract class RemoteStore implements Store {
 
   async put(key: string, source: AsyncIterable<Uint8Array>, options: PutOptions = {}): Promise<StoredObject> {
     checkKey(key);
-    const { type, chunks, close } = await typed(source).catch((error: unknown) => {
+    const { type, chunks, close } = await detectContentType(source).catch((error: unknown) => {
       throw stoppedOr({ key, signal: options.signal }, error);
     });
     const id = randomBytes(9).toString('hex');
@@ -131,7 +131,7 @@ export abstract class RemoteStore implements Store {
    */
   async #whatIsThere(key: string, id: string, options: PutOptions, error: StoreError): Promise<StoredObject> {
     const { signal, lockUntil } = options;
-    const found = await this.look({ verb: 'look up', key, signal, now: true }).catch(() => undefined);
+    const found = await this.readHead({ verb: 'look up', key, signal, now: true }).catch(() => undefined);
     if (found === undefined) throw error;
     const { upload, ...object } = found;
     if (upload !== id)
@@ -164,7 +164,7 @@ export abstract class RemoteStore implements Store {
     try {
       return await readFirst(key, this.readings(key), async (reading) => {
         const operation: Operation = { verb: 'look up', key: reading, signal };
-        const { sizeBytes, etag } = await this.attempt(operation, () => this.look(operation));
+        const { sizeBytes, etag } = await this.attempt(operation, () => this.readHead(operation));
         return { key: reading, sizeBytes, etag };
       });
     } catch (error) {
@@ -197,7 +197,7 @@ export abstract class RemoteStore implements Store {
       () => undefined,
       () => key,
     );
-    return notLockable(this.location, this.lockCure, { cause, left });
+    return notLockableError(this.location, this.lockCure, { cause, left });
   }
 
   async check(options: CheckOptions = {}): Promise<readonly string[]> {
@@ -205,7 +205,7 @@ export abstract class RemoteStore implements Store {
     const probes: Probes = {
       list: (prefix) => this.lookInto({ verb: 'reach', key: '', ...asked }, prefix),
       write: (key) => this.beginNothing({ verb: 'write', key, ...asked }),
-      read: (key) => this.look({ verb: 'look up', key, ...asked }),
+      read: (key) => this.readHead({ verb: 'look up', key, ...asked }),
       rights: this.rights,
     };
     return checkRights(probes, options);
@@ -268,7 +268,7 @@ async function* untilStopped(operation: Operation, chunks: AsyncIterable<Uint8Ar
 
 export function stoppedOr({ signal, key }: Pick<Operation, 'signal' | 'key'>, error: unknown): unknown {
   if (signal?.aborted !== true) return error;
-  return stopped(key, signal.reason);
+  return stoppedError(key, signal.reason);
 }
 
 function isMissing(error: unknown): boolean {

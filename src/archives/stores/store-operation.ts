@@ -19,24 +19,24 @@ export interface Attempt<Spec> extends Operation {
 }
 
 /** How many characters of a server's own message are shown. */
-const longestWords = 500;
+const longestQuote = 500;
 
-/** `advice` says what to do, `said` is the server's own message. Either may be empty. */
-export function failure(
+/** `advice` says what to do, `serverMessage` is the server's own message. Either may be empty. */
+export function operationError(
   code: StoreErrorCode,
   { verb, key, location }: Attempt<unknown>,
-  { advice, said }: { readonly advice: string; readonly said: string },
+  { advice, serverMessage }: { readonly advice: string; readonly serverMessage: string },
   options?: StoreErrorOptions,
 ): StoreError {
   const what = key === '' ? `cannot ${verb} ${location}` : `cannot ${verb} "${key}" in ${location}`;
-  const words = said.length > longestWords ? `${said.slice(0, longestWords)}…` : said;
-  return new StoreError(code, [what, advice, words].filter((part) => part !== '').join(': '), {
+  const quote = serverMessage.length > longestQuote ? `${serverMessage.slice(0, longestQuote)}…` : serverMessage;
+  return new StoreError(code, [what, advice, quote].filter((part) => part !== '').join(': '), {
     ...options,
-    serverMessage: said,
+    serverMessage,
   });
 }
 
-export function stopped(key: string, cause: unknown): StoreError {
+export function stoppedError(key: string, cause: unknown): StoreError {
   return new StoreError('STORE_ABORTED', `stopped while working on "${key}"`, { cause });
 }
 
@@ -47,12 +47,12 @@ interface Unlocked {
 }
 
 /** The error if an archive was to be locked, and this store has no locks. `cure`: what to turn on. */
-export function notLockable(location: string, cure: string, { cause, left }: Unlocked = {}): StoreError {
+export function notLockableError(location: string, cure: string, { cause, left }: Unlocked = {}): StoreError {
   const rest = left === undefined ? '' : `. "${left}" was written without a lock, and could not be deleted: delete it`;
-  const said = cause instanceof Error && cause.message !== '' ? `: ${cause.message}` : '';
+  const reason = cause instanceof Error && cause.message !== '' ? `: ${cause.message}` : '';
   return new StoreError(
     'STORE_NOT_LOCKABLE',
-    `${location} does not lock archives, as lockDays asks: ${cure}, or leave out lockDays${rest}${said}`,
+    `${location} does not lock archives, as lockDays asks: ${cure}, or leave out lockDays${rest}${reason}`,
     { cause },
   );
 }

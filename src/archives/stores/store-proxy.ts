@@ -16,16 +16,16 @@ export function proxyFrom(
 ): ProxyEnv | undefined {
   const host = URL.parse(server ?? '')?.hostname.replace(/^\[|\]$/g, '') ?? '';
   if (proxy !== undefined)
-    return { HTTP_PROXY: proxy.url, HTTPS_PROXY: proxy.url, NO_PROXY: exceptions(proxy.noProxy ?? [], host) };
+    return { HTTP_PROXY: proxy.url, HTTPS_PROXY: proxy.url, NO_PROXY: parseExceptions(proxy.noProxy ?? [], host) };
   const of = (name: string) => environment[name.toLowerCase()] || environment[name];
   const none = [...(of('NO_PROXY') ?? '').split(','), 'localhost', '127.0.0.0/8', '::1'];
   const [HTTP_PROXY, HTTPS_PROXY] = [of('HTTP_PROXY'), of('HTTPS_PROXY')];
   if (!HTTP_PROXY && !HTTPS_PROXY) return undefined;
-  return { HTTP_PROXY, HTTPS_PROXY, NO_PROXY: exceptions(none, host) };
+  return { HTTP_PROXY, HTTPS_PROXY, NO_PROXY: parseExceptions(none, host) };
 }
 
 /** Reads exceptions as Go's programs do, which users know from Kubernetes: a domain includes its hosts, and networks are allowed. */
-function exceptions(entries: readonly string[], host: string): string {
+function parseExceptions(entries: readonly string[], host: string): string {
   return entries
     .map((entry) => entry.trim())
     .filter((entry) => entry !== '')

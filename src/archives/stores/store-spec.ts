@@ -33,22 +33,25 @@ const namespaceName = Type.String({ description: 'Only archives of this namespac
 
 /** The API server has checked a spec as a resource; from outside it may be anything. */
 export function parseStoreSpec(value: unknown): StoreSpec {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw invalid('spec must be an object');
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw invalidSpecError('spec must be an object');
   const { namespace, ...spec } = plainSpec(value);
   const fault =
     faultIn(storeSpec, spec, 'spec') ??
     (namespace === undefined ? undefined : faultIn(namespaceName, namespace, 'spec.namespace'));
-  if (fault !== undefined) throw invalid(fault);
+  if (fault !== undefined) throw invalidSpecError(fault);
   const known = Object.keys(places) as PlaceKind[];
   if (known.filter((place) => spec[place] !== undefined).length !== 1)
-    throw invalid(`spec must have exactly one of ${known.join(', ')}`);
+    throw invalidSpecError(`spec must have exactly one of ${known.join(', ')}`);
   const kind = placeOf(spec);
   const { endpoint } = spec[kind] as { readonly endpoint?: string };
   if (endpoint !== undefined && !/^https?:$/.test(URL.parse(endpoint)?.protocol ?? ''))
-    throw invalid(`spec.${kind}.endpoint must be a URL that begins with https:// or http://, not "${endpoint}"`);
+    throw invalidSpecError(
+      `spec.${kind}.endpoint must be a URL that begins with https:// or http://, not "${endpoint}"`,
+    );
   return { ...spec, namespace };
 }
 
-function invalid(message: string): StoreError {
+function invalidSpecError(message: string): StoreError {
   return new StoreError('STORE_SPEC_INVALID', message);
 }

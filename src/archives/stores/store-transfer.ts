@@ -51,7 +51,7 @@ export async function* readArchive(
   try {
     for (;;) {
       // Runs only while we wait for the server: the reader of the archive may pause.
-      const timer = setTimeout(() => stream.destroy(silent()), idleMs * 4);
+      const timer = setTimeout(() => stream.destroy(timeoutError()), idleMs * 4);
       const next = await chunks.next().finally(() => clearTimeout(timer));
       if (next.done === true) break;
       received += next.value.length;
@@ -65,8 +65,8 @@ export async function* readArchive(
 }
 
 /** Parses the header `retry-after`, which has seconds or a time. Returns milliseconds. */
-export function retryAfter(said: string | undefined, now = Date.now()): number {
-  const ms = /^\d+$/.test(said ?? '') ? Number(said) * 1000 : Date.parse(said ?? '') - now;
+export function parseRetryAfter(header: string | undefined, now = Date.now()): number {
+  const ms = /^\d+$/.test(header ?? '') ? Number(header) * 1000 : Date.parse(header ?? '') - now;
   return Number.isNaN(ms) ? 0 : Math.max(0, ms);
 }
 
@@ -90,6 +90,6 @@ export const isLasting = (code: string | undefined) => code !== undefined && cod
 export const isBusy = (status: number | undefined) => status === 429 || status === 503;
 
 /** Has the same name as in the SDK of S3. */
-export function silent(): Error {
+export function timeoutError(): Error {
   return Object.assign(new Error(silence), { name: 'TimeoutError' });
 }

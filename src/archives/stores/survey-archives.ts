@@ -1,6 +1,6 @@
 /** Finds out what a store holds by the names of its keys, without opening an archive. The memory for it does not grow with their number. */
 import { type ArchiveFacts, isKeyOfFacts, readFacts } from './archive-facts.ts';
-import { strangerUnder } from './foreign-archives.ts';
+import { describeForeignObject } from './foreign-archives.ts';
 import { timeOf } from './parse-answers.ts';
 import { type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
 
@@ -124,7 +124,7 @@ export async function* withFacts(
       archives.slice(at, at + atOnce).map(async (held) => {
         const facts = await readFacts(store, held, options);
         if (facts) return { held: { ...held, takenAt: timeOf(facts.createdAt) ?? held.takenAt }, facts };
-        const stranger = await strangerUnder(store, held, options);
+        const stranger = await describeForeignObject(store, held, options);
         return { held, ...(stranger ? { stranger } : {}) };
       }),
     );

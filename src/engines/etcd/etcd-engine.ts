@@ -2,9 +2,9 @@ import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { openNameless, piecesOf, readAt, withPlace } from '../../archives/format/file.ts';
-import { asMembers, backendFacts } from '../../archives/state/etcd/backend-file.ts';
+import { readBackendFacts, withEngineErrors } from '../../archives/state/etcd/backend-file.ts';
 import { digestBackend, sealBytes } from '../../archives/state/etcd/snapshot-file.ts';
-import { heldFacts } from '../../archives/state/etcd/users-and-alarms.ts';
+import { readHeldFacts } from '../../archives/state/etcd/users-and-alarms.ts';
 import { writeAll } from '../../base/durable-files.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { EtcdError } from '../../etcd/errors.ts';
@@ -59,9 +59,9 @@ export class EtcdEngine extends EtcdProtocol {
         throw withPlace(error, `the snapshot of ${stream.sizeBytes} bytes in ${spoolFolder}`);
       });
       const read = (position: number, length: number) => readAt(spooled, position, length);
-      const facts = await backendFacts(read);
+      const facts = await readBackendFacts(read);
       // A snapshot without these is better than none.
-      const inside = await heldFacts(read).catch(() => ({}));
+      const inside = await readHeldFacts(read).catch(() => ({}));
       const status = await this.status(endpoint, calls);
       const chunks = async function* (): AsyncGenerator<Uint8Array> {
         try {
@@ -97,7 +97,7 @@ export class EtcdEngine extends EtcdProtocol {
         fingerprint: async (limits) => {
           const options = { folder: spoolFolder, signal: limits?.signal };
           const place = { fd: spooled.fd, sizeBytes: sizeBytes - sealBytes, isCopy: false };
-          return { revision, ...(await asMembers(digestBackend(read, place, options))) };
+          return { revision, ...(await withEngineErrors(digestBackend(read, place, options))) };
         },
         close,
       };

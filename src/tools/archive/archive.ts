@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { isTaken } from '../../archives/format/check.ts';
 import { inHex } from '../../archives/format/checksum.ts';
-import { type ConvertOptions, convertSource, convertToFile, proven } from '../../archives/format/convert.ts';
+import { type ConvertOptions, convertSource, convertToFile, verifyWritten } from '../../archives/format/convert.ts';
 import { describeArchive } from '../../archives/format/describe.ts';
 import { readBytes } from '../../archives/format/file.ts';
 import { keysNamed } from '../../archives/format/keys.ts';
@@ -9,9 +9,9 @@ import { entriesIn } from '../../archives/format/products/contents.ts';
 import { openSource } from '../../archives/format/sources/open.ts';
 import type { Source } from '../../archives/format/sources/source.ts';
 import { ArchiveError, type ArchiveSummary } from '../../archives/format/types.ts';
-import { openFoundFile } from '../../archives/state/foreign/found-file.ts';
-import { openEtcdSource, unsealed } from '../../archives/state/foreign/found-source.ts';
-import { verifyFound } from '../../archives/state/verify-found.ts';
+import { openForeignFile } from '../../archives/state/foreign/foreign-file.ts';
+import { openEtcdSource, unsealed } from '../../archives/state/foreign/foreign-source.ts';
+import { verifyAnyForm } from '../../archives/state/verify-any-form.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import { type ArchiveCommand, type Place, parseArchiveCommand, UsageError } from './archive-flags.ts';
 import { keyOf, nameOf, noteTo, openStoreAt, openTarget, refuseFolder, refuseTaken } from './target.ts';
@@ -42,7 +42,7 @@ export async function runArchive(
     await perform(command, io, stop.signal);
     return 0;
   } catch (error) {
-    io.stderr(`raftsman archive ${command.verb}: ${stop.signal.aborted ? 'interrupted' : words(error)}\n`);
+    io.stderr(`raftsman archive ${command.verb}: ${stop.signal.aborted ? 'interrupted' : describeError(error)}\n`);
     return 1;
   } finally {
     process.off('SIGINT', onSignal);
@@ -65,14 +65,14 @@ async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSigna
     case 'save': {
       const { save } = await import('./save.ts');
       const summary = await save(command, io, signal);
-      io.stdout(`saved ${nameOf(command.place)}: ${sentence(summary)}\n`);
+      io.stdout(`saved ${nameOf(command.place)}: ${formatSummary(summary)}\n`);
       return;
     }
     case 'inspect':
       io.stdout(`${describeArchive(await read(command, io, signal))}\n`);
       return;
     case 'verify':
-      io.stdout(`${nameOf(command.place)} is good: ${sentence(await read(command, io, signal))}\n`);
+      io.stdout(`${nameOf(command.place)} is good: ${formatSummary(await read(command, io, signal))}\n`);
       return;
     case 'list':
       return (await import('./list.ts')).list(command, io.env, { write: io.stdout, note: noteTo(io) }, signal);
@@ -80,7 +80,7 @@ async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSigna
       return (await import('./log.ts')).log(command, io, signal);
     case 'convert': {
       const { path, summary } = await convert(command, io, signal);
-      io.stdout(`converted ${path} to ${nameOf(command.place)}: ${sentence(summary)}\n`);
+      io.stdout(`converted ${path} to ${nameOf(command.place)}: ${formatSummary(summary)}\n`);
       return;
     }
   }
@@ -125,7 +125,7 @@ async function convertToStore(
   const writing = convertSource(source, options);
   await store.put(key, writing.chunks, { signal, sizeHint: source.meta.size });
   try {
-    return await proven(writing.summary(), (await store.get(key, { signal })).chunks, options);
+    return await verifyWritten(writing.summary(), (await store.get(key, { signal })).chunks, options);
   } catch (error) {
     await store.delete(key);
     throw error;
@@ -136,40 +136,44 @@ type Reading = Extract<ArchiveCommand, { verb: 'inspect' | 'verify' }>;
 
 async function read(command: Reading, io: Terminal, signal: AbortSignal): Promise<ArchiveSummary> {
   const { place } = command;
-  const summary = await verified(command, io, signal);
-  if (summary.found?.sealed === false) io.stderr(`raftsman archive: ${nameOf(place)} ${unsealed}\n`);
+  const summary = await verifyAtPlace(command, io, signal);
+  if (summary.foreign?.sealed === false) io.stderr(`raftsman archive: ${nameOf(place)} ${unsealed}\n`);
   return summary;
 }
 
-async function verified({ place, keys: named }: Reading, io: Terminal, signal: AbortSignal): Promise<ArchiveSummary> {
+async function verifyAtPlace(
+  { place, keys: named }: Reading,
+  io: Terminal,
+  signal: AbortSignal,
+): Promise<ArchiveSummary> {
   const own = named === undefined ? undefined : await keysNamed(named);
   if (place.kind === 'file') {
-    const found = await openFoundFile(place.path, { signal });
+    const found = await openForeignFile(place.path, { signal });
     await found?.close();
     if (found !== undefined) return found.summary;
     await refuseFolder(place);
-    return verifyFound(createReadStream(place.path, { highWaterMark: readBytes }), { signal, keys: own }).catch(
-      naming(place),
+    return verifyAnyForm(createReadStream(place.path, { highWaterMark: readBytes }), { signal, keys: own }).catch(
+      rethrowWithName(place),
     );
   }
   const { store, keys } = await openStoreAt(place, io);
   try {
     const { chunks } = await store.get(place.key, { signal });
-    return await verifyFound(chunks, { signal, keys: own ?? keys }).catch(naming(place));
+    return await verifyAnyForm(chunks, { signal, keys: own ?? keys }).catch(rethrowWithName(place));
   } finally {
     store.close();
   }
 }
 
 /** Adds the name of the archive to an error that only says what is wrong. */
-function naming(place: Place): (error: unknown) => never {
+function rethrowWithName(place: Place): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof ArchiveError)) throw error;
     throw new ArchiveError(error.code, `${nameOf(place)}: ${error.message}`, { cause: error });
   };
 }
 
-function sentence({ meta, sizeBytes, checksum, found, contents }: ArchiveSummary): string {
+function formatSummary({ meta, sizeBytes, checksum, foreign, contents }: ArchiveSummary): string {
   const facts = meta.raftsman;
   const entries = contents?.kinds ? ` with ${entriesIn(contents.kinds)} entries` : '';
   const data =
@@ -180,7 +184,7 @@ function sentence({ meta, sizeBytes, checksum, found, contents }: ArchiveSummary
       : isTaken(facts)
         ? `${facts.keys} ${facts.keys === 1 ? 'key' : 'keys'} at revision ${facts.revision}`
         : `${facts.engine} state of ${meta.size} bytes`;
-  return `${found === undefined ? '' : `${found.form}, `}${data}, index ${meta.index}, term ${meta.term}, ${sizeBytes} bytes, sha-256=${inHex(checksum)}`;
+  return `${foreign === undefined ? '' : `${foreign.form}, `}${data}, index ${meta.index}, term ${meta.term}, ${sizeBytes} bytes, sha-256=${inHex(checksum)}`;
 }
 
 /** Messages about a file for errors of the system, whose own messages name the call that failed. */
@@ -192,7 +196,7 @@ const ofSystem: Readonly<Record<string, string>> = {
   EROFS: 'is on a read-only disk',
 };
 
-function words(error: unknown): string {
+function describeError(error: unknown): string {
   const { code, path, message } = error as NodeJS.ErrnoException;
   if (code === 'EEXIST') return `${message}: choose another name`;
   const plain = code === undefined ? undefined : ofSystem[code];

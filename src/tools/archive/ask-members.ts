@@ -12,7 +12,7 @@ export async function askMembers<T>(
 ): Promise<T> {
   const members = await withCertificates(parseEndpoints(endpoints), tlsFolder);
   try {
-    return await byEngine(engine, (found) => ask(found, members));
+    return await withDetectedEngine(engine, (found) => ask(found, members));
   } catch (error) {
     const isUnknown = error instanceof EngineError && error.reason === 'tls' && tlsFolder === undefined;
     if (!isUnknown) throw error;
@@ -22,13 +22,13 @@ export async function askMembers<T>(
 }
 
 /** Unless the user names the engine, it is detected: the answer of a member tells which one it is. */
-async function byEngine<T>(given: string | undefined, attempt: (engine: Engine) => Promise<T>): Promise<T> {
+async function withDetectedEngine<T>(given: string | undefined, attempt: (engine: Engine) => Promise<T>): Promise<T> {
   const engine = openEngine(given ?? 'Embedded');
   try {
     return await attempt(engine);
   } catch (error) {
     if (!(error instanceof EngineError) || error.code !== 'ENGINE_MISTAKEN') throw error;
-    if (given === undefined) return await byEngine('Etcd', attempt);
+    if (given === undefined) return await withDetectedEngine('Etcd', attempt);
     const cure = engine.type === 'Embedded' ? 'add --engine Etcd' : 'leave out --engine';
     throw new EngineError(error.code, `${error.message}: ${cure}`, { cause: error });
   } finally {

@@ -85,12 +85,13 @@ export function keyText(key: Buffer): string {
   const text = key.toString();
   // Most keys are plain, and a test of their characters is quick.
   if (/^[!#-[\]-~]+$/.test(text)) return text;
-  if (isText(key, text)) return /[\s"\\\p{C}]/u.test(text) ? `"${text.replace(/["\\\p{C}]/gu, escaped)}"` : text;
+  if (isText(key, text))
+    return /[\s"\\\p{C}]/u.test(text) ? `"${text.replace(/["\\\p{C}]/gu, escapeCharacter)}"` : text;
   const bytes = Array.from(key, (byte) => (byte < 0x7f ? String.fromCharCode(byte) : hexEscape(byte)));
-  return `"${bytes.map((one) => (one.length > 1 ? one : one.replace(/["\\\p{C}]/u, escaped))).join('')}"`;
+  return `"${bytes.map((one) => (one.length > 1 ? one : one.replace(/["\\\p{C}]/u, escapeCharacter))).join('')}"`;
 }
 
-function escaped(one: string): string {
+function escapeCharacter(one: string): string {
   const code = one.codePointAt(0)!;
   if (one === '"' || one === '\\') return `\\${one}`;
   return code < 0x80 ? hexEscape(code) : `\\u{${code.toString(16)}}`;

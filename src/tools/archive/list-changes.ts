@@ -34,7 +34,7 @@ export async function listChanges(
   wanted: WantedChanges,
   { history, times, chooseLayout, write, signal }: Listing,
 ): Promise<WayBack | undefined> {
-  const listed = listedBy(wanted, spanOf(wanted, history, times));
+  const listed = makeFilter(wanted, spanOf(wanted, history, times));
   const read = (onChange: OnChange) => inTurns(history.changes(onChange), signal);
   // Looks at all changes twice: the record of a deletion does not tell the version of the key, and the widths of the columns depend on all.
   const deleted = new Map<string, number | undefined>();
@@ -49,7 +49,7 @@ export async function listChanges(
 
   const layout = chooseLayout(longestKey);
   let block = '';
-  const timeOf = timing(times);
+  const timeOf = makeTimeLookup(times);
   let last: number | undefined;
   const key = Buffer.from(lastKey, 'latin1');
   const deletions = new KeyDeletions(key, history.oldest);
@@ -121,7 +121,7 @@ export function spanOf({ since, until }: WantedChanges, { oldest, newest }: Stat
 
 type IsListed = (buffer: Buffer, record: DigestedRecord, revision: number, isDeletion: boolean) => boolean;
 
-function listedBy({ prefix, what }: WantedChanges, { from, to }: Span): IsListed {
+function makeFilter({ prefix, what }: WantedChanges, { from, to }: Span): IsListed {
   const beginning = Buffer.from(prefix);
   const [puts, deletions] = [what.includes('put'), what.includes('delete')];
   return (buffer, { keyAt, keyEnd }, revision, isDeletion) =>
@@ -133,7 +133,7 @@ function listedBy({ prefix, what }: WantedChanges, { from, to }: Span): IsListed
 }
 
 /** For revisions that rise. */
-function timing(times: RevisionTimes): (revision: number) => ListedChange['time'] {
+function makeTimeLookup(times: RevisionTimes): (revision: number) => ListedChange['time'] {
   let at = 0;
   return (revision) => {
     while (at < times.length && times[at]!.revision < revision) at++;

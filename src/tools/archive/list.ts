@@ -77,7 +77,7 @@ async function writeTable(
   for await (const one of archives) {
     const { held, stranger, facts = {} as NonNullable<Known['facts']> } = one;
     const { revision = '-', keys = '-', engine = '-', verification } = facts;
-    const cells = [toSeconds(held.takenAt), inUnits(held.sizeBytes), revision, keys, engine];
+    const cells = [toSeconds(held.takenAt), formatBytes(held.sizeBytes), revision, keys, engine];
     const proven = verification ? toSeconds(new Date(verification.time)) : '-';
     row([...cells.map(String), proven], `${held.key}${stranger ? ` (not by Raftsman: ${stranger})` : ''}`);
     if (!stranger) last = one;
@@ -86,7 +86,7 @@ async function writeTable(
   const shown = count > newest.length ? `; the newest ${newest.length} are shown, --last N shows more` : '';
   const beside = others === 0 ? '' : `, and ${others} ${others === 1 ? 'file' : 'files'} that Raftsman did not write`;
   write(
-    `${count === 0 ? 'no archive' : count === 1 ? '1 archive' : `${count} archives`}${of} (${inUnits(bytes)}) in ${location}${beside}${shown}\n`,
+    `${count === 0 ? 'no archive' : count === 1 ? '1 archive' : `${count} archives`}${of} (${formatBytes(bytes)}) in ${location}${beside}${shown}\n`,
   );
   if (last === undefined) return;
   write(
@@ -98,7 +98,7 @@ function toSeconds(time: Date): string {
   return time.toISOString().replace(/\.\d+Z$/, 'Z');
 }
 
-function inUnits(bytes: number): string {
+function formatBytes(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const unit = Math.min(units.length - 1, bytes < 1 ? 0 : Math.floor(Math.log2(bytes) / 10));
   return `${(bytes / 1024 ** unit).toFixed(unit === 0 ? 0 : 1)} ${units[unit]}`;

@@ -42,11 +42,11 @@ export async function openStorePlace(
   const found = objects.find((object) => object['kind'] === kind);
   if (found === undefined) {
     const kinds = objects.map((object) => String(object['kind'] ?? 'something without a kind')).join(', ');
-    const said =
+    const problem =
       kinds === ''
         ? `holds no object: it takes a ${kind}, as kubectl get -o yaml prints it`
         : `has no ${kind}, but ${kinds}`;
-    throw new StoreError('STORE_SPEC_INVALID', `${manifest} ${said}`);
+    throw new StoreError('STORE_SPEC_INVALID', `${manifest} ${problem}`);
   }
   const spec = specIn(manifest, found);
   const environment = environmentOf(manifest, objects, found, env, note);

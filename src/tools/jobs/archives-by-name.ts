@@ -25,7 +25,7 @@ interface Named {
   readonly count: number;
 }
 
-async function named(store: Store, prefix: string, signal: AbortSignal, except?: string): Promise<Named> {
+async function listNamed(store: Store, prefix: string, signal: AbortSignal, except?: string): Promise<Named> {
   const keys: string[] = [];
   let count = 0;
   for await (const { key } of store.list(prefix, { signal })) {
@@ -36,7 +36,7 @@ async function named(store: Store, prefix: string, signal: AbortSignal, except?:
   return { keys, count };
 }
 
-function listed({ keys, count }: Named): string {
+function formatKeys({ keys, count }: Named): string {
   return `${keys.join(', ')}${count > keys.length ? ` and ${count - keys.length} more` : ''}`;
 }
 
@@ -47,7 +47,7 @@ export async function refuseOthers(
 ): Promise<void> {
   let others: Named;
   try {
-    others = await named(store, prefix, signal, own);
+    others = await listNamed(store, prefix, signal, own);
   } catch (error) {
     if (!(error instanceof StoreError) || error.code !== 'STORE_ACCESS_DENIED') throw error;
     // Credentials that may write but not list can still take snapshots: no existing archive is replaced.
@@ -60,16 +60,16 @@ export async function refuseOthers(
   if (others.count === 0) return;
   throw new NamedError(
     'JOB_TAKEN_BEFORE',
-    `a snapshot of this name was taken before: ${store.location} has ${listed(others)}`,
+    `a snapshot of this name was taken before: ${store.location} has ${formatKeys(others)}`,
   );
 }
 
 /** The key of the only one; undefined if there is none. Throws `JOB_SEVERAL_FOUND` if there are more. */
-export async function onlyNamed(store: Store, prefix: string, signal: AbortSignal): Promise<string | undefined> {
-  const found = await named(store, prefix, signal);
+export async function findOnlyNamed(store: Store, prefix: string, signal: AbortSignal): Promise<string | undefined> {
+  const found = await listNamed(store, prefix, signal);
   if (found.count <= 1) return found.keys[0];
   throw new NamedError(
     'JOB_SEVERAL_FOUND',
-    `${found.count} archives in ${store.location} have this name, so it is unclear which one is meant: ${listed(found)}. Restore the one that you want by its key`,
+    `${found.count} archives in ${store.location} have this name, so it is unclear which one is meant: ${formatKeys(found)}. Restore the one that you want by its key`,
   );
 }

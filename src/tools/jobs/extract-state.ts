@@ -2,7 +2,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { type Expectation, expectArchive } from '../../archives/format/check.ts';
 import { ArchiveError, type ArchiveMeta, type ArchiveSummary, type Keys } from '../../archives/format/types.ts';
 import { changeFor, isChanged, type StateChange } from '../../archives/state/convert-state.ts';
-import { verifyFound } from '../../archives/state/verify-found.ts';
+import { verifyAnyForm } from '../../archives/state/verify-any-form.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import { writeAll } from '../../base/durable-files.ts';
 import type { Tracker } from './job-report.ts';
@@ -29,7 +29,7 @@ export async function extractState(
   tracker.at('Fetching', 0, sizeBytes);
   let announced = false;
   let change: StateChange | undefined;
-  const summary = await verifyFound(chunks, {
+  const summary = await verifyAnyForm(chunks, {
     signal,
     keys,
     onProgress: ({ bytes }) => tracker.at('Fetching', bytes, sizeBytes),

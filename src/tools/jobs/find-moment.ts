@@ -14,12 +14,12 @@ import type { Flags } from './job-flags.ts';
 const SKEW_MS = 2_000;
 
 /** The flags have been checked: there is exactly one of them. Throws `ARCHIVE_MOMENT_MISSING` for a time in the future. */
-export function momentFrom({ revision, time: said, 'before-deletion-of': key }: Flags, now = Date.now()): Moment {
+export function parseMoment({ revision, time: timeText, 'before-deletion-of': key }: Flags, now = Date.now()): Moment {
   if (revision !== undefined) return { kind: 'revision', revision: Number(revision) };
-  if (said === undefined) return key === undefined ? { kind: 'last' } : { kind: 'beforeDeletion', key };
-  const time = timeOf(said)!.getTime();
+  if (timeText === undefined) return key === undefined ? { kind: 'last' } : { kind: 'beforeDeletion', key };
+  const time = timeOf(timeText)!.getTime();
   if (time > now + SKEW_MS)
-    throw momentMissing(`${inUtc(time)} is in the future: it is ${inUtc(now)}. Check the time and its zone`);
+    throw momentMissing(`${formatUtc(time)} is in the future: it is ${formatUtc(now)}. Check the time and its zone`);
   return { kind: 'time', time };
 }
 
@@ -31,13 +31,13 @@ const mostNamed = 5;
 /** The operator asks members every 3 seconds, and rounds times up. A result mentions a longer gap between samples. */
 const POLL_MS = 4_000;
 
-export interface Found {
+export interface FoundRevision {
   readonly revision: number;
   readonly notes?: readonly string[];
 }
 
 /** Throws `ARCHIVE_MOMENT_MISSING` if the history of an archive does not contain the moment. */
-export async function factsAt(
+export async function findFacts(
   history: StateHistory,
   times: RevisionTimes,
   moment: Moment,
@@ -52,7 +52,7 @@ export async function factsAt(
 export async function collectFacts(
   history: StateHistory,
   times: RevisionTimes,
-  { revision, notes = [] }: Found,
+  { revision, notes = [] }: FoundRevision,
   options: DigestOptions,
 ): Promise<MomentFacts> {
   const live = history.places();
@@ -77,11 +77,11 @@ export async function collectFacts(
 /** `revisions 8 to 12 (from … to …)`, with the times that can be restored, as far as samples tell them. */
 export function describeSpan({ oldest, newest }: History, times: RevisionTimes): string {
   const within = times.filter(({ revision }) => oldest <= revision && revision <= newest);
-  const when = within.length === 0 ? '' : ` (from ${inUtc(within[0]!.time)} to ${inUtc(within.at(-1)!.time)})`;
+  const when = within.length === 0 ? '' : ` (from ${formatUtc(within[0]!.time)} to ${formatUtc(within.at(-1)!.time)})`;
   return `${oldest === newest ? `only revision ${newest}` : `revisions ${oldest} to ${newest}`}${when}`;
 }
 
-const inUtc = (time: number): string => timestamp(new Date(time));
+const formatUtc = (time: number): string => timestamp(new Date(time));
 
 /** The revision of a time or a number may be outside of the history. Throws `ARCHIVE_MOMENT_MISSING` if it is not known. */
 export async function findRevision(
@@ -89,7 +89,7 @@ export async function findRevision(
   times: RevisionTimes,
   moment: Moment,
   signal: AbortSignal | undefined,
-): Promise<Found> {
+): Promise<FoundRevision> {
   switch (moment.kind) {
     case 'revision':
       return moment;
@@ -106,7 +106,7 @@ async function findBeforeDeletion(
   history: StateHistory,
   { key, notBefore = 0 }: Extract<Moment, { kind: 'beforeDeletion' }>,
   signal: AbortSignal | undefined,
-): Promise<Found> {
+): Promise<FoundRevision> {
   const { oldest, newest } = history;
   const found = new KeyDeletions(Buffer.from(key), oldest);
   await inTurns(history.changes(found.note), signal);
@@ -126,14 +126,14 @@ async function findBeforeDeletion(
     );
   const end = ended === undefined ? 'has not finished' : `finished at revision ${ended}`;
   const notes = [
-    ...(deletions.length > 1 ? [severalDeletions(name, deletions)] : []),
+    ...(deletions.length > 1 ? [describeDeletions(name, deletions)] : []),
     ...(began === ended ? [] : [`Kubernetes began to delete key ${name} at revision ${began}, and ${end}`]),
     ...doubts,
   ];
   return { revision: began - 1, notes };
 }
 
-function severalDeletions(name: string, deletions: readonly Deletion[]): string {
+function describeDeletions(name: string, deletions: readonly Deletion[]): string {
   const named = deletions.slice(-mostNamed).map(({ began }) => began);
   const more = deletions.length > mostNamed ? ` (the last ${mostNamed} of ${deletions.length})` : '';
   return `key ${name} was deleted at revisions ${named.join(', ')}${more}. The last deletion counts`;
@@ -157,7 +157,7 @@ export function narrowMoment(moment: Moment, refusal: Error): Moment {
 }
 
 /** The newest revision that was certainly reached at that time. Refuses if much may have changed between then and that time. */
-export function findAtTime(times: RevisionTimes, time: number): Found {
+export function findAtTime(times: RevisionTimes, time: number): FoundRevision {
   const { before, after, revision } = resolveTime(times, time);
   if (before === undefined || revision === undefined) {
     const known = [before, after].flatMap((one) =>
@@ -169,6 +169,6 @@ export function findAtTime(times: RevisionTimes, time: number): Found {
   }
   const gapMs = time - before.time;
   if (gapMs <= POLL_MS || after?.revision === revision) return { revision };
-  const note = `the last known revision is that of ${inUtc(before.time)}, so changes of the ${Math.round(gapMs / 1000)} s before the requested time may be missing`;
+  const note = `the last known revision is that of ${formatUtc(before.time)}, so changes of the ${Math.round(gapMs / 1000)} s before the requested time may be missing`;
   return { revision, notes: [note] };
 }

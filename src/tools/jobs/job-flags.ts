@@ -65,10 +65,10 @@ function checkValues(given: Flags): void {
 }
 
 /** Without samples that cannot be read: an archive is as good without them. */
-export const timesFrom = ({ times: text }: Flags): RevisionTimes =>
+export const parseTimes = ({ times: text }: Flags): RevisionTimes =>
   decodeTimes(text === undefined ? [] : text.split(',').map(Number));
 
-export const asideFrom = ({ aside }: Flags): readonly number[] => aside?.split(',').map(Number) ?? [];
+export const parseAside = ({ aside }: Flags): readonly number[] => aside?.split(',').map(Number) ?? [];
 
 function parseStrictly(argv: readonly string[]) {
   try {

@@ -54,11 +54,11 @@ export async function serveProgress(tracker: Tracker, port: number, log: Log): P
  * The outcome as JSON that fits into a termination message. If it is too long, the message of an error is shortened, and the
  * longest facts of an archive are left out.
  */
-export function terminationMessage(outcome: Outcome): string {
+export function formatTerminationMessage(outcome: Outcome): string {
   const whole = JSON.stringify(outcome);
   if (Buffer.byteLength(whole) <= terminationMessageLimit) return whole;
   if (!('error' in outcome))
-    return Object.keys(outcome).length > 1 ? terminationMessage(withoutLongest(outcome)) : whole;
+    return Object.keys(outcome).length > 1 ? formatTerminationMessage(withoutLongest(outcome)) : whole;
   const { error } = outcome;
   // Escapes take up to six bytes a character, so that shortening is by trial.
   for (let keep = error.message.length - 1; keep > 0; keep = Math.floor(keep * 0.9)) {
@@ -76,7 +76,7 @@ function withoutLongest<T extends Exclude<Outcome, JobFailure>>({ key, ...facts 
 
 export async function leaveTerminationMessage(path: string, outcome: Outcome, log: Log): Promise<void> {
   try {
-    await writeFile(path, terminationMessage(outcome));
+    await writeFile(path, formatTerminationMessage(outcome));
   } catch (error) {
     log.warn('cannot leave a termination message', { path, error });
   }

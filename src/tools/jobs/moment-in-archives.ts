@@ -7,8 +7,8 @@ import { changeFor } from '../../archives/state/convert-state.ts';
 import { isBadArchive } from '../../archives/state/newest-first.ts';
 import { type OpenedHistory, openHistory } from '../../archives/state/open-history.ts';
 import { type MomentPlan, planMoment } from '../../archives/state/plan-moment.ts';
-import { resultOf } from './archive-result.ts';
-import { factsAt, narrowMoment } from './find-moment.ts';
+import { toArchiveResult } from './archive-result.ts';
+import { findFacts, narrowMoment } from './find-moment.ts';
 import { HeldState } from './held-state.ts';
 import type { Work } from './job.ts';
 
@@ -20,7 +20,7 @@ export interface MomentWork extends Omit<Work, 'key'> {
 }
 
 /** The result has revision, keys and hash of the moment, and not those of the whole archive. */
-export async function momentInArchives(work: MomentWork, moment: Moment): Promise<ArchiveResult> {
+export async function findMomentInArchives(work: MomentWork, moment: Moment): Promise<ArchiveResult> {
   const refusals: string[] = [];
   let wanted = moment;
   for (const plan of await planMoment(work.store, work.prefix, moment, work)) {
@@ -44,8 +44,8 @@ async function verifyPlan(work: MomentWork, plan: MomentPlan, moment: Moment): P
   const opened = await openHistory(store, plan, { keys, signal, restoreInto: engine, onProgress });
   try {
     const { history, times, summary, file } = opened;
-    const ofArchive = resultOf(plan.objects[0], summary);
-    const ofMoment = await factsAt(history, times, moment, { folder: tmpdir(), signal });
+    const ofArchive = toArchiveResult(plan.objects[0], summary);
+    const ofMoment = await findFacts(history, times, moment, { folder: tmpdir(), signal });
     const held = new HeldState();
     held.onMeta(summary.meta);
     const stateBytes = await measureState(opened, work);

@@ -9,23 +9,30 @@ import { readEndpoints } from '../../engines/endpoints.ts';
 import type { Engine } from '../../engines/engine.ts';
 import { type MemberState, openMemberState } from '../../engines/member-state.ts';
 import { openEngine } from '../../engines/register.ts';
-import { collectFacts, describeSpan, findRevision, type MomentFacts, momentFrom, narrowMoment } from './find-moment.ts';
+import {
+  collectFacts,
+  describeSpan,
+  findRevision,
+  type MomentFacts,
+  narrowMoment,
+  parseMoment,
+} from './find-moment.ts';
 import type { Job } from './job.ts';
-import { asideFrom, timesFrom } from './job-flags.ts';
+import { parseAside, parseTimes } from './job-flags.ts';
 import { type AsideState, openAside } from './moment-aside.ts';
 
-export async function momentOfMembers(job: Job): Promise<MomentResult> {
+export async function findMomentInMembers(job: Job): Promise<MomentResult> {
   const { given, tracker, signal } = job;
-  const moment = momentFrom(given);
+  const moment = parseMoment(given);
   const engine = openEngine(given.engine ?? 'Embedded');
   tracker.at('Verifying', 0);
   const { history, reached, close } = await askMembers(engine, job).finally(() => engine.close());
   // Revisions rise from one lineage to the next, so the samples of all lineages form one series.
-  const search = new Search(moment, joinTimes([...timesFrom(given), reached], history.newest), signal);
+  const search = new Search(moment, joinTimes([...parseTimes(given), reached], history.newest), signal);
   const present = await search.lookIn(history, 'The members have').finally(close);
-  if (present) return resultOf(present, `${countChanges(present)} taken out`);
+  if (present) return toMomentResult(present, `${countChanges(present)} taken out`);
 
-  for (const lineage of asideFrom(given)) {
+  for (const lineage of parseAside(given)) {
     const name = `Lineage ${lineage}, which is kept aside,`;
     let aside: AsideState;
     try {
@@ -39,7 +46,7 @@ export async function momentOfMembers(job: Job): Promise<MomentResult> {
     if (facts === undefined) continue;
     const source = `it is of lineage ${lineage}, which the members keep aside`;
     return {
-      ...resultOf(
+      ...toMomentResult(
         facts,
         `${source}: ${countChanges(facts)} taken out there, and all that was written in later lineages`,
       ),
@@ -55,7 +62,7 @@ async function askMembers(engine: Engine, { given, signal, log }: Job): Promise<
   return openMemberState(engine, endpoints, { signal, onNext });
 }
 
-const resultOf = (facts: MomentFacts, note: string): MomentResult => ({
+const toMomentResult = (facts: MomentFacts, note: string): MomentResult => ({
   key: '',
   ...facts,
   notes: [note, ...(facts.notes ?? [])],

@@ -19,7 +19,7 @@ export interface Wanted {
 }
 
 /** `notes` says which archives were skipped, and why. The key is empty if there is none. */
-export async function newest(work: Omit<Work, 'key'>, wanted: Wanted): Promise<ArchiveResult | DeleteResult> {
+export async function findNewest(work: Omit<Work, 'key'>, wanted: Wanted): Promise<ArchiveResult | DeleteResult> {
   const { store, signal } = work;
   const { prefix, engine, notAfter, proven, restores } = wanted;
   const latest = notAfter?.getTime() ?? Number.POSITIVE_INFINITY;
@@ -32,19 +32,19 @@ export async function newest(work: Omit<Work, 'key'>, wanted: Wanted): Promise<A
   const notes: string[] = [];
   let [unproven, bad] = [0, 0];
   const givenUp: GivenUp[] = [];
-  const passesOver = (key: string, archive: Parameters<typeof givenUpBy>[1]): boolean => {
+  const skipIfGivenUp = (key: string, archive: Parameters<typeof givenUpBy>[1]): boolean => {
     const restore = givenUpBy(restores, archive);
     if (restore !== undefined) givenUp.push({ key, restore });
     return restore !== undefined;
   };
-  const passedOver = () => [
+  const describeSkipped = () => [
     ...describeGivenUp(givenUp),
     ...(unproven === 0 ? [] : [`${unproven} ${unproven === 1 ? 'has' : 'have'} not been proven`]),
     ...notes,
   ];
   for await (const { held, facts, stranger } of newestFirst(store, found.newest, { signal })) {
     if (facts && held.takenAt.getTime() > latest) continue;
-    if (facts && passesOver(held.key, facts)) continue;
+    if (facts && skipIfGivenUp(held.key, facts)) continue;
     if (proven && !facts?.verification) {
       unproven += 1;
       continue;
@@ -60,8 +60,8 @@ export async function newest(work: Omit<Work, 'key'>, wanted: Wanted): Promise<A
       const noted = facts?.verification && facts.checksum;
       const result = await verifyKnown({ ...work, key: held.key, expected: engine ? { engine } : {} }, noted);
       const taken = Date.parse(result.createdAt ?? '');
-      if (taken > latest || passesOver(held.key, result)) continue;
-      return { ...result, notes: passedOver() };
+      if (taken > latest || skipIfGivenUp(held.key, result)) continue;
+      return { ...result, notes: describeSkipped() };
     } catch (error) {
       if (!isBadArchive(error) || (error.code === 'ARCHIVE_FOREIGN' && facts?.engine !== undefined)) throw error;
       notes.push(`${held.key} ${error instanceof ArchiveError ? 'is bad' : 'is gone'}: ${error.message}`);
@@ -73,7 +73,7 @@ export async function newest(work: Omit<Work, 'key'>, wanted: Wanted): Promise<A
         );
     }
   }
-  return { key: '', notes: passedOver() };
+  return { key: '', notes: describeSkipped() };
 }
 
 interface GivenUp {

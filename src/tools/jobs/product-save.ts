@@ -3,7 +3,7 @@ import type { Packing, VerifyOptions } from '../../archives/format/types.ts';
 import type { ArchiveResult } from '../../archives/job-result.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import { archiveOfServers } from '../../engines/products/sent-archive.ts';
-import { resultOf } from './archive-result.ts';
+import { toArchiveResult } from './archive-result.ts';
 import { expectStored } from './expect-stored.ts';
 import type { Flags } from './job-flags.ts';
 import { type ProductWork, warnOfRetry, withServers } from './product-work.ts';
@@ -22,7 +22,7 @@ export async function saveOfServers(
     archiveOfServers(servers, { key: sealWith, signal, onProgress, onNext: warnOfRetry(log) }, async (archive) => {
       const createdAt = new Date().toISOString();
       const stored = await put(key, archive.chunks, { signal, lockUntil });
-      const found = resultOf(key, archive.summary());
+      const found = toArchiveResult(key, archive.summary());
       await expectStored(work, stored, found.sizeBytes);
       return {
         ...found,

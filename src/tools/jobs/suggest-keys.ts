@@ -21,42 +21,42 @@ const beside = [
 /** The error, with the keys that may have been meant, or where to find them. */
 export async function withNearKeys(error: unknown, store: Store, key: string, signal: AbortSignal): Promise<unknown> {
   const isMissing = error instanceof StoreError && error.code === 'STORE_KEY_MISSING';
-  const told = (words: string) => {
-    const text = `${(error as Error).message}; ${words}`;
+  const withAdvice = (advice: string) => {
+    const text = `${(error as Error).message}; ${advice}`;
     return error instanceof ArchiveError
       ? new ArchiveError(error.code, text, { cause: error })
       : new StoreError('STORE_KEY_MISSING', text, { cause: error });
   };
-  for (const { beginning, words } of meantBy(error, isMissing, key)) {
+  for (const { beginning, label } of guessMeant(error, isMissing, key)) {
     for (const reading of store.readings(beginning)) {
       // Credentials that may read are not always allowed to list.
       const near = await keysFrom(store, reading, signal).catch(() => []);
       if (near.length === 0) continue;
       const more = near.length > named ? ` (${near.length === most ? 'at least ' : ''}${near.length} in all)` : '';
-      return told(`${words} is ${near.slice(-named).join(', ')}${more}`);
+      return withAdvice(`${label} is ${near.slice(-named).join(', ')}${more}`);
     }
   }
   return isMissing
-    ? told('kubectl get raftsnapshots -o wide shows the keys of archives, as raftsman archive list does')
+    ? withAdvice('kubectl get raftsnapshots -o wide shows the keys of archives, as raftsman archive list does')
     : error;
 }
 
 interface Meant {
   readonly beginning: string;
-  readonly words: string;
+  readonly label: string;
 }
 
 /** The likeliest first. */
-function meantBy(error: unknown, isMissing: boolean, key: string): readonly Meant[] {
+function guessMeant(error: unknown, isMissing: boolean, key: string): readonly Meant[] {
   const folder = key.slice(0, key.lastIndexOf('/') + 1);
   if (isMissing)
     return [
-      { beginning: key, words: 'what begins so' },
-      ...(folder === '' || folder === key ? [] : [{ beginning: folder, words: `what ${folder} has` }]),
+      { beginning: key, label: 'what begins so' },
+      ...(folder === '' || folder === key ? [] : [{ beginning: folder, label: `what ${folder} has` }]),
     ];
   if (!(error instanceof ArchiveError) || error.code === 'ARCHIVE_READ_FAILED') return [];
   const [file, snapshot] = beside.find(([name]) => name.test(key)) ?? [];
-  return file ? [{ beginning: key.replace(file, snapshot!), words: 'the snapshot beside it' }] : [];
+  return file ? [{ beginning: key.replace(file, snapshot!), label: 'the snapshot beside it' }] : [];
 }
 
 async function keysFrom(store: Store, beginning: string, signal: AbortSignal): Promise<string[]> {

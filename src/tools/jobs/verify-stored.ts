@@ -4,9 +4,9 @@ import { openNameless } from '../../archives/format/file.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import type { ArchiveResult, Phase } from '../../archives/job-result.ts';
 import { changeFor, isChanged, type StateChange } from '../../archives/state/convert-state.ts';
-import { verifyFound } from '../../archives/state/verify-found.ts';
+import { verifyAnyForm } from '../../archives/state/verify-any-form.ts';
 import type { Store } from '../../archives/stores/store.ts';
-import { resultOf } from './archive-result.ts';
+import { toArchiveResult } from './archive-result.ts';
 import { HeldState } from './held-state.ts';
 import type { Work } from './job.ts';
 
@@ -26,7 +26,7 @@ export async function verifyStored(
   const spool = await openNameless(tmpdir()).catch(() => undefined);
   try {
     let change: StateChange | undefined;
-    const summary = await verifyFound(chunks, {
+    const summary = await verifyAnyForm(chunks, {
       signal,
       keys: work.keys,
       spool: (engine) => (isChanged(engine, work.expected.engine) ? undefined : spool),
@@ -40,11 +40,11 @@ export async function verifyStored(
       },
       onProgress: ({ bytes }) => tracker.at(phase, bytes, sizeBytes),
     });
-    const found = resultOf(key, summary);
+    const found = toArchiveResult(key, summary);
     try {
       expectArchive(summary, work.expected);
     } catch (error) {
-      throw tellingWhatIsThere(error, found);
+      throw addArchiveFacts(error, found);
     }
     const result = { ...found, ...(await held.facts(signal)) };
     // The size of the data as members will store them.
@@ -56,7 +56,7 @@ export async function verifyStored(
 }
 
 /** If it is another archive than requested, adds what that one holds, so that users see the difference. */
-function tellingWhatIsThere(error: unknown, { sizeBytes, revision, keys, hash }: ArchiveResult): unknown {
+function addArchiveFacts(error: unknown, { sizeBytes, revision, keys, hash }: ArchiveResult): unknown {
   if (!(error instanceof ArchiveError) || error.code !== 'ARCHIVE_CHANGED' || revision === undefined) return error;
   const holds = `it has ${sizeBytes} bytes with revision ${revision}, ${keys} keys and hash ${hash}`;
   return new ArchiveError('ARCHIVE_CHANGED', `${error.message}; ${holds}`);

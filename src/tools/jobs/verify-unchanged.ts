@@ -6,7 +6,7 @@ import { Received } from '../../archives/format/received.ts';
 import { ArchiveError, type ArchiveMeta, type ArchiveSummary } from '../../archives/format/types.ts';
 import type { ArchiveResult } from '../../archives/job-result.ts';
 import { changeFor } from '../../archives/state/convert-state.ts';
-import { resultOf } from './archive-result.ts';
+import { toArchiveResult } from './archive-result.ts';
 import { HeldState } from './held-state.ts';
 import { verifyStored } from './verify-stored.ts';
 
@@ -19,19 +19,19 @@ export async function verifyKnown(
   work: Parameters<typeof verifyStored>[0],
   noted = work.expected.checksum,
 ): Promise<ArchiveResult> {
-  const summary = noted === undefined ? undefined : await unchanged(work, inBase64(noted));
+  const summary = noted === undefined ? undefined : await readIfUnchanged(work, inBase64(noted));
   if (summary === undefined) return verifyStored(work);
   expectArchive(summary, work.expected);
-  return resultOf(work.key, summary);
+  return toArchiveResult(work.key, summary);
 }
 
-async function unchanged(
+async function readIfUnchanged(
   { store, key, keys, tracker, signal, expected }: Parameters<typeof verifyStored>[0],
   noted: string,
 ): Promise<ArchiveSummary | undefined> {
   try {
     const meta = await readMeta((await store.get(key, { signal })).chunks, keys);
-    if (meta === undefined || !tellsAll(meta, expected.engine)) return undefined;
+    if (meta === undefined || !hasAllFacts(meta, expected.engine)) return undefined;
     const { sizeBytes, chunks } = await store.get(key, { signal });
     const onBytes = () => tracker.at('Verifying', received.bytes, sizeBytes);
     const received = new Received(chunks, { signal, onBytes });
@@ -45,7 +45,7 @@ async function unchanged(
 }
 
 /** Whether `meta.json` says all that a restore has to know. If not, the archive has to be unpacked. */
-function tellsAll(meta: ArchiveMeta, engine: string | undefined): boolean {
+function hasAllFacts(meta: ArchiveMeta, engine: string | undefined): boolean {
   // What an archive of Vault, Nomad or Consul holds is only in its state.
   if (meta.raftsman === undefined || !isTaken(meta.raftsman)) return false;
   const held = new HeldState();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import { expectArchive } from '../../../src/archives/format/check.ts';
-import { convertToFile, proven } from '../../../src/archives/format/convert.ts';
+import { convertToFile, verifyWritten } from '../../../src/archives/format/convert.ts';
 import { verifyArchiveFile } from '../../../src/archives/format/file.ts';
 import { openSource } from '../../../src/archives/format/sources/open.ts';
 import { newFolder } from '../../setup/folder.ts';
@@ -167,7 +167,7 @@ describe('converting', () => {
     const source = await openSource(await goraft(sampleState(1000)));
     const summary = await convertToFile(source, target, { now });
     const bytes = await readFile(target);
-    const back = (given: Uint8Array) => verdict(proven(summary, stream(given), { now }));
+    const back = (given: Uint8Array) => verdict(verifyWritten(summary, stream(given), { now }));
     expect(await back(bytes)).toBe('good');
     expect(await back(bytes.subarray(0, -1))).toBe('ARCHIVE_TRUNCATED');
     expect(await back(await written(sampleState(1000)))).toBe('ARCHIVE_CHANGED');

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { chunkBytes, decrypted, encrypted } from '../../../src/archives/format/encryption.ts';
+import { chunkBytes, decrypt, encrypt } from '../../../src/archives/format/encryption.ts';
 import type { Keys, Packing } from '../../../src/archives/format/types.ts';
 import { collect, sampleState, stream, verdict, verify, written } from './samples.ts';
 
@@ -46,8 +46,8 @@ describe('an encrypted archive', () => {
         fc.integer({ min: 999, max: 900_000 }),
         async (size, more, cut) => {
           const some = bytes.subarray(0, Math.max(0, size + more));
-          const sealed = await collect(encrypted(stream(some, cut), key));
-          expect((await collect(decrypted(stream(sealed, cut), keys))).equals(some)).toBe(true);
+          const sealed = await collect(encrypt(stream(some, cut), key));
+          expect((await collect(decrypt(stream(sealed, cut), keys))).equals(some)).toBe(true);
         },
       ),
       { numRuns: 25, seed: 6 },
@@ -70,10 +70,10 @@ describe('an encrypted archive', () => {
       const [a, b, c, d] = chunks as [Buffer, Buffer, Buffer, Buffer];
       return [bytes.subarray(0, start), a, b, c, d] as const;
     };
-    const sealed = async () => cut(await collect(encrypted(stream(state), key)));
+    const sealed = async () => cut(await collect(encrypt(stream(state), key)));
     const [head, a, b, c, d] = await sealed();
     const [otherHead, , otherB, , otherD] = await sealed();
-    const open = (...parts: readonly Uint8Array[]) => verdict(collect(decrypted(stream(Buffer.concat(parts)), keys)));
+    const open = (...parts: readonly Uint8Array[]) => verdict(collect(decrypt(stream(Buffer.concat(parts)), keys)));
     expect(await open(head, a, b, c, d)).toBe('good');
     for (const parts of [
       [head, b, c, d],

@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import { expect, test } from '@jest/globals';
-import { strangerIn } from '../../../src/archives/stores/foreign-archives.ts';
+import { describeForeignHead } from '../../../src/archives/stores/foreign-archives.ts';
 import { contentsOf } from '../../../src/archives/stores/namespace-contents.ts';
 import { type Store, StoreError } from '../../../src/archives/stores/store.ts';
 import { survey, withFacts } from '../../../src/archives/stores/survey-archives.ts';
@@ -20,7 +20,7 @@ test.each<[string, () => Promise<Uint8Array> | Uint8Array, string | undefined]>(
   ['a packed diary', () => gzipSync('dear diary'), 'a gzip file that is no archive'],
   ['a diary', () => Buffer.from('dear diary'), 'no archive'],
 ])('%s under a name like an archive’s is recognized by its first bytes', async (_, make, expected) => {
-  expect(strangerIn(Buffer.from(await make()).subarray(0, 16 * 1024))).toBe(expected);
+  expect(describeForeignHead(Buffer.from(await make()).subarray(0, 16 * 1024))).toBe(expected);
 });
 
 test('when archives of a store get their records back, files of other programs, empty files and folder markers get none', async () => {

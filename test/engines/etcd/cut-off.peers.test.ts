@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import type { Endpoint } from '../../../src/engines/engine.ts';
 import { archiveOfAny } from '../../../src/engines/snapshot-archive.ts';
-import { resultOf } from '../../../src/tools/jobs/archive-result.ts';
+import { toArchiveResult } from '../../../src/tools/jobs/archive-result.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { PeerProxy } from '../../member/proxy.ts';
 import { electionFlags, quickElections } from '../../setup/elections.ts';
@@ -20,7 +20,7 @@ test('a snapshot comes from a member that is cut off only if no other member has
   const take = (endpoints: readonly Endpoint[]) =>
     archiveOfAny(engine, endpoints, { cluster: 'c', now: new Date() }, async ({ chunks, summary }) => {
       for await (const _ of chunks);
-      return resultOf('', summary()).revision;
+      return toArchiveResult('', summary()).revision;
     });
   try {
     await others.put({ key: Buffer.from('k'), value: Buffer.from('old') });

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { Bolt } from '../../../src/archives/format/etcd/bolt.ts';
-import { backendFacts } from '../../../src/archives/state/etcd/backend-file.ts';
-import { heldFacts } from '../../../src/archives/state/etcd/users-and-alarms.ts';
+import { readBackendFacts } from '../../../src/archives/state/etcd/backend-file.ts';
+import { readHeldFacts } from '../../../src/archives/state/etcd/users-and-alarms.ts';
 import { crc32c } from '../../../src/base/crc/crc32c.ts';
 import { MvccStore } from '../../../src/member/mvcc/store.ts';
 import { readEtcdState } from '../../../src/member/state/etcd-state.ts';
@@ -77,14 +77,14 @@ test('every state is complete in it, whatever is written, compacted and swept me
       const again = await readEtcdState(path, revision);
       expect(everyKey(again)).toEqual(held);
       const read = async (position: number, length: number) => whole.subarray(position, position + length);
-      expect(await backendFacts(read)).toMatchObject({
+      expect(await readBackendFacts(read)).toMatchObject({
         ...{ index: 7, term: 2, revision: revision === 1 ? 0 : revision },
         servers: [
           { id: '8e9e05c52164694d', address: 'http://m0:2380', suffrage: 'voter' },
           { id: 'a1', address: 'http://m1:2380', suffrage: 'nonvoter' },
         ],
       });
-      expect(await heldFacts(read)).toMatchObject({
+      expect(await readHeldFacts(read)).toMatchObject({
         alarms: [{ type: 'NoSpace', memberId: '8e9e05c52164694d' }],
         storageVersion: '3.6.0',
       });

@@ -14,7 +14,7 @@ export const parsers: Readonly<Record<string, readonly string[]>> = {
   ],
   bolt: ['src/archives/format/etcd/', 'src/archives/state/etcd/snapshot-file.ts', 'src/archives/state/digest/'],
   'etcd-log': ['src/tools/jobs/prepare/etcd-log.ts'],
-  found: ['src/archives/state/verify-found.ts', 'src/archives/state/foreign/'],
+  found: ['src/archives/state/verify-any-form.ts', 'src/archives/state/foreign/'],
   gateway: ['src/etcd/json.ts', 'src/etcd/json-values.ts'],
   http2: ['src/etcd/http2/'],
   kubernetes: ['src/archives/format/kubernetes-value.ts'],

@@ -6,7 +6,7 @@ import { versions } from '../../../hack/kubernetes/parts.ts';
 import type { TakenFacts } from '../../../src/archives/format/types.ts';
 import { writeArchive } from '../../../src/archives/format/write.ts';
 import { type ArchiveResult, parseOutcome } from '../../../src/archives/job-result.ts';
-import { heldFacts } from '../../../src/archives/state/etcd/users-and-alarms.ts';
+import { readHeldFacts } from '../../../src/archives/state/etcd/users-and-alarms.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../src/etcd/methods.ts';
 import { HeldState } from '../../../src/tools/jobs/held-state.ts';
@@ -127,7 +127,7 @@ test('any file gives its users and alarms, or is refused', async () => {
     fc.asyncProperty(places, fc.nat(255), async (at, value) => {
       const changed = Buffer.from(file);
       changed[at % file.length] = value;
-      const said = await heldFacts(async (from, length) => changed.subarray(from, from + length)).catch(
+      const said = await readHeldFacts(async (from, length) => changed.subarray(from, from + length)).catch(
         (error: { code?: string }) => error.code,
       );
       expect(said === 'ENGINE_SNAPSHOT_CORRUPT' || typeof said === 'object').toBe(true);

@@ -29,13 +29,13 @@ export async function factsIn(read: ReadAt): Promise<BackendFacts> {
   const [meta, keys, members] = [await bolt.bucket('meta'), await bolt.bucket('key'), await bolt.bucket('members')];
   if (!meta || !keys) {
     const names = (await bolt.bucketNames()).join(', ');
-    throw corrupt(`it has no buckets of the names meta and key${names === '' ? '' : `, but ${names}`}`);
+    throw notBackendError(`it has no buckets of the names meta and key${names === '' ? '' : `, but ${names}`}`);
   }
   const last = await keys.lastKey();
   const revision = last === undefined ? 0 : revisionOf(last);
   return {
-    index: await uint64(meta, 'consistent_index'),
-    term: await uint64(meta, 'term'),
+    index: await readUint64(meta, 'consistent_index'),
+    term: await readUint64(meta, 'term'),
     revision,
     servers: members ? await serversOf(members) : [],
     clusterVersion: Buffer.from((await (await bolt.bucket('cluster'))?.get('clusterVersion')) ?? []).toString(),
@@ -52,26 +52,26 @@ export async function historyIn(read: ReadAt): Promise<History> {
   return { oldest, newest: Math.max(oldest, revision) };
 }
 
-function corrupt(what: string): ArchiveError {
+function notBackendError(what: string): ArchiveError {
   return new ArchiveError('ARCHIVE_SOURCE_INVALID', `the snapshot is not of etcd's backend: ${what}`);
 }
 
-async function uint64(meta: Bucket, name: string): Promise<number> {
+async function readUint64(meta: Bucket, name: string): Promise<number> {
   const value = await meta.get(name);
   // etcd 3.4 writes no term.
   if (value === undefined) return 0;
-  if (value.length !== 8) throw corrupt(`${name} has ${value.length} bytes`);
-  return exact(Buffer.from(value).readBigUInt64BE(), name);
+  if (value.length !== 8) throw notBackendError(`${name} has ${value.length} bytes`);
+  return toSafeNumber(Buffer.from(value).readBigUInt64BE(), name);
 }
 
 /** A key consists of main revision, underscore, number within the transaction and, for a deletion, a mark. */
 function revisionOf(key: Uint8Array): number {
-  if (key.length < 17) throw corrupt(`a revision of ${key.length} bytes`);
-  return exact(Buffer.from(key).readBigUInt64BE(), 'revision');
+  if (key.length < 17) throw notBackendError(`a revision of ${key.length} bytes`);
+  return toSafeNumber(Buffer.from(key).readBigUInt64BE(), 'revision');
 }
 
-function exact(value: bigint, name: string): number {
-  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw corrupt(`${name} is ${value}`);
+function toSafeNumber(value: bigint, name: string): number {
+  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw notBackendError(`${name} is ${value}`);
   return Number(value);
 }
 
@@ -83,7 +83,7 @@ async function serversOf(members: Bucket): Promise<BackendServer[]> {
     try {
       member = JSON.parse(Buffer.from(value).toString()) as typeof member;
     } catch {
-      throw corrupt(`member ${id} is no JSON`);
+      throw notBackendError(`member ${id} is no JSON`);
     }
     const [address] = Array.isArray(member.peerURLs) ? (member.peerURLs as unknown[]) : [];
     servers.push({

@@ -67,13 +67,13 @@ export function writeBeside(bolt: Buckets, beside: Beside, revision: number, las
   const ids = (isLearner: boolean) =>
     members.filter((one) => one.isLearner === isLearner).map(({ id }) => numberOf(id));
   add('confState', Buffer.from(`{"voters":[${ids(false)}],"learners":[${ids(true)}],"auto_leave":false}`));
-  add('consistent_index', uint64(index));
+  add('consistent_index', encodeUint64(index));
   if (compactRevision > 0) {
     add('finishedCompactRev', revisionKey(compactRevision, 0));
     add('scheduledCompactRev', revisionKey(compactRevision, 0));
   }
   if (storageVersion !== undefined) add('storageVersion', Buffer.from(storageVersion));
-  add('term', uint64(term));
+  add('term', encodeUint64(term));
 }
 
 export type LeaseEntry = readonly [key: Buffer, value: Uint8Array];
@@ -106,7 +106,7 @@ export function revisionKey(revision: number, sub: number, isDeletion = false): 
   return key;
 }
 
-function uint64(value: number): Buffer {
+function encodeUint64(value: number): Buffer {
   const bytes = Buffer.alloc(8);
   writeUint64(bytes, value, 0);
   return bytes;

@@ -7,7 +7,7 @@ import { JsonFields, parseJson } from '../json.ts';
 import { decodePeers, largestMeta, metaOf } from '../meta.ts';
 import { applicationBytes, applicationOf } from '../products/application.ts';
 import { ArchiveError, type ArchiveMeta } from '../types.ts';
-import { inSource, newestFirst, type Source, type SourceOptions } from './source.ts';
+import { compareNewestFirst, inSource, type Source, type SourceOptions } from './source.ts';
 
 const unfinished = '.tmp';
 
@@ -18,7 +18,7 @@ const unfinished = '.tmp';
 export async function openStoredSnapshot(folder: string, options: SourceOptions = {}): Promise<Source> {
   return inSource(folder, async () => {
     if (basename(folder).endsWith(unfinished))
-      throw invalid('it was never finished: its writer stopped before it was whole');
+      throw invalidSourceError('it was never finished: its writer stopped before it was whole');
     const { meta, crc } = await readMeta(join(folder, 'meta.json'));
     return hashed(folder, meta, crc, options);
   });
@@ -37,7 +37,7 @@ export async function openFileStore(folder: string, options: SourceOptions = {})
     }
     await inSource(path, async () => found.push({ name, ...(await readMeta(join(path, 'meta.json'))) })).catch(skip);
   }
-  found.sort((a, b) => newestFirst(a.meta, b.meta) || (a.name < b.name ? 1 : -1));
+  found.sort((a, b) => compareNewestFirst(a.meta, b.meta) || (a.name < b.name ? 1 : -1));
   for (const [at, { name, meta, crc }] of found.entries()) {
     const path = join(folder, name);
     const source = await inSource(path, () => hashed(path, meta, crc, options)).catch(skip);
@@ -70,13 +70,13 @@ async function readMeta(path: string): Promise<{ meta: ArchiveMeta; crc: string 
       cause,
     });
   }
-  const fields = new JsonFields(parsed, 'meta.json', metaInvalid);
+  const fields = new JsonFields(parsed, 'meta.json', invalidMetaError);
   const meta = metaOf(fields);
   if (/^[0-9a-f]{16}$/.test(String(fields.get('CRC')))) {
-    throw metaInvalid('its CRC is one of a Raftsman member: take a snapshot of that cluster with archive save');
+    throw invalidMetaError('its CRC is one of a Raftsman member: take a snapshot of that cluster with archive save');
   }
   const crc = Buffer.from(fields.base64('CRC') ?? []);
-  if (crc.length !== 8) throw metaInvalid(`CRC has ${crc.length} bytes, and a CRC-64 has 8`);
+  if (crc.length !== 8) throw invalidMetaError(`CRC has ${crc.length} bytes, and a CRC-64 has 8`);
   return { meta, crc: crc.toString('hex') };
 }
 
@@ -142,5 +142,5 @@ async function readSmall(path: string): Promise<Uint8Array> {
   }
 }
 
-const metaInvalid = (problem: string) => new ArchiveError('ARCHIVE_META_INVALID', `meta.json: ${problem}`);
-const invalid = (problem: string) => new ArchiveError('ARCHIVE_SOURCE_INVALID', problem);
+const invalidMetaError = (problem: string) => new ArchiveError('ARCHIVE_META_INVALID', `meta.json: ${problem}`);
+const invalidSourceError = (problem: string) => new ArchiveError('ARCHIVE_SOURCE_INVALID', problem);

@@ -1,4 +1,4 @@
-import { unreadable } from './source.ts';
+import { unreadableError } from './source.ts';
 
 /** Limit for the JSON without the state, in bytes. goraft writes names and addresses of peers there, and the path. */
 const restLimit = 1024 * 1024;
@@ -88,7 +88,7 @@ export class GoraftJson {
     }
     this.#restSize += at - from;
     if (this.#restSize > restLimit) {
-      this.#failure ??= unreadable(
+      this.#failure ??= unreadableError(
         `its JSON has more than ${restLimit} bytes beside the state, so it is none of goraft's`,
       );
     } else {
@@ -114,7 +114,7 @@ export class GoraftJson {
           this.#name = undefined;
           this.#within = 'state';
           this.#states += 1;
-          if (this.#states > 1) this.#failure = unreadable('its JSON has "state" twice');
+          if (this.#states > 1) this.#failure = unreadableError('its JSON has "state" twice');
           return;
         }
         this.#inString = true;
@@ -140,7 +140,7 @@ export class GoraftJson {
         return;
       default:
         if (this.#depth === 0 && !isSpace(byte))
-          this.#failure = unreadable('what follows its checksum is no JSON object');
+          this.#failure = unreadableError('what follows its checksum is no JSON object');
     }
   }
 
@@ -154,14 +154,16 @@ export class GoraftJson {
       const bytes = Buffer.from(whole, 'base64');
       // Node's decoder skips invalid characters. The text is strict base64 (RFC 4648) only if encoding the bytes gives it back.
       if (this.#padded || bytes.toString('base64') !== whole) {
-        this.#failure = unreadable(`its state is not base64, somewhere before byte ${this.#offset + to} of the JSON`);
+        this.#failure = unreadableError(
+          `its state is not base64, somewhere before byte ${this.#offset + to} of the JSON`,
+        );
         return chunk.length;
       }
       this.#padded = whole.endsWith('=');
       decoded.push(bytes);
     }
     if (close < 0) return to;
-    if (this.#carry !== '') this.#failure = unreadable('its state is not base64: it ends within a group of four');
+    if (this.#carry !== '') this.#failure = unreadableError('its state is not base64: it ends within a group of four');
     // The quote belongs to the rest.
     this.#within = 'json';
     this.#rest.push(Uint8Array.of(quote));

@@ -6,7 +6,14 @@ import { crc32 } from 'node:zlib';
 import { JsonFields, parseJson } from '../json.ts';
 import { ArchiveError, type ArchiveServer } from '../types.ts';
 import { GoraftJson } from './goraft-json.ts';
-import { inSource, named, newestFirst, type Source, type SourceOptions, unreadable } from './source.ts';
+import {
+  addSourcePath,
+  compareNewestFirst,
+  inSource,
+  type Source,
+  type SourceOptions,
+  unreadableError,
+} from './source.ts';
 
 /** `<lastTerm>_<lastIndex>.ss` (GR-06). */
 const namePattern = /^(\d{1,20})_(\d{1,20})\.ss$/;
@@ -54,7 +61,7 @@ export function goraftNames(names: readonly string[]): GoraftName[] {
       const [, term, index] = namePattern.exec(name) ?? [];
       return term === undefined || index === undefined ? [] : [{ name, term: BigInt(term), index: BigInt(index) }];
     })
-    .sort(newestFirst);
+    .sort(compareNewestFirst);
 }
 
 /**
@@ -75,9 +82,9 @@ export async function openGoraftFolder(folder: string, options: SourceOptions = 
     });
   });
   if (source.meta.term !== newest.term || source.meta.index !== newest.index) {
-    throw named(
+    throw addSourcePath(
       path,
-      unreadable(`it is of term ${source.meta.term} and index ${source.meta.index}, not what its name says`),
+      unreadableError(`it is of term ${source.meta.term} and index ${source.meta.index}, not what its name says`),
     );
   }
   return rest === '' ? source : { ...source, notes: [`took ${basename(path)}, the newest; also there: ${rest}`] };
@@ -108,7 +115,7 @@ async function* readSnapshot(
     if (json.end !== undefined) checksumAtEnd ??= crc32(bytes.subarray(0, json.end - start), before);
     yield* decoded;
   }
-  judge({ head, size, checksum, checksumAtEnd, json });
+  throwFirstError({ head, size, checksum, checksumAtEnd, json });
   return json.rest();
 }
 
@@ -122,10 +129,10 @@ interface Reading {
 }
 
 /** Throws the first error: damage comes before invalid content. */
-function judge({ head, size, checksum, checksumAtEnd, json }: Reading): void {
+function throwFirstError({ head, size, checksum, checksumAtEnd, json }: Reading): void {
   const text = head.toString('latin1');
   if (!(text.length < headSize ? /^[0-9a-f]*$/i : /^[0-9a-f]{8}\n$/i).test(text)) {
-    throw unreadable('bad snapshot file: it does not begin with a checksum of eight hexadecimal digits');
+    throw unreadableError('bad snapshot file: it does not begin with a checksum of eight hexadecimal digits');
   }
   const expected = Number.parseInt(text, 16);
   if (size <= headSize || (json.end === undefined && json.failure === undefined)) {
@@ -157,18 +164,18 @@ function describe(rest: Uint8Array) {
   } catch (cause) {
     throw new ArchiveError('ARCHIVE_SOURCE_INVALID', `not JSON: ${(cause as Error).message}`, { cause });
   }
-  const fields = new JsonFields(parsed, 'what follows its checksum', unreadable);
+  const fields = new JsonFields(parsed, 'what follows its checksum', unreadableError);
   const [index, term] = [fields.uint64('lastIndex'), fields.uint64('lastTerm')];
   // goraft takes no snapshot before something is committed (GR-23); a cluster that has held no election yet has term 0.
-  if (index === 0n) throw unreadable('lastIndex is 0: there is no snapshot of an empty log');
-  if (!fields.has('state')) throw unreadable('it has no "state"');
-  if ((fields.get('state') ?? '') !== '') throw unreadable('its state is not base64');
+  if (index === 0n) throw unreadableError('lastIndex is 0: there is no snapshot of an empty log');
+  if (!fields.has('state')) throw unreadableError('it has no "state"');
+  if ((fields.get('state') ?? '') !== '') throw unreadableError('its state is not base64');
   return { index, term, configuration: { servers: fields.list('peers').map(decodePeer) } };
 }
 
 /** The oldest versions write no address. */
 function decodePeer(peer: unknown): ArchiveServer {
   if (typeof peer === 'string') return { suffrage: 'voter', id: peer, address: '' };
-  const fields = new JsonFields(peer, 'an entry of peers', unreadable);
+  const fields = new JsonFields(peer, 'an entry of peers', unreadableError);
   return { suffrage: 'voter', id: fields.string('name'), address: fields.string('connectionString') };
 }

@@ -23,10 +23,10 @@ export async function openSource(
 ): Promise<Source> {
   const { kind, ...rest } = options;
   const isFolder = (await stat(path)).isDirectory();
-  const candidates = isFolder ? await inFolder(path) : await inFile(path, kind);
+  const candidates = isFolder ? await findInFolder(path) : await findInFile(path, kind);
   const fit = kind === undefined ? candidates : candidates.filter((candidate) => candidate.kind === kind);
   const [found, another] = fit;
-  if (found === undefined) throw unknown(path, isFolder, kind);
+  if (found === undefined) throw unknownSourceError(path, isFolder, kind);
   if (another === undefined) return found.open(rest);
   throw new ArchiveError(
     'ARCHIVE_SOURCE_UNKNOWN',
@@ -41,7 +41,7 @@ const wanted: Readonly<Record<SourceKind, string>> = {
   snap: 'a .snap file',
 };
 
-function unknown(path: string, isFolder: boolean, kind: SourceKind | undefined): ArchiveError {
+function unknownSourceError(path: string, isFolder: boolean, kind: SourceKind | undefined): ArchiveError {
   const problem =
     kind !== undefined
       ? `is not ${wanted[kind]}`
@@ -52,43 +52,43 @@ function unknown(path: string, isFolder: boolean, kind: SourceKind | undefined):
 }
 
 /** If the user names a kind, the file is not examined first: the reader of that kind reports what is wrong. */
-async function inFile(path: string, forced: SourceKind | undefined): Promise<Candidate[]> {
+async function findInFile(path: string, forced: SourceKind | undefined): Promise<Candidate[]> {
   const goraft: Candidate = { kind: 'goraft', open: (options) => openGoraftFile(path, options) };
   const snap: Candidate = { kind: 'snap', open: (options) => openSnap(path, options) };
   if (forced !== undefined) return [goraft, snap];
-  const head = await firstBytes(path, 9);
+  const head = await readFirstBytes(path, 9);
   if (isPacked(head)) return [snap];
   return /^[0-9a-f]{8}\n$/i.test(Buffer.from(head).toString('latin1')) ? [goraft] : [];
 }
 
-async function inFolder(path: string): Promise<Candidate[]> {
+async function findInFolder(path: string): Promise<Candidate[]> {
   const found: Candidate[] = [];
   const names = await readdir(path);
-  if (names.includes('meta.json') || names.includes('state.bin') || stored(basename(path))) {
+  if (names.includes('meta.json') || names.includes('state.bin') || isStoredName(basename(path))) {
     return [{ kind: 'hashicorp', open: (options) => openStoredSnapshot(path, options) }];
   }
   // The user can name the folder with the snapshots, or the one above, with which a store was opened.
-  for (const folder of names.some(stored) ? [path] : await folders(path, names, 'snapshots')) {
+  for (const folder of names.some(isStoredName) ? [path] : await listFolders(path, names, 'snapshots')) {
     found.push({ kind: 'hashicorp', open: (options) => openFileStore(folder, options) });
   }
   // The same for goraft: its server keeps its log beside the folder with the snapshots (GR-06).
-  for (const folder of goraftNames(names).length > 0 ? [path] : await folders(path, names, 'snapshot')) {
+  for (const folder of goraftNames(names).length > 0 ? [path] : await listFolders(path, names, 'snapshot')) {
     found.push({ kind: 'goraft', open: (options) => openGoraftFolder(folder, options) });
   }
   return found;
 }
 
 /** `<term>-<index>-<unix ms>`, with an ending while it is being written (HR-33). */
-function stored(name: string): boolean {
+function isStoredName(name: string): boolean {
   return /^\d+-\d+-\d+(\.tmp)?$/.test(name);
 }
 
-async function folders(path: string, names: readonly string[], name: string): Promise<string[]> {
+async function listFolders(path: string, names: readonly string[], name: string): Promise<string[]> {
   const folder = join(path, name);
   return names.includes(name) && (await stat(folder)).isDirectory() ? [folder] : [];
 }
 
-async function firstBytes(path: string, size: number): Promise<Uint8Array> {
+async function readFirstBytes(path: string, size: number): Promise<Uint8Array> {
   const file = await open(path, 'r');
   try {
     const { bytesRead, buffer } = await file.read(Buffer.alloc(size), 0, size, 0);

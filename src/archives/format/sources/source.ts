@@ -44,22 +44,22 @@ export async function inSource<T>(path: string, action: () => Promise<T>): Promi
   try {
     return await action();
   } catch (error) {
-    throw named(path, error);
+    throw addSourcePath(path, error);
   }
 }
 
-export function named(path: string, error: unknown): unknown {
+export function addSourcePath(path: string, error: unknown): unknown {
   if (!(error instanceof ArchiveError)) return error;
   const { code, message, place } = error;
   return new ArchiveError(code, `${path}: ${message}`, { cause: error, place });
 }
 
-export function unreadable(problem: string): ArchiveError {
+export function unreadableError(problem: string): ArchiveError {
   return new ArchiveError('ARCHIVE_SOURCE_INVALID', problem);
 }
 
 /** Newest first: by term, then by index, as numbers (HR-06, D4). */
-export function newestFirst(a: { term: bigint; index: bigint }, b: { term: bigint; index: bigint }): number {
+export function compareNewestFirst(a: { term: bigint; index: bigint }, b: { term: bigint; index: bigint }): number {
   if (a.term !== b.term) return a.term > b.term ? -1 : 1;
   if (a.index !== b.index) return a.index > b.index ? -1 : 1;
   return 0;

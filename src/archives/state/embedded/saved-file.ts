@@ -6,7 +6,7 @@
 import { crc32c } from '../../../base/crc/crc32c.ts';
 import { piecesOf } from '../../format/file.ts';
 import { ArchiveError, type ArchiveMeta } from '../../format/types.ts';
-import { type Examined, metaOfFound } from '../etcd/snapshot-file.ts';
+import { type Examined, makeForeignMeta } from '../etcd/snapshot-file.ts';
 import { digestState } from './embedded-history.ts';
 import { type StateHeader, StateReader } from './state-reader.ts';
 
@@ -52,7 +52,7 @@ export async function examineState({ file, sizeBytes, folder, signal, digest }: 
     suffrage: 'voter' as const,
   }));
   const roots = users?.users.filter(({ roles }) => roles.includes('root')).map(({ name }) => name);
-  return metaOfFound(
+  return makeForeignMeta(
     { index, term, servers, sizeBytes },
     {
       engine: 'Embedded',
@@ -70,22 +70,22 @@ class StateSum {
   #crc = 0;
   #at = 0;
   #end = 0;
-  readonly #said = Buffer.alloc(4);
+  readonly #stated = Buffer.alloc(4);
 
   update(piece: Uint8Array): void {
     if (this.#at === 0) {
       const head = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
-      this.#end = head.length < 17 ? 0 : Number(head.readBigUInt64LE(9)) - this.#said.length;
+      this.#end = head.length < 17 ? 0 : Number(head.readBigUInt64LE(9)) - this.#stated.length;
     }
     const covered = Math.max(0, Math.min(piece.length, this.#end - this.#at));
     this.#crc = crc32c(this.#crc, piece, 0, covered);
     const from = this.#at + covered - this.#end;
-    if (from >= 0 && from < this.#said.length) this.#said.set(piece.subarray(covered, covered + 4 - from), from);
+    if (from >= 0 && from < this.#stated.length) this.#stated.set(piece.subarray(covered, covered + 4 - from), from);
     this.#at += piece.length;
   }
 
   expectRight(): void {
-    if (this.#said.readUInt32LE() === this.#crc) return;
+    if (this.#stated.readUInt32LE() === this.#crc) return;
     throw new ArchiveError(
       'ARCHIVE_HASH_MISMATCH',
       'the snapshot is damaged: the checksum in it is not that of its bytes. Copy it again, or take another one',

@@ -6,7 +6,7 @@ import type { ReadAt } from '../../format/etcd/bolt.ts';
 import { ArchiveError } from '../../format/types.ts';
 
 /** Makes an EngineError of the error about a damaged file, so that the next member is asked. */
-export async function asMembers<T>(reading: Promise<T>): Promise<T> {
+export async function withEngineErrors<T>(reading: Promise<T>): Promise<T> {
   try {
     return await reading;
   } catch (error) {
@@ -15,6 +15,6 @@ export async function asMembers<T>(reading: Promise<T>): Promise<T> {
   }
 }
 
-export function backendFacts(read: ReadAt): Promise<BackendFacts> {
-  return asMembers(factsIn(read));
+export function readBackendFacts(read: ReadAt): Promise<BackendFacts> {
+  return withEngineErrors(factsIn(read));
 }

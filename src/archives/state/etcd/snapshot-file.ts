@@ -11,8 +11,8 @@ import { type Pages, readRecords, type StoredRecord } from '../../format/etcd/re
 import { readAt } from '../../format/file.ts';
 import { ArchiveError, type ArchiveMeta, type TakenFacts } from '../../format/types.ts';
 import { type DigestOptions, digestFile, type ReadRecords } from '../digest/digest-file.ts';
-import { backendFacts } from './backend-file.ts';
-import { heldFacts } from './users-and-alarms.ts';
+import { readBackendFacts } from './backend-file.ts';
+import { readHeldFacts } from './users-and-alarms.ts';
 
 export const sealBytes = 32;
 /** All pages are multiples of this. So the rest tells whether there is a seal; etcd itself uses this rule. */
@@ -93,12 +93,12 @@ export async function examine({ file, sizeBytes, sealed, folder, signal, digest 
         'ARCHIVE_TRUNCATED',
         `the etcd snapshot is cut: it has ${sizeBytes} bytes of ${bolt.endsAt}. Copy it again`,
       );
-    const { index, term, revision, servers, clusterVersion } = await backendFacts(read);
-    const held = await heldFacts(read);
+    const { index, term, revision, servers, clusterVersion } = await readBackendFacts(read);
+    const held = await readHeldFacts(read);
     const place = { fd: file.fd, sizeBytes, isCopy: !sealed };
     const content = digest ? await digestBackend(read, place, { folder, signal }) : { keys: 0, hash: '' };
     const engineVersion = held.storageVersion ?? clusterVersion;
-    return metaOfFound(
+    return makeForeignMeta(
       { index, term, servers, sizeBytes },
       { engine: 'Etcd', engineVersion, revision, ...content, ...held },
     );
@@ -108,7 +108,7 @@ export async function examine({ file, sizeBytes, sealed, folder, signal, digest 
   }
 }
 
-interface FoundState {
+interface ForeignState {
   readonly index: number;
   readonly term: number;
   readonly servers: ArchiveMeta['configuration']['servers'];
@@ -117,8 +117,8 @@ interface FoundState {
 }
 
 /** The metadata for an archive of a state that other tools have saved. Such a state tells neither its cluster nor when it was saved. */
-export function metaOfFound(
-  { index, term, servers, sizeBytes }: FoundState,
+export function makeForeignMeta(
+  { index, term, servers, sizeBytes }: ForeignState,
   { engine, engineVersion, revision, keys, hash, ...held }: Omit<TakenFacts, 'clusterId' | 'cluster' | 'createdAt'>,
 ): ArchiveMeta {
   return {

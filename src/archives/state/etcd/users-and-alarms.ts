@@ -7,7 +7,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { hexId } from '../../../etcd/ids.ts';
 import { Bolt, type Bucket, type ReadAt } from '../../format/etcd/bolt.ts';
 import type { HeldAlarm, HeldFacts, HeldUsers } from '../../format/held.ts';
-import { asMembers } from './backend-file.ts';
+import { withEngineErrors } from './backend-file.ts';
 
 const root = 'root';
 /** How many bytes the names of all users may have together: they go into the termination message of a Job, which holds 4096. */
@@ -20,8 +20,8 @@ const [memberField, alarmField] = [1, 2];
 const alarmTypes = [undefined, 'NoSpace', 'Corrupt'] as const;
 
 /** `ENGINE_SNAPSHOT_CORRUPT` when the file is no backend. */
-export function heldFacts(read: ReadAt): Promise<HeldFacts> {
-  return asMembers(heldIn(read));
+export function readHeldFacts(read: ReadAt): Promise<HeldFacts> {
+  return withEngineErrors(heldIn(read));
 }
 
 async function heldIn(read: ReadAt): Promise<HeldFacts> {

@@ -67,7 +67,7 @@ export class Lzw {
   #learn(code: number): number {
     const last = this.#last;
     const isNew = code === this.#next && last >= 0;
-    if (code >= this.#next && !isNew) throw damaged();
+    if (code >= this.#next && !isNew) throw damageError();
     this.#last = code;
     if (last >= 0 && this.#next < most) {
       let first = isNew ? last : code;
@@ -88,6 +88,6 @@ export async function* unpackLzw(source: AsyncIterable<Uint8Array>): AsyncGenera
   if (!lzw.ended) throw new ArchiveError('ARCHIVE_TRUNCATED', 'the compressed etcd snapshot is cut: copy it again');
 }
 
-function damaged(): ArchiveError {
+function damageError(): ArchiveError {
   return new ArchiveError('ARCHIVE_SOURCE_INVALID', 'the compressed etcd snapshot is damaged: copy it again');
 }

@@ -22,7 +22,7 @@ export async function* unpackBy(
     for await (const chunk of unpack as AsyncIterable<Buffer>) yield chunk;
     await feeding;
   } catch (error) {
-    if (failure === undefined) throw unfit(error as NodeJS.ErrnoException);
+    if (failure === undefined) throw unpackError(error as NodeJS.ErrnoException);
   } finally {
     unpack.destroy();
   }
@@ -41,7 +41,7 @@ function taken(unpack: Transform, chunk: Uint8Array): Promise<void> {
   });
 }
 
-function unfit(cause: NodeJS.ErrnoException): ArchiveError {
+function unpackError(cause: NodeJS.ErrnoException): ArchiveError {
   const cut = cause.errno === constants.Z_BUF_ERROR || /unexpected end/i.test(cause.message);
   return new ArchiveError(
     cut ? 'ARCHIVE_TRUNCATED' : 'ARCHIVE_SOURCE_INVALID',

@@ -1,7 +1,15 @@
 /** Finds endpoint and credentials of a store in Azure: in its spec, a Secret, or the pod's workload identity. */
 import { createHmac } from 'node:crypto';
 import type { AzureSpec } from '../../../api/store-azure.ts';
-import { askForToken, denied, form, KeptToken, readCredentials, type TokenSource, tokenIn } from '../access-token.ts';
+import {
+  askForToken,
+  deniedError,
+  encodeForm,
+  KeptToken,
+  readCredentials,
+  type TokenSource,
+  tokenIn,
+} from '../access-token.ts';
 import type { Outgoing } from '../http-exchange.ts';
 import { type Environment, type StoreCallOptions, StoreError } from '../store.ts';
 import { azureKeys, bareText, credentialsIn } from '../store-secret.ts';
@@ -50,7 +58,7 @@ function parseConnection(text: string): ReadonlyMap<string, string> {
     pairs.map((pair) => {
       const at = pair.indexOf('=');
       if (at > 0) return [pair.slice(0, at).toLowerCase(), pair.slice(at + 1)];
-      throw denied(
+      throw deniedError(
         'AZURE_STORAGE_CONNECTION_STRING is not a connection string, which is made of parts such as AccountName=…;AccountKey=…: copy it from "Access keys" of the storage account',
       );
     }),
@@ -82,7 +90,9 @@ function signWith(account: string | undefined, key: string): AzureAccess['author
   if (account === undefined)
     throw new StoreError('STORE_SPEC_INVALID', 'spec.azure.account is missing: name the storage account of the key');
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(key))
-    throw denied('AZURE_STORAGE_KEY is not the key of a storage account, which is Base64: copy it from "Access keys"');
+    throw deniedError(
+      'AZURE_STORAGE_KEY is not the key of a storage account, which is Base64: copy it from "Access keys"',
+    );
   const secret = Buffer.from(key, 'base64');
   return async ({ url, method, headers = {}, body = [] }) => {
     const dated: Record<string, string> = { ...headers, 'x-ms-date': new Date().toUTCString() };
@@ -116,7 +126,7 @@ function signWith(account: string | undefined, key: string): AzureAccess['author
 function addSignature(sas: string): AzureAccess['authorize'] {
   const parameters = new URLSearchParams(sas.slice(sas.indexOf('?') + 1).replaceAll('+', '%2B'));
   if (!parameters.has('sig'))
-    throw denied(
+    throw deniedError(
       'AZURE_STORAGE_SAS_TOKEN is not a shared access signature, which has the parameter sig: copy the whole "SAS token"',
     );
   return async (outgoing) => {
@@ -131,13 +141,13 @@ function workloadIdentity(env: Environment): TokenSource {
   return async (options) => {
     const { AZURE_CLIENT_ID: client, AZURE_TENANT_ID: tenant, AZURE_FEDERATED_TOKEN_FILE: file } = env;
     if (!client || !tenant || !file)
-      throw denied(
+      throw deniedError(
         'there are no credentials: name a Secret in spec.azure.credentialsSecret, or give the pods a workload identity, by the label azure.workload.identity/use and a ServiceAccount with azure.workload.identity/client-id',
       );
     const host = (env['AZURE_AUTHORITY_HOST'] || 'https://login.microsoftonline.com').replace(/\/+$/, '');
     const answer = await askForToken(
       { name: host, field: 'AZURE_AUTHORITY_HOST', kind: 'server of Microsoft Entra' },
-      form(`${host}/${tenant}/oauth2/v2.0/token`, {
+      encodeForm(`${host}/${tenant}/oauth2/v2.0/token`, {
         grant_type: 'client_credentials',
         client_id: client,
         scope: 'https://storage.azure.com/.default',

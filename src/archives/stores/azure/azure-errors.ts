@@ -2,8 +2,8 @@
 import type { AzureSpec } from '../../../api/store-azure.ts';
 import type { Answer } from '../http-exchange.ts';
 import type { StoreError, StoreErrorCode } from '../store.ts';
-import { type Attempt, failure } from '../store-operation.ts';
-import { isBusy, retryAfter } from '../store-transfer.ts';
+import { type Attempt, operationError } from '../store-operation.ts';
+import { isBusy, parseRetryAfter } from '../store-transfer.ts';
 
 type Advice = (spec: AzureSpec, locks?: boolean) => string;
 
@@ -92,29 +92,29 @@ const lacking: ReadonlySet<string> = new Set([
 
 /** Azure's code for the error. An answer to HEAD has it in the header only. Undefined if the answer is not Azure's. */
 export function azureCode({ headers, body }: Answer): string | undefined {
-  const said = headers['x-ms-error-code'] ?? elementOf('Code', body.toString('utf8'));
-  return Array.isArray(said) ? said[0] : said;
+  const codes = headers['x-ms-error-code'] ?? elementOf('Code', body.toString('utf8'));
+  return Array.isArray(codes) ? codes[0] : codes;
 }
 
 export function translateAzure(answer: Answer, attempt: Attempt<AzureSpec>): StoreError {
   const { status, body } = answer;
   const name = azureCode(answer) ?? '';
-  const [code, advice] = known[name] ?? unnamed(codeOf(status, attempt.key));
+  const [code, advice] = known[name] ?? explainByStatus(codeOf(status, attempt.key));
   const text = body.toString('utf8');
   // The rest of the message is numbers and times for Microsoft's support.
   const message = elementOf('Message', text)?.split('\n')[0];
-  const words = [name || `status ${status}`, message, elementOf('AuthenticationErrorDetail', text)?.slice(0, 300)];
-  const said = words.filter((part) => part).join(': ');
-  const retryAfterMs = isBusy(status) ? retryAfter(answer.headers['retry-after']) : undefined;
-  return failure(
+  const parts = [name || `status ${status}`, message, elementOf('AuthenticationErrorDetail', text)?.slice(0, 300)];
+  const serverMessage = parts.filter((part) => part).join(': ');
+  const retryAfterMs = isBusy(status) ? parseRetryAfter(answer.headers['retry-after']) : undefined;
+  return operationError(
     code,
     attempt,
-    { advice: advice(attempt.spec, attempt.locks), said },
+    { advice: advice(attempt.spec, attempt.locks), serverMessage },
     { lacksRight: lacking.has(name), retryAfterMs },
   );
 }
 
-function unnamed(code: StoreErrorCode): readonly [StoreErrorCode, Advice] {
+function explainByStatus(code: StoreErrorCode): readonly [StoreErrorCode, Advice] {
   return [code, () => (code === 'STORE_UNREACHABLE' ? 'the service cannot answer now: try again later' : '')];
 }
 

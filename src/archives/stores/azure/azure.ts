@@ -6,9 +6,9 @@ import type { TokenSource } from '../access-token.ts';
 import { checkPrefix } from '../archive-key.ts';
 import { type Answer, Exchange, type ExchangeOptions, type Outgoing } from '../http-exchange.ts';
 import { timeOf } from '../parse-answers.ts';
-import { type Found, type Headers, RemoteStore, type UploadOptions } from '../remote-store.ts';
+import { type Headers, type ObjectHead, RemoteStore, type UploadOptions } from '../remote-store.ts';
 import { type Environment, type StoreCallOptions, type StoredObject, StoreError } from '../store.ts';
-import { notLockable, type Operation } from '../store-operation.ts';
+import { notLockableError, type Operation } from '../store-operation.ts';
 import { sendInParts } from '../upload-parts.ts';
 import { type AzureAccess, azureAccess } from './azure-credentials.ts';
 import { azureCode, elementOf, translateAzure } from './azure-errors.ts';
@@ -155,7 +155,7 @@ export class AzureStore extends RemoteStore {
     return exchange.readObject(answer, `"${operation.key}" in ${this.location}`);
   }
 
-  protected async look(operation: Operation): Promise<Found> {
+  protected async readHead(operation: Operation): Promise<ObjectHead> {
     const { headers } = await this.#call(operation, { method: 'HEAD', blob: this.nameOf(operation.key) });
     const upload = headers[mark]?.toString();
     return { sizeBytes: Number(headers['content-length'] ?? 0), etag: headers.etag, upload };
@@ -190,7 +190,7 @@ export class AzureStore extends RemoteStore {
       'x-ms-immutability-policy-mode': 'locked',
     };
     const answer = await this.#commit(operation, ids, lock).catch((error: unknown) => {
-      throw isWithoutLock(error) ? notLockable(this.location, this.lockCure, { cause: error }) : error;
+      throw isWithoutLock(error) ? notLockableError(this.location, this.lockCure, { cause: error }) : error;
     });
     await this.confirmLock(operation.key, operation);
     return answer;

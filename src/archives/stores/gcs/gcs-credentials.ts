@@ -1,6 +1,6 @@
 /** Access tokens for Google Cloud Storage: from a file with credentials, or from the workload identity that GKE gives the pod. */
 import { createPrivateKey, type KeyObject, sign } from 'node:crypto';
-import { askForToken, denied, form, readCredentials, type TokenSource, tokenIn } from '../access-token.ts';
+import { askForToken, deniedError, encodeForm, readCredentials, type TokenSource, tokenIn } from '../access-token.ts';
 import { type Environment, StoreError } from '../store.ts';
 import { bareText, credentialsIn } from '../store-secret.ts';
 import { type ExternalAccount, federated } from './gcs-federation.ts';
@@ -18,7 +18,7 @@ export function googleTokens(env: Environment): TokenSource {
       const file = parse(credentialsIn(env, ['GOOGLE_CREDENTIALS']).GOOGLE_CREDENTIALS ?? '');
       // These credentials name files to read and servers to ask. The operator must not do either because a Secret says so.
       if (file['type'] === 'external_account')
-        throw denied(
+        throw deniedError(
           'the credentials are of type external_account, which only the pods can use that have its token: leave out spec.gcs.credentialsSecret, and name the file in GOOGLE_APPLICATION_CREDENTIALS, in env of spec.podTemplate',
         );
       return serviceAccount(file)(options);
@@ -38,7 +38,7 @@ function parse(text: string): Readonly<Record<string, unknown>> {
   try {
     return (JSON.parse(text.replace(/^\uFEFF/, '')) as Record<string, unknown> | null) ?? {};
   } catch {
-    throw denied(`the credentials are not JSON: ${advice}`);
+    throw deniedError(`the credentials are not JSON: ${advice}`);
   }
 }
 
@@ -53,7 +53,7 @@ function serviceAccount(file: Readonly<Record<string, unknown>>): TokenSource {
     const assertion = `${text}.${sign('sha256', Buffer.from(text), key).toString('base64url')}`;
     const answer = await askForToken(
       { name: server, field: 'token_uri of the key file', kind: 'token server of Google' },
-      form(server, { grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', assertion }),
+      encodeForm(server, { grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', assertion }),
       options,
     );
     return tokenIn(
@@ -73,9 +73,9 @@ export function metadataServer(host: string): TokenSource {
       { ...options, idleMs: 3_000, direct: true },
     ).catch((error: unknown) => {
       // Only Google's machines can resolve this name.
-      throw error instanceof StoreError && error.lasting ? denied(`${nameless}: ${error.message}`, error) : error;
+      throw error instanceof StoreError && error.lasting ? deniedError(`${nameless}: ${error.message}`, error) : error;
     });
-    if (answer.status === 404) throw denied(`${nameless}: the metadata server ${host} knows none`);
+    if (answer.status === 404) throw deniedError(`${nameless}: the metadata server ${host} knows none`);
     return tokenIn(
       answer,
       'Google gives this pod no token; check that the Google service account of its ServiceAccount exists, and grants it the role Workload Identity User',
@@ -96,9 +96,9 @@ interface Key {
 
 function keyIn(file: Readonly<Record<string, unknown>>): Key {
   const { type, client_email: account, private_key: key, private_key_id: keyId, token_uri: server } = file;
-  if (type !== 'service_account') throw denied(`the credentials are of type ${String(type)}: ${advice}`);
+  if (type !== 'service_account') throw deniedError(`the credentials are of type ${String(type)}: ${advice}`);
   if (typeof account !== 'string' || typeof key !== 'string')
-    throw denied(`the credentials lack client_email or private_key: ${advice}`);
+    throw deniedError(`the credentials lack client_email or private_key: ${advice}`);
   try {
     return {
       account,
@@ -107,6 +107,6 @@ function keyIn(file: Readonly<Record<string, unknown>>): Key {
       server: typeof server === 'string' ? server : 'https://oauth2.googleapis.com/token',
     };
   } catch (cause) {
-    throw denied(`the private_key of the credentials cannot be read: ${advice}`, cause);
+    throw deniedError(`the private_key of the credentials cannot be read: ${advice}`, cause);
   }
 }

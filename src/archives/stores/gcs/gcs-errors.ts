@@ -4,17 +4,17 @@ import type { GcsSpec } from '../../../api/store-gcs.ts';
 import type { Answer } from '../http-exchange.ts';
 import { jsonOf } from '../parse-answers.ts';
 import type { StoreError, StoreErrorCode } from '../store.ts';
-import { type Attempt, failure } from '../store-operation.ts';
-import { isBusy, retryAfter } from '../store-transfer.ts';
+import { type Attempt, operationError } from '../store-operation.ts';
+import { isBusy, parseRetryAfter } from '../store-transfer.ts';
 
-interface Refusal {
+interface GcsErrorAnswer {
   readonly status: number;
   readonly message: string;
   readonly reason: string;
 }
 
 /** Undefined if the answer is not Google's, but that of a login page or another service. */
-function refusalIn(answer: Answer): Refusal | undefined {
+function parseErrorAnswer(answer: Answer): GcsErrorAnswer | undefined {
   const { status, body, headers } = answer;
   const { error } = jsonOf(answer.body);
   if (typeof error === 'object' && error !== null) {
@@ -27,15 +27,20 @@ function refusalIn(answer: Answer): Refusal | undefined {
 }
 
 export function translateGcs(answer: Answer, attempt: Attempt<GcsSpec>): StoreError | undefined {
-  const refusal = refusalIn(answer);
+  const refusal = parseErrorAnswer(answer);
   if (refusal === undefined && answer.status < 500) return undefined;
   const { status, message = '', reason = '' } = refusal ?? { status: answer.status };
   const code = codeOf(status, reason, message, attempt.key);
-  const said = [reason || `status ${status}`, message].filter((part) => part !== '').join(': ');
-  const why = code === 'STORE_ACCESS_DENIED' ? refusedFor(reason, message) : undefined;
+  const serverMessage = [reason || `status ${status}`, message].filter((part) => part !== '').join(': ');
+  const why = code === 'STORE_ACCESS_DENIED' ? explainDenial(reason, message) : undefined;
   const lacksRight = code === 'STORE_ACCESS_DENIED' && why === undefined;
-  const retryAfterMs = isBusy(status) ? retryAfter(answer.headers['retry-after']) : undefined;
-  return failure(code, attempt, { advice: why ?? adviceOn(code, attempt), said }, { lacksRight, retryAfterMs });
+  const retryAfterMs = isBusy(status) ? parseRetryAfter(answer.headers['retry-after']) : undefined;
+  return operationError(
+    code,
+    attempt,
+    { advice: why ?? adviceOn(code, attempt), serverMessage },
+    { lacksRight, retryAfterMs },
+  );
 }
 
 function codeOf(status: number, reason: string, message: string, key: string): StoreErrorCode {
@@ -47,7 +52,7 @@ function codeOf(status: number, reason: string, message: string, key: string): S
 }
 
 /** Undefined if the credentials are valid but lack a right. */
-function refusedFor(reason: string, message: string): string | undefined {
+function explainDenial(reason: string, message: string): string | undefined {
   if (reason === 'retentionPolicyNotMet' || /retention (policy|period)|hold/i.test(message))
     return 'a retention policy or a hold of the bucket protects the object: try again when that is over';
   if (reason === 'accountDisabled' || /billing/i.test(message))

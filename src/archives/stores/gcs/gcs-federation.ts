@@ -5,10 +5,10 @@
 
 import {
   askForToken,
-  denied,
-  form,
+  deniedError,
+  encodeForm,
   readCredentials,
-  refused,
+  refusalError,
   type Token,
   type TokenSource,
   tokenIn,
@@ -48,7 +48,7 @@ export function federated(account: ExternalAccount, scope: string): TokenSource 
     };
     const answer = await askForToken(
       { name: server, field: 'token_url of the credentials', kind: 'token server of Google' },
-      form(server, asked),
+      encodeForm(server, asked),
       options,
     );
     const token = tokenIn(
@@ -71,14 +71,14 @@ async function givenToken(
       ? await tokenAt(url, headers, options)
       : undefined;
   if (text === undefined)
-    throw denied(
+    throw deniedError(
       `the credentials name neither a file nor a url for the token in credential_source (${Object.keys(source).join(', ') || 'nothing'}): a store runs no programs and takes no keys of AWS; have gcloud make them with --credential-source-file`,
     );
   if (format?.type !== 'json') return text;
   const name = format.subject_token_field_name ?? '';
   const value = jsonOf(Buffer.from(text))[name];
   if (typeof value === 'string') return value;
-  throw denied(
+  throw deniedError(
     `what ${file ?? url} holds has no token under "${name}", as credential_source.format of the credentials says`,
   );
 }
@@ -90,7 +90,8 @@ async function tokenAt(
 ): Promise<string> {
   const server = { name: url.split('?')[0] ?? url, field: 'credential_source.url of the credentials' };
   const answer = await askForToken(server, { method: 'GET', url: new URL(url), headers }, options);
-  if (answer.status !== 200) throw refused(answer, `${server.name} gives this pod no token; check ${server.field}`);
+  if (answer.status !== 200)
+    throw refusalError(answer, `${server.name} gives this pod no token; check ${server.field}`);
   return answer.body.toString('utf8').trim();
 }
 
@@ -119,7 +120,7 @@ async function impersonate(
   const { accessToken } = jsonOf(answer.body);
   if (answer.status === 200 && typeof accessToken === 'string') return { value: accessToken, lifetime };
   const account = /serviceAccounts\/([^/:]+)/.exec(url)?.[1] ?? url;
-  throw refused(
+  throw refusalError(
     answer,
     `this pod may not act as ${account}; give it the role Workload Identity User on that service account`,
   );

@@ -20,7 +20,7 @@ export async function sendToSession(session: Session, part: Part, asksFirst = fa
   for (let attempt = 1; attempt <= tries; attempt += 1) {
     const range = from === end ? `bytes */${total}` : `bytes ${from}-${end - 1}/${total}`;
     const send = () =>
-      session(range, after(part.chunks, from - part.start), 1).catch((error: unknown) => {
+      session(range, skipBytes(part.chunks, from - part.start), 1).catch((error: unknown) => {
         if (!(error instanceof StoreError) || error.code !== 'STORE_UNREACHABLE') throw error;
         failure = error;
         return undefined;
@@ -38,7 +38,7 @@ export async function sendToSession(session: Session, part: Part, asksFirst = fa
 }
 
 /** The chunks without their first `skipped` bytes. */
-function after(chunks: readonly Uint8Array[], skipped: number): readonly Uint8Array[] {
+function skipBytes(chunks: readonly Uint8Array[], skipped: number): readonly Uint8Array[] {
   let left = skipped;
   return chunks.flatMap((chunk) => {
     const rest = chunk.subarray(Math.min(left, chunk.length));

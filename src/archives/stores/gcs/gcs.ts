@@ -6,9 +6,9 @@ import { KeptToken, type TokenSource } from '../access-token.ts';
 import { checkPrefix } from '../archive-key.ts';
 import { type Answer, Exchange, type ExchangeOptions, type Outgoing } from '../http-exchange.ts';
 import { jsonOf, timeOf } from '../parse-answers.ts';
-import { type Found, type Headers, RemoteStore, type UploadOptions } from '../remote-store.ts';
+import { type Headers, type ObjectHead, RemoteStore, type UploadOptions } from '../remote-store.ts';
 import { type Environment, type StoreCallOptions, type StoredObject, StoreError } from '../store.ts';
-import { notLockable, type Operation } from '../store-operation.ts';
+import { notLockableError, type Operation } from '../store-operation.ts';
 import { sendInParts } from '../upload-parts.ts';
 import { googleTokens } from './gcs-credentials.ts';
 import { translateGcs } from './gcs-errors.ts';
@@ -87,7 +87,9 @@ export class GcsStore extends RemoteStore {
   ): Promise<StoredObject> {
     const operation: Operation = { verb: 'write', key, signal, locks: lockUntil !== undefined };
     const upload = await this.#begin(operation, type, { lockUntil, isNew }).catch((error: unknown) => {
-      throw lockUntil && isWithoutLock(error) ? notLockable(this.location, this.lockCure, { cause: error }) : error;
+      throw lockUntil && isWithoutLock(error)
+        ? notLockableError(this.location, this.lockCure, { cause: error })
+        : error;
     });
     const digest = createHash('md5');
     let written: Description | undefined;
@@ -110,7 +112,7 @@ export class GcsStore extends RemoteStore {
         if (answer.status >= 300) {
           const refusal = this.#refusal(operation, answer);
           throw lockUntil && isWithoutLock(refusal)
-            ? notLockable(this.location, this.lockCure, { cause: refusal })
+            ? notLockableError(this.location, this.lockCure, { cause: refusal })
             : refusal;
         }
         written = jsonOf(answer.body);
@@ -156,7 +158,7 @@ export class GcsStore extends RemoteStore {
     return this.#exchange.readObject(answer, `"${operation.key}" in ${this.location}`);
   }
 
-  protected async look(operation: Operation): Promise<Found> {
+  protected async readHead(operation: Operation): Promise<ObjectHead> {
     const answer = await this.#ofObject(operation, 'GET');
     const { size, etag }: Description = jsonOf(answer.body);
     if (size === undefined) throw this.#exchange.stranger(kind, answer);

@@ -3,7 +3,7 @@ import { Agent as HttpAgent, type ProxyEnv } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import type { S3Client } from '@aws-sdk/client-s3';
 import type { S3Spec } from '../../../api/store.ts';
-import { readAuthorities, sourceOf, trusting } from '../authorities.ts';
+import { makeSecureContext, readAuthorities, sourceOf } from '../authorities.ts';
 import type { S3Credentials } from '../store.ts';
 import { proxyFrom } from '../store-proxy.ts';
 import { attempts } from '../store-transfer.ts';
@@ -68,7 +68,7 @@ export async function openClient(
 function agentsFor(proxyEnv: ProxyEnv | undefined, authorities: readonly string[] | undefined) {
   if (proxyEnv === undefined && authorities === undefined) return {};
   const options = { keepAlive: true, proxyEnv };
-  const secureContext = authorities && trusting(authorities);
+  const secureContext = authorities && makeSecureContext(authorities);
   return { httpAgent: new HttpAgent(options), httpsAgent: new HttpsAgent({ ...options, secureContext }) };
 }
 

@@ -1,8 +1,8 @@
 import type { S3Spec } from '../../../api/store.ts';
 import { StoreError, type StoreErrorCode } from '../store.ts';
-import { type Attempt, failure, type Operation } from '../store-operation.ts';
+import { type Attempt, type Operation, operationError } from '../store-operation.ts';
 import { proxyName } from '../store-proxy.ts';
-import { isBusy, isLasting, retryAfter, silence } from '../store-transfer.ts';
+import { isBusy, isLasting, parseRetryAfter, silence } from '../store-transfer.ts';
 import { busy, denied, held, type Meaning, meanings, policy } from './s3-answers.ts';
 import { comeBack } from './s3-exchange.ts';
 
@@ -48,16 +48,16 @@ export function translateS3(cause: unknown, attempt: Attempt<S3Spec>, lock = '')
     lock,
     right: demand ? `${right}, or the store spec.s3.encryption where the policy of the bucket demands it` : right,
   };
-  const told = advice.replace(/\{(\w+)\}/g, (_, name: string) => values[name] ?? '');
+  const filledAdvice = advice.replace(/\{(\w+)\}/g, (_, name: string) => values[name] ?? '');
   const { $metadata, $response } = failed;
   const isAsked = meaning === busy || isBusy($metadata?.httpStatusCode);
-  const retryAfterMs = isAsked ? retryAfter($response?.headers?.[comeBack]) : undefined;
-  const said = wordsOf(failed);
+  const retryAfterMs = isAsked ? parseRetryAfter($response?.headers?.[comeBack]) : undefined;
+  const serverMessage = describeFailure(failed);
   const { lasting } = meaning;
-  return failure(
+  return operationError(
     code,
     attempt,
-    { advice: told, said },
+    { advice: filledAdvice, serverMessage },
     { cause, lacksRight: meaning === denied || meaning === policy, retryAfterMs, lasting },
   );
 }
@@ -78,7 +78,7 @@ const byPolicy = /explicit deny in a resource-based policy/i;
 /** AWS and others report a lock only in the message. The code is that of a missing right or a bad request. */
 const lockWords = /protected by object lock|WORM protected/i;
 
-function wordsOf({ name, code, message: given, $metadata }: S3Failure): string {
+function describeFailure({ name, code, message: given, $metadata }: S3Failure): string {
   // A list where the answer has several messages.
   const message = given === undefined ? undefined : String(given);
   // The SDK uses this name for a broken connection as well.
@@ -170,8 +170,8 @@ function connectionMeaning(failure: S3Failure, spec: S3Spec): Meaning | undefine
   if (failure.$metadata?.httpStatusCode !== undefined) return undefined;
   const { name = '', message = '', hostname = '' } = failure;
   // The SDK wraps errors that it does not know. The code is then only in the message.
-  const said = /\bE[A-Z_]{4,}\b/.exec(message)?.[0];
-  const code = failure.code ?? said ?? (message.endsWith('socket hang up') ? 'ECONNRESET' : '');
+  const codeInMessage = /\bE[A-Z_]{4,}\b/.exec(message)?.[0];
+  const code = failure.code ?? codeInMessage ?? (message.endsWith('socket hang up') ? 'ECONNRESET' : '');
   const meaning = (advice: string): Meaning => ({ code: 'STORE_UNREACHABLE', advice, lasting: isLasting(code) });
   const { endpoint, bucket, forcePathStyle, proxy } = spec;
   if (code.startsWith('ERR_PROXY_'))

@@ -70,18 +70,18 @@ export function guardExchanges(client: S3Client, server: string, { idleMs, compl
         if (later !== undefined) answer.headers = { ...headers, [comeBack]: later };
         const good = answer.statusCode >= 200 && answer.statusCode < 300;
         if (reads && good) return result;
-        const looks = commandName === 'ListObjectsV2Command' && String(request.query?.['max-keys']) === '1';
-        const { bytes, whole } = await readAnswer(answer.body, looks && good ? beginning : answerLimit);
+        const isProbe = commandName === 'ListObjectsV2Command' && String(request.query?.['max-keys']) === '1';
+        const { bytes, whole } = await readAnswer(answer.body, isProbe && good ? beginning : answerLimit);
         answer.body = Readable.from(bytes.length === 0 ? [] : [bytes], { objectMode: false });
         // The server cannot answer just now: the SDK tries again.
         if (answer.statusCode >= 500) {
           if (!whole || rootOf(bytes) !== 'Error') answer.body = Readable.from([]);
           return result;
         }
-        if (answer.statusCode >= 300 && answer.statusCode < 400) throw redirected(server, answer, bytes);
+        if (answer.statusCode >= 300 && answer.statusCode < 400) throw redirectError(server, answer, bytes);
         if (answer.statusCode === 407) {
-          const words = `the proxy on the way to ${server} asks for a user and a password: put them into spec.s3.proxy.url`;
-          throw new StoreError('STORE_UNREACHABLE', words, { lasting: true });
+          const message = `the proxy on the way to ${server} asks for a user and a password: put them into spec.s3.proxy.url`;
+          throw new StoreError('STORE_UNREACHABLE', message, { lasting: true });
         }
         const root = rootOf(bytes);
         const lists = commandName === 'ListObjectsV2Command' && good;
@@ -89,7 +89,7 @@ export function guardExchanges(client: S3Client, server: string, { idleMs, compl
           bytes.length === 0
             ? lists
             : root === undefined || (lists && root !== 'ListBucketResult') || (!good && root !== 'Error');
-        if (wrong || !(whole || (looks && good))) {
+        if (wrong || !(whole || (isProbe && good))) {
           const hint = hintIn(startOf(bytes));
           if (hint !== undefined) throw new StoreError('STORE_ANSWER_INVALID', `${server} ${hint}`);
           throw new StoreError(
@@ -98,7 +98,7 @@ export function guardExchanges(client: S3Client, server: string, { idleMs, compl
           );
         }
         // A check only needs to know that the answer is a list.
-        if (looks && good) answer.body = Readable.from(['<ListBucketResult/>'], { objectMode: false });
+        if (isProbe && good) answer.body = Readable.from(['<ListBucketResult/>'], { objectMode: false });
         return result;
       },
     { step: 'deserialize', priority: 'low', name: 'raftsmanExchange' },
@@ -139,7 +139,7 @@ function kindOf(bytes: Buffer): string {
 }
 
 /** Redirects are not followed: credentials and archives go only to servers that the store names. */
-function redirected(server: string, { statusCode, headers }: Answer, bytes: Buffer): StoreError {
+function redirectError(server: string, { statusCode, headers }: Answer, bytes: Buffer): StoreError {
   const text = startOf(bytes);
   const endpoint = /<Endpoint>([^<\s]{1,255})<\/Endpoint>/.exec(text)?.[1] ?? headers['location']?.slice(0, 255);
   const region = headers['x-amz-bucket-region'] ?? /<Region>([A-Za-z0-9-]{1,64})<\/Region>/.exec(text)?.[1];

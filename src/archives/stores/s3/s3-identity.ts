@@ -59,9 +59,9 @@ export function podIdentity(): Provider {
       return await first(options);
     } catch (error) {
       if (source === undefined) throw error;
-      if (source.ask === undefined) throw told(error as Failure, source);
-      return await source.ask().catch((said: Failure) => {
-        throw told(said, source);
+      if (source.ask === undefined) throw translateFailure(error as Failure, source);
+      return await source.ask().catch((failure: Failure) => {
+        throw translateFailure(failure, source);
       });
     }
   };
@@ -78,13 +78,13 @@ interface Failure {
 /** How STS refuses while it cannot reach the issuer of the token. */
 const notYet = /IDPCommunicationError|retrieve verification key/;
 
-function told(failure: Failure, { away, cure }: Source): StoreError {
+function translateFailure(failure: Failure, { away, cure }: Source): StoreError {
   const { message = '', code, $metadata } = failure;
   const status = failure.statusCode ?? $metadata?.httpStatusCode ?? Number(/status: (\d{3})$/.exec(message)?.[1] ?? 0);
   // A text that cannot be parsed may contain half a key, so it is not shown.
-  const words = failure.name === 'SyntaxError' ? 'its answer was cut' : message.split('\n')[0]?.slice(0, 300);
+  const reason = failure.name === 'SyntaxError' ? 'its answer was cut' : message.split('\n')[0]?.slice(0, 300);
   const refuses =
     code === 'ENOENT' || (status >= 400 && !isPassing(status) && !notYet.test(`${failure.name} ${message}`));
-  if (refuses) return new StoreError('STORE_ACCESS_DENIED', `${cure}: ${words}`, { cause: failure });
-  return new StoreError('STORE_UNREACHABLE', `${away}: ${words}`, { cause: failure, lasting: isLasting(code) });
+  if (refuses) return new StoreError('STORE_ACCESS_DENIED', `${cure}: ${reason}`, { cause: failure });
+  return new StoreError('STORE_UNREACHABLE', `${away}: ${reason}`, { cause: failure, lasting: isLasting(code) });
 }

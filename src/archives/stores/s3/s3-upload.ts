@@ -43,7 +43,7 @@ interface Settings {
 export const mark = 'raftsman-upload';
 
 /** The object under the key, if the upload with this id wrote it. */
-export async function ofUpload(ask: Ask, object: S3Object, id: string, signal: AbortSignal | undefined) {
+export async function findUploaded(ask: Ask, object: S3Object, id: string, signal: AbortSignal | undefined) {
   const found = await ask(({ sdk, client }, options) => client.send(new sdk.HeadObjectCommand(object), options), {
     signal,
   }).catch(() => undefined);
@@ -65,7 +65,7 @@ export async function uploadParts(
       ({ sdk, client }, options) =>
         client.send(new sdk.CreateMultipartUploadCommand({ ...object, ...headers }), options),
       { signal: stop },
-    ).then(({ UploadId }) => said(UploadId, 'id of the upload', server));
+    ).then(({ UploadId }) => expectField(UploadId, 'id of the upload', server));
   try {
     const sizeBytes = await sendInParts(source, { size: partSize, underWay, signal }, async (part, stop) => {
       const Body = Buffer.concat(part.chunks.splice(0));
@@ -76,15 +76,15 @@ export async function uploadParts(
       const { ETag } = await ask<{ readonly ETag?: string | undefined }>(
         ({ sdk, client }, options) =>
           UploadId === undefined
-            ? onlyNew(isNew, (condition) =>
+            ? createIfAbsent(isNew, (condition) =>
                 client.send(new sdk.PutObjectCommand({ ...object, ...headers, ...condition, Body }), options),
               )
             : client.send(new sdk.UploadPartCommand({ ...object, UploadId, PartNumber, Body }), options),
         { signal: stop },
       ).catch((error: unknown) => {
-        throw UploadId === undefined ? error : aboutParts(error, server);
+        throw UploadId === undefined ? error : explainPartFailure(error, server);
       });
-      etags[PartNumber - 1] = said(ETag, 'ETag', server);
+      etags[PartNumber - 1] = expectField(ETag, 'ETag', server);
     });
     if (begun === undefined) return { sizeBytes, etag: etags[0] };
     return { sizeBytes, etag: await complete(ask, object, { UploadId: await begun, etags }, settings) };
@@ -100,7 +100,7 @@ export async function uploadParts(
  * The server accepts an upload and refuses its parts. The likely reason is a policy that demands encryption: requests for parts have no
  * header for that.
  */
-function aboutParts(error: unknown, server: string): unknown {
+function explainPartFailure(error: unknown, server: string): unknown {
   if (!(error instanceof StoreError) || !error.lacksRight) return error;
   return new StoreError(
     error.code,
@@ -121,7 +121,7 @@ export async function beginAndEnd(ask: Ask, object: S3Object): Promise<void> {
  * Sends the request that creates an object, on the condition that there is none. If the server does not know this condition, sends it
  * without.
  */
-async function onlyNew<T>(
+async function createIfAbsent<T>(
   isNew: boolean | undefined,
   send: (condition: { readonly IfNoneMatch?: string }) => Promise<T>,
 ): Promise<T> {
@@ -148,7 +148,7 @@ async function complete(
   try {
     const { ETag } = await ask(
       ({ sdk, client }, options) =>
-        onlyNew(isNew, (condition) =>
+        createIfAbsent(isNew, (condition) =>
           client.send(
             new sdk.CompleteMultipartUploadCommand({ ...object, ...condition, UploadId, MultipartUpload }),
             options,
@@ -159,7 +159,7 @@ async function complete(
     return ETag;
   } catch (error) {
     // The answer to the first try may have been lost. A second try then finds no such upload any more, though the object exists.
-    const found = await ofUpload(ask, object, id, signal);
+    const found = await findUploaded(ask, object, id, signal);
     if (found) return found.ETag;
     throw error;
   }
@@ -187,7 +187,7 @@ async function end(ask: Ask, object: S3Object, UploadId: string): Promise<void> 
 }
 
 /** Every S3 server returns these values. An answer with status 200 but without them comes from something else. */
-export function said(value: string | undefined, name: string, server: string): string {
+export function expectField(value: string | undefined, name: string, server: string): string {
   if (value !== undefined && value !== '') return value;
   throw new StoreError(
     'STORE_ANSWER_INVALID',

@@ -3,10 +3,10 @@ import { type AsWritten, fillDefaults } from '../../../api/schema.ts';
 import { places, type S3Spec } from '../../../api/store.ts';
 import { checkPrefix } from '../archive-key.ts';
 import type { Probes } from '../credential-rights.ts';
-import { type Found, type Headers, RemoteStore, stoppedOr, type UploadOptions } from '../remote-store.ts';
+import { type Headers, type ObjectHead, RemoteStore, stoppedOr, type UploadOptions } from '../remote-store.ts';
 import { startIn } from '../resume-reading.ts';
 import { type S3Credentials, type StoreCallOptions, type StoredObject, StoreError } from '../store.ts';
-import { type Attempt, notLockable, type Operation, stopped } from '../store-operation.ts';
+import { type Attempt, notLockableError, type Operation, stoppedError } from '../store-operation.ts';
 import { readArchive } from '../store-transfer.ts';
 import { type ClientOptions, listable, openClient } from './s3-client.ts';
 import { isBroken, isLocked, serverOf, translateS3 } from './s3-errors.ts';
@@ -17,10 +17,10 @@ import {
   beginAndEnd,
   type Connection,
   endUploads,
+  expectField,
+  findUploaded,
   mark,
-  ofUpload,
   type S3Object,
-  said,
   uploadParts,
 } from './s3-upload.ts';
 
@@ -104,8 +104,8 @@ export class S3Store extends RemoteStore {
       if (!lockUntil || !refusal || !(await isWithoutLock(await this.#open(), object, refusal, asked)))
         throw stoppedOr({ key, signal }, error);
       // Some servers refuse the lock only after they have stored the archive.
-      if (await ofUpload(ask, object, id, signal)) throw await this.withoutLock(key, signal, refusal);
-      throw notLockable(this.location, this.lockCure, { cause: refusal });
+      if (await findUploaded(ask, object, id, signal)) throw await this.withoutLock(key, signal, refusal);
+      throw notLockableError(this.location, this.lockCure, { cause: refusal });
     }
   }
 
@@ -143,7 +143,7 @@ export class S3Store extends RemoteStore {
 
   async *#chunks(operation: Operation, stream: Readable, sizeBytes: number | undefined): AsyncGenerator<Uint8Array> {
     const { key, signal } = operation;
-    const abort = () => stream.destroy(stopped(key, signal?.reason));
+    const abort = () => stream.destroy(stoppedError(key, signal?.reason));
     signal?.addEventListener('abort', abort, { once: true });
     try {
       yield* readArchive(stream, { sizeBytes, idleMs: this.#patience.idleMs, what: `"${key}" in ${this.location}` });
@@ -154,7 +154,7 @@ export class S3Store extends RemoteStore {
     }
   }
 
-  protected async look(operation: Operation): Promise<Found> {
+  protected async readHead(operation: Operation): Promise<ObjectHead> {
     try {
       const {
         ContentLength: sizeBytes = 0,
@@ -163,7 +163,7 @@ export class S3Store extends RemoteStore {
       } = await this.#ask(operation, ({ sdk, client }, options) =>
         client.send(new sdk.HeadObjectCommand(this.#object(operation)), options),
       );
-      return { sizeBytes, etag: said(ETag, 'ETag', serverOf(this.#spec)), upload: Metadata?.[mark] };
+      return { sizeBytes, etag: expectField(ETag, 'ETag', serverOf(this.#spec)), upload: Metadata?.[mark] };
     } catch (error) {
       // An answer to HEAD has no body that says what is missing.
       throw await this.objectOrBucket(operation, error);
@@ -250,8 +250,8 @@ export class S3Store extends RemoteStore {
       await this.#peek(connection, '', attempt.signal);
       return undefined;
     } catch (error) {
-      const said = translateS3(error, attempt);
-      return said.code === 'STORE_ACCESS_DENIED' && !said.lacksRight ? said : undefined;
+      const translated = translateS3(error, attempt);
+      return translated.code === 'STORE_ACCESS_DENIED' && !translated.lacksRight ? translated : undefined;
     }
   }
 

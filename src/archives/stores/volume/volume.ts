@@ -4,7 +4,7 @@ import { link, open, readdir, realpath, rename, rm, stat, writeFile } from 'node
 import { basename, dirname, join, sep } from 'node:path';
 import { makeFolder, syncFolder, writeAll } from '../../../base/durable-files.ts';
 import { checkKey, checkPrefix, readFirst, readingsOf } from '../archive-key.ts';
-import { foreignFiles } from '../foreign-files.ts';
+import { listForeignFiles } from '../foreign-files.ts';
 import {
   type CheckOptions,
   type PutOptions,
@@ -13,7 +13,7 @@ import {
   type StoredObject,
   StoreError,
 } from '../store.ts';
-import { notLockable, type Operation, stopped } from '../store-operation.ts';
+import { notLockableError, type Operation, stoppedError } from '../store-operation.ts';
 import { translateVolume } from './volume-errors.ts';
 
 /** Prefix of files that are being written. No key has a name that begins with a dot, so they are never taken for objects. */
@@ -46,7 +46,7 @@ export class VolumeStore implements Store {
   }
 
   async put(key: string, source: AsyncIterable<Uint8Array>, options: PutOptions = {}): Promise<StoredObject> {
-    if (options.lockUntil) throw notLockable(this.#volume, volumeCure);
+    if (options.lockUntil) throw notLockableError(this.#volume, volumeCure);
     const target = this.#path(checkKey(key));
     const folder = dirname(target);
     await this.check();
@@ -176,14 +176,14 @@ export class VolumeStore implements Store {
   }
 
   async confirmLock(): Promise<void> {
-    throw notLockable(this.#volume, volumeCure);
+    throw notLockableError(this.#volume, volumeCure);
   }
 
   async check({ first = false, write = false, within }: CheckOptions = {}): Promise<readonly string[]> {
     const found = await stat(this.#mount).catch(() => undefined);
     if (found?.isDirectory() !== true)
       throw new StoreError('STORE_FOLDER_MISSING', `${this.#mount} is not a folder: mount the store's volume there`);
-    const names = first ? await foreignFiles(this.location, within) : undefined;
+    const names = first ? await listForeignFiles(this.location, within) : undefined;
     if (names === undefined) {
       if (write) await this.#tryWriting();
       return [];
@@ -266,7 +266,7 @@ export class VolumeStore implements Store {
 }
 
 function throwIfAborted(signal: AbortSignal | undefined, key: string): void {
-  if (signal?.aborted === true) throw stopped(key, signal.reason);
+  if (signal?.aborted === true) throw stoppedError(key, signal.reason);
 }
 
 /** Gives the file its name, unless another file has it. On a volume without links, it only checks for another file before it renames. */

@@ -19,7 +19,7 @@ export async function cutDatabase(file: FileHandle, until: number): Promise<void
   const writer = new BoltWriter(file, bolt);
   await writer.extend('key', revisionKey(until + 1, 0));
   const leases = await leasesIn(await bolt.bucket('lease'));
-  const missing = await missingLeases(history, until, new Set(leases.map(([key]) => key.readBigInt64BE())));
+  const missing = await findMissingLeases(history, until, new Set(leases.map(([key]) => key.readBigInt64BE())));
   const added = Array.from(missing, (id) => leaseEntry({ id: String(id), ttl: unknownLeaseSeconds }));
   if (added.length > 0) writeLeases(writer, [...leases, ...added]);
   await writer.end();
@@ -34,7 +34,11 @@ export async function leasesIn(bucket: Bucket | undefined): Promise<LeaseEntry[]
 }
 
 /** The leases that keys had at `until`, and that have ended since. */
-async function missingLeases(history: StateHistory, until: number, known: ReadonlySet<bigint>): Promise<Set<bigint>> {
+async function findMissingLeases(
+  history: StateHistory,
+  until: number,
+  known: ReadonlySet<bigint>,
+): Promise<Set<bigint>> {
   const byKey = new Map<string, bigint>();
   const reading = history.changes((page, { keyAt, keyEnd, lease }, revision) => {
     if (revision > until || (lease === 0 && byKey.size === 0)) return;

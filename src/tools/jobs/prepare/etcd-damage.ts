@@ -14,14 +14,14 @@ import { ArchiveError } from '../../../archives/format/types.ts';
 export async function damageIn(dataFolder: string): Promise<string | undefined> {
   const log = join(dataFolder, 'member', 'wal');
   if (await isEmptyLog(log)) return `the log in ${log} has no first record`;
-  const fault = await databaseFault(dataFolder);
+  const fault = await findDatabaseFault(dataFolder);
   return fault && `${databaseIn(dataFolder)} is damaged: ${fault}`;
 }
 
 export const databaseIn = (dataFolder: string): string => join(dataFolder, 'member', 'snap', 'db');
 
 /** The same for the database alone. */
-export function databaseFault(dataFolder: string): Promise<string | undefined> {
+export function findDatabaseFault(dataFolder: string): Promise<string | undefined> {
   const path = databaseIn(dataFolder);
   return withFile(path, (file) => faultIn(file, path));
 }

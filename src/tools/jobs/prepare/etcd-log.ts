@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { crc32c } from '../../../base/crc/crc32c.ts';
 import { shutId } from '../../../base/lineage.ts';
-import { change, entry, message, record } from './log-records.ts';
+import { change, encodeMessage, entry, record } from './log-records.ts';
 
 export interface Place {
   readonly file: string;
@@ -59,9 +59,9 @@ export interface EtcdLog {
 }
 
 /** Raises the alarm that keeps clients out of the cluster. */
-export const shutRequest = message(
-  [10, message([1, 1], [2, BigInt(`0x${shutId}`)], [3, 2])],
-  [100, message([1, BigInt(`0x${shutId}`)])],
+export const shutRequest = encodeMessage(
+  [10, encodeMessage([1, 1], [2, BigInt(`0x${shutId}`)], [3, 2])],
+  [100, encodeMessage([1, BigInt(`0x${shutId}`)])],
 );
 
 /** The fields of a request that may write keys: a put, a deletion, a transaction, the end of a lease. */
@@ -143,10 +143,10 @@ export class LogReader {
   }
 
   /** Undefined unless its checksum fits. */
-  #recordIn(bytes: Uint8Array): Found | undefined {
-    let found: Found & { readonly checksum: number };
+  #recordIn(bytes: Uint8Array): LogRecord | undefined {
+    let found: LogRecord & { readonly checksum: number };
     try {
-      found = decoded(bytes);
+      found = decodeRecord(bytes);
     } catch {
       return undefined;
     }
@@ -163,7 +163,7 @@ export class LogReader {
     return found;
   }
 
-  #take({ kind, data }: Found, place: Place): void {
+  #take({ kind, data }: LogRecord, place: Place): void {
     try {
       switch (kind) {
         case record.checksum:
@@ -263,12 +263,12 @@ export class LogReader {
   }
 }
 
-interface Found {
+interface LogRecord {
   readonly kind: number;
   readonly data: Uint8Array;
 }
 
-function decoded(bytes: Uint8Array): Found & { readonly checksum: number } {
+function decodeRecord(bytes: Uint8Array): LogRecord & { readonly checksum: number } {
   const reader = new BinaryReader(bytes);
   let [kind, checksum] = [0, 0];
   let data: Uint8Array = new Uint8Array(0);

@@ -3,7 +3,7 @@
  * writes. The log holds the members, but not the data: a member that joins later gets those as a snapshot. Pure.
  */
 import { crc32c } from '../../../base/crc/crc32c.ts';
-import { change, changeOf, entry, entryOf, type Field, LogRecords, message, record } from './log-records.ts';
+import { change, changeOf, encodeMessage, entry, entryOf, type Field, LogRecords, record } from './log-records.ts';
 
 export interface FirstMember {
   readonly id: bigint;
@@ -24,36 +24,36 @@ export const firstTerm = 1;
 export const firstIndex = ({ members, index = 0 }: FirstMembers): number => Math.max(members.length, index);
 
 /** The log of one member. */
-export function firstLog(cluster: FirstMembers, self: bigint): Buffer {
+export function encodeFirstLog(cluster: FirstMembers, self: bigint): Buffer {
   const { clusterId, members } = cluster;
   const log = new LogRecords();
   log.add(record.checksum);
-  log.add(record.metadata, message([1, self], [2, clusterId]));
-  log.add(record.snapshot, message([1, 0], [2, 0]));
+  log.add(record.metadata, encodeMessage([1, self], [2, clusterId]));
+  log.add(record.snapshot, encodeMessage([1, 0], [2, 0]));
   for (const [at, member] of members.entries()) {
-    const added = changeOf(change.add, member.id, Buffer.from(memberText(member)));
+    const added = changeOf(change.add, member.id, Buffer.from(formatMember(member)));
     log.add(record.entry, entryOf(entry.change, firstTerm, at + 1, added));
   }
   const index = firstIndex(cluster);
-  log.add(record.state, message([1, firstTerm], [2, members[0]!.id], [3, index]));
-  log.add(record.snapshot, message([1, index], [2, firstTerm], [3, voters(cluster)]));
+  log.add(record.state, encodeMessage([1, firstTerm], [2, members[0]!.id], [3, index]));
+  log.add(record.snapshot, encodeMessage([1, index], [2, firstTerm], [3, encodeVoters(cluster)]));
   return log.bytes();
 }
 
-export function firstSnapshot(cluster: FirstMembers): Uint8Array {
+export function encodeFirstSnapshot(cluster: FirstMembers): Uint8Array {
   const index = firstIndex(cluster);
-  const metadata = message([1, voters(cluster)], [2, index], [3, firstTerm]);
-  const snapshot = message([1, Buffer.from(storeText(cluster))], [2, metadata]);
-  return message([1, crc32c(0, snapshot)], [2, snapshot]);
+  const metadata = encodeMessage([1, encodeVoters(cluster)], [2, index], [3, firstTerm]);
+  const snapshot = encodeMessage([1, Buffer.from(formatStore(cluster))], [2, metadata]);
+  return encodeMessage([1, crc32c(0, snapshot)], [2, snapshot]);
 }
 
 /** A member as in etcd's own list of members. Ids are numbers, and JSON.stringify would round them. */
-export function memberText({ id, name, peerUrls }: FirstMember): string {
+export function formatMember({ id, name, peerUrls }: FirstMember): string {
   return `{"id":${id},${JSON.stringify({ peerURLs: peerUrls, name }).slice(1)}`;
 }
 
 /** The tree of etcd's v2 store, in which etcd 3.5 looks for the members. */
-function storeText(cluster: FirstMembers): string {
+function formatStore(cluster: FirstMembers): string {
   const node = (path: string, index: number, rest: object) => ({
     Path: path,
     CreatedIndex: index,
@@ -77,6 +77,6 @@ function storeText(cluster: FirstMembers): string {
   });
 }
 
-function voters({ members }: FirstMembers): Uint8Array {
-  return message(...members.map(({ id }): Field => [1, id]), [5, 0]);
+function encodeVoters({ members }: FirstMembers): Uint8Array {
+  return encodeMessage(...members.map(({ id }): Field => [1, id]), [5, 0]);
 }

@@ -12,7 +12,7 @@ export const change = { add: 0, remove: 1, update: 2, addLearner: 3 } as const;
 export type Field = readonly [number: number, value: number | bigint | Uint8Array];
 
 /** Encodes a message. Fields that are zero are written as well. */
-export function message(...fields: readonly Field[]): Uint8Array {
+export function encodeMessage(...fields: readonly Field[]): Uint8Array {
   const writer = new BinaryWriter();
   for (const [number, value] of fields) {
     if (value instanceof Uint8Array) writer.tag(number, WireType.LengthDelimited).bytes(value);
@@ -22,10 +22,10 @@ export function message(...fields: readonly Field[]): Uint8Array {
 }
 
 export const entryOf = (kind: number, term: number, index: number, data: Uint8Array): Uint8Array =>
-  message([1, kind], [2, term], [3, index], [4, data]);
+  encodeMessage([1, kind], [2, term], [3, index], [4, data]);
 
 export function changeOf(kind: number, member: bigint, context?: Uint8Array): Uint8Array {
-  return message([1, 0], [2, kind], [3, member], ...(context === undefined ? [] : [[4, context] as const]));
+  return encodeMessage([1, 0], [2, kind], [3, member], ...(context === undefined ? [] : [[4, context] as const]));
 }
 
 /** Records that follow one another in a log. */
@@ -45,7 +45,7 @@ export class LogRecords {
   add(kind: number, content?: Uint8Array): void {
     this.#checksum = crc32c(this.#checksum, content ?? new Uint8Array(0));
     const fields: Field[] = content === undefined ? [] : [[3, content]];
-    const bytes = message([1, kind], [2, this.#checksum], ...fields);
+    const bytes = encodeMessage([1, kind], [2, this.#checksum], ...fields);
     // Records begin at multiples of 8, so that a length is never written in part. Its last byte tells how much padding there is.
     const padding = -bytes.length & 7;
     const length = Buffer.alloc(8);

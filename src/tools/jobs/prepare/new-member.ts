@@ -10,12 +10,19 @@ import { Bolt } from '../../../archives/format/etcd/bolt.ts';
 import { BoltWriter } from '../../../archives/format/etcd/bolt-writer.ts';
 import { readAt } from '../../../archives/format/file.ts';
 import { restoredRevision } from '../../../archives/format/restored-revision.ts';
-import { backendFacts } from '../../../archives/state/etcd/backend-file.ts';
+import { readBackendFacts } from '../../../archives/state/etcd/backend-file.ts';
 import { writeAll } from '../../../base/durable-files.ts';
 import { shutId } from '../../../base/lineage.ts';
 import { AlarmType } from '../../../etcd/gen/rpc.ts';
 import { cutDatabase } from './cut-database.ts';
-import { type FirstMembers, firstIndex, firstLog, firstSnapshot, firstTerm, memberText } from './first-log.ts';
+import {
+  encodeFirstLog,
+  encodeFirstSnapshot,
+  type FirstMembers,
+  firstIndex,
+  firstTerm,
+  formatMember,
+} from './first-log.ts';
 
 /** The size at which etcd begins the next file of the log. It allocates the rest on the disk when it opens the file. */
 const logBytes = 64_000_000;
@@ -56,9 +63,9 @@ export async function makeMember<T>(
     await database.close();
   }
   const hex = (value: number) => value.toString(16).padStart(16, '0');
-  await write(join(snapshots, `${hex(firstTerm)}-${hex(firstIndex(cluster))}.snap`), firstSnapshot(cluster));
+  await write(join(snapshots, `${hex(firstTerm)}-${hex(firstIndex(cluster))}.snap`), encodeFirstSnapshot(cluster));
   // Written last: a member with a log counts as one with data.
-  await write(join(logs, `${hex(0)}-${hex(0)}.wal`), firstLog(cluster, self.id), logBytes);
+  await write(join(logs, `${hex(0)}-${hex(0)}.wal`), encodeFirstLog(cluster, self.id), logBytes);
   return result;
 }
 
@@ -82,7 +89,7 @@ function membersOf({ initialCluster, token, index }: NewMember): FirstMembers {
   const members = [...peerUrls]
     .map(([name, urls]) => ({ id: idOf(urls.join('') + token), name, peerUrls: urls }))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
-  return { members, index, clusterId: idOf(Buffer.concat(members.map(({ id }) => uint64(id)))) };
+  return { members, index, clusterId: idOf(Buffer.concat(members.map(({ id }) => encodeUint64(id)))) };
 }
 
 const idOf = (data: string | Uint8Array): bigint => createHash('sha1').update(data).digest().readBigUInt64BE();
@@ -95,20 +102,20 @@ async function changeMembers(
   const read = (position: number, length: number) => readAt(database, position, length);
   const bolt = await Bolt.open(read);
   // The last record may be of an older revision than the data.
-  const revision = raised ?? restoredRevision(until ?? (await backendFacts(read)).revision);
+  const revision = raised ?? restoredRevision(until ?? (await readBackendFacts(read)).revision);
   const writer = new BoltWriter(database, bolt);
   // An empty record: only its revision matters, from which the new cluster goes on.
   const bumped = revisionKey(revision);
   (await writer.extend('key')).add(bumped, new Uint8Array(0));
-  const members = cluster.members.map((member) => [member.id.toString(16), memberText(member)] as const);
+  const members = cluster.members.map((member) => [member.id.toString(16), formatMember(member)] as const);
   for (const [id, text] of members.sort(([a], [b]) => (a < b ? -1 : 1)))
     writer.bucket('members').add(Buffer.from(id), Buffer.from(text));
   writer.bucket('members_removed');
   if (isShut === true) writer.bucket('alarm').add(shutAlarm, new Uint8Array(0));
   const meta = new Map<string, Uint8Array>();
   for await (const [key, value] of (await bolt.bucket('meta'))!.entries()) meta.set(Buffer.from(key).toString(), value);
-  meta.set('consistent_index', uint64(BigInt(firstIndex(cluster))));
-  meta.set('term', uint64(BigInt(firstTerm)));
+  meta.set('consistent_index', encodeUint64(BigInt(firstIndex(cluster))));
+  meta.set('term', encodeUint64(BigInt(firstTerm)));
   // The member compacts to there when it starts.
   meta.set('scheduledCompactRev', bumped);
   for (const name of [...meta.keys()].sort()) writer.bucket('meta').add(Buffer.from(name), meta.get(name)!);
@@ -129,10 +136,10 @@ const shutAlarm = Buffer.from(
 
 /** The key of the first change in a transaction. */
 function revisionKey(revision: number): Buffer {
-  return Buffer.concat([uint64(BigInt(revision)), Buffer.from('_'), uint64(0n)]);
+  return Buffer.concat([encodeUint64(BigInt(revision)), Buffer.from('_'), encodeUint64(0n)]);
 }
 
-function uint64(value: bigint): Buffer {
+function encodeUint64(value: bigint): Buffer {
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64BE(value);
   return bytes;

@@ -80,9 +80,9 @@ export async function runPrepare(
       keepAside: keepAsideIn(env[keepAsideListVariable]),
       keepAsideUntil: Date.parse(env[keepAsideVariable] ?? ''),
     } as const;
-    const { done, words } = await prepare(preparation, machine, log);
-    if (words !== undefined) log.warn(words);
-    await report(folders, words, machine, env, log);
+    const { done, warning } = await prepare(preparation, machine, log);
+    if (warning !== undefined) log.warn(warning);
+    await report(folders, warning, machine, env, log);
     log.info('disk prepared', { dataFolder, found: done });
     if (done === 'starts empty' && isJoining && metrics !== undefined) {
       const missing = await machine.awaitEarlier({ name, joining, metrics, withinMs: turnMs });
@@ -97,11 +97,17 @@ export async function runPrepare(
 }
 
 /** Kubernetes keeps the last line of a container only if it fails. So one that succeeds tells the operator in its termination message. */
-async function report(folders: MemberFolders, words: string | undefined, machine: PrepareMachine, env: Env, log: Log) {
+async function report(
+  folders: MemberFolders,
+  warning: string | undefined,
+  machine: PrepareMachine,
+  env: Env,
+  log: Log,
+) {
   const volume = await measureVolume(folders, machine.disk, machine.meter).then(describeVolume, (error: unknown) =>
     log.warn('cannot measure the volume', { error }),
   );
-  const lines = [volume, words].filter((line) => line !== undefined).map((line) => `${line}\n`);
+  const lines = [volume, warning].filter((line) => line !== undefined).map((line) => `${line}\n`);
   await machine
     .leaveMessage(env['RAFTSMAN_TERMINATION_LOG'] ?? '/dev/termination-log', lines.join(''))
     .catch((error: unknown) => log.warn('cannot leave a termination message', { error }));

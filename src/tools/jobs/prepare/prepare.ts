@@ -56,7 +56,7 @@ export interface Prepared {
   /** What was found or done, for the log. */
   readonly done: Exclude<Decision, 'lost'>;
   /** What the operator has to know of data that were put aside. */
-  readonly words?: string | undefined;
+  readonly warning?: string | undefined;
 }
 
 export async function prepare(preparation: Preparation, machine: PrepareMachine, log: Log): Promise<Prepared> {
@@ -68,14 +68,14 @@ export async function prepare(preparation: Preparation, machine: PrepareMachine,
   const done = decide(preparation, settled, hasData);
   switch (done) {
     case 'lost':
-      throw dataLost(name, data, settled);
+      throw dataLostError(name, data, settled);
     case 'renewed':
     case 'left alone':
       return { done };
     case 'starts empty':
       // Without its mark, the member's data would be taken for older ones at its next start.
       if (lineage !== undefined && settled.state !== 'present') await beginEmpty(folders, lineage.number, disk);
-      return { done, words: settled.words };
+      return { done, warning: settled.words };
     case 'restored':
       await take(await restoreBeside(preparation, disk), folders, settled, machine);
       return { done };
@@ -113,7 +113,7 @@ function decide(
   return isJoining ? 'starts empty' : 'lost';
 }
 
-function dataLost(name: string, data: string, settled: Settled): PrepareError {
+function dataLostError(name: string, data: string, settled: Settled): PrepareError {
   const found =
     settled.state === 'old' ? `only earlier data, which cannot be used (${settled.why})` : `no data in ${data}`;
   return new PrepareError(

@@ -7,7 +7,7 @@ import { readRecords, revisionBytes, type StoredRecord } from '../../../archives
 import { readAt } from '../../../archives/format/file.ts';
 import { restoredRevision } from '../../../archives/format/restored-revision.ts';
 import { inTurns } from '../../../archives/state/digest/digest-file.ts';
-import { heldFacts } from '../../../archives/state/etcd/users-and-alarms.ts';
+import { readHeldFacts } from '../../../archives/state/etcd/users-and-alarms.ts';
 import { syncedMeanwhile } from '../../../base/durable-files.ts';
 import { type BegunWith, shutId } from '../../../base/lineage.ts';
 import { damageIn, databaseIn } from './etcd-damage.ts';
@@ -35,13 +35,13 @@ export async function renewMember(
   );
   // Several members are compared with each other once they run.
   const isAlone = !member.initialCluster.includes(',');
-  const [before] = await Promise.all([isAlone ? recordsSum(databaseIn(from), until) : undefined, making]);
+  const [before] = await Promise.all([isAlone ? hashRecords(databaseIn(from), until) : undefined, making]);
   if (isAlone) await expectRecords(databaseIn(into), until, before!);
   return undefined;
 }
 
 /** The checksum of every record up to a revision, with its history. */
-export async function recordsSum(path: string, until: number): Promise<number> {
+export async function hashRecords(path: string, until: number): Promise<number> {
   await using file = await open(path);
   const bolt = await Bolt.open((position, length) => readAt(file, position, length));
   const keys = await bolt.bucket('key');
@@ -57,7 +57,7 @@ export async function recordsSum(path: string, until: number): Promise<number> {
 
 /** Throws unless a new database has the records whose checksum this is. The member then keeps its old data, and does not start. */
 export async function expectRecords(path: string, until: number, sum: number): Promise<void> {
-  if ((await recordsSum(path, until)) !== sum)
+  if ((await hashRecords(path, until)) !== sum)
     throw new Error(
       `the new data in ${path} differ from the old ones that they were copied from: check the volume. Nothing was changed`,
     );
@@ -95,7 +95,7 @@ export async function readUsers(dataFolder: string): Promise<Omit<BegunWith, 'li
 }
 
 async function hasAlarm(read: ReadAt): Promise<boolean> {
-  const { alarms = [] } = await heldFacts(read);
+  const { alarms = [] } = await readHeldFacts(read);
   return alarms.some(({ memberId }) => memberId === shutId);
 }
 

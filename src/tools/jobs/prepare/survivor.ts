@@ -9,9 +9,9 @@ import { type BackendFacts, factsIn } from '../../../archives/format/etcd/backen
 import { readAt } from '../../../archives/format/file.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
 import { syncFolder, writeAll } from '../../../base/durable-files.ts';
-import { databaseFault, databaseIn, withFile } from './etcd-damage.ts';
+import { databaseIn, findDatabaseFault, withFile } from './etcd-damage.ts';
 import { DamagedLog, type EtcdLog, othersIn, readLog, shutRequest } from './etcd-log.ts';
-import { change, changeOf, entry, entryOf, LogRecords, message, record } from './log-records.ts';
+import { change, changeOf, encodeMessage, entry, entryOf, LogRecords, record } from './log-records.ts';
 
 export interface Survivor {
   readonly log: EtcdLog;
@@ -31,7 +31,7 @@ export async function readSurvivor(dataFolder: string): Promise<Survivor> {
 async function readDatabase(dataFolder: string): Promise<BackendFacts> {
   const file = databaseIn(dataFolder);
   const damaged = (why: string) => new DamagedLog({ file, at: 0 }, why);
-  const fault = await databaseFault(dataFolder);
+  const fault = await findDatabaseFault(dataFolder);
   if (fault !== undefined) throw damaged(fault);
   try {
     const facts = await withFile(file, (handle) => factsIn((position, length) => readAt(handle, position, length)));
@@ -59,7 +59,7 @@ export async function continueAlone({ log, database }: Survivor): Promise<void> 
   const known = database.servers.map(({ id }) => BigInt(`0x${id}`));
   for (const other of othersIn(log, known)) add(entry.change, changeOf(change.remove, other));
   add(entry.normal, shutRequest);
-  records.add(record.state, message([1, term], [2, state.vote], [3, index]));
+  records.add(record.state, encodeMessage([1, term], [2, state.vote], [3, index]));
   const [number = ''] = basename(end.file).split('-');
   const hex = (value: number) => value.toString(16).padStart(16, '0');
   const next = join(folder, `${hex(Number.parseInt(number, 16) + 1)}-${hex(last.index + 1)}.wal`);

@@ -1,7 +1,7 @@
 /** `raftsman job check`: tests whether the store exists, accepts the credentials and takes archives. */
 import type { DeleteResult } from '../../../archives/job-result.ts';
 import { contentsOf } from '../../../archives/stores/namespace-contents.ts';
-import { packed } from '../../../archives/stores/packed-archives.ts';
+import { packContents } from '../../../archives/stores/packed-archives.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { StoreError } from '../../../archives/stores/store.ts';
 import type { Log } from '../../../base/log.ts';
@@ -29,5 +29,9 @@ async function check(
         log.warn('the store can be used, but its archives cannot be counted', { error });
       })
     : undefined;
-  return { key: '', ...(notes.length === 0 ? {} : { notes }), ...(contents ? { contents: packed(contents) } : {}) };
+  return {
+    key: '',
+    ...(notes.length === 0 ? {} : { notes }),
+    ...(contents ? { contents: packContents(contents) } : {}),
+  };
 }

@@ -11,7 +11,7 @@ import { Connections } from '../../../engines/products/connections.ts';
 import { askAboutKeyring, describeKms } from '../../../engines/products/nomad-keyring.ts';
 import { archiveOfServers } from '../../../engines/products/sent-archive.ts';
 import { type Servers, serves } from '../../../engines/products/servers.ts';
-import { resultOf } from '../archive-result.ts';
+import { toArchiveResult } from '../archive-result.ts';
 import type { RunVerb, Work } from '../job.ts';
 import type { Flags } from '../job-flags.ts';
 import {
@@ -58,21 +58,21 @@ function compare(work: ProductWork, given: Flags, before?: Pick<Work, 'store' | 
       const comparison: Comparison = {
         ...compareEntries(wanted, held, [archive, now, earlier ?? now]),
         version: now.version,
-        ...differences(archive, now),
+        ...findDifferences(archive, now),
         ...(keyring && { keyring: compareKeyrings(keyring, now.contents?.keyring) }),
       };
       const url = (await servers.states(signal)).find(({ state }) => serves(state))?.url;
       if (!before) {
         const lack = url && (await servers.lack(url, comparison.needsForce ? 'force' : 'restore', signal));
-        return { ...resultOf(key, archive), comparison: { ...comparison, ...(lack && { lack }) } };
+        return { ...toArchiveResult(key, archive), comparison: { ...comparison, ...(lack && { lack }) } };
       }
       const { isApplied, isProven } = weighEvidence(wanted, old, held);
       const answer = isApplied && keyring ? await askServers(given, url, keyring, signal) : undefined;
       // Nomad unwraps its keys after it has answered.
       if ((!isApplied || answer === 'Unusable') && performance.now() < end) continue;
-      const behind = isApplied && url ? await stillBehind(servers, url, Number(now.meta.index), end, signal) : [];
+      const behind = isApplied && url ? await awaitFollowers(servers, url, Number(now.meta.index), end, signal) : [];
       const found = { isApplied, isProven, behind, ...(answer && { keyring: { ...comparison.keyring, answer } }) };
-      return { ...resultOf(key, archive), comparison: { ...comparison, ...found } };
+      return { ...toArchiveResult(key, archive), comparison: { ...comparison, ...found } };
     }
   });
 }
@@ -92,7 +92,7 @@ async function askServers(given: Flags, url: string | undefined, keyring: Keyrin
   return askAboutKeyring(connections, url, keyring, signal).finally(() => connections.close());
 }
 
-function differences(
+function findDifferences(
   archive: ArchiveSummary,
   now: ArchiveSummary,
 ): Pick<Comparison, 'isOfAnother' | 'hasOtherKeys' | 'needsForce' | 'presentSeal'> {
@@ -107,7 +107,7 @@ function differences(
 }
 
 /** The servers that have not reached `index` by the time `end`, as far as the token may know. */
-async function stillBehind(servers: Servers, url: string, index: number, end: number, signal: AbortSignal) {
+async function awaitFollowers(servers: Servers, url: string, index: number, end: number, signal: AbortSignal) {
   for (; ; await sleep(LOOK_MS, undefined, { signal })) {
     const all = (await servers.autopilot(url, signal))?.servers ?? [];
     const behind = all.filter((one) => !one.isLeader && (one.index ?? 0) < index).map(({ name }) => name);

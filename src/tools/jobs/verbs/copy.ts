@@ -2,7 +2,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import type { Expectation } from '../../../archives/format/check.ts';
 import { checksumOf } from '../../../archives/format/checksum.ts';
-import { decrypted, encrypted } from '../../../archives/format/encryption.ts';
+import { decrypt, encrypt } from '../../../archives/format/encryption.ts';
 import { ArchiveError, type ArchiveKey, type Keys } from '../../../archives/format/types.ts';
 import type { ArchiveResult } from '../../../archives/job-result.ts';
 import { environmentOf } from '../../../archives/stores/source-and-target.ts';
@@ -50,9 +50,9 @@ async function write(work: CopyWork, putInto: Store['put']): Promise<ArchiveResu
   const { store, key, expected, sourceKeys, sealWith, tracker, signal, lockUntil } = work;
   await store.check({ signal, first: true, within: key.slice(0, key.indexOf('/') + 1) });
   const verdict: { result?: ArchiveResult } = {};
-  const first = verified(work, verdict);
+  const first = readVerified(work, verdict);
   const sealed = createHash('sha256');
-  const chunks = sealWith ? hashed(encrypted(decrypted(first, sourceKeys), sealWith), sealed) : first;
+  const chunks = sealWith ? passThroughHash(encrypt(decrypt(first, sourceKeys), sealWith), sealed) : first;
   const put = await putInto(key, chunks, { signal, sizeHint: expected.sizeBytes, lockUntil });
   tracker.at('Checking', put.sizeBytes, put.sizeBytes);
   await expectStored(work, put, put.sizeBytes);
@@ -61,7 +61,7 @@ async function write(work: CopyWork, putInto: Store['put']): Promise<ArchiveResu
   return sealWith ? { ...result, sizeBytes: put.sizeBytes, checksum: checksumOf(sealed.digest()) } : result;
 }
 
-async function* hashed(chunks: AsyncIterable<Uint8Array>, hash: Hash): AsyncGenerator<Uint8Array> {
+async function* passThroughHash(chunks: AsyncIterable<Uint8Array>, hash: Hash): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
     hash.update(chunk);
     yield chunk;
@@ -69,7 +69,7 @@ async function* hashed(chunks: AsyncIterable<Uint8Array>, hash: Hash): AsyncGene
 }
 
 /** The original archive, verified on its way. Unless it is good, the stream fails before its end, and so does the write. */
-async function* verified(work: CopyWork, verdict: { result?: ArchiveResult }): AsyncGenerator<Uint8Array> {
+async function* readVerified(work: CopyWork, verdict: { result?: ArchiveResult }): AsyncGenerator<Uint8Array> {
   const { source, from, key, sourceKeys: keys, expected, tracker, signal } = work;
   const { sizeBytes, chunks } = await source.get(from, { signal });
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
@@ -81,7 +81,7 @@ async function* verified(work: CopyWork, verdict: { result?: ArchiveResult }): A
   try {
     for await (const chunk of chunks) {
       // Checked inside the loop: the stream of the store is closed only once it has been read from.
-      if (expected.sizeBytes !== undefined && expected.sizeBytes !== sizeBytes) throw changed(work, sizeBytes);
+      if (expected.sizeBytes !== undefined && expected.sizeBytes !== sizeBytes) throw changedError(work, sizeBytes);
       // If the verification has found a fault, it accepts no more bytes, and `verifying` throws the cause.
       await writer.write(chunk).catch(() => verifying);
       yield chunk;
@@ -94,7 +94,7 @@ async function* verified(work: CopyWork, verdict: { result?: ArchiveResult }): A
   }
 }
 
-function changed({ source, from, expected }: CopyWork, sizeBytes: number): ArchiveError {
+function changedError({ source, from, expected }: CopyWork, sizeBytes: number): ArchiveError {
   return new ArchiveError(
     'ARCHIVE_CHANGED',
     `"${from}" in ${source.location} is another archive than the one asked for: it has ${sizeBytes} bytes, not ${expected.sizeBytes}`,

@@ -5,10 +5,10 @@ import { type Expectation, expectArchive } from '../../../archives/format/check.
 import { partialSuffix, writeAside, writeKnown } from '../../../archives/format/file.ts';
 import type { ArchiveProgress, ArchiveSummary } from '../../../archives/format/types.ts';
 import type { ArchiveResult, DeleteResult } from '../../../archives/job-result.ts';
-import { beginningOf, verifyFound } from '../../../archives/state/verify-found.ts';
+import { detectForm, verifyAnyForm } from '../../../archives/state/verify-any-form.ts';
 import { writeAll } from '../../../base/durable-files.ts';
 import { realDisk } from '../../../member/storage/disk.ts';
-import { resultOf } from '../archive-result.ts';
+import { toArchiveResult } from '../archive-result.ts';
 import { extractState } from '../extract-state.ts';
 import { type Job, parseEngine, type RunVerb, type Work, withStore } from '../job.ts';
 import { fetchIfDue } from '../prepare/prepare-fetch.ts';
@@ -57,11 +57,11 @@ async function fetch(
     const onProgress = ({ bytes }: ArchiveProgress) => tracker.at('Fetching', bytes, sizeBytes);
     onProgress({ bytes: 0, stateBytes: 0 });
     const { checksum } = work.expected;
-    const { form, whole } = await beginningOf(chunks);
+    const { form, whole } = await detectForm(chunks);
     // The file is for a member. It has no encryption keys, and reads snapshots of other programs only in their plain form.
     const verified =
       checksum === undefined || form !== undefined
-        ? await verifyFound(whole, {
+        ? await verifyAnyForm(whole, {
             ...{ signal, onProgress, keys, folder: dirname(output), digest: checksum === undefined },
             onPlain: (chunk) => writeAll(file, chunk),
             spool: () => file,
@@ -71,7 +71,7 @@ async function fetch(
     return verified;
   };
   // No need to wait for the disk: a member verifies the archive again, and this runs again if it finds no data.
-  return resultOf(key, await writeAside(output, taken, { sync: extract }));
+  return toArchiveResult(key, await writeAside(output, taken, { sync: extract }));
 }
 
 async function exists(path: string): Promise<boolean> {

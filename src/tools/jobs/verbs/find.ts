@@ -4,9 +4,9 @@ import { ArchiveError } from '../../../archives/format/types.ts';
 import type { ArchiveResult, DeleteResult } from '../../../archives/job-result.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { parseRestores } from '../../../base/given-up.ts';
-import { onlyNamed } from '../archives-by-name.ts';
+import { findOnlyNamed } from '../archives-by-name.ts';
 import { parseEngine, type RunVerb, type Work, withStore } from '../job.ts';
-import { newest } from '../newest-archive.ts';
+import { findNewest } from '../newest-archive.ts';
 import { withNoted } from '../note-facts.ts';
 import { verifyStored } from '../verify-stored.ts';
 
@@ -17,7 +17,7 @@ export const run: RunVerb = (job) => {
   const [notAfter, restores] = [timeOf(given['not-after']), parseRestores(given.restores ?? '')];
   return withStore(job, async (work) => {
     const result = await (given.newest === true
-      ? newest(work, { prefix, engine, notAfter, proven, restores })
+      ? findNewest(work, { prefix, engine, notAfter, proven, restores })
       : findByName({ ...work, prefix, expected: { engine } }));
     return withNoted(work, result);
   });
@@ -27,7 +27,7 @@ export const run: RunVerb = (job) => {
 async function findByName(
   work: Omit<Work, 'key'> & { readonly prefix: string; readonly expected: Expectation },
 ): Promise<ArchiveResult | DeleteResult> {
-  const key = await onlyNamed(work.store, work.prefix, work.signal);
+  const key = await findOnlyNamed(work.store, work.prefix, work.signal);
   if (key === undefined) return { key: '' };
   const found = await verifyStored({ ...work, key });
   const { engine } = work.expected;

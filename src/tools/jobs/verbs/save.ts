@@ -12,13 +12,13 @@ import type { Endpoint, Engine } from '../../../engines/engine.ts';
 import { whoIsRefused } from '../../../engines/missing-rights.ts';
 import { openEngine } from '../../../engines/register.ts';
 import { archiveOfAny } from '../../../engines/snapshot-archive.ts';
-import { resultOf } from '../archive-result.ts';
+import { toArchiveResult } from '../archive-result.ts';
 import { refuseOthers } from '../archives-by-name.ts';
 import type { Env } from '../command-io.ts';
 import { expectStored } from '../expect-stored.ts';
 import { parseEngine, type RunVerb, type Work, withStore } from '../job.ts';
 import type { Flags } from '../job-flags.ts';
-import { timesFrom } from '../job-flags.ts';
+import { parseTimes } from '../job-flags.ts';
 import { noteFacts, withNoted } from '../note-facts.ts';
 import { packingFrom } from '../store-from-env.ts';
 import { writeOnce } from '../write-once.ts';
@@ -47,7 +47,7 @@ async function save(
     }
     const endpoints = await readEndpoints(given);
     const engine = openEngine(type);
-    const taking = { engine, endpoints, cluster: given.cluster ?? '', now: new Date(), times: timesFrom(given) };
+    const taking = { engine, endpoints, cluster: given.cluster ?? '', now: new Date(), times: parseTimes(given) };
     return saveOfMembers({ ...work, ...taking, packing, put })
       .catch((error: unknown) => {
         // In Raftsman's own clusters, the operator takes care of the rights.
@@ -105,6 +105,6 @@ async function saveOfMembers(
     const summary = archive.summary();
     tracker.at('Checking', archive.stateBytes, archive.stateBytes);
     await expectStored(work, put, summary.sizeBytes);
-    return { ...resultOf(key, summary), lockedUntil: lockUntil?.toISOString() };
+    return { ...toArchiveResult(key, summary), lockedUntil: lockUntil?.toISOString() };
   });
 }

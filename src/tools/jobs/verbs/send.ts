@@ -1,6 +1,6 @@
 /** `raftsman job send`: has the servers of Vault, Nomad or Consul restore an archive. */
 import { type ArchiveResult, NOT_SENT } from '../../../archives/job-result.ts';
-import { resultOf } from '../archive-result.ts';
+import { toArchiveResult } from '../archive-result.ts';
 import type { RunVerb } from '../job.ts';
 import type { Flags } from '../job-flags.ts';
 import { lacksSeal, type ProductWork, withPlain, withProductStores, withServers } from '../product-work.ts';
@@ -19,7 +19,7 @@ async function send(work: ProductWork, given: Flags): Promise<ArchiveResult> {
       await withServers(work.expected.engine, given, (servers) =>
         servers.restore({ ...archive, chunks }, isForced, work.signal),
       );
-      return resultOf(work.key, summary);
+      return toArchiveResult(work.key, summary);
     });
   } catch (error) {
     throw isSent ? error : Object.assign(new Error((error as Error).message, { cause: error }), { code: NOT_SENT });

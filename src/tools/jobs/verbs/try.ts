@@ -10,7 +10,7 @@ import type { ArchiveResult } from '../../../archives/job-result.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { describeKms } from '../../../engines/products/nomad-keyring.ts';
 import { NotDecryptedError, type Trial, tryArchive } from '../../../engines/products/throw-away.ts';
-import { resultOf } from '../archive-result.ts';
+import { toArchiveResult } from '../archive-result.ts';
 import type { Env } from '../command-io.ts';
 import type { RunVerb } from '../job.ts';
 import type { Flags } from '../job-flags.ts';
@@ -19,7 +19,7 @@ import { compareEntries, type ProductWork, withPlain, withProductStores } from '
 
 export const run: RunVerb = (job) =>
   withProductStores(job, async (work) => {
-    const result = await withNoted(work, await tryOut(work, job.given, job.env));
+    const result = await withNoted(work, await runRestoreTest(work, job.given, job.env));
     const proof = { verification: { mode: 'Restore', time: new Date().toISOString() } };
     if (result.comparison?.missing === 0) await noteFacts(work, result, job.log, proof);
     return result;
@@ -33,7 +33,7 @@ interface Wanted {
 /** Variables with the credentials of the store. A Vault would take them for those of its auto-unseal. */
 const ofStore = /^(RAFTSMAN_|AWS_(ACCESS|SECRET|SESSION)_|AZURE_STORAGE_|GOOGLE_CREDENTIALS$)/;
 
-async function tryOut(work: ProductWork, given: Flags, env: Env): Promise<ArchiveResult> {
+async function runRestoreTest(work: ProductWork, given: Flags, env: Env): Promise<ArchiveResult> {
   const { key, tracker, signal, expected } = work;
   const wanted = new EntrySet();
   const names = JSON.parse(given.count ?? '[]') as readonly Wanted[];
@@ -62,7 +62,7 @@ async function tryOut(work: ProductWork, given: Flags, env: Env): Promise<Archiv
       throw new EngineError('ENGINE_REFUSED', `the ${expected.engine} that was started has not taken the archive`);
     const keys = keyring && { keyring: { isInKeystore: keyring.isInKeystore, ...(answer && { answer }) } };
     const isUnsealed = expected.engine === 'Vault' && unseal !== undefined;
-    return { ...resultOf(key, summary), comparison: { ...comparison, ...keys, counts, isUnsealed } };
+    return { ...toArchiveResult(key, summary), comparison: { ...comparison, ...keys, counts, isUnsealed } };
   }).finally(() => rm(folder, { recursive: true, force: true }));
 }
 
@@ -78,7 +78,7 @@ async function findKeys(product: Product, contents: Contents | undefined, folder
       `a KMS wraps the keys of the archive, and Nomad can read no variable without it. Put your servers' block ${describeKms(kms)} into the key seal.hcl of ${SECRET}`,
     );
   if (product !== 'Vault' || folder === undefined) return kms.length > 0 ? block : undefined;
-  const keys = unsealKeysIn(await readFile(join(folder, 'unseal-keys'), 'utf8').catch(() => ''));
+  const keys = parseUnsealKeys(await readFile(join(folder, 'unseal-keys'), 'utf8').catch(() => ''));
   if (!block && keys.length === 0)
     throw new ArchiveError(
       'ARCHIVE_KEY_MISSING',
@@ -94,7 +94,7 @@ async function findKeys(product: Product, contents: Contents | undefined, folder
 }
 
 /** Users keep the whole output of `vault operator init`, as text or as JSON. A key has 32 or 33 bytes, in Base64 or hex. */
-function unsealKeysIn(text: string): readonly string[] {
+function parseUnsealKeys(text: string): readonly string[] {
   const words = text.replaceAll('\0', '').split(/[\s",:[\]\ufeff]+/);
   const keys = words.flatMap((word) => {
     if (/^[0-9a-f]{64}([0-9a-f]{2})?$/i.test(word)) return word.toLowerCase();

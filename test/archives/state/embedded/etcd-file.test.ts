@@ -8,7 +8,7 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { Bolt } from '../../../../src/archives/format/etcd/bolt.ts';
 import { EtcdFile } from '../../../../src/archives/state/embedded/etcd-file.ts';
-import { backendFacts } from '../../../../src/archives/state/etcd/backend-file.ts';
+import { readBackendFacts } from '../../../../src/archives/state/etcd/backend-file.ts';
 import { crc32c } from '../../../../src/base/crc/crc32c.ts';
 import { MvccStore } from '../../../../src/member/mvcc/store.ts';
 import { readEtcdState } from '../../../../src/member/state/etcd-state.ts';
@@ -93,7 +93,7 @@ test('any state becomes an etcd database with the same history, keys and leases'
         expect(content(again)).toEqual(content({ store }));
         expect(again.sections.size).toBe(0);
         if (!isCompacted && store.revision > 1) expect(await hashIn(path)).toBe(hashOf(store).hash);
-        const facts = await backendFacts(async (position, length) => whole.subarray(position, position + length));
+        const facts = await readBackendFacts(async (position, length) => whole.subarray(position, position + length));
         expect(facts).toEqual({
           index: 7,
           term: 2,
@@ -113,7 +113,7 @@ test('the revision stays the same if nothing was written since a restore, or eve
     store.restoreRevisions(revision, revision);
     const content = readFileSync(await fileOf(store));
     const read = async (position: number, length: number) => content.subarray(position, position + length);
-    expect(await backendFacts(read)).toMatchObject({ revision });
+    expect(await readBackendFacts(read)).toMatchObject({ revision });
     store.put(put('a', 'x'));
     store.deleteRange(del(one('a')));
   }

@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { BackendFacts } from '../../../../src/archives/format/etcd/backend-facts.ts';
 import { Bolt } from '../../../../src/archives/format/etcd/bolt.ts';
-import { backendFacts } from '../../../../src/archives/state/etcd/backend-file.ts';
+import { readBackendFacts } from '../../../../src/archives/state/etcd/backend-file.ts';
 import { EngineError } from '../../../../src/base/engine-error.ts';
 import { Pods } from '../../../engines/etcd/pods.ts';
 import { patientClient } from '../../../etcd/client.ts';
@@ -25,7 +25,7 @@ describe('the backend file of etcd', () => {
       client.close();
       const snapshot = await pods.engine.openSnapshot([pods.endpoint('e-0')]);
       file = await collect(snapshot.chunks);
-      facts = await backendFacts(reading(file));
+      facts = await readBackendFacts(reading(file));
     } finally {
       await pods.close();
     }
@@ -50,7 +50,7 @@ describe('the backend file of etcd', () => {
 
   test('if it is cut off or a byte is changed, it is refused or still gives the same facts', async () => {
     const verdict = (bytes: Uint8Array): Promise<unknown> =>
-      backendFacts(reading(bytes)).catch((error: unknown) => {
+      readBackendFacts(reading(bytes)).catch((error: unknown) => {
         if (!(error instanceof EngineError)) throw error;
         return error.code;
       });

@@ -1,5 +1,5 @@
 /** Archives as a store returns them: compressed by gzip or zstd, and encrypted. */
-import { encrypted } from '../../../../src/archives/format/encryption.ts';
+import { encrypt } from '../../../../src/archives/format/encryption.ts';
 import { verifyArchive } from '../../../../src/archives/format/verify.ts';
 import { zstd } from '../../../../src/archives/format/zstd.ts';
 import { archiveOf, collect, goodPieces, stream, tarOf } from '../../../archives/format/samples.ts';
@@ -12,7 +12,7 @@ export const target: Target = {
   seeds: async () => {
     const plain = await archiveOf(goodPieces());
     const packed = await collect(zstd(stream(await tarOf(goodPieces()))));
-    return [plain, packed, await collect(encrypted(stream(plain), key)), await collect(encrypted(stream(packed), key))];
+    return [plain, packed, await collect(encrypt(stream(plain), key)), await collect(encrypt(stream(packed), key))];
   },
   take: (input) => refusedBy(['ArchiveError'], () => verifyArchive(pieces(input), { keys })),
 };

@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { fnv64a, magic, pageHeader } from '../../../../src/archives/format/etcd/bolt.ts';
 import { BoltWriter } from '../../../../src/archives/format/etcd/bolt-writer.ts';
 import { openNameless } from '../../../../src/archives/format/file.ts';
-import { verifyFound } from '../../../../src/archives/state/verify-found.ts';
+import { verifyAnyForm } from '../../../../src/archives/state/verify-any-form.ts';
 import { refusedBy, type Target } from '../target.ts';
 
 /** The database of an etcd with this many keys. */
@@ -53,5 +53,5 @@ function withSums(input: Buffer): Buffer {
 
 export const target: Target = {
   seeds: async () => [await database(0), await database(3), await database(200)],
-  take: (input) => refusedBy(['ArchiveError'], () => verifyFound(Readable.from([withSums(input)]))),
+  take: (input) => refusedBy(['ArchiveError'], () => verifyAnyForm(Readable.from([withSums(input)]))),
 };

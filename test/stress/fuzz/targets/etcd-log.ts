@@ -3,7 +3,7 @@
  * never match a checksum.
  */
 import { LogReader, othersIn } from '../../../../src/tools/jobs/prepare/etcd-log.ts';
-import { LogRecords, message, record } from '../../../../src/tools/jobs/prepare/log-records.ts';
+import { encodeMessage, LogRecords, record } from '../../../../src/tools/jobs/prepare/log-records.ts';
 import { logOf, metadata, self } from '../../../tools/jobs/prepare/log-samples.ts';
 import { refusedBy, type Target } from '../target.ts';
 
@@ -28,9 +28,9 @@ export const target: Target = {
     ...files,
     Buffer.concat([
       Buffer.from('\x04'),
-      message([1, 0], [2, 0], [3, message([1, self], [2, 2n])]),
+      encodeMessage([1, 0], [2, 0], [3, encodeMessage([1, self], [2, 2n])]),
       Buffer.from('\n\x02'),
-      message([1, 1], [2, 3n], [3, 1]),
+      encodeMessage([1, 1], [2, 3n], [3, 1]),
     ]),
   ],
   take: async (input) => {

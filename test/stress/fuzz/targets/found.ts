@@ -1,7 +1,7 @@
 /** Snapshots that users bring, packed as other tools do: zip, LZW, gzip, zlib, zstd. */
 import { Readable } from 'node:stream';
 import { crc32, deflateRawSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
-import { verifyFound } from '../../../../src/archives/state/verify-found.ts';
+import { verifyAnyForm } from '../../../../src/archives/state/verify-any-form.ts';
 import { pieces, refusedBy, type Target } from '../target.ts';
 import { target as bolt } from './bolt.ts';
 
@@ -49,5 +49,5 @@ export const target: Target = {
     return [empty, small].flatMap((bytes) => packings.map((pack) => pack(bytes)));
   },
   words: ['PK\x07\x08', 'PK\x05\x06', 'PK\x01\x02', '<?xml', 'SQLite format 3\0'],
-  take: (input) => refusedBy(['ArchiveError'], () => verifyFound(Readable.from(pieces(input)))),
+  take: (input) => refusedBy(['ArchiveError'], () => verifyAnyForm(Readable.from(pieces(input)))),
 };

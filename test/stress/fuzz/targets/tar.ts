@@ -3,7 +3,7 @@
  * get past neither.
  */
 import { gzipSync } from 'node:zlib';
-import { encrypted } from '../../../../src/archives/format/encryption.ts';
+import { encrypt } from '../../../../src/archives/format/encryption.ts';
 import { verifyArchive } from '../../../../src/archives/format/verify.ts';
 import { zstd } from '../../../../src/archives/format/zstd.ts';
 import { goodPieces, metaText, stream, tarOf } from '../../../archives/format/samples.ts';
@@ -38,7 +38,7 @@ export const target: Target = {
     const packings = [
       () => stream(gzipSync(tar, { level: 0 })),
       () => zstd(stream(tar)),
-      () => encrypted(stream(gzipSync(tar, { level: 0 })), key),
+      () => encrypt(stream(gzipSync(tar, { level: 0 })), key),
     ];
     const pack = packings[(input.at(-1) ?? 0) % packings.length]!;
     return refusedBy(['ArchiveError'], () => verifyArchive(pack(), { keys }));

@@ -16,7 +16,7 @@ import { etcdProfile } from '../../../../src/engines/etcd/etcd-profile.ts';
 import { methods } from '../../../../src/etcd/methods.ts';
 import { cutDatabase } from '../../../../src/tools/jobs/prepare/cut-database.ts';
 import { makeMember } from '../../../../src/tools/jobs/prepare/new-member.ts';
-import { expectRecords, recordsSum } from '../../../../src/tools/jobs/prepare/renew-member.ts';
+import { expectRecords, hashRecords } from '../../../../src/tools/jobs/prepare/renew-member.ts';
 import { leaseSeconds, writeHistory } from '../../../archives/state/random-history.ts';
 import { type RealEtcd, startEtcd } from '../../../compat/real-etcd.ts';
 import { newFolder } from '../../../setup/folder.ts';
@@ -144,7 +144,7 @@ test('an etcd can start with the result: it has the same history and keys, and n
 });
 
 test('a new member has the records of the database that it was copied from, and one changed byte is noticed', async () => {
-  const sum = await recordsSum(saved, newest);
+  const sum = await hashRecords(saved, newest);
   const database = join(folder, 'alone/member/snap/db');
   const member = { name: 'a', initialCluster: 'a=http://a:2380', token: 't', isShut: true };
   await makeMember(join(folder, 'alone'), member, (file) => writeAll(file, readFileSync(saved)));

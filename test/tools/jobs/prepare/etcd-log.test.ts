@@ -2,7 +2,14 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { DamagedLog, LogReader, othersIn, shutRequest } from '../../../../src/tools/jobs/prepare/etcd-log.ts';
-import { change, entry, entryOf, LogRecords, message, record } from '../../../../src/tools/jobs/prepare/log-records.ts';
+import {
+  change,
+  encodeMessage,
+  entry,
+  entryOf,
+  LogRecords,
+  record,
+} from '../../../../src/tools/jobs/prepare/log-records.ts';
 import { type Known, logOf, metadata, type Step, self } from './log-samples.ts';
 
 const seed = 20_261_223;
@@ -129,10 +136,10 @@ describe('the log of a member', () => {
     for (const [kind, content] of more) records.add(kind, content);
     return records.bytes();
   };
-  const snapshot = (index: number, term: number) => [record.snapshot, message([1, index], [2, term])] as const;
+  const snapshot = (index: number, term: number) => [record.snapshot, encodeMessage([1, index], [2, term])] as const;
   const normal = (index: number, data: Uint8Array = new Uint8Array(0)) =>
     [record.entry, entryOf(entry.normal, 3, index, data)] as const;
-  const state = (commit: number) => [record.state, message([1, 3], [2, self], [3, commit])] as const;
+  const state = (commit: number) => [record.state, encodeMessage([1, 3], [2, self], [3, commit])] as const;
 
   test('that got a snapshot from the leader ends with it, and goes on behind it', () => {
     expect(read([fileOf(snapshot(0, 0), snapshot(900, 2))]).last).toEqual({ index: 900, term: 2 });
@@ -140,14 +147,14 @@ describe('the log of a member', () => {
   });
 
   test('tells who was a voter and who a learner at its last snapshot', () => {
-    const members = message([1, 5n], [1, self], [2, 6n]);
-    const { members: found } = read([fileOf([record.snapshot, message([1, 900], [2, 2], [3, members])])]);
+    const members = encodeMessage([1, 5n], [1, self], [2, 6n]);
+    const { members: found } = read([fileOf([record.snapshot, encodeMessage([1, 900], [2, 2], [3, members])])]);
     expect([...found]).toEqual([
       [5n, change.add],
       [self, change.add],
       [6n, change.addLearner],
     ]);
-    expect(othersIn(read([fileOf([record.snapshot, message([1, 900], [2, 2], [3, members])])]), [7n])).toEqual([
+    expect(othersIn(read([fileOf([record.snapshot, encodeMessage([1, 900], [2, 2], [3, members])])]), [7n])).toEqual([
       7n,
       5n,
       6n,
@@ -167,12 +174,12 @@ describe('the log of a member', () => {
   test('of two members is refused', () => {
     const other = new LogRecords();
     other.add(record.checksum);
-    other.add(record.metadata, message([1, 1n], [2, 7n]));
+    other.add(record.metadata, encodeMessage([1, 1n], [2, 7n]));
     expect(() => read([fileOf(snapshot(0, 0)), other.bytes()])).toThrow(DamagedLog);
   });
 
   test('tells whether clients are kept out by its last entry, and how many changes its database may lack', () => {
-    const put = message([4, message([1, Buffer.from('k')])]);
+    const put = encodeMessage([4, encodeMessage([1, Buffer.from('k')])]);
     const before = [snapshot(0, 0), normal(1, put), normal(2, put), normal(3), normal(4, put)];
     expect(read([fileOf(...before)], 1)).toMatchObject({ writes: 2, isShut: false });
     expect(read([fileOf(...before, normal(5, shutRequest))], 4)).toMatchObject({ writes: 0, isShut: true });

@@ -2,16 +2,19 @@
 import {
   change,
   changeOf,
+  encodeMessage,
   entry,
   entryOf,
   LogRecords,
-  message,
   record,
 } from '../../../../src/tools/jobs/prepare/log-records.ts';
 
 export const self = 0xf00d_f00d_f00d_f00dn;
-export const metadata = message([1, self], [2, 7n]);
-export const put = message([4, message([1, Buffer.from('key')], [2, Buffer.from('value')])], [100, message([1, 5])]);
+export const metadata = encodeMessage([1, self], [2, 7n]);
+export const put = encodeMessage(
+  [4, encodeMessage([1, Buffer.from('key')], [2, Buffer.from('value')])],
+  [100, encodeMessage([1, 5])],
+);
 
 export type Step =
   | { readonly put: number }
@@ -50,7 +53,7 @@ export function logOf(steps: readonly Step[]): { readonly files: readonly Buffer
     const last = { index: entries.length, term: entries.at(-1)?.term ?? 0 };
     known.push({ file: files.length, at: records.bytes().length, ...last, commit, members: [...members] });
   };
-  const addState = () => add(record.state, message([1, term], [2, self], [3, commit]));
+  const addState = () => add(record.state, encodeMessage([1, term], [2, self], [3, commit]));
   const addEntry = (kind: number, data: Uint8Array, more: { readonly add?: bigint; readonly remove?: bigint } = {}) => {
     entries.push({ term, ...more });
     add(record.entry, entryOf(kind, term, entries.length, data));
@@ -60,9 +63,9 @@ export function logOf(steps: readonly Step[]): { readonly files: readonly Buffer
     add(record.metadata, metadata);
   };
   begin();
-  add(record.snapshot, message([1, 0], [2, 0]));
+  add(record.snapshot, encodeMessage([1, 0], [2, 0]));
   for (const step of steps) {
-    if ('put' in step) addEntry(entry.normal, Buffer.concat([put, message([101, Buffer.alloc(step.put, 'x')])]));
+    if ('put' in step) addEntry(entry.normal, Buffer.concat([put, encodeMessage([101, Buffer.alloc(step.put, 'x')])]));
     else if ('add' in step) addEntry(entry.change, changeOf(change.add, step.add), step);
     else if ('remove' in step) addEntry(entry.change, changeOf(change.remove, step.remove), step);
     else if ('commit' in step) {

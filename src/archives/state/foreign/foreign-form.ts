@@ -82,12 +82,12 @@ export function formOf(head: Buffer): Form | undefined {
   const whole = plainFormOf(head);
   if (whole !== undefined) return whole;
   const packing = packings.find((each) => each.isOf(head));
-  const plain = packing === undefined ? head : beginning(packing, head);
+  const plain = packing === undefined ? head : unpackBeginning(packing, head);
   const packed = packing && plainFormOf(plain);
   if (packed) return { ...packed, name: `${packed.name}, ${packing.name}`, unpack: packing.unpack };
-  const words = neighbour(plain);
-  if (words === undefined) return undefined;
-  throw new ArchiveError('ARCHIVE_SOURCE_UNKNOWN', `this is no snapshot, but ${words}`);
+  const description = describeOtherFile(plain);
+  if (description === undefined) return undefined;
+  throw new ArchiveError('ARCHIVE_SOURCE_UNKNOWN', `this is no snapshot, but ${description}`);
 }
 
 function plainFormOf(head: Buffer): Form | undefined {
@@ -95,7 +95,7 @@ function plainFormOf(head: Buffer): Form | undefined {
   return looksLikeState(head) ? { name: 'snapshot of a member of Raftsman', engine: 'Embedded' } : undefined;
 }
 
-function beginning(packing: Packing, head: Buffer): Buffer {
+function unpackBeginning(packing: Packing, head: Buffer): Buffer {
   try {
     return packing.beginning(head.subarray(0, packedBytes));
   } catch {
@@ -107,52 +107,55 @@ function beginning(packing: Packing, head: Buffer): Buffer {
 interface Neighbour {
   /** The first bytes, as Latin-1: each is a character. */
   readonly is: (text: string) => boolean;
-  readonly words: string | ((text: string) => string);
+  readonly description: string | ((text: string) => string);
 }
 
 const neighbours: readonly Neighbour[] = [
   {
     is: (text) => /^\W*<(\?xml|!doctype|html|error)/i.test(text),
-    words: (text) => `the answer of a web server${saidBy(text)}: the download failed. Download it again`,
+    description: (text) => `the answer of a web server${quoteErrorPage(text)}: the download failed. Download it again`,
   },
   {
     is: (text) => text.startsWith('[{"etcdEvent"'),
-    words: 'a delta of etcd-druid, which holds changes only: take the full snapshot, Full-…',
+    description: 'a delta of etcd-druid, which holds changes only: take the full snapshot, Full-…',
   },
   {
     is: (text) => /^\s*\{/.test(text) && /"(etcdVersion|etcd_version|clusterSpec)"/.test(text),
-    words: 'the description that etcd-manager writes beside a backup: take etcd.backup.gz in the same folder',
+    description: 'the description that etcd-manager writes beside a backup: take etcd.backup.gz in the same folder',
   },
-  { is: (text) => /^[0-9a-f]{64}(\s|$)/i.test(text), words: 'the checksum of a file: take the file that it is of' },
+  {
+    is: (text) => /^[0-9a-f]{64}(\s|$)/i.test(text),
+    description: 'the checksum of a file: take the file that it is of',
+  },
   {
     // After the length of its first record, every log begins with this record: the checksum of no data.
     is: (text) => text.startsWith('\x08\x04\x10\x00', 8),
-    words: 'a log file of etcd, of member/wal: take member/snap/db',
+    description: 'a log file of etcd, of member/wal: take member/snap/db',
   },
   {
     is: (text) => text.includes('{"Root":{"Path":"/"'),
-    words: 'a store of etcd v2, which lies beside that of v3 in every data folder: take member/snap/db',
+    description: 'a store of etcd v2, which lies beside that of v3 in every data folder: take member/snap/db',
   },
   {
     is: (text) => text.startsWith('SQLite format 3'),
-    words: 'an SQLite database, in which k3s keeps its data when it runs without etcd: no etcd can be made of it',
+    description: 'an SQLite database, in which k3s keeps its data when it runs without etcd: no etcd can be made of it',
   },
-  { is: (text) => text.startsWith('age-encryption.org/'), words: 'something encrypted by age: decrypt it first' },
-  { is: (text) => text.startsWith('Salted__'), words: 'something encrypted by openssl: decrypt it first' },
-  { is: (text) => /^BZh[1-9]/.test(text), words: 'something compressed by bzip2: unpack it first' },
-  { is: (text) => text.startsWith('\xfd7zXZ'), words: 'something compressed by xz: unpack it first' },
-  { is: (text) => text.startsWith('\x04\x22\x4d\x18'), words: 'something compressed by lz4: unpack it first' },
+  { is: (text) => text.startsWith('age-encryption.org/'), description: 'something encrypted by age: decrypt it first' },
+  { is: (text) => text.startsWith('Salted__'), description: 'something encrypted by openssl: decrypt it first' },
+  { is: (text) => /^BZh[1-9]/.test(text), description: 'something compressed by bzip2: unpack it first' },
+  { is: (text) => text.startsWith('\xfd7zXZ'), description: 'something compressed by xz: unpack it first' },
+  { is: (text) => text.startsWith('\x04\x22\x4d\x18'), description: 'something compressed by lz4: unpack it first' },
 ];
 
-function neighbour(head: Buffer): string | undefined {
+function describeOtherFile(head: Buffer): string | undefined {
   const text = head.subarray(0, 4096).toString('latin1');
   const found = neighbours.find(({ is }) => is(text));
-  return typeof found?.words === 'function' ? found.words(text) : found?.words;
+  return typeof found?.description === 'function' ? found.description(text) : found?.description;
 }
 
 /** The reason that a store or web server gives in an error page. */
-function saidBy(text: string): string {
-  const said = ['Code', 'title'].map((tag) => new RegExp(`<${tag}>([^<]{1,80})<`, 'i').exec(text)?.[1]?.trim());
-  const [words] = said.filter((each) => each !== undefined && each !== '');
-  return words === undefined ? '' : ` (${words})`;
+function quoteErrorPage(text: string): string {
+  const reasons = ['Code', 'title'].map((tag) => new RegExp(`<${tag}>([^<]{1,80})<`, 'i').exec(text)?.[1]?.trim());
+  const [description] = reasons.filter((each) => each !== undefined && each !== '');
+  return description === undefined ? '' : ` (${description})`;
 }

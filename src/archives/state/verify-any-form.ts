@@ -6,12 +6,12 @@ import { openNameless } from '../format/file.ts';
 import { ArchiveError, type ArchiveSummary, type VerifyOptions } from '../format/types.ts';
 import { isPacked } from '../format/unpack.ts';
 import { verifyArchive } from '../format/verify.ts';
-import { look, stateOf } from './foreign/examine-found.ts';
-import { formOf, headBytes } from './foreign/found-form.ts';
+import { examineForeign, stateOf } from './foreign/examine-foreign.ts';
+import { formOf, headBytes } from './foreign/foreign-form.ts';
 
-export interface FoundOptions extends VerifyOptions {
+export interface AnyFormOptions extends VerifyOptions {
   /**
-   * Returns an empty file for the state of a found snapshot of this engine. The state stays there, unpacked and with its seal (the SHA-256
+   * Returns an empty file for the state of a foreign snapshot of this engine. The state stays there, unpacked and with its seal (the SHA-256
    * at its end), and `onState` is not called for it. Default: a nameless file in `folder`.
    */
   readonly spool?: (engine: EngineType) => FileHandle | undefined;
@@ -23,20 +23,28 @@ export interface FoundOptions extends VerifyOptions {
  * Like `verifyArchive`, and also reads snapshots that other tools have saved, compressed or not. For these, `meta` is made from the
  * content, `onMeta` is called before `onState`, and the state ends with its seal even if the snapshot had none.
  */
-export async function verifyFound(
+export async function verifyAnyForm(
   source: AsyncIterable<Uint8Array>,
-  options: FoundOptions = {},
+  options: AnyFormOptions = {},
 ): Promise<ArchiveSummary> {
-  const { form, head, isWhole, whole } = await beginningOf(source);
+  const { form, head, isWhole, whole } = await detectForm(source);
   if (form === undefined) {
-    if (isWhole && head.length > 0 && !isPacked(head)) throw unknown(head);
+    if (isWhole && head.length > 0 && !isPacked(head)) throw unknownFormError(head);
     return verifyArchive(whole, options);
   }
   const { folder = tmpdir(), digest = true, signal, onMeta, onState, onProgress } = options;
   const given = options.spool?.(form.engine);
   const spool = given ?? (await openNameless(folder));
   try {
-    const found = await look(whole, { form, file: spool, isCopied: true, folder, digest, signal, onProgress });
+    const found = await examineForeign(whole, {
+      form,
+      file: spool,
+      isCopied: true,
+      folder,
+      digest,
+      signal,
+      onProgress,
+    });
     const { summary } = found;
     onMeta?.(summary.meta);
     if (given === undefined && onState !== undefined)
@@ -48,7 +56,7 @@ export async function verifyFound(
 }
 
 /** The error for an unknown form. It quotes the beginning if that is text. */
-export function unknown(head: Buffer): ArchiveError {
+export function unknownFormError(head: Buffer): ArchiveError {
   const text = /^[\t\n\r\x20-\x7e]{1,40}/.exec(head.toString('latin1'))?.[0].trim() ?? '';
   const begins =
     text.length < Math.min(8, head.length) ? '' : `, but something that begins with ${JSON.stringify(text)}`;
@@ -62,7 +70,7 @@ export function unknown(head: Buffer): ArchiveError {
  * Reads as much of the source as it takes to recognise its form, which is undefined for an archive. `whole` yields the source from its
  * beginning, and throws the source's error if there was one.
  */
-export async function beginningOf(source: AsyncIterable<Uint8Array>) {
+export async function detectForm(source: AsyncIterable<Uint8Array>) {
   const input = source[Symbol.asyncIterator]();
   const parts: Uint8Array[] = [];
   let failure: { readonly error: unknown } | undefined;

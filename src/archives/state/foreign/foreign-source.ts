@@ -1,6 +1,6 @@
 import { isTaken } from '../../format/check.ts';
 import type { Source } from '../../format/sources/source.ts';
-import { openFoundFile } from './found-file.ts';
+import { openForeignFile } from './foreign-file.ts';
 
 /** The warning about a snapshot without a checksum, which follows the file's name. */
 export const unsealed =
@@ -8,9 +8,9 @@ export const unsealed =
 
 /** A snapshot as `archive convert` reads it. Undefined when there is none. */
 export async function openEtcdSource(path: string, signal: AbortSignal): Promise<Source | undefined> {
-  const found = await openFoundFile(path, { signal });
+  const found = await openForeignFile(path, { signal });
   if (found === undefined) return undefined;
-  const { meta, found: how } = found.summary;
+  const { meta, foreign: how } = found.summary;
   const { raftsman: facts, ...rest } = meta;
   const form = how?.form ?? '';
   return {

@@ -8,7 +8,7 @@ import { etcdVersions, oldestEtcd } from '../../../hack/kubernetes/parts.ts';
 import { checksumOf } from '../../../src/archives/format/checksum.ts';
 import type { Fingerprint } from '../../../src/archives/format/fingerprint.ts';
 import { ArchiveError, type ArchiveMeta, type TakenFacts } from '../../../src/archives/format/types.ts';
-import { verifyFound } from '../../../src/archives/state/verify-found.ts';
+import { verifyAnyForm } from '../../../src/archives/state/verify-any-form.ts';
 import { etcdProfile } from '../../../src/engines/etcd/etcd-profile.ts';
 import { buildProgram, perform } from '../../compat/go-program.ts';
 import { Pods, volumeStore } from '../../engines/etcd/pods.ts';
@@ -30,7 +30,7 @@ async function* pieces(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
 
 async function found(bytes: Uint8Array) {
   const seen: { meta?: ArchiveMeta; state: Uint8Array[] } = { state: [] };
-  const summary = await verifyFound(pieces(bytes), {
+  const summary = await verifyAnyForm(pieces(bytes), {
     onMeta: (meta) => {
       expect(seen.state).toHaveLength(0);
       seen.meta = meta;
@@ -86,7 +86,7 @@ describe.each([five, newest, seven])('files of etcd %s', (version) => {
     const plain = await found(saved);
     expect(plain.facts).toMatchObject({ engine: 'Etcd', ...fingerprint });
     expect(plain.facts.engineVersion).toBe(`${version.split('.').slice(0, 2).join('.')}.0`);
-    expect(plain.found).toEqual({ form: 'etcd snapshot', sealed: true });
+    expect(plain.foreign).toEqual({ form: 'etcd snapshot', sealed: true });
     expect(plain.state.equals(saved)).toBe(true);
     expect(plain.checksum).toBe(checksumOf(sha256(saved)));
   });
@@ -95,7 +95,7 @@ describe.each([five, newest, seven])('files of etcd %s', (version) => {
     const path = join(pods.folder, packing);
     await perform(pack, packing, join(pods.folder, 'saved.db'), path);
     const packed = readFileSync(path);
-    const { facts, found: form, state, sizeBytes, checksum } = await found(packed);
+    const { facts, foreign: form, state, sizeBytes, checksum } = await found(packed);
     expect(facts).toMatchObject(fingerprint);
     expect(form).toEqual({ form: `etcd snapshot, ${packing}`, sealed: true });
     expect(state.equals(saved)).toBe(true);
@@ -105,7 +105,7 @@ describe.each([five, newest, seven])('files of etcd %s', (version) => {
   });
 
   test('from a data folder have no seal, which is reported, and get one', async () => {
-    const { facts, found: form, state, meta } = await found(onDisk);
+    const { facts, foreign: form, state, meta } = await found(onDisk);
     expect(facts).toMatchObject(fingerprint);
     expect(form).toEqual({ form: 'etcd snapshot', sealed: false });
     expect(meta.size).toBe(onDisk.length + 32);
@@ -178,7 +178,7 @@ describe.each([five, newest, seven])('files of etcd %s', (version) => {
 
   test('that are cut off or changed anywhere are refused, or their content is still found', async () => {
     const verdict = async (bytes: Uint8Array) => {
-      const summary = await verifyFound(Readable.from([bytes])).catch((error: unknown) => {
+      const summary = await verifyAnyForm(Readable.from([bytes])).catch((error: unknown) => {
         if (error instanceof ArchiveError) return undefined;
         throw error;
       });

@@ -6,9 +6,9 @@ import { readAt, withPlace } from '../../format/file.ts';
 import { ArchiveError, type ArchiveSummary, type VerifyOptions } from '../../format/types.ts';
 import { examineState } from '../embedded/saved-file.ts';
 import { examine, Seal } from '../etcd/snapshot-file.ts';
-import type { Form } from './found-form.ts';
+import type { Form } from './foreign-form.ts';
 
-export interface Looking extends Pick<VerifyOptions, 'signal' | 'onProgress'> {
+export interface Examination extends Pick<VerifyOptions, 'signal' | 'onProgress'> {
   readonly form: Form;
   /** The file that holds, or gets, the unpacked snapshot. */
   readonly file: FileHandle;
@@ -18,7 +18,7 @@ export interface Looking extends Pick<VerifyOptions, 'signal' | 'onProgress'> {
   readonly digest: boolean;
 }
 
-export interface Found {
+export interface ForeignSnapshot {
   readonly summary: ArchiveSummary;
   /** The SHA-256 that ends the state, whether the file has it or not. */
   readonly seal: Uint8Array;
@@ -29,8 +29,11 @@ export interface Found {
 const chunkBytes = 1024 * 1024;
 
 /** Reads a snapshot of this form once to check it, and then examines its content. */
-export async function look(source: AsyncIterable<Uint8Array>, looking: Looking): Promise<Found> {
-  const { form, file, isCopied, folder, digest, signal, onProgress } = looking;
+export async function examineForeign(
+  source: AsyncIterable<Uint8Array>,
+  examination: Examination,
+): Promise<ForeignSnapshot> {
+  const { form, file, isCopied, folder, digest, signal, onProgress } = examination;
   const packed = form.unpack && createHash('sha256');
   let [sizeBytes, stateBytes] = [0, 0];
   async function* counted(): AsyncGenerator<Uint8Array, void, undefined> {
@@ -70,7 +73,7 @@ export async function look(source: AsyncIterable<Uint8Array>, looking: Looking):
   });
   const checksum = checksumOf(packed?.digest() ?? plain);
   return {
-    summary: { meta, sizeBytes, checksum, found: { form: form.name, sealed } },
+    summary: { meta, sizeBytes, checksum, foreign: { form: form.name, sealed } },
     seal,
     stateHash: state.toString('hex'),
   };
@@ -78,7 +81,7 @@ export async function look(source: AsyncIterable<Uint8Array>, looking: Looking):
 
 export async function* stateOf(
   file: FileHandle,
-  { summary, seal }: Found,
+  { summary, seal }: ForeignSnapshot,
   signal?: AbortSignal,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const end = summary.meta.size - seal.length;

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openNameless, piecesOf, readAt } from '../../format/file.ts';
 import { ArchiveError, type VerifyOptions } from '../../format/types.ts';
-import { type Found, look, stateOf } from './examine-found.ts';
-import { formOf, headBytes } from './found-form.ts';
+import { examineForeign, type ForeignSnapshot, stateOf } from './examine-foreign.ts';
+import { formOf, headBytes } from './foreign-form.ts';
 
 /** A verified snapshot on this machine. */
-export interface FoundFile extends Found {
+export interface ForeignFile extends ForeignSnapshot {
   /** The file that was read. */
   readonly path: string;
   /** Can be read any number of times until `close`. */
@@ -22,10 +22,10 @@ const databases = ['member/snap/db', 'snap/db', 'db', 'etcd/member/snap/db', 'se
  * Undefined when `named` is neither a snapshot nor a folder with a database of etcd. An uncompressed file is read in place. System errors
  * (`ENOENT` and the like) pass unchanged.
  */
-export async function openFoundFile(
+export async function openForeignFile(
   named: string,
   { signal, onProgress }: Pick<VerifyOptions, 'signal' | 'onProgress'> = {},
-): Promise<FoundFile | undefined> {
+): Promise<ForeignFile | undefined> {
   const path = await databaseAt(named);
   if (path === undefined) return undefined;
   const source = await open(path, 'r');
@@ -40,10 +40,10 @@ export async function openFoundFile(
     if (form.unpack !== undefined) spool = await openNameless(tmpdir());
     const file = spool ?? source;
     const looking = { form, file, isCopied: spool !== undefined, folder: tmpdir(), digest: true, signal, onProgress };
-    const found = await look(piecesOf(source), looking).catch(async (error: unknown) => {
-      throw (await hasChanged(source, before)) ? inUse() : error;
+    const found = await examineForeign(piecesOf(source), looking).catch(async (error: unknown) => {
+      throw (await hasChanged(source, before)) ? inUseError() : error;
     });
-    if (await hasChanged(source, before)) throw inUse();
+    if (await hasChanged(source, before)) throw inUseError();
     const close = async () => {
       await source.close();
       await spool?.close();
@@ -71,7 +71,7 @@ async function hasChanged(file: FileHandle, before: Stats): Promise<boolean> {
   return after.mtimeMs !== before.mtimeMs || after.size !== before.size;
 }
 
-function inUse(): ArchiveError {
+function inUseError(): ArchiveError {
   return new ArchiveError(
     'ARCHIVE_CHANGED',
     'it was written to while it was read, so its etcd runs: take a snapshot of that by raftsman archive save --engine Etcd, or stop it first',

@@ -7,14 +7,14 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { ArchiveError } from '../../../src/archives/format/types.ts';
 import { Seal } from '../../../src/archives/state/etcd/snapshot-file.ts';
-import { openFoundFile } from '../../../src/archives/state/foreign/found-file.ts';
-import { verifyFound } from '../../../src/archives/state/verify-found.ts';
+import { openForeignFile } from '../../../src/archives/state/foreign/foreign-file.ts';
+import { verifyAnyForm } from '../../../src/archives/state/verify-any-form.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { archiveOf, goodPieces } from '../format/samples.ts';
 
 async function verdict(bytes: Uint8Array): Promise<string> {
   try {
-    return `good: ${(await verifyFound(Readable.from([bytes]))).meta.id}`;
+    return `good: ${(await verifyAnyForm(Readable.from([bytes]))).meta.id}`;
   } catch (error) {
     if (!(error instanceof ArchiveError)) throw error;
     return `${error.code}: ${error.message}`;
@@ -51,7 +51,7 @@ describe('a file that users mistake for a snapshot', () => {
       yield Buffer.from([0, 0]);
       throw new Error('the store went away');
     }
-    await expect(verifyFound(failing())).rejects.toMatchObject({ code: 'ARCHIVE_READ_FAILED' });
+    await expect(verifyAnyForm(failing())).rejects.toMatchObject({ code: 'ARCHIVE_READ_FAILED' });
   });
 
   test('archives of Raftsman are verified as usual', async () => {
@@ -69,11 +69,11 @@ test('a database that is written to while it is read is refused, with advice', a
   const pages = Buffer.alloc(65_536);
   pages.writeUInt32LE(0xed0cdaed, 16);
   writeFileSync(path, pages);
-  const stopped = openFoundFile(folder);
+  const stopped = openForeignFile(folder);
   await expect(stopped).rejects.toThrow(
     `${path}: the snapshot is not a good bbolt file: neither of its meta pages is whole`,
   );
-  const running = openFoundFile(folder, { onProgress: () => appendFileSync(path, 'more') });
+  const running = openForeignFile(folder, { onProgress: () => appendFileSync(path, 'more') });
   await expect(running).rejects.toThrow(
     `${path}: it was written to while it was read, so its etcd runs: take a snapshot`,
   );
