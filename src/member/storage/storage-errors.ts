@@ -22,7 +22,7 @@ export type StorageErrorCode =
   | 'LINEAGE_AHEAD'
   /** The cluster is being recovered, and not with this member's data. */
   | 'RECOVERY_WAITS'
-  /** What a member says of its data while its cluster is being recovered: see `wordsOf`. */
+  /** What a member says of its data while its cluster is being recovered: see `formatLastWords`. */
   | 'LOG_ENDS'
   | 'LOG_DAMAGED';
 

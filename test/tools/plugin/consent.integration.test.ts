@@ -93,7 +93,11 @@ test("recover repeats it too, with the operator's warning and without its comman
 test.each([undefined, 'earlier'])(
   "of the operator's question for a restore, only the doubt is shown (%s)",
   (acknowledge) => {
-    const restore = { kind: 'RaftRestore', metadata: here.ref('oops'), spec: { target: { cluster: {} }, acknowledge } };
+    const restore = {
+      kind: 'RaftRestore',
+      metadata: here.ref('oops'),
+      spec: { source: { snapshotName: 'nightly' }, target: { cluster: {} }, acknowledge },
+    };
     const message = formatRestoreQuestion(restore as unknown as Live<never>, 'It is doubtful.', 'replace-abc');
     const conditions = [condition('Complete', 'False', 'NeedsAcknowledgement', message)];
     const run = { ...restore, status: { acknowledge: 'replace-abc', conditions } };
