@@ -15,13 +15,16 @@ rmSync(outdir, { recursive: true, force: true });
 /**
  * What we never use of packages, and V8 would keep the text of. Of prom-client what programs of several processes and those that push need,
  * which would load six of Node's own modules, and what `measureProcess` does in its place; of fastify what checks and writes by schemas, logs,
- * and tries requests without a server; and undici, with which client-node would send requests of its own.
+ * tries requests without a server, checks the versions of plugins, and trusts proxies; and undici, with which
+ * client-node would send requests of its own.
  */
 const unused = [
   'prom-client/lib/(cluster|pushgateway|metrics/eventLoopLag)',
   '@fastify/(ajv-compiler|fast-json-stringify-compiler)/index',
   'fastify/lib/logger-pino',
   'light-my-request/index',
+  'semver/index',
+  '@fastify/proxy-addr/index',
   'undici/index',
   '@grpc/proto-loader/build/src/index',
 ];
