@@ -30,7 +30,7 @@ const done = { completionTime: LONG_AGO, conditions: [condition('Complete', 'Tru
 const failed = { completionTime: LONG_AGO, conditions: [condition('Complete', 'False', 'Failed', 'the disk is full')] };
 /** In other words than the operator's, since the plugin must not depend on those. */
 const asking = (question: string, value: string, reason = 'NeedsAcknowledgement') => [
-  condition('Complete', 'False', reason, `${question} Answer with kubectl patch -p '{"acknowledge":"${value}"}'`),
+  condition('Complete', 'False', reason, `${question} To go on: kubectl patch -p '{"acknowledge":"${value}"}'`),
 ];
 const whereIs = (cluster: string) =>
   new RegExp(`\\nContext +\\S+ \\(\\S+:\\d+\\)\\nCluster +${here.namespace}/${cluster}\\n`);
