@@ -70,6 +70,8 @@ export class RunningMember {
   #compaction: AutoCompaction | undefined;
   readonly #published = Promise.withResolvers<void>();
   #publishing = false;
+  /** From then on the others may know it by this process, even if it has got no answer. */
+  #hasSentName = false;
   #publishTimer: NodeJS.Timeout | undefined;
   /** A linearizable read has succeeded since the member started. */
   #caughtUp = false;
@@ -352,7 +354,7 @@ export class RunningMember {
     const isNamed = known?.name === name && known.clientUrls.join() === clientUrls.join();
     if (isNamed) this.#published.resolve();
     if (this.#publishing || this.#stopping || (isNamed && raised === undefined)) return;
-    this.#publishing = true;
+    this.#publishing = this.#hasSentName = true;
     try {
       await keyValues.publish(this.#memberDriver, { memberId, name, clientUrls, ...(raised && { level: raised }) });
     } catch (error) {
@@ -374,7 +376,7 @@ export class RunningMember {
     if (
       knowsUs &&
       isNew &&
-      !this.#publishing &&
+      !this.#hasSentName &&
       keyValues.appliedIndex === this.#started.snapshotIndex &&
       this.#driver.leader === null
     ) {
