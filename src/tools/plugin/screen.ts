@@ -1,6 +1,7 @@
 /** What the plugin prints and asks. Results go to standard output. Progress and questions go to standard error, so that a pipe has only results. */
 import { createInterface } from 'node:readline/promises';
 import { styleText } from 'node:util';
+import { formatContextFlag } from '../../operator/overview/context-flag.ts';
 import { type DataFormat, formatData, formatItem } from './data-formats.ts';
 
 export type Tone = 'red' | 'yellow' | 'green' | 'cyan' | 'bold' | 'dim';
@@ -52,10 +53,7 @@ export class Screen {
 
   /** A command for the user to type. */
   formatCommand(line: string): string {
-    const { context } = this;
-    if (!context || !/^kubectl (?!config )/.test(line)) return plain(line);
-    const quoted = /^[\w@%+=:,./-]+$/.test(context) ? context : `'${context.replaceAll("'", "'\\''")}'`;
-    return plain(`${line} --context=${quoted}`);
+    return plain(this.context && /^kubectl (?!config )/.test(line) ? line + formatContextFlag(this.context) : line);
   }
 
   get columns(): number {

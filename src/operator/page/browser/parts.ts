@@ -1,6 +1,7 @@
 /** The pieces that several views have. lit-html writes every value as text, so a name or a message is never markup. */
 import { html, nothing, type TemplateResult } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
+import { formatContextFlag } from '../../overview/context-flag.ts';
 import {
   describeState,
   type Named,
@@ -51,8 +52,7 @@ let contextFlag = '';
 
 /** A command that is copied from the page must reach the Kubernetes cluster that the page shows. */
 export function setContext(context: string | undefined): void {
-  const quoted = /^[\w@%+=:,./-]+$/.test(context ?? '') ? context : `'${context?.replaceAll("'", "'\\''")}'`;
-  contextFlag = context === undefined ? '' : ` --context=${quoted}`;
+  contextFlag = formatContextFlag(context);
 }
 
 export function command(given: string): Shown {
