@@ -418,7 +418,6 @@ const STALLED: ReadonlySet<string> = new Set([
   'AuthenticationRequired',
   'AuthorityInvalid',
   'CertificateNameless',
-  'CertificatesRequired',
   'DataLost',
   'DiskCannotGrow',
   'DisksDiffer',

@@ -117,7 +117,7 @@ export async function fitRootToSecret(deps: Dependencies, asked: Asked): Promise
   return 'holds';
 }
 
-async function readRootSecret(deps: Dependencies, { cluster, options }: Asked): Promise<string | undefined> {
+export async function readRootSecret(deps: Dependencies, { cluster, options }: Asked): Promise<string | undefined> {
   return (await readRootPasswords(deps, cluster, options.signal)).present;
 }
 
@@ -167,7 +167,7 @@ export async function findRootPassword(deps: Dependencies, asked: Asked, known: 
 export async function renewRootPassword(deps: Dependencies, asked: Asked): Promise<void> {
   const { cluster, users, endpoints, options } = asked;
   const used = deps.certificates.rootOf(cluster)?.password;
-  const present = used && (await readRootPasswords(deps, cluster, options.signal)).present;
+  const present = used && (await readRootSecret(deps, asked));
   if (!present || present === used) return;
   if (await users.areOn(endpoints, options)) await fitRootToSecret(deps, asked);
   useRootPassword(deps, cluster, present);

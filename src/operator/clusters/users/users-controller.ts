@@ -32,6 +32,7 @@ import {
   fitRootToSecret,
   type RootSecret,
   readRootPasswords,
+  readRootSecret,
   renewRootPassword,
   turnOff,
   turnOn,
@@ -247,9 +248,7 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
       // Clients of a cluster that has served without users in spite of its spec may have no passwords. A person has to agree.
       const isAwaited = AWAITING_SECRET.includes(findCondition(cluster.status?.conditions, 'UsersReady')?.reason ?? '');
       const password =
-        isPlain(cluster) && isAwaited
-          ? (await readRootPasswords(deps, cluster, options.signal)).present
-          : await chooseRootPassword(deps, asked);
+        isPlain(cluster) && isAwaited ? await readRootSecret(deps, asked) : await chooseRootPassword(deps, asked);
       if (isPlain(cluster)) {
         if (password === undefined) return rootSecretRequired(cluster);
         useRootPassword(deps, cluster, password);
