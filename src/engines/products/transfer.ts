@@ -54,7 +54,7 @@ const ARCHIVE_MS = 900_000;
 const ROUNDS = 31;
 /** Nomad without a leader takes five seconds to say so, in each round. */
 const ELECTION_MS = 15_000;
-/** A proxy may pick a server for each request of one connection. With two servers, it passes so many questions once in a million times. */
+/** A proxy may pick a server for each request of one connection. With two servers, one answers all 20 once in a million times. */
 const QUESTIONS = 20;
 
 export class Transfer {
