@@ -1,0 +1,55 @@
+/**
+ * Why a key or an object is not put back, and what a preview warns of. A Job reports the word, and the operator, the web UI and the command lines
+ * show its sentence. A sentence holds for one object and for many, and names none.
+ */
+
+export const leftOutReasons = {
+  Leased: 'The key has a lease, or had one at that moment. It would come back as a permanent key.',
+  Exists: 'The object still exists. To get its old content, apply the output of `raftsman archive get --clean`.',
+  MadeAgain:
+    'A new object has this name. To get the old one, pause the tool that made the new one, delete the new one, and name the earlier time.',
+  DeletedLater: 'The object was deleted after the end of the selected time.',
+  Generated: 'Kubernetes makes these again. The old ones would announce addresses of pods that are gone.',
+  PodWithoutOwner: 'No controller makes this pod again. Create it from the output of `raftsman archive get --clean`.',
+  DescribesPresent: 'The object describes the state of the cluster at that moment, which has changed since.',
+  WasTerminating: 'The deletion of the object had already begun at that moment. Name an earlier one to get it.',
+  OwnerMissing:
+    'Its owner is gone or was made again, so Kubernetes would delete the object at once. Select the owner too, if it is gone.',
+  NamespaceMissing: 'Its namespace is gone and cannot come back from that moment.',
+  DefinitionMissing: 'Its CustomResourceDefinition is gone and cannot come back from that moment.',
+  AddressTaken:
+    'Another Service has its cluster IP or node port. Create it from the output of `raftsman archive get --clean`.',
+  VolumeDeleted: 'The volume had the reclaim policy Delete, so its data are gone.',
+  EncryptionKeyUnused:
+    'No live object of its kind is encrypted in the same way. If the API server has lost that key, one such object makes every list of the kind fail. ' +
+    'Create the object from the output of `raftsman archive get --clean --encryption-config FILE`.',
+  VersionDropped:
+    'The object is stored in a version that the API server may not read any more. One such object makes every list of its kind fail.',
+  Unreadable:
+    'The object is encrypted, and objects of its kind are only safe to put back after a look at their content.',
+  Damaged: 'The stored value is damaged. One such object makes every list of its kind fail. Try another snapshot.',
+} as const;
+
+export const warningReasons = {
+  ClaimLost:
+    'The volume of the claim was deleted, or belongs to another claim now. The claim will be Lost: its data are not in etcd.',
+  NamespaceTerminating: 'The namespace is still being deleted. Its deletion is stopped, and what is left in it stays.',
+  NamespaceMadeAgain:
+    'The namespace was made again. Objects come back into the new one, where controllers may be quicker and make empty ones.',
+  OwnersUnknown: 'The object is encrypted, so its owners are unknown. If they are gone, Kubernetes deletes it again.',
+  NodePortUnreserved:
+    'Kubernetes needs up to three minutes to reserve the node port again. Create no Service with a node port until then.',
+  LoadBalancerDeleted: 'The load balancer of the Service was probably deleted. A new one may get another address.',
+  JobRunsAgain: 'The Job had not finished at that moment, so it starts pods again.',
+  SecretReplaced:
+    'A controller made a new Secret during the run, and the old one has replaced it. Restart pods that may have read the new one.',
+} as const;
+
+export type LeftOutReason = keyof typeof leftOutReasons;
+export type WarningReason = keyof typeof warningReasons;
+export type PutBackReason = LeftOutReason | WarningReason;
+
+const sentences: ReadonlyMap<string, string> = new Map(Object.entries({ ...leftOutReasons, ...warningReasons }));
+
+/** A word that only a newer version knows stands for itself. */
+export const explainPutBackReason = (reason: string): string => sentences.get(reason) ?? reason;
