@@ -1,8 +1,8 @@
 /** Selects the changes in a history, and says how to undo the last one: for `raftsman archive log` and the plugin's `changes`. */
 import { type RevisionTimes, reachedAt } from '../../archives/format/revision-times.ts';
+import { type Deletion, describeUnreadable, KeyDeletions } from '../../archives/moments/key-deletions.ts';
 import { type DigestedRecord, inTurns } from '../../archives/state/digest/digest-file.ts';
 import type { OnChange, StateHistory } from '../../archives/state/state-history.ts';
-import { type Deletion, describeUnreadable, KeyDeletions } from '../../engines/key-deletions.ts';
 import type { Bound, LogCommand } from './archive-flags.ts';
 import { type ChangeLayout, keyText, type ListedChange } from './change-lines.ts';
 

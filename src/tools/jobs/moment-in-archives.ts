@@ -1,14 +1,14 @@
 /** Finds the archive of a cluster whose history contains a moment, and verifies it. */
 import { tmpdir } from 'node:os';
 import { piecesOf } from '../../archives/format/file.ts';
-import { type Moment, momentMissing } from '../../archives/format/moment.ts';
+import type { Moment } from '../../archives/format/moment.ts';
 import type { ArchiveResult } from '../../archives/job-result.ts';
+import { findFacts } from '../../archives/moments/find-moment.ts';
+import { tryPlans } from '../../archives/moments/try-plans.ts';
 import { changeFor } from '../../archives/state/convert-state.ts';
-import { isBadArchive } from '../../archives/state/newest-first.ts';
 import { type OpenedHistory, openHistory } from '../../archives/state/open-history.ts';
-import { type MomentPlan, planMoment } from '../../archives/state/plan-moment.ts';
+import type { MomentPlan } from '../../archives/state/plan-moment.ts';
 import { toArchiveResult } from './archive-result.ts';
-import { findFacts, narrowMoment } from './find-moment.ts';
 import { HeldState } from './held-state.ts';
 import type { Work } from './job.ts';
 
@@ -21,21 +21,8 @@ export interface MomentWork extends Omit<Work, 'key'> {
 
 /** The result has revision, keys and hash of the moment, and not those of the whole archive. */
 export async function findMomentInArchives(work: MomentWork, moment: Moment): Promise<ArchiveResult> {
-  const refusals: string[] = [];
-  let wanted = moment;
-  for (const plan of await planMoment(work.store, work.prefix, moment, work)) {
-    try {
-      const result = await verifyPlan(work, plan, wanted);
-      return { ...result, notes: [...(result.notes ?? []), ...refusals] };
-    } catch (error) {
-      if (!isBadArchive(error)) throw error;
-      wanted = narrowMoment(wanted, error);
-      refusals.push(`${plan.objects[0]}: ${error.message}`);
-    }
-  }
-  throw momentMissing(
-    `${refusals.join('; ')}. kubectl raftsman snapshots lists the backups, and raftsman archive log (in the npm package) the changes in one`,
-  );
+  const { found, refusals } = await tryPlans(work, moment, (plan, wanted) => verifyPlan(work, plan, wanted));
+  return { ...found, notes: [...(found.notes ?? []), ...refusals] };
 }
 
 async function verifyPlan(work: MomentWork, plan: MomentPlan, moment: Moment): Promise<ArchiveResult> {

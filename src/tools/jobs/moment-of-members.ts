@@ -4,22 +4,22 @@ import { type Moment, momentMissing } from '../../archives/format/moment.ts';
 import { joinTimes, type RevisionTimes } from '../../archives/format/revision-times.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import type { MomentResult } from '../../archives/job-result.ts';
-import type { StateHistory } from '../../archives/state/state-history.ts';
-import { readEndpoints } from '../../engines/endpoints.ts';
-import type { Engine } from '../../engines/engine.ts';
-import { type MemberState, openMemberState } from '../../engines/member-state.ts';
-import { openEngine } from '../../engines/register.ts';
 import {
   collectFacts,
   describeSpan,
   findRevision,
   type MomentFacts,
   narrowMoment,
-  parseMoment,
-} from './find-moment.ts';
+} from '../../archives/moments/find-moment.ts';
+import type { StateHistory } from '../../archives/state/state-history.ts';
+import { readEndpoints } from '../../engines/endpoints.ts';
+import type { Engine } from '../../engines/engine.ts';
+import { type MemberState, openMemberState } from '../../engines/member-state.ts';
+import { openEngine } from '../../engines/register.ts';
 import type { Job } from './job.ts';
 import { parseAside, parseTimes } from './job-flags.ts';
 import { type AsideState, openAside } from './moment-aside.ts';
+import { parseMoment } from './moment-flags.ts';
 
 export async function findMomentInMembers(job: Job): Promise<MomentResult> {
   const { given, tracker, signal } = job;

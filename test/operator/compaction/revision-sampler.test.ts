@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../../src/api/cluster.ts';
+import { findAtTime } from '../../../src/archives/moments/find-moment.ts';
 import { createLog } from '../../../src/base/log.ts';
 import type { MemberStatus } from '../../../src/engines/engine.ts';
 import type { ConfigMap } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { openRevisionMemory, RevisionSampler } from '../../../src/operator/compaction/revision-sampler.ts';
-import { findAtTime } from '../../../src/tools/jobs/find-moment.ts';
 import { manualClock } from '../../kube/manual-clock.ts';
 import { namespaceIsTerminating } from '../../kube/terminating.ts';
 import { fakeDependencies } from '../resources/fake-dependencies.ts';

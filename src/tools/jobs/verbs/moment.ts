@@ -1,6 +1,7 @@
 /** `raftsman job moment`: finds a moment in the past of a cluster, in its archives or with its members, and verifies the data as they were then. */
-import { parseMoment } from '../find-moment.ts';
+
 import { parseEngine, type RunVerb, withStore } from '../job.ts';
+import { parseMoment } from '../moment-flags.ts';
 import { findMomentInArchives } from '../moment-in-archives.ts';
 
 export const run: RunVerb = async (job) => {

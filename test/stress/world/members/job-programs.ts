@@ -2,10 +2,10 @@
 
 import { decodeTimes, joinTimes } from '../../../../src/archives/format/revision-times.ts';
 import { type ArchiveResult, exitStatus, type Outcome } from '../../../../src/archives/job-result.ts';
+import { findAtTime } from '../../../../src/archives/moments/find-moment.ts';
 import { dataFolder } from '../../../../src/engines/member-containers.ts';
 import { profileOf } from '../../../../src/engines/register.ts';
 import { asideName } from '../../../../src/member/storage/aside-folders.ts';
-import { findAtTime } from '../../../../src/tools/jobs/find-moment.ts';
 import type { Ground } from '../ground.ts';
 import type { JobProgram } from '../kubernetes/job-controller.ts';
 import type { Machine } from '../kubernetes/machine.ts';

@@ -1,26 +1,20 @@
 /** Finds the revision that a user means by a moment, in a state that has it in its history. */
 import { timestamp } from '../../api/conditions.ts';
-import { expectRevision, type History, type Moment, momentMissing } from '../../archives/format/moment.ts';
-import { firstSeen, type RevisionTimes, resolveTime } from '../../archives/format/revision-times.ts';
-import { ArchiveError } from '../../archives/format/types.ts';
-import type { MomentResult } from '../../archives/job-result.ts';
-import { type DigestOptions, inTurns } from '../../archives/state/digest/digest-file.ts';
-import type { StateHistory } from '../../archives/state/state-history.ts';
-import { timeOf } from '../../archives/stores/parse-answers.ts';
-import { type Deletion, describeUnreadable, KeyDeletions } from '../../engines/key-deletions.ts';
-import type { Flags } from './job-flags.ts';
+import { expectRevision, type History, type Moment, momentMissing } from '../format/moment.ts';
+import { firstSeen, type RevisionTimes, resolveTime } from '../format/revision-times.ts';
+import { ArchiveError } from '../format/types.ts';
+import type { MomentResult } from '../job-result.ts';
+import { type DigestOptions, inTurns } from '../state/digest/digest-file.ts';
+import type { StateHistory } from '../state/state-history.ts';
+import { type Deletion, describeUnreadable, KeyDeletions } from './key-deletions.ts';
 
-/** How far the clock of a user or of the operator may be ahead of this node's. */
+/** How far the clock of a user or of the operator may be ahead of this machine's. */
 const SKEW_MS = 2_000;
 
-/** The flags have been checked: there is exactly one of them. Throws `ARCHIVE_MOMENT_MISSING` for a time in the future. */
-export function parseMoment({ revision, time: timeText, 'before-deletion-of': key }: Flags, now = Date.now()): Moment {
-  if (revision !== undefined) return { kind: 'revision', revision: Number(revision) };
-  if (timeText === undefined) return key === undefined ? { kind: 'last' } : { kind: 'beforeDeletion', key };
-  const time = timeOf(timeText)!.getTime();
+/** Throws `ARCHIVE_MOMENT_MISSING` for a time in the future. */
+export function expectPast(time: number, now: number): void {
   if (time > now + SKEW_MS)
     throw momentMissing(`${formatUtc(time)} is in the future: it is ${formatUtc(now)}. Check the time and its zone`);
-  return { kind: 'time', time };
 }
 
 /** The data at the moment, as the result of a Job tells them. */

@@ -2,8 +2,10 @@
  * Finds the deletions of one key in a history. Kubernetes deletes a namespace in steps: it marks the object, deletes all that is in it, and
  * deletes its key last. So a deletion begins with the first value that has a `deletionTimestamp`.
  */
-import { classifyValue } from '../archives/format/kubernetes-value.ts';
-import type { OnChange } from '../archives/state/state-history.ts';
+import { classifyValue } from '../format/kubernetes-value.ts';
+import { inTurns } from '../state/digest/digest-file.ts';
+import type { IsWanted } from '../state/records-at.ts';
+import type { OnChange, StateHistory } from '../state/state-history.ts';
 
 export interface Deletion {
   /** The revision of its first change. The moment before the deletion is one less. If that is compacted, it may have begun earlier. */
@@ -66,6 +68,29 @@ export class KeyDeletions {
   #describe(began: number, ended: number | undefined): Deletion {
     return { began, ended, created: this.#created, unreadable: this.#unreadable };
   }
+}
+
+/**
+ * For each wanted key, its deletions that had not ended by the revision `after`, the newest last. Keys without one are left out. The first may
+ * have begun by then, and the last may not have ended.
+ */
+export async function findDeletions(
+  history: StateHistory,
+  after: number,
+  isWanted: IsWanted,
+  signal?: AbortSignal,
+): Promise<Map<string, readonly Deletion[]>> {
+  const ofKeys = new Map<string, KeyDeletions>();
+  const changes = history.changes((buffer, record, revision, isDeletion, readValue) => {
+    const key = buffer.toString('latin1', record.keyAt, record.keyEnd);
+    if (!isWanted(key)) return;
+    if (isDeletion && revision <= after) return void ofKeys.delete(key);
+    const ofKey = ofKeys.get(key) ?? new KeyDeletions(Buffer.from(key, 'latin1'), history.oldest);
+    ofKeys.set(key, ofKey);
+    ofKey.note(buffer, record, revision, isDeletion, readValue);
+  });
+  await inTurns(changes, signal);
+  return new Map([...ofKeys].flatMap(([key, { all }]) => (all.length === 0 ? [] : [[key, all] as const])));
 }
 
 /** One sentence for people, without its full stop. */
