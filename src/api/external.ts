@@ -1,6 +1,6 @@
 /** `spec.external` of a RaftCluster: an etcd, Vault, Nomad or Consul that users already run, and where it is. */
 import * as Type from 'typebox';
-import { choice, listOf, nameOf, rules, spelled } from './schema.ts';
+import { choice, flag, listOf, nameOf, rules, spelled } from './schema.ts';
 
 /** The label of Secrets whose credentials the operator may send to members. */
 export const CLUSTER_CREDENTIALS = 'raftsman.dev/cluster-credentials';
@@ -121,6 +121,11 @@ export const external = Type.Object(
     ),
     login: Type.Optional(login),
     verification: Type.Optional(verification),
+    allowPutBack: Type.Optional(
+      flag(
+        'Whether a RaftRestore with spec.target.keys or spec.target.objects may write into this etcd. For the etcd of a Kubernetes, that equals the rights of cluster-admin there. Default: false.',
+      ),
+    ),
   },
   {
     ...rules(
@@ -134,6 +139,12 @@ export const external = Type.Object(
         rule: "!has(self.verification) || !(self.engine in ['Etcd', 'Embedded'])",
         message: 'spec.external.verification is only for spec.external.engine Vault, Nomad and Consul: remove it',
         fieldPath: '.verification',
+      },
+      {
+        rule: "!has(self.allowPutBack) || !self.allowPutBack || self.engine in ['Etcd', 'Embedded']",
+        message:
+          'spec.external.allowPutBack is only for spec.external.engine Etcd and Embedded: Vault, Nomad and Consul take only whole archives',
+        fieldPath: '.allowPutBack',
       },
     ),
     description:

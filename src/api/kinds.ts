@@ -290,7 +290,7 @@ export const raftRestore: KindDefinition<RaftRestore> = {
   shortNames: ['rrestore'],
   namespaced: true,
   description:
-    'A RaftRestore creates a new RaftCluster from a snapshot, or replaces the data of an existing one. It verifies what it restores before it changes anything, and compares the data of all members with it afterwards. It runs once: to try again, create a RaftRestore with another name.',
+    'A RaftRestore creates a new RaftCluster from a snapshot, replaces the data of an existing one, or puts some keys or objects back into it. It verifies what it restores before it changes anything, and compares the data of all members with it afterwards. It runs once: to try again, create a RaftRestore with another name.',
   spec: restoreSpec,
   status: restoreStatus,
   rules: [namedLabel(maxRunName, 'Jobs are named after it')],

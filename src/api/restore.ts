@@ -4,6 +4,7 @@ import { archiveKey, checksum } from './archive.ts';
 import { clusterNamePattern, maxClusterName, newClusterSpec } from './cluster.ts';
 import { conditions } from './conditions.ts';
 import type { Resource } from './meta.ts';
+import { type KeysTarget, keysTarget, type ObjectsTarget, objectsTarget, putBack } from './put-back.ts';
 import { choice, count, exactlyOne, flag, integer, listOf, nameOf, rules, spelled, text, time } from './schema.ts';
 import { archiveFacts, progress } from './snapshot.ts';
 
@@ -29,7 +30,7 @@ const moment = Type.Object(
       Type.Object(
         {
           deletionOf: text(
-            'The key. Its newest deletion counts. For an object of Kubernetes, the deletion begins when it becomes Terminating.',
+            'The key. Its newest deletion counts. For an object of Kubernetes, the deletion begins when it becomes Terminating. With spec.target.objects, it can also be KIND/NAME, such as namespace/shop.',
             4096,
           ),
         },
@@ -85,7 +86,7 @@ const source = exactlyOne(
     ),
     moment,
     undoOf: nameOf(
-      'A RaftRestore that replaced the data of the same cluster. It does not have to exist any longer. The cluster gets back the data that it had before, from its own volumes.',
+      'A RaftRestore that replaced the data of the same cluster. It does not have to exist any longer. The cluster gets back the data that it had before, from its own volumes. With spec.target.keys: a RaftRestore with the same target, which must still exist. Its writes are taken back.',
       { maxLength: 63 },
     ),
   },
@@ -131,25 +132,49 @@ const existingCluster = Type.Object(
   { description: 'An existing RaftCluster. Only its data are replaced.' },
 );
 
+type NewCluster = Type.Static<typeof newCluster>;
+
+/** One of the targets, beside which the operator may have added `newCluster`. */
+type Only<Given> = Given & {
+  readonly [Other in Exclude<'cluster' | 'keys' | 'objects', keyof Given>]?: never;
+} & { readonly newCluster?: NewCluster };
+
 /**
- * The operator adds `newCluster`, with the same name, beside `cluster`: version 0.2 needs that field to read the object at all. It then refuses
- * such a restore, because the cluster exists.
+ * The operator adds `newCluster`, with the same name, beside each other target: versions that do not know that target need this field to read
+ * the object at all. They then refuse the restore (`operator/restores/earlier-versions.ts`).
  */
 const target = Type.Unsafe<
-  | { readonly newCluster: Type.Static<typeof newCluster>; readonly cluster?: never }
-  | { readonly newCluster?: Type.Static<typeof newCluster>; readonly cluster: Type.Static<typeof existingCluster> }
+  | Only<{ readonly newCluster: NewCluster }>
+  | Only<{ readonly cluster: Type.Static<typeof existingCluster> }>
+  | Only<{ readonly keys: KeysTarget }>
+  | Only<{ readonly objects: ObjectsTarget }>
 >(
   Type.Object(
-    { newCluster: Type.Optional(newCluster), cluster: Type.Optional(existingCluster) },
     {
-      description: 'Where to restore the data: exactly one of newCluster and cluster. Immutable.',
+      newCluster: Type.Optional(newCluster),
+      cluster: Type.Optional(existingCluster),
+      keys: Type.Optional(keysTarget),
+      objects: Type.Optional(objectsTarget),
+    },
+    {
+      description: 'Where to restore the data: exactly one of newCluster, cluster, keys and objects. Immutable.',
       ...rules(
         {
-          rule: 'has(self.cluster) ? !has(self.newCluster) || self.newCluster.name == self.cluster.name : has(self.newCluster)',
-          message: 'spec.target must have exactly one of newCluster, cluster',
+          rule: [
+            'has(self.cluster) || has(self.keys) || has(self.objects)',
+            '? [has(self.cluster), has(self.keys), has(self.objects)].exists_one(set, set) && (!has(self.newCluster) || self.newCluster.name ==',
+            '(has(self.cluster) ? self.cluster.name : has(self.keys) ? self.keys.clusterName : self.objects.clusterName))',
+            ': has(self.newCluster)',
+          ].join(' '),
+          message: 'spec.target must have exactly one of newCluster, cluster, keys, objects',
         },
         {
-          rule: 'has(oldSelf.cluster) ? has(self.cluster) && self.cluster == oldSelf.cluster : self == oldSelf',
+          rule: [
+            ...['cluster', 'keys', 'objects'].map(
+              (one) => `has(oldSelf.${one}) ? has(self.${one}) && self.${one} == oldSelf.${one} :`,
+            ),
+            'self == oldSelf',
+          ].join(' '),
           message: `spec.target ${another}`,
           reason: 'FieldValueForbidden',
         },
@@ -172,7 +197,7 @@ export const restoreSpec = Type.Object(
   {
     description: 'What to restore, and where. Immutable, except acknowledge.',
     ...rules({
-      rule: 'has(self.target.cluster) || !has(self.source.moment) || has(self.source.moment.storeName)',
+      rule: 'has(self.target.cluster) || has(self.target.keys) || has(self.target.objects) || !has(self.source.moment) || has(self.source.moment.storeName)',
       message:
         'spec.source.moment.storeName is required for a new cluster: name the RaftSnapshotStore with its archives',
       reason: 'FieldValueRequired',
@@ -352,11 +377,10 @@ export const restoreStatus = Type.Object(
         { description: 'The data that the cluster held when the operator first saw this restore.' },
       ),
     ),
-    acknowledge: Type.Optional(
-      text('The value for spec.acknowledge, if the restore may replace other data than its author meant.', 63),
-    ),
+    acknowledge: Type.Optional(text('The value for spec.acknowledge, while the restore asks for it.', 63)),
     replacement: Type.Optional(replacement),
     sending: Type.Optional(sending),
+    putBack: Type.Optional(putBack),
     failureCode: Type.Optional(
       text('The reason for the failure, as one word for programs, such as ARCHIVE_TRUNCATED or DATA_DIFFER.', 63),
     ),
@@ -376,4 +400,9 @@ export const storeNameIn = ({ archive, newest, moment: found }: RaftRestoreSpec[
   archive?.storeName ?? newest?.storeName ?? found?.storeName;
 
 /** The name of the RaftCluster that gets the data. */
-export const targetName = ({ spec: { target } }: RaftRestore): string => (target.cluster ?? target.newCluster).name;
+export const targetName = ({ spec: { target } }: RaftRestore): string =>
+  (target.keys ?? target.objects)?.clusterName ?? (target.cluster ?? target.newCluster)?.name ?? '';
+
+/** Whether the restore writes some keys or objects into a cluster that goes on serving. */
+export const isPutBack = ({ spec: { target } }: RaftRestore): boolean =>
+  target.keys !== undefined || target.objects !== undefined;

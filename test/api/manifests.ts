@@ -410,6 +410,36 @@ export const examples: readonly Example[] = [
     manifest: restore({ target: { cluster: { name: 'demo', safetyStoreName: 'archives', undoHours: 48 } } }),
   },
   {
+    title: 'keys of a prefix that are put back from the history of the members',
+    manifest: restore({
+      source: { moment: { clusterName: 'demo', revision: 7 } },
+      target: { keys: { clusterName: 'demo', prefix: '/shop/', mode: 'Exact', safetyStoreName: 'archives' } },
+    }),
+  },
+  {
+    title: 'two keys that are put back',
+    manifest: restore({ target: { keys: { clusterName: 'demo', names: ['a', 'b'] } } }),
+  },
+  {
+    title: 'objects that are put back',
+    manifest: restore({
+      target: {
+        objects: {
+          clusterName: 'demo',
+          namespaces: ['shop'],
+          kinds: ['deploy'],
+          names: ['deployment/web'],
+          deletedUntil: '2026-07-01T14:05:00Z',
+          etcdPrefix: '/registry',
+        },
+      },
+    }),
+  },
+  {
+    title: 'an etcd that allows keys to be put back',
+    manifest: of('RaftCluster', { external: { endpoints: ['http://e:2379'], allowPutBack: true } }),
+  },
+  {
     title: 'the undoing of a restore',
     manifest: restore({ source: { undoOf: 'oops' }, target: { cluster: { name: 'demo' } } }),
   },
@@ -786,6 +816,42 @@ export const refused: readonly Refused[] = [
     restore({ source: { moment: { clusterName: 'demo', last: true } } }),
     'spec.source.moment.storeName is required for a new cluster: name the RaftSnapshotStore with its archives',
   ),
+  refuse(
+    restore({ target: { keys: { clusterName: 'demo' } } }),
+    'spec.target.keys must have exactly one of prefix, names',
+  ),
+  refuse(
+    restore({ target: { keys: { clusterName: 'demo', prefix: 'a', names: ['a'] } } }),
+    'exactly one of prefix, names',
+  ),
+  refuse(restore({ target: { keys: { clusterName: 'demo', prefix: '' } } }), 'spec.target.keys.prefix', 'at least 1'),
+  refuse(
+    restore({ target: { objects: { clusterName: 'demo', etcdPrefix: '/registry' } } }),
+    'spec.target.objects must have at least one of',
+  ),
+  refuse(
+    restore({ target: { objects: { clusterName: 'demo', namespaces: [] } } }),
+    'spec.target.objects.namespaces',
+    'at least 1',
+  ),
+  refuse(
+    restore({ target: { objects: { clusterName: 'demo', namespaces: ['namespace/shop'] } } }),
+    'must be the name of a namespace',
+  ),
+  refuse(
+    restore({ target: { cluster: { name: 'demo' }, keys: { clusterName: 'demo', prefix: 'a' } } }),
+    'spec.target must have exactly one of',
+  ),
+  refuse(
+    restore({
+      target: {
+        newCluster: { name: 'other', spec: { storage: { size: '1Gi' } } },
+        keys: { clusterName: 'demo', prefix: 'a' },
+      },
+    }),
+    'spec.target must have exactly one of',
+  ),
+  refuse(external({ engine: 'Vault', allowPutBack: true }), 'spec.external.allowPutBack is only for'),
   refuse(restore({ target: {} }), 'spec.target must have exactly one of newCluster, cluster'),
   refuse(
     restore({ target: { newCluster: { name: 'Again', spec: { storage: { size: '1Gi' } } } } }),
@@ -989,6 +1055,18 @@ export const transitions: readonly Transition[] = [
     manifest: restore(),
     patch: { source: { snapshotName: 'other' } },
     message: 'spec.source is immutable: create another RaftRestore instead',
+  },
+  {
+    title: 'the keys that are put back',
+    manifest: restore({ target: { keys: { clusterName: 'demo', prefix: '/shop/' } } }),
+    patch: { target: { keys: { prefix: '/' } } },
+    message: 'spec.target is immutable: create another RaftRestore instead',
+  },
+  {
+    title: 'the objects that are put back',
+    manifest: restore({ target: { objects: { clusterName: 'demo', namespaces: ['shop'] } } }),
+    patch: { target: { objects: null, cluster: { name: 'demo' } } },
+    message: 'spec.target is immutable: create another RaftRestore instead',
   },
   {
     title: 'the target of a restore',

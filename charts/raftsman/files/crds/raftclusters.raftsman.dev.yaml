@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "651"
+    raftsman.dev/extent: "652"
 spec:
   group: raftsman.dev
   names:
@@ -2491,6 +2491,10 @@ spec:
                     - rule: "!has(self.verification) || !(self.engine in ['Etcd', 'Embedded'])"
                       message: "spec.external.verification is only for spec.external.engine Vault, Nomad and Consul: remove it"
                       fieldPath: .verification
+                    - rule: "!has(self.allowPutBack) || !self.allowPutBack || self.engine in ['Etcd', 'Embedded']"
+                      message: "spec.external.allowPutBack is only for spec.external.engine Etcd and Embedded: Vault, Nomad and Consul take
+                        only whole archives"
+                      fieldPath: .allowPutBack
                   required:
                     - endpoints
                   properties:
@@ -2588,6 +2592,10 @@ spec:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                               message: 'spec.external.verification.unsealSecretName must be the name of an object, as kubectl prints it: lower-case
                                 letters, digits, "-" and "."'
+                    allowPutBack:
+                      description: "Whether a RaftRestore with spec.target.keys or spec.target.objects may write into this etcd. For the etcd
+                        of a Kubernetes, that equals the rights of cluster-admin there. Default: false."
+                      type: boolean
             status:
               description: The last known state of the cluster.
               type: object

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "615"
+    raftsman.dev/extent: "670"
 spec:
   group: raftsman.dev
   names:
@@ -70,9 +70,9 @@ spec:
           priority: 1
       schema:
         openAPIV3Schema:
-          description: "A RaftRestore creates a new RaftCluster from a snapshot, or replaces the data of an existing one. It
-            verifies what it restores before it changes anything, and compares the data of all members with it
-            afterwards. It runs once: to try again, create a RaftRestore with another name."
+          description: "A RaftRestore creates a new RaftCluster from a snapshot, replaces the data of an existing one, or puts
+            some keys or objects back into it. It verifies what it restores before it changes anything, and compares the
+            data of all members with it afterwards. It runs once: to try again, create a RaftRestore with another name."
           type: object
           required:
             - spec
@@ -92,7 +92,8 @@ spec:
               description: What to restore, and where. Immutable, except acknowledge.
               type: object
               x-kubernetes-validations:
-                - rule: has(self.target.cluster) || !has(self.source.moment) || has(self.source.moment.storeName)
+                - rule: has(self.target.cluster) || has(self.target.keys) || has(self.target.objects) || !has(self.source.moment) ||
+                    has(self.source.moment.storeName)
                   message: "spec.source.moment.storeName is required for a new cluster: name the RaftSnapshotStore with its archives"
                   reason: FieldValueRequired
               required:
@@ -234,7 +235,7 @@ spec:
                           properties:
                             deletionOf:
                               description: The key. Its newest deletion counts. For an object of Kubernetes, the deletion begins when it becomes
-                                Terminating.
+                                Terminating. With spec.target.objects, it can also be KIND/NAME, such as namespace/shop.
                               type: string
                               maxLength: 4096
                         last:
@@ -243,8 +244,9 @@ spec:
                           enum:
                             - true
                     undoOf:
-                      description: A RaftRestore that replaced the data of the same cluster. It does not have to exist any longer. The cluster
-                        gets back the data that it had before, from its own volumes.
+                      description: "A RaftRestore that replaced the data of the same cluster. It does not have to exist any longer. The
+                        cluster gets back the data that it had before, from its own volumes. With spec.target.keys: a
+                        RaftRestore with the same target, which must still exist. Its writes are taken back."
                       type: string
                       minLength: 1
                       maxLength: 63
@@ -253,12 +255,17 @@ spec:
                           message: 'spec.source.undoOf must be the name of an object, as kubectl prints it: lower-case letters, digits, "-" and
                             "."'
                 target:
-                  description: "Where to restore the data: exactly one of newCluster and cluster. Immutable."
+                  description: "Where to restore the data: exactly one of newCluster, cluster, keys and objects. Immutable."
                   type: object
                   x-kubernetes-validations:
-                    - rule: "has(self.cluster) ? !has(self.newCluster) || self.newCluster.name == self.cluster.name : has(self.newCluster)"
-                      message: spec.target must have exactly one of newCluster, cluster
-                    - rule: "has(oldSelf.cluster) ? has(self.cluster) && self.cluster == oldSelf.cluster : self == oldSelf"
+                    - rule: "has(self.cluster) || has(self.keys) || has(self.objects) ? [has(self.cluster), has(self.keys),
+                        has(self.objects)].exists_one(set, set) && (!has(self.newCluster) || self.newCluster.name ==
+                        (has(self.cluster) ? self.cluster.name : has(self.keys) ? self.keys.clusterName :
+                        self.objects.clusterName)) : has(self.newCluster)"
+                      message: spec.target must have exactly one of newCluster, cluster, keys, objects
+                    - rule: "has(oldSelf.cluster) ? has(self.cluster) && self.cluster == oldSelf.cluster : has(oldSelf.keys) ? has(self.keys)
+                        && self.keys == oldSelf.keys : has(oldSelf.objects) ? has(self.objects) && self.objects ==
+                        oldSelf.objects : self == oldSelf"
                       message: "spec.target is immutable: create another RaftRestore instead"
                       reason: FieldValueForbidden
                   properties:
@@ -2573,6 +2580,121 @@ spec:
                           format: int32
                           minimum: 1
                           maximum: 8760
+                    keys:
+                      description: "Some keys of an existing RaftCluster: clusterName, and exactly one of prefix and names. The cluster goes
+                        on serving, and its other keys stay as they are."
+                      type: object
+                      x-kubernetes-validations:
+                        - rule: has(self.prefix) != has(self.names)
+                          message: spec.target.keys must have exactly one of prefix, names
+                      required:
+                        - clusterName
+                      properties:
+                        clusterName:
+                          description: The RaftCluster that is written to. An external one needs spec.external.allowPutBack.
+                          type: string
+                          minLength: 1
+                          maxLength: 40
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: 'spec.target.keys.clusterName must be the name of an object, as kubectl prints it: lower-case letters, digits,
+                                "-" and "."'
+                        prefix:
+                          description: Selects all keys that begin with this text, such as /shop/.
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        names:
+                          description: Selects these keys.
+                          type: array
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                          minItems: 1
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 1024
+                        mode:
+                          description: "What is written. Missing: keys that are gone are created. Overwrite: changed keys also get their old
+                            values. Exact: keys that were created since are also deleted. Default: Missing."
+                          type: string
+                          enum:
+                            - Missing
+                            - Overwrite
+                            - Exact
+                        safetyStoreName:
+                          description: "The RaftSnapshotStore for a snapshot that is taken first. With it, an undo also works after a compaction.
+                            Default: none is taken."
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: 'spec.target.keys.safetyStoreName must be the name of an object, as kubectl prints it: lower-case letters,
+                                digits, "-" and "."'
+                    objects:
+                      description: Deleted objects of the Kubernetes that keeps its data in an existing RaftCluster. They come back with their
+                        UIDs, and objects that exist stay as they are. An object must match all selectors that are set.
+                      type: object
+                      x-kubernetes-validations:
+                        - rule: has(self.namespaces) || has(self.kinds) || has(self.names) || has(self.deletedUntil)
+                          message: spec.target.objects must have at least one of namespaces, kinds, names, deletedUntil
+                      required:
+                        - clusterName
+                      properties:
+                        clusterName:
+                          description: The RaftCluster that is written to. An external one needs spec.external.allowPutBack.
+                          type: string
+                          minLength: 1
+                          maxLength: 40
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: 'spec.target.objects.clusterName must be the name of an object, as kubectl prints it: lower-case letters,
+                                digits, "-" and "."'
+                        namespaces:
+                          description: Selects the objects in these namespaces. Without kinds and names, it also selects the Namespaces
+                            themselves.
+                          type: array
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                          minItems: 1
+                          items:
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                message: 'spec.target.objects.namespaces must be the name of a namespace, such as shop: lower-case letters, digits and
+                                  "-"'
+                        kinds:
+                          description: Selects objects of these kinds.
+                          type: array
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                          minItems: 1
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 317
+                        names:
+                          description: Selects objects with these names.
+                          type: array
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                          minItems: 1
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 571
+                        deletedUntil:
+                          description: Selects objects whose deletion began by this time.
+                          type: string
+                          format: date-time
+                        etcdPrefix:
+                          description: "The --etcd-prefix of the API server, such as /registry. Required if the cluster holds more than one
+                            Kubernetes. Default: that of the only one."
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
                 acknowledge:
                   description: The value of status.acknowledge, or of status.sending.acknowledge for Vault, Nomad and Consul. It says that
                     you accept what the restore replaces, and the restore begins. Set it only when the restore asks for
@@ -2874,7 +2996,7 @@ spec:
                       minimum: 1
                       maximum: 1000000
                 acknowledge:
-                  description: The value for spec.acknowledge, if the restore may replace other data than its author meant.
+                  description: The value for spec.acknowledge, while the restore asks for it.
                   type: string
                   maxLength: 63
                 replacement:
@@ -3075,6 +3197,176 @@ spec:
                       description: What went wrong while the archive was sent. It may have arrived all the same.
                       type: string
                       maxLength: 4096
+                putBack:
+                  description: The plan and the progress of a restore with spec.target.keys or spec.target.objects.
+                  type: object
+                  required:
+                    - step
+                    - since
+                  properties:
+                    step:
+                      description: "The current step. Planning: a Job compares the source with the cluster. Asking: copy status.acknowledge to
+                        spec.acknowledge. Saving: a snapshot is taken first. Writing: a Job writes the plan. Checking:
+                        that Job looks at what became of its writes."
+                      type: string
+                      enum:
+                        - Planning
+                        - Asking
+                        - Saving
+                        - Writing
+                        - Checking
+                    since:
+                      description: The time when this step began.
+                      type: string
+                      format: date-time
+                    job:
+                      description: The Job whose log has the names of the keys or objects.
+                      type: string
+                      maxLength: 63
+                    round:
+                      description: How many Jobs have ended before the current one. Its name has this number.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    lost:
+                      description: How many Jobs in a row have ended without a result.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    plan:
+                      description: The hash of the plan.
+                      type: string
+                      maxLength: 128
+                    base:
+                      description: The revision of the cluster that the source was compared with.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    isAtomic:
+                      description: Whether one transaction writes all of the plan.
+                      type: boolean
+                    comesBack:
+                      description: What the plan writes.
+                      type: array
+                      maxItems: 128
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The count for one kind.
+                        type: object
+                        required:
+                          - kind
+                          - count
+                        properties:
+                          kind:
+                            description: "The kind of the objects. For keys: Created, Overwritten or Deleted."
+                            type: string
+                            maxLength: 317
+                          count:
+                            description: How many there are.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                    leftOut:
+                      description: What is selected, and is not written.
+                      type: array
+                      maxItems: 128
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The count for one reason.
+                        type: object
+                        required:
+                          - reason
+                          - count
+                        properties:
+                          reason:
+                            description: The reason, as one word for programs.
+                            type: string
+                            maxLength: 63
+                          kind:
+                            description: "The kind of the objects. For keys: Created, Overwritten or Deleted."
+                            type: string
+                            maxLength: 317
+                          count:
+                            description: How many there are.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                    warnings:
+                      description: What to know before you acknowledge the plan.
+                      type: array
+                      maxItems: 128
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The count for one reason.
+                        type: object
+                        required:
+                          - reason
+                          - count
+                        properties:
+                          reason:
+                            description: The reason, as one word for programs.
+                            type: string
+                            maxLength: 63
+                          count:
+                            description: How many there are.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                    mayHaveWritten:
+                      description: Whether a Job was told to write.
+                      type: boolean
+                    written:
+                      description: What became of the plan.
+                      type: object
+                      required:
+                        - count
+                        - alreadyThere
+                        - keptNewer
+                        - goneAgain
+                        - changedByOthers
+                      properties:
+                        count:
+                          description: How many keys or objects were written.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        alreadyThere:
+                          description: How many were already as the plan wanted them.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        keptNewer:
+                          description: How many were not written, because a client had written them since the plan.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        lastRevision:
+                          description: The revision of the last write.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        goneAgain:
+                          description: How many were deleted again within seconds.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        changedByOthers:
+                          description: How many were changed by clients within seconds.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
                 failureCode:
                   description: The reason for the failure, as one word for programs, such as ARCHIVE_TRUNCATED or DATA_DIFFER.
                   type: string
