@@ -2,10 +2,12 @@
  * Follows the pages about an existing etcd, up to a look at the restored data. The commands come unchanged from the pages, and the etcds
  * run as described there.
  */
-import { copyFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
-import { s3 } from '../../hack/kubernetes/s3.ts';
+import { s3, s3Address } from '../../hack/kubernetes/s3.ts';
+import { openStore } from '../../src/archives/stores/open-store.ts';
 import { patientClient } from '../etcd/client.ts';
 import { differences, readData, type Written, writeData } from './data.ts';
 import { bringEtcd } from './etcd-images.ts';
@@ -75,7 +77,7 @@ async function kubeadm(): Promise<void> {
     await reader.follow(page, 'When certificates are renewed');
     const { labels } = (await kubectl.get('secret', 'etcd-access'))!.metadata;
     expect(labels).toEqual({ 'raftsman.dev/cluster-credentials': 'true' });
-    copyFileSync(newestArchive('demo/etcd-backup/theirs'), join(reader.folder, 'ARCHIVE'));
+    await downloadNewestArchive('demo/etcd-backup/theirs/', join(reader.folder, 'ARCHIVE'));
     await reader.follow(page, 'When this Kubernetes is lost');
     const anew = await onData(theirs.places[DATA]!, readData);
     expect(differences(written.expected, anew.items)).toEqual([]);
@@ -215,10 +217,19 @@ async function defragmented(kubectl: Kubectl): Promise<void> {
   );
 }
 
-/** The newest archive in the bucket. The node's S3 server stores objects as files. */
-function newestArchive(folder: string): string {
-  const archives = join(localNode(kubeconfig()).folder, 's3/data', s3.bucket, folder);
-  return join(archives, readdirSync(archives).sort().at(-1)!);
+/** Downloads the newest archive below `prefix` from the bucket of the node's S3 server. */
+async function downloadNewestArchive(prefix: string, file: string): Promise<void> {
+  const endpoint = `http://${s3Address(localNode(kubeconfig()).addresses)}:${s3.port}`;
+  const store = openStore(
+    { s3: { bucket: s3.bucket, endpoint, region: 'us-east-1', forcePathStyle: true } },
+    { environment: { AWS_ACCESS_KEY_ID: s3.accessKeyId, AWS_SECRET_ACCESS_KEY: s3.secretAccessKey } },
+  );
+  try {
+    const newest = (await Array.fromAsync(store.list(prefix))).at(-1)!;
+    await writeFile(file, (await store.get(newest.key)).chunks);
+  } finally {
+    store.close();
+  }
 }
 
 test.concurrent(
