@@ -43,6 +43,13 @@ export const families: Vocabulary['families'] = [
         'The archive is not the one that was verified, or whose checksum you gave. Check the checksum, and what writes to the store.',
       ARCHIVE_MOMENT_MISSING:
         'The history does not contain the moment that you asked for: it was compacted, or has not happened. Choose a revision that the message allows, or an older or newer archive: see [undo](../recover/undo.md).',
+      ARCHIVE_KUBERNETES_MISSING:
+        'You selected objects, but the data hold no Kubernetes, or none below the etcd prefix that you named. Select keys, or use a prefix from the message.',
+      ARCHIVE_KUBERNETES_AMBIGUOUS:
+        'The data hold several Kubernetes clusters. Name one of the etcd prefixes in the message.',
+      ARCHIVE_OBJECT_MISSING:
+        'The history has no such object. Check kind, name and namespace, or use an archive from before its deletion.',
+      ARCHIVE_OBJECT_AMBIGUOUS: 'Several objects have this name. Add the kind with its group, or the namespace.',
       ARCHIVE_FOREIGN:
         "The archive is intact, but the target's engine cannot use its data. Restore it into the program that wrote it.",
       ARCHIVE_SOURCE_UNKNOWN: 'The file or folder to convert is of no known kind, or not of the kind that you named.',

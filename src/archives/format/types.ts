@@ -211,6 +211,11 @@ export type ArchiveErrorCode =
   | 'ARCHIVE_CHANGED'
   /** A good archive, but its history does not contain the requested moment. */
   | 'ARCHIVE_MOMENT_MISSING'
+  /** A good archive, but it holds no Kubernetes, or none below the prefix that the user named. */
+  | 'ARCHIVE_KUBERNETES_MISSING'
+  | 'ARCHIVE_KUBERNETES_AMBIGUOUS'
+  | 'ARCHIVE_OBJECT_MISSING'
+  | 'ARCHIVE_OBJECT_AMBIGUOUS'
   /** A good archive, but the requested engine cannot use its state. */
   | 'ARCHIVE_FOREIGN'
   /** Conversion: the source is of no known kind, or not of the kind that the user named. */

@@ -2,7 +2,7 @@
  * Finds the deletions of one key in a history. Kubernetes deletes a namespace in steps: it marks the object, deletes all that is in it, and
  * deletes its key last. So a deletion begins with the first value that has a `deletionTimestamp`.
  */
-import { classifyValue } from '../format/kubernetes-value.ts';
+import { classifyValue } from '../kubernetes/kubernetes-value.ts';
 import { inTurns } from '../state/digest/digest-file.ts';
 import type { IsWanted } from '../state/records-at.ts';
 import type { OnChange, StateHistory } from '../state/state-history.ts';

@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
-import { encryptedObject, jsonObject, protobufObject } from '../../archives/format/kubernetes-values.ts';
+import { encryptedObject, jsonObject, protobufObject } from '../../archives/kubernetes/kubernetes-values.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { saveAs } from '../../etcd/saved.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';

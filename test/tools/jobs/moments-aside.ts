@@ -6,7 +6,7 @@ import { expect } from '@jest/globals';
 import { encodeTimes } from '../../../src/archives/format/revision-times.ts';
 import type { JobFailure, MomentResult } from '../../../src/archives/job-result.ts';
 import { raisedAbove } from '../../../src/base/lineage.ts';
-import { protobufObject } from '../../archives/format/kubernetes-values.ts';
+import { protobufObject } from '../../archives/kubernetes/kubernetes-values.ts';
 import { begin, type Members, shut } from '../../engines/lineages.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { newFolder } from '../../setup/folder.ts';

@@ -1,6 +1,6 @@
 /** Values of keys. Any client can write any bytes, so none is refused. */
-import { classifyValue } from '../../../../src/archives/format/kubernetes-value.ts';
-import { encryptedObject, jsonObject, protobufObject } from '../../../archives/format/kubernetes-values.ts';
+import { classifyValue } from '../../../../src/archives/kubernetes/kubernetes-value.ts';
+import { encryptedObject, jsonObject, protobufObject } from '../../../archives/kubernetes/kubernetes-values.ts';
 import type { Target } from '../target.ts';
 
 export const target: Target = {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { classifyValue } from '../../../src/archives/format/kubernetes-value.ts';
+import { classifyValue } from '../../../src/archives/kubernetes/kubernetes-value.ts';
 import { Chance } from '../../stress/soak/random.ts';
 import { encryptedObject, field, jsonObject, protobufObject } from './kubernetes-values.ts';
 

@@ -1,0 +1,62 @@
+/** Objects of Kubernetes as plain data, and their JSON. */
+
+/** An integer beyond 2^53 is a bigint. */
+export type Json = null | boolean | number | bigint | string | Json[] | JsonObject;
+export interface JsonObject {
+  [name: string]: Json | undefined;
+}
+
+export interface OwnerReference {
+  readonly apiVersion?: string;
+  readonly kind?: string;
+  readonly name?: string;
+  readonly uid?: string;
+  readonly controller?: boolean;
+  readonly blockOwnerDeletion?: boolean;
+}
+
+/** The decoder checks that these fields have these types. */
+export interface ObjectMetadata {
+  readonly name?: string;
+  readonly namespace?: string;
+  readonly uid?: string;
+  readonly resourceVersion?: string;
+  readonly deletionTimestamp?: string | null;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
+  readonly ownerReferences?: readonly OwnerReference[];
+  readonly finalizers?: readonly string[];
+  readonly [name: string]: unknown;
+}
+
+export interface KubernetesObject {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: ObjectMetadata;
+  readonly [name: string]: unknown;
+}
+
+export const isJsonObject = (value: unknown): value is JsonObject =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** The value at this path, or undefined: `fieldAt(service, 'spec', 'clusterIP')`. */
+export const fieldAt = (value: unknown, ...path: readonly string[]): Json | undefined =>
+  path.reduce(
+    (at, name) => (isJsonObject(at) && Object.hasOwn(at, name) ? at[name] : undefined),
+    value as Json | undefined,
+  );
+
+/** Keeps large integers exact. Node 20 does not give a reviver the source, and rounds them. */
+export function parseJson(text: string): Json {
+  if (!/\d{16}/.test(text)) return JSON.parse(text);
+  return JSON.parse(text, (_, value, context?: { readonly source?: string }) => {
+    const isRounded = typeof value === 'number' && !Number.isSafeInteger(value);
+    return isRounded && /^-?\d+$/.test(context?.source ?? '') ? BigInt(context!.source!) : value;
+  });
+}
+
+/** `JSON.stringify`, for values that may hold a bigint. */
+export function formatJson(value: unknown, indent?: number): string {
+  const { rawJSON = Number } = JSON as { rawJSON?: (text: string) => unknown };
+  return JSON.stringify(value, (_, one) => (typeof one === 'bigint' ? rawJSON(String(one)) : one), indent);
+}
