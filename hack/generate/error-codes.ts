@@ -108,6 +108,14 @@ export const families: Vocabulary['families'] = [
     },
   },
   {
+    heading: 'Putting keys and objects back',
+    appears:
+      'These appear in `status.failureCode` and in the message of a restore, and in the output of `raftsman archive put-back`.',
+    codes: {
+      PUT_BACK_SELECTION_INVALID: 'The selection is incomplete or wrong. The message names the field.',
+    },
+  },
+  {
     heading: 'Calls to members',
     appears:
       "These appear in the operator's log, in `status.failureCode`, and in the output of Jobs and of `raftsman archive`.",
@@ -128,6 +136,9 @@ export const families: Vocabulary['families'] = [
       ENGINE_SNAPSHOT_CORRUPT:
         "A member sent a snapshot that does not match its checksum or size. Take another. If that fails too, check the member's disk.",
       ENGINE_REVISION_UNAVAILABLE: 'The revision was compacted, or does not exist yet.',
+      ENGINE_TOO_LARGE: 'A request or its answer is larger than the members allow.',
+      ENGINE_NOT_WRITABLE:
+        'The cluster is full, shut for a restore, or corrupt, so it refuses writes. `kubectl raftsman status` says which.',
       ENGINE_MISTAKEN: 'Another program answers than the one that was named. Correct the engine or the endpoints.',
       ENGINE_UNKNOWN: 'This release does not know the engine. Correct its name, or upgrade.',
       ENGINE_ENDPOINT_INVALID: 'An endpoint is not a URL. Write it as `https://host:port`.',

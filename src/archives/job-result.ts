@@ -20,12 +20,14 @@ export type Phase =
   | 'Fetching'
   | 'Sending'
   | 'Deleting'
+  | 'Planning'
+  | 'Writing'
   | 'Done';
 
 /** `{"phase":"Saving","bytes":1048576,"totalBytes":4194304,"percent":25}` */
 export interface Progress {
   readonly phase: Phase;
-  /** Bytes of state handled so far (save), of the archive (copy, verify, fetch). */
+  /** Bytes of state handled so far (save), of the archive (copy, verify, fetch). While put-back writes: keys. */
   readonly bytes: number;
   /** Absent while unknown. */
   readonly totalBytes?: number;
@@ -139,6 +141,50 @@ export interface MomentResult extends MomentFacts {
   readonly lineage?: number;
 }
 
+/** The result of `put-back`. It has counts, and neither names nor values. The key is empty if the source is the members' history. */
+export interface PutBackResult {
+  readonly key: string;
+  /** Of the archive, as in `ArchiveResult`. */
+  readonly checksum?: string;
+  /** As in `MomentResult`. */
+  readonly lineage?: number;
+  /** What to know about the choice of the moment. */
+  readonly notes?: readonly string[];
+  readonly putBack: PutBackFacts;
+}
+
+export interface PutBackFacts {
+  /** The moment. A later Job gets it as `--revision`, so that it reads the same data. */
+  readonly revision: number;
+  /** By when the revision was certainly reached. RFC 3339, UTC. */
+  readonly reachedAt?: string;
+  /** The live revision at which the plan was made. It is newer than `--base` if that was compacted. An undo needs it. */
+  readonly base: number;
+  /** The hash of the plan. */
+  readonly acknowledge: string;
+  /** One transaction holds all changes. */
+  readonly isAtomic: boolean;
+  /** The kinds of keys are `Created`, `Overwritten` and `Deleted`. If there are too many kinds, the rarest count as `Other`. */
+  readonly comesBack: readonly { readonly kind: string; readonly count: number }[];
+  readonly leftOut: readonly { readonly reason: string; readonly kind?: string; readonly count: number }[];
+  readonly warnings: readonly { readonly reason: string; readonly count: number }[];
+  /** Absent if the Job has only planned, or if its plan has another hash than the acknowledged one. */
+  readonly written?: WrittenCounts;
+}
+
+export interface WrittenCounts {
+  readonly count: number;
+  /** They had the wanted value already, such as from an earlier attempt. */
+  readonly alreadyThere: number;
+  /** A client has changed them since `base`, so they were left alone. */
+  readonly keptNewer: number;
+  /** All writes have this revision or an older one. */
+  readonly lastRevision: number;
+  /** What the check found 10 s later. */
+  readonly goneAgain: number;
+  readonly changedByOthers: number;
+}
+
 export interface DeleteResult {
   readonly key: string;
   /** For `check`: what will not work although the store does. For `find --newest`: why no archive was chosen. */
@@ -157,7 +203,7 @@ export interface JobFailure {
   };
 }
 
-export type Outcome = ArchiveResult | MomentResult | DeleteResult | JobFailure;
+export type Outcome = ArchiveResult | MomentResult | PutBackResult | DeleteResult | JobFailure;
 
 /** Exit statuses. 2 is for wrong usage, as everywhere. */
 export const exitStatus = { done: 0, failed: 1, usage: 2, permanent: 3 } as const;
@@ -174,6 +220,7 @@ export function parseOutcome(message: string | undefined): Outcome | undefined {
   }
   const key = value['key'];
   if (typeof key !== 'string') return undefined;
+  if ('putBack' in value) return parsePutBack(key, value);
   if (!('checksum' in value)) {
     const contents = value['contents'];
     const moment = momentIn(value);
@@ -210,6 +257,21 @@ export function parseOutcome(message: string | undefined): Outcome | undefined {
   };
 }
 
+function parsePutBack(key: string, value: Record<string, unknown>): PutBackResult | undefined {
+  const facts = (value['putBack'] ?? {}) as Partial<PutBackFacts>;
+  const { revision, base, acknowledge, comesBack, leftOut, warnings } = facts;
+  if (typeof revision !== 'number' || typeof base !== 'number' || typeof acknowledge !== 'string') return undefined;
+  if (![comesBack, leftOut, warnings].every(Array.isArray)) return undefined;
+  const { checksum } = pickStrings(value, ['checksum']);
+  return {
+    key,
+    ...(checksum !== undefined && { checksum: inHex(checksum) }),
+    ...pickNumbers(value, ['lineage']),
+    ...notesIn(value),
+    putBack: facts as PutBackFacts,
+  };
+}
+
 /** Reads an answer of `/progress`; undefined when it is none. */
 export function parseProgress(body: string): Progress | undefined {
   const value = parseObject(body);
@@ -226,7 +288,11 @@ export function isFailure(outcome: Outcome): outcome is JobFailure {
 }
 
 export function isArchiveResult(outcome: Outcome): outcome is ArchiveResult {
-  return 'checksum' in outcome;
+  return 'checksum' in outcome && !isPutBackResult(outcome);
+}
+
+export function isPutBackResult(outcome: Outcome): outcome is PutBackResult {
+  return 'putBack' in outcome;
 }
 
 const momentIn = (value: Record<string, unknown>) => ({

@@ -49,6 +49,10 @@ export const jobFlags = {
   program: { type: 'string' },
   'unseal-dir': { type: 'string' },
   count: { type: 'string' },
+  selection: { type: 'string' },
+  acknowledge: { type: 'string' },
+  base: { type: 'string' },
+  undo: { type: 'string' },
 } as const;
 
 export type Flag = keyof typeof jobFlags;
@@ -169,6 +173,29 @@ const rows = {
              --aside N[,N...]           with --endpoints: if the members' history lacks the moment, look in the data of these earlier
                                         lineages, the newest first
              --volume DIR               the volume of a member that keeps them aside. It is only read`,
+  },
+  'put-back': {
+    writesStore: false,
+    readsArchive: true,
+    deadlineSeconds: HOUR,
+    required: ['endpoints', 'selection'],
+    optional: [
+      ...(['engine', ...access, 'key', 'checksum', 'prefix', ...moments, 'times', 'aside', 'volume'] as const),
+      ...(['acknowledge', 'base', 'undo', 'before'] as const),
+    ],
+    help: `put keys, or objects of Kubernetes, back into a running cluster as they were at a moment. Without --acknowledge, only plan
+             --endpoints URL[,URL...]   the members that are written to, with --engine and the flags that save has for them
+             --selection JSON           {"keys":{"prefix" or "names","mode"}}, or
+                                        {"objects":{"namespaces","kinds","names","deletedUntil","etcdPrefix"}}
+             --key KEY                  the source: this archive, with --checksum as for verify. Default moment: its newest revision
+             --prefix PREFIX            the source: the archives of a cluster. Without --key and --prefix: the members' history
+             --revision, --time, --before-deletion-of, --last, --times, --aside, --volume   as for moment. With objects,
+                                        --before-deletion-of also takes KIND/NAME
+             --acknowledge HASH         write the plan that has this hash, and check the result after 10 s
+             --base N                   with --acknowledge: the live revision at which that plan was made
+             --undo N                   undo the put-back of the same keys and source whose base was N
+             --before KEY               with --undo: the safety snapshot, for revisions that the members have compacted. If it is in
+                                        another store than the source, that store is the TARGET_ one`,
   },
   fetch: {
     writesStore: false,

@@ -24,6 +24,10 @@ export type EngineErrorCode =
   | 'ENGINE_SNAPSHOT_CORRUPT'
   /** The history at that revision is compacted away, or not there yet. */
   | 'ENGINE_REVISION_UNAVAILABLE'
+  /** A request to `LiveKeys`, or its answer, is too large. */
+  | 'ENGINE_TOO_LARGE'
+  /** `LiveKeys` cannot write: the cluster is full, shut or corrupt. */
+  | 'ENGINE_NOT_WRITABLE'
   /** The member is of another engine. */
   | 'ENGINE_MISTAKEN'
   /** Not an engine that this version knows. */

@@ -10,6 +10,7 @@ import type { HeldFacts } from '../archives/format/held.ts';
 import { EngineError } from '../base/engine-error.ts';
 import type { VolumeReport } from '../base/lineage.ts';
 import type { PasswordUser } from '../etcd/client.ts';
+import type { LiveKeys } from './live-keys.ts';
 
 /**
  * The user name of the operator and its Jobs where members have users: the common name of their certificate. All clusters have the same, so
@@ -264,6 +265,8 @@ export interface Engine {
   fingerprint(endpoint: Endpoint, revision?: number, options?: CallOptions): Promise<Fingerprint>;
   /** From the first endpoint that answers. */
   openSnapshot(endpoints: readonly Endpoint[], options?: OpenSnapshotOptions): Promise<OpenSnapshot>;
+  /** Reads and changes the keys of the cluster while it serves. `signal` ends all these calls. */
+  keys(endpoints: readonly Endpoint[], options?: Pick<CallOptions, 'signal'>): LiveKeys;
   /** Absent where members know no users. */
   readonly users?: EngineUsers;
   /** Closes idle connections. The engine can be used again afterwards. */

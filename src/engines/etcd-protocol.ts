@@ -28,7 +28,9 @@ import type {
   OpenSnapshotOptions,
   RecordsHash,
 } from './engine.ts';
+import { EtcdKeys } from './etcd-keys.ts';
 import { EtcdUsers } from './etcd-users.ts';
+import type { LiveKeys } from './live-keys.ts';
 import { listMarked, revokeMarked } from './marked-leases.ts';
 import { isUnwelcome, knock, knockMs, reasonOf } from './unreachable.ts';
 
@@ -286,6 +288,10 @@ export abstract class EtcdProtocol implements Engine {
       const { hash, compactRevision } = await client.hashKv(revision, limits);
       return { hash, compactRevision };
     });
+  }
+
+  keys(endpoints: readonly Endpoint[], { signal }: CallOptions = {}): LiveKeys {
+    return new EtcdKeys(endpoints, (some, options, action) => this.call(some, options, action), signal);
   }
 
   close(): void {

@@ -9,7 +9,7 @@ import type { CallOptions, Endpoint, EngineUsers, FirstUsers, KnownUser, NewUser
 import { commonNameOf } from './missing-rights.ts';
 
 /** As `EtcdProtocol.call`. */
-type Call = <T>(
+export type Call = <T>(
   endpoints: readonly Endpoint[],
   options: CallOptions,
   action: (client: EtcdClient, limits: Limits) => Promise<T>,

@@ -33,6 +33,11 @@ export class TallyEngine implements Engine {
   readonly recordsHash = refuse;
   readonly fingerprint = refuse;
   readonly openSnapshot = refuse;
+  readonly keys = () => ({
+    revision: refuse,
+    change: refuse,
+    read: () => ({ [Symbol.asyncIterator]: () => ({ next: refuse }) }),
+  });
 
   async status(endpoint: Endpoint, options?: CallOptions): Promise<MemberStatus> {
     const { id, election, chair, round, votes, release, voters } = await ask(endpoint, 'GET', options);

@@ -20,6 +20,7 @@ const variants: Record<JobInput['verb'], readonly Partial<JobInput>[]> = {
     { args: ['--revision=7'] },
     { args: ['--revision=7'], store: undefined, storeName: undefined, speaksWith: cluster },
   ],
+  'put-back': [{ args: ['--key=a.snap', '--selection={"keys":{"prefix":"/shop/"}}'], speaksWith: cluster }],
   fetch: [{}],
   delete: [{}],
   note: [{}],

@@ -251,6 +251,9 @@ export function openModelEngine(
     }),
     downgrade: () => Promise.reject(ground.story.lack('downgrade')),
     openSnapshot: () => Promise.reject(ground.story.lack('openSnapshot')),
+    keys() {
+      throw ground.story.lack('keys');
+    },
     close() {},
   };
 }
