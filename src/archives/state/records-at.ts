@@ -47,13 +47,13 @@ export const listKeysAt = (
 
 /**
  * The same with what `take` makes of each key. `take` also gets values that were replaced by that revision, and a value is valid only until
- * it returns. A key for which it returns undefined is left out.
+ * it returns. A key for which it returns undefined is left out. `kept`: how many keys are held so far.
  */
 export async function mapKeysAt<T>(
   history: StateHistory,
   revision: number,
   isWanted: IsWanted,
-  take: (listed: ListedKey, readValue: () => Buffer) => T | undefined,
+  take: (listed: ListedKey, readValue: () => Buffer, kept: number) => T | undefined,
   signal?: AbortSignal,
 ): Promise<Map<string, T>> {
   expectRevision(revision, history);
@@ -67,7 +67,11 @@ export async function mapKeysAt<T>(
     if (isDeletion) return void found.delete(key);
     const { createRevision, version, lease, valueAt, valueEnd } = record;
     const hasLease = BigInt(lease) !== 0n;
-    const taken = take({ key, createRevision, modRevision, version, hasLease, bytes: valueEnd - valueAt }, readValue);
+    const taken = take(
+      { key, createRevision, modRevision, version, hasLease, bytes: valueEnd - valueAt },
+      readValue,
+      found.size,
+    );
     if (taken === undefined) found.delete(key);
     else found.set(key, taken);
   });

@@ -13,7 +13,10 @@ import { openForeignFile } from '../../archives/state/foreign/foreign-file.ts';
 import { openEtcdSource, unsealed } from '../../archives/state/foreign/foreign-source.ts';
 import { verifyAnyForm } from '../../archives/state/verify-any-form.ts';
 import type { Store } from '../../archives/stores/store.ts';
-import { type ArchiveCommand, type Place, parseArchiveCommand, UsageError } from './archive-flags.ts';
+import { type ArchiveCommand, parseArchiveCommand } from './archive-flags.ts';
+import { escapeControls } from './change-lines.ts';
+import { UsageError } from './flag-table.ts';
+import type { Place } from './source-flags.ts';
 import { keyOf, nameOf, noteTo, openStoreAt, openTarget, refuseFolder, refuseTaken } from './target.ts';
 import { endWithReader, type Terminal, terminal } from './terminal.ts';
 
@@ -28,8 +31,7 @@ export async function runArchive(
     command = parseArchiveCommand(argv);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    io.stderr(`raftsman archive: ${error.message} (raftsman archive --help lists the flags)\n`);
-    return 2;
+    return refuseUsage(error, io);
   }
   if (io === terminal) endWithReader();
   const stop = new AbortController();
@@ -42,12 +44,21 @@ export async function runArchive(
     await perform(command, io, stop.signal);
     return 0;
   } catch (error) {
-    io.stderr(`raftsman archive ${command.verb}: ${stop.signal.aborted ? 'interrupted' : describeError(error)}\n`);
+    // Only the data tell whether some words fit together.
+    if (error instanceof UsageError) return refuseUsage(error, io);
+    // A message may quote names that others have written.
+    const message = stop.signal.aborted ? 'interrupted' : escapeControls(describeError(error));
+    io.stderr(`raftsman archive ${command.verb}: ${message}\n`);
     return 1;
   } finally {
     process.off('SIGINT', onSignal);
     process.off('SIGTERM', onSignal);
   }
+}
+
+function refuseUsage({ message }: UsageError, io: Terminal): number {
+  io.stderr(`raftsman archive: ${escapeControls(message)} (raftsman archive --help lists the flags)\n`);
+  return 2;
 }
 
 /** Loads what this command needs beyond reading a file. That is most of the program. */
@@ -78,6 +89,10 @@ async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSigna
       return (await import('./list.ts')).list(command, io.env, { write: io.stdout, note: noteTo(io) }, signal);
     case 'log':
       return (await import('./log.ts')).log(command, io, signal);
+    case 'get':
+    case 'diff':
+    case 'put-back':
+      throw new Error('this build does not have the command yet');
     case 'convert': {
       const { path, summary } = await convert(command, io, signal);
       io.stdout(`converted ${path} to ${nameOf(command.place)}: ${formatSummary(summary)}\n`);
@@ -203,5 +218,7 @@ function describeError(error: unknown): string {
   if (plain !== undefined && path !== undefined) return `${path} ${plain} (${code})`;
   if (code === 'STORE_FOLDER_MISSING') return `${message}, or name its folder with --mount [${code}]`;
   // Codes of Raftsman are worth searching for. Those of the system are already in the message.
-  return typeof code === 'string' && /^(ARCHIVE|STORE|ENGINE|CLI)_/.test(code) ? `${message} [${code}]` : message;
+  return typeof code === 'string' && /^(ARCHIVE|STORE|ENGINE|CLI|PUT_BACK)_/.test(code)
+    ? `${message} [${code}]`
+    : message;
 }

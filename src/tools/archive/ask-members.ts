@@ -1,16 +1,27 @@
 /** Only for commands that connect to members, so that the others do not load the code for that. */
 
 import { EngineError } from '../../base/engine-error.ts';
-import { parseEndpoints, withCertificates } from '../../engines/endpoints.ts';
 import type { Endpoint, Engine } from '../../engines/engine.ts';
+import { type MemberState, openMemberState } from '../../engines/member-state.ts';
 import { openEngine } from '../../engines/register.ts';
-import type { MembersNamed } from './archive-flags.ts';
+import { readMemberEndpoints } from './member-access.ts';
+import type { MembersNamed } from './source-flags.ts';
+import type { Terminal } from './terminal.ts';
+
+export const fetchMemberState = (
+  named: MembersNamed,
+  env: Terminal['env'],
+  signal: AbortSignal,
+): Promise<MemberState> =>
+  askMembers(named, env, (engine, endpoints) => openMemberState(engine, endpoints, { signal }));
 
 export async function askMembers<T>(
-  { endpoints, engine, tlsFolder }: MembersNamed,
+  named: MembersNamed,
+  env: Terminal['env'],
   ask: (engine: Engine, endpoints: readonly Endpoint[]) => Promise<T>,
 ): Promise<T> {
-  const members = await withCertificates(parseEndpoints(endpoints), tlsFolder);
+  const { engine, tlsFolder } = named;
+  const members = await readMemberEndpoints(named, env);
   try {
     return await withDetectedEngine(engine, (found) => ask(found, members));
   } catch (error) {

@@ -1,4 +1,5 @@
 /** The lines of `raftsman archive log` and of the plugin's `changes`, for people and for programs. Pure. */
+import type { ObjectKey } from '../../archives/kubernetes/object-keys.ts';
 
 /** One change, as it is listed. */
 export interface ListedChange {
@@ -13,6 +14,14 @@ export interface ListedChange {
   readonly lease: string | undefined;
   /** In milliseconds. */
   readonly time: ChangeTime | undefined;
+}
+
+/** The object of Kubernetes that a key stands for. */
+export interface ChangedObject extends ObjectKey {
+  /** As kubectl takes it: `Deployment`, or `widgets.shop.test`. */
+  readonly kind: string;
+  /** Only if the data hold several Kubernetes. */
+  readonly etcdPrefix: string | undefined;
 }
 
 /** The change was made by then, and probably after `after`. */
@@ -91,6 +100,16 @@ export function keyText(key: Buffer): string {
   return `"${bytes.map((one) => (one.length > 1 ? one : one.replace(/["\\\p{C}]/u, escapeCharacter))).join('')}"`;
 }
 
+/** Text in which only line ends and tabs act on a terminal. */
+export const escapeControls = (text: string): string => text.replace(/[^\P{C}\n\t]/gu, escapeCharacter);
+
+/** The same for bytes that may be no text. */
+export function escapeBytes(bytes: Buffer): string {
+  const text = bytes.toString();
+  if (isText(bytes, text)) return escapeControls(text);
+  return bytes.toString('latin1').replace(/[^ -~\n\t]/g, (one) => hexEscape(one.charCodeAt(0)));
+}
+
 function escapeCharacter(one: string): string {
   const code = one.codePointAt(0)!;
   if (one === '"' || one === '\\') return `\\${one}`;
@@ -99,7 +118,7 @@ function escapeCharacter(one: string): string {
 
 const hexEscape = (byte: number): string => `\\x${byte.toString(16).padStart(2, '0')}`;
 
-const isText = (key: Buffer, text: string): boolean => Buffer.from(text).equals(key);
+export const isText = (key: Buffer, text: string): boolean => Buffer.from(text).equals(key);
 
 export function jsonLayout({ oldest, newest }: { readonly oldest: number; readonly newest: number }): ChangeLayout {
   const head = `{"oldestRevision":${oldest},"newestRevision":${newest},"changes":[`;

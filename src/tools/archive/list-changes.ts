@@ -1,18 +1,20 @@
 /** Selects the changes in a history, and says how to undo the last one: for `raftsman archive log` and the plugin's `changes`. */
+
 import { type RevisionTimes, reachedAt } from '../../archives/format/revision-times.ts';
+import { findEtcdPrefixes, isLandmarkKey, kindOfKey, parseObjectKey } from '../../archives/kubernetes/object-keys.ts';
 import { type Deletion, describeUnreadable, KeyDeletions } from '../../archives/moments/key-deletions.ts';
 import { type DigestedRecord, inTurns } from '../../archives/state/digest/digest-file.ts';
 import type { OnChange, StateHistory } from '../../archives/state/state-history.ts';
-import type { Bound, LogCommand } from './archive-flags.ts';
-import { type ChangeLayout, keyText, type ListedChange } from './change-lines.ts';
+import { type ChangedObject, type ChangeLayout, keyText, type ListedChange } from './change-lines.ts';
+import type { Bound, LogCommand } from './history-flags.ts';
 
 export type WantedChanges = Pick<LogCommand, 'prefix' | 'since' | 'until' | 'what'>;
 
 export interface Listing {
   readonly history: StateHistory;
   readonly times: RevisionTimes;
-  /** `longestKey`: in bytes, of the changes that are listed. */
-  chooseLayout(longestKey: number): ChangeLayout;
+  /** `longestKey`: in bytes, of the changes that are listed. `findObject` tells which object of Kubernetes a key is. */
+  chooseLayout(longestKey: number, findObject: (key: Buffer) => ChangedObject | undefined): ChangeLayout;
   write(text: string): void;
   readonly signal: AbortSignal;
 }
@@ -24,6 +26,11 @@ export interface WayBack {
   /** With a revision, the command that restores it has to follow. */
   readonly words: string;
   readonly revision?: number;
+  /** What the last change did to its key. An object counts as deleted from its first `Terminating` value on. */
+  readonly what: 'created' | 'changed' | 'deleted';
+  readonly key: Buffer;
+  /** If the key is that of an object of Kubernetes. */
+  readonly object: ChangedObject | undefined;
 }
 
 /** How many characters are written at once. */
@@ -40,17 +47,21 @@ export async function listChanges(
   const deleted = new Map<string, number | undefined>();
   let longestKey = 0;
   let lastKey = '';
+  const landmarks = new Set<string>();
   await read((buffer, record, revision, isDeletion) => {
+    const name = buffer.toString('latin1', record.keyAt, record.keyEnd);
+    if (isLandmarkKey(name)) landmarks.add(name);
     if (!listed(buffer, record, revision, isDeletion)) return;
-    lastKey = buffer.toString('latin1', record.keyAt, record.keyEnd);
+    lastKey = name;
     longestKey = Math.max(longestKey, record.keyEnd - record.keyAt);
     if (isDeletion) deleted.set(lastKey, undefined);
   });
 
-  const layout = chooseLayout(longestKey);
+  const findObject = makeObjectLookup(findEtcdPrefixes(landmarks));
+  const layout = chooseLayout(longestKey, findObject);
   let block = '';
   const timeOf = makeTimeLookup(times);
-  let last: number | undefined;
+  let last: ListedChange | undefined;
   const key = Buffer.from(lastKey, 'latin1');
   const deletions = new KeyDeletions(key, history.oldest);
   await read((buffer, record, revision, isDeletion, readValue) => {
@@ -70,19 +81,37 @@ export async function listChanges(
       time: timeOf(revision),
     };
     block += (last === undefined ? layout.head : (layout.between ?? '')) + layout.line(change);
-    last = revision;
+    last = change;
     if (block.length < blockLength) return;
     write(block);
     block = '';
   });
   block += (last === undefined ? layout.empty : layout.end) ?? '';
   if (block !== '') write(block);
-  return last === undefined ? undefined : adviseWayBack(history, keyText(key), last, deletions.all);
+  if (last === undefined) return undefined;
+  const { revision, version } = last;
+  const deletion = deletions.all.find(({ began, ended = revision }) => began <= revision && revision <= ended);
+  const what = deletion ? 'deleted' : version === 1 ? 'created' : 'changed';
+  return { ...adviseWayBack(history, keyText(key), revision, deletion), what, key, object: findObject(key) };
+}
+
+function makeObjectLookup(prefixes: readonly string[]): (key: Buffer) => ChangedObject | undefined {
+  return (bytes) => {
+    const key = bytes.toString('latin1');
+    // The prefix of one Kubernetes may be below that of another, and is sorted after it.
+    const prefix = prefixes.findLast((one) => key.startsWith(one));
+    const parsed = prefix === undefined ? undefined : parseObjectKey(prefix, key);
+    return parsed && { ...parsed, kind: kindOfKey(parsed), etcdPrefix: prefixes.length > 1 ? prefix : undefined };
+  };
 }
 
 /** If the last change, at revision `last`, is a step of a deletion by Kubernetes, the way leads before its first step. */
-function adviseWayBack({ oldest }: StateHistory, key: string, last: number, deletions: readonly Deletion[]): WayBack {
-  const deletion = deletions.find(({ began, ended = last }) => began <= last && last <= ended);
+function adviseWayBack(
+  { oldest }: StateHistory,
+  key: string,
+  last: number,
+  deletion: Deletion | undefined,
+): Pick<WayBack, 'doubt' | 'words' | 'revision'> {
   const { began = last, unreadable } = deletion ?? {};
   if (began <= oldest)
     return {
@@ -133,7 +162,7 @@ function makeFilter({ prefix, what }: WantedChanges, { from, to }: Span): IsList
 }
 
 /** For revisions that rise. */
-function makeTimeLookup(times: RevisionTimes): (revision: number) => ListedChange['time'] {
+export function makeTimeLookup(times: RevisionTimes): (revision: number) => ListedChange['time'] {
   let at = 0;
   return (revision) => {
     while (at < times.length && times[at]!.revision < revision) at++;

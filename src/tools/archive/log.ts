@@ -1,14 +1,14 @@
 /** `raftsman archive log`: lists the changes in an archive, or in a running cluster, since the last compaction. */
-import type { LogCommand } from './archive-flags.ts';
 import { ChangeTable, jsonLayout } from './change-lines.ts';
+import type { LogCommand } from './history-flags.ts';
 import { listChanges, spanOf } from './list-changes.ts';
-import { openLogSource } from './log-source.ts';
+import { adviseCommands } from './log-advice.ts';
+import { withSource } from './open-source.ts';
 import type { Terminal } from './terminal.ts';
 
-export async function log(command: LogCommand, io: Terminal, signal: AbortSignal): Promise<void> {
-  const source = await openLogSource(command, io, signal);
-  try {
-    const { history, times } = source;
+export const log = (command: LogCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
+  withSource(command, io, signal, async (source) => {
+    const { history, times, key } = await source.newest();
     const { from, to, isShort } = spanOf(command, history, times);
     if (isShort)
       io.stderr(
@@ -19,9 +19,6 @@ export async function log(command: LogCommand, io: Terminal, signal: AbortSignal
     const way = await listChanges(command, { history, times, chooseLayout, write: io.stdout, signal });
     if (command.json) return;
     if (way === undefined) return io.stdout(`no such change from revision ${from} to ${to}\n`);
-    if (way.doubt) io.stdout(`${way.doubt}\n`);
-    io.stdout(`${way.words}${way.revision === undefined ? '' : ` ${source.wayBack(way.revision)}`}\n`);
-  } finally {
-    await source.close();
-  }
-}
+    const commands = way.revision === undefined ? [] : adviseCommands(command, key, way, way.revision);
+    io.stdout(`${[...(way.doubt ? [way.doubt] : []), way.words, ...commands].join('\n')}\n`);
+  });

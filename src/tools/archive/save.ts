@@ -44,7 +44,7 @@ export async function save(command: SaveCommand, io: Terminal, signal: AbortSign
       signal,
       onNext: noteOf('asking the next member'),
     };
-    return await askMembers(command, (engine, endpoints) => archiveOfAny(engine, endpoints, options, keep));
+    return await askMembers(command, io.env, (engine, endpoints) => archiveOfAny(engine, endpoints, options, keep));
   } finally {
     store?.close();
   }

@@ -4,7 +4,9 @@ import { dirname } from 'node:path';
 import { keyForNew, keysNamed } from '../../archives/format/keys.ts';
 import type { Keys, Packing } from '../../archives/format/types.ts';
 import type { Store } from '../../archives/stores/store.ts';
-import type { ArchiveCommand, Place } from './archive-flags.ts';
+import type { ArchiveCommand } from './archive-flags.ts';
+import { escapeControls } from './change-lines.ts';
+import type { Place } from './source-flags.ts';
 import type { Terminal } from './terminal.ts';
 
 /**
@@ -61,12 +63,12 @@ export function keyOf(place: Place): string {
   return place.kind === 'store' ? place.key : '';
 }
 
-export async function openStoreAt(place: Extract<Place, { kind: 'store' }>, io: Terminal) {
+export async function openStoreAt(place: Pick<Extract<Place, { kind: 'store' }>, 'manifest' | 'mount'>, io: Terminal) {
   const { openStorePlace } = await import('./store-file.ts');
   return openStorePlace(place, io.env, noteTo(io));
 }
 
-export const noteTo = (io: Terminal) => (text: string) => io.stderr(`raftsman archive: ${text}\n`);
+export const noteTo = (io: Terminal) => (text: string) => io.stderr(`raftsman archive: ${escapeControls(text)}\n`);
 
 async function exists(path: string): Promise<boolean> {
   return access(path).then(

@@ -1,6 +1,10 @@
+import { isatty } from 'node:tty';
+
 /** The output and the environment of the command line. */
 export interface Terminal {
   readonly stdout: (text: string) => void;
+  /** Writes to the same place as `stdout`. Absent if that is a terminal, where bytes could do harm. */
+  readonly writeBytes?: ((bytes: Uint8Array) => void) | undefined;
   readonly stderr: (text: string) => void;
   readonly env: Readonly<Record<string, string | undefined>>;
 }
@@ -15,6 +19,7 @@ export function endWithReader(): void {
 
 export const terminal: Terminal = {
   stdout: (text) => void process.stdout.write(text),
+  writeBytes: isatty(1) ? undefined : (bytes) => void process.stdout.write(bytes),
   stderr: (text) => void process.stderr.write(text),
   env: process.env,
 };

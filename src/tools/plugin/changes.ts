@@ -12,7 +12,7 @@ import { pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { rootSecretName, secretsOf } from '../../operator/resources/certificates.ts';
 import { schemeOf } from '../../operator/resources/names.ts';
 import { decodeRecord, recordRefOf } from '../../operator/resources/revision-record.ts';
-import type { Bound } from '../archive/archive-flags.ts';
+import type { Bound } from '../archive/history-flags.ts';
 import { listChanges, spanOf, type WantedChanges } from '../archive/list-changes.ts';
 import { chooseLayout } from './change-layouts.ts';
 import { MemberForward, readCertificates } from './member-forward.ts';

@@ -41,7 +41,7 @@ afterAll(async () => {
 const rows = (out: string) =>
   out
     .split('\n')
-    .slice(1, -2)
+    .filter((line) => /^\S+ +\d+ +(put|delete) /.test(line))
     .map((line) => line.trimEnd().split(/ {2,}/).slice(1));
 
 const changes = [
@@ -60,9 +60,13 @@ describe('raftsman archive log', () => {
     expect(out.split('\n')[0]!.split(/ +/)).toEqual(['TIME', 'REVISION', 'WHAT', 'KEY', 'VERSION', 'BYTES', 'LEASE']);
     expect(rows(out)).toEqual(changes);
     expect(out).toMatch(/^<?2\d{3}-\d\d-\d\dT\d\d:\d\d:\d\dZ +4 /m);
-    expect(out.split('\n').at(-2)).toBe(
-      `To restore what was there before the last change: raftsman node --restore-archive=${file} --restore-until=6 …`,
-    );
+    expect((await archive('log', file, '--prefix=/shop/')).out.split('\n').slice(-5)).toEqual([
+      'To restore what was there before the last change:',
+      `  look at it:          raftsman archive get ${file} --prefix /shop/ --at 5 -o yaml`,
+      `  put only that back:  raftsman archive put-back ${file} --prefix /shop/ --at 5 --into URL`,
+      `  take all data back:  raftsman node --restore-archive=${file} --restore-until=5 …`,
+      '',
+    ]);
   });
 
   test('the same of a running cluster, and of a file of etcdctl snapshot save', async () => {

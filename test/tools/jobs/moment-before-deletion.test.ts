@@ -67,7 +67,7 @@ test.each([
       'Kubernetes began to delete key "/ns" at revision 4, and finished at revision 7',
     ],
   });
-  const advised = /Kubernetes began to delete \/ns at revision 4\. To restore what was there before: .*=3 /;
+  const advised = /Kubernetes began to delete \/ns at revision 4\. To restore what was there before:\n.* \/ns --at 3 /;
   expect(await advice('--what=delete')).toMatch(advised);
   expect(await advice('--until=6')).toMatch(advised);
   const file = join(folder, 'etcd.db');
@@ -90,7 +90,7 @@ test('an object that is still Terminating counts before an earlier deletion', as
 test('an object that was created again is found before its deletion', async () => {
   await write(live, marked, 'delete', live);
   expect(await find()).toMatchObject({ revision: 2 });
-  expect(await advice()).toContain('before the last change: etcdctl get --rev=4 ');
+  expect(await advice()).toMatch(/before the last change:\n.* \/ns --at 4 /);
 });
 
 test('the moment is refused if it is compacted, also if the end of the deletion is not', async () => {

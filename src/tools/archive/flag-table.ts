@@ -1,0 +1,107 @@
+/** The flags of `raftsman archive`, and which verb takes which. */
+import { parseArgs } from 'node:util';
+import { nearest } from '../../base/did-you-mean.ts';
+import { flagFault } from '../../base/flag-errors.ts';
+
+export class UsageError extends Error {
+  override readonly name = 'UsageError';
+  readonly code = 'CLI_USAGE';
+}
+
+const flags = {
+  endpoints: { type: 'string' },
+  cluster: { type: 'string' },
+  engine: { type: 'string' },
+  'tls-dir': { type: 'string' },
+  user: { type: 'string' },
+  force: { type: 'boolean' },
+  stale: { type: 'boolean' },
+  compression: { type: 'string' },
+  from: { type: 'string' },
+  store: { type: 'string' },
+  key: { type: 'string' },
+  keys: { type: 'string' },
+  'key-id': { type: 'string' },
+  mount: { type: 'string' },
+  namespace: { type: 'string', short: 'n' },
+  last: { type: 'string' },
+  output: { type: 'string', short: 'o' },
+  prefix: { type: 'string' },
+  since: { type: 'string' },
+  until: { type: 'string' },
+  what: { type: 'string' },
+  at: { type: 'string' },
+  in: { type: 'string', multiple: true },
+  'etcd-prefix': { type: 'string' },
+  'encryption-config': { type: 'string' },
+  clean: { type: 'boolean' },
+  into: { type: 'string' },
+  'into-tls-dir': { type: 'string' },
+  'into-user': { type: 'string' },
+  mode: { type: 'string' },
+  undo: { type: 'string' },
+  yes: { type: 'boolean', short: 'y' },
+  help: { type: 'boolean', short: 'h' },
+} as const;
+
+const ofMembers = ['endpoints', 'cluster', 'engine', 'tls-dir', 'user'] as const;
+const ofSelection = [...ofMembers, 'prefix', 'in', 'etcd-prefix', 'encryption-config'] as const;
+
+/** The flags that only some verbs accept. `--store` and the flags that belong to it are for all verbs. */
+const own = {
+  save: [...ofMembers, 'force', 'stale', 'compression', 'key-id'],
+  inspect: [],
+  verify: [],
+  list: ['cluster', 'namespace', 'last', 'output'],
+  log: [...ofMembers, 'prefix', 'since', 'until', 'what', 'output'],
+  get: [...ofSelection, 'at', 'clean', 'output'],
+  diff: [...ofSelection, 'since', 'until', 'output'],
+  'put-back': [...ofSelection, 'at', 'until', 'into', 'into-tls-dir', 'into-user', 'mode', 'undo', 'yes'],
+  convert: ['from', 'compression', 'key-id'],
+} satisfies Record<string, readonly (keyof typeof flags)[]>;
+
+export type Verb = keyof typeof own;
+export type FlagValues = ReturnType<typeof parseFlags>['values'];
+
+export function parseFlags(argv: readonly string[]) {
+  try {
+    return parseArgs({ args: [...argv], options: flags, allowPositionals: true, strict: true });
+  } catch (error) {
+    throw new UsageError(flagFault(error, (name) => nearest(name, Object.keys(flags))));
+  }
+}
+
+/** Refuses the flags of other verbs. */
+export function parseVerb(word: string | undefined, values: FlagValues): Verb {
+  const verbs = Object.keys(own) as Verb[];
+  const verb = verbs.find((one) => one === word);
+  if (verb === undefined) {
+    const fault = word === undefined ? 'no command given' : `unknown command "${word}"`;
+    throw new UsageError(`${fault}: use ${formatChoice(verbs)}`);
+  }
+  const taken: readonly string[] = own[verb];
+  const wrong = Object.values(own)
+    .flat()
+    .find((name) => values[name] !== undefined && !taken.includes(name));
+  if (wrong === undefined) return verb;
+  const meant = mistaken[wrong];
+  throw new UsageError(`${verb} does not take --${wrong}${meant && taken.includes(meant) ? `: use --${meant}` : ''}`);
+}
+
+/** The flag that a user means, if the verb does not take the typed one. */
+const mistaken: Readonly<Record<string, string>> = { namespace: 'in', since: 'at', until: 'at', at: 'since' };
+
+/** `a, b or c`. */
+export const formatChoice = (words: readonly string[]): string =>
+  words.length === 1 ? words[0]! : `${words.slice(0, -1).join(', ')} or ${words.at(-1)}`;
+
+/** Undefined: a table for people. */
+export function parseOutput<const Form extends string>(
+  typed: string | undefined,
+  forms: readonly Form[],
+): Form | undefined {
+  const form = forms.find((one) => one === typed);
+  if (form === undefined && typed !== undefined)
+    throw new UsageError(`--output is "${typed}": use ${formatChoice(forms)}, or leave it out`);
+  return form;
+}

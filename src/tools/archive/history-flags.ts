@@ -1,0 +1,155 @@
+/** The flags of the verbs that read a history: `log`, `get`, `diff` and `put-back`. */
+import { type FlagValues, formatChoice, parseOutput, UsageError } from './flag-table.ts';
+import { type MembersNamed, parseMembers, parseSource, type Source } from './source-flags.ts';
+
+/** A revision, or a time in milliseconds. */
+export type Bound = { readonly revision: number } | { readonly time: number };
+/** A moment. Undefined: the newest revision of the source. */
+export type When = Bound | 'before-deletion' | undefined;
+
+export interface HistoryCommand {
+  readonly source: Source;
+  /** Where the keys of encrypted archives are. */
+  readonly keys: string | undefined;
+}
+
+export interface LogCommand extends HistoryCommand {
+  readonly verb: 'log';
+  readonly prefix: string;
+  readonly since: Bound | undefined;
+  readonly until: Bound | undefined;
+  readonly what: readonly string[];
+  readonly json: boolean;
+}
+
+/** What a user has selected, as it was typed. Only the history tells whether `words` are keys or objects. */
+export interface TypedSelection {
+  readonly words: readonly string[];
+  readonly prefix?: string | undefined;
+  readonly namespaces: readonly string[];
+  readonly etcdPrefix?: string | undefined;
+}
+
+export interface SelectingCommand extends HistoryCommand {
+  readonly selection: TypedSelection;
+  /** The file with an EncryptionConfiguration. */
+  readonly encryptionConfig: string | undefined;
+}
+
+export interface GetCommand extends SelectingCommand {
+  readonly verb: 'get';
+  readonly at: When;
+  readonly output: 'yaml' | 'json' | 'value' | undefined;
+  readonly isClean: boolean;
+}
+
+export interface DiffCommand extends SelectingCommand {
+  readonly verb: 'diff';
+  readonly since: When;
+  readonly until: When;
+  readonly output: 'yaml' | 'json' | undefined;
+}
+
+const modes = ['Missing', 'Overwrite', 'Exact'] as const;
+
+export interface PutBackCommand extends SelectingCommand {
+  readonly verb: 'put-back';
+  readonly at: When;
+  /** Objects that were deleted later stay deleted. */
+  readonly until: Bound | undefined;
+  readonly into: MembersNamed;
+  readonly mode: (typeof modes)[number] | undefined;
+  /** The revision that the target had before the keys were put back. */
+  readonly undo: number | undefined;
+  readonly isConfirmed: boolean;
+}
+
+export function parseLog(values: FlagValues, words: readonly string[], now: number): LogCommand {
+  const { keys, prefix = '', what = 'put,delete', output } = values;
+  const kinds = what.split(',');
+  if (kinds.some((kind) => kind !== 'put' && kind !== 'delete'))
+    throw new UsageError(`--what is "${what}": use put, delete or put,delete`);
+  const source = parseSource('log', values, words);
+  const bounds = { since: parseBound('since', values, now), until: parseBound('until', values, now) };
+  return { verb: 'log', source, keys, prefix, ...bounds, what: kinds, json: parseOutput(output, ['json']) === 'json' };
+}
+
+export function parseGet(values: FlagValues, words: readonly string[], now: number): GetCommand {
+  const { clean: isClean = false } = values;
+  const output = parseOutput(values.output, ['yaml', 'json', 'value']) ?? (isClean ? 'yaml' : undefined);
+  if (isClean && output === 'value') throw new UsageError('--clean prints yaml or json: leave out -o value');
+  return { verb: 'get', ...parseSelecting('get', values, words), at: parseWhen('at', values, now), output, isClean };
+}
+
+export function parseDiff(values: FlagValues, words: readonly string[], now: number): DiffCommand {
+  const selecting = parseSelecting('diff', values, words);
+  if (values.since === undefined)
+    throw new UsageError('diff needs --since, the moment to compare with, such as --since 2h');
+  const [since, until] = [parseWhen('since', values, now), parseWhen('until', values, now)];
+  return { verb: 'diff', ...selecting, since, until, output: parseOutput(values.output, ['yaml', 'json']) };
+}
+
+export function parsePutBack(values: FlagValues, words: readonly string[], now: number): PutBackCommand {
+  const selecting = parseSelecting('put-back', values, words);
+  const { into: endpoints, undo, yes: isConfirmed = false } = values;
+  if (!endpoints)
+    throw new UsageError('put-back needs --into, the members to write to, such as --into https://127.0.0.1:2379');
+  const { selection } = selecting;
+  if (selection.words.length + selection.namespaces.length === 0 && !selection.prefix && !selection.etcdPrefix)
+    throw new UsageError('put-back needs to know what to put back: name a KEY, --prefix, KIND/NAME or --in NAMESPACE');
+  const mode = modes.find((one) => one.toLowerCase() === values.mode?.toLowerCase());
+  if (mode === undefined && values.mode !== undefined)
+    throw new UsageError(`--mode is "${values.mode}": use ${formatChoice(modes)}`);
+  if (undo !== undefined && !isRevision(undo))
+    throw new UsageError(`--undo is "${undo}": use the revision that put-back printed`);
+  const { tlsFolder, user, engine } = parseMembers(values);
+  const into = {
+    endpoints,
+    // With members as the source, --engine is theirs.
+    engine: selecting.source.kind === 'members' ? undefined : engine,
+    tlsFolder: values['into-tls-dir'] ?? tlsFolder,
+    user: values['into-user'] ?? user,
+  };
+  const moments = { at: parseWhen('at', values, now), until: parseBound('until', values, now) };
+  return { verb: 'put-back', ...selecting, ...moments, into, mode, undo: undo ? Number(undo) : undefined, isConfirmed };
+}
+
+/** The first word is a file, unless flags name the source. */
+function parseSelecting(verb: string, values: FlagValues, typed: readonly string[]): SelectingCommand {
+  const { keys, prefix, 'etcd-prefix': etcdPrefix, 'encryption-config': encryptionConfig } = values;
+  const files = (values.endpoints ?? values.store) === undefined ? typed.slice(0, 1) : [];
+  const words = typed.slice(files.length);
+  const namespaces = (values.in ?? []).flatMap((one) => one.split(','));
+  // An unset variable of a shell must not select everything.
+  if (namespaces.includes('')) throw new UsageError('--in is empty: name a namespace');
+  if (words.includes('')) throw new UsageError('an argument is empty: name a KEY or KIND/NAME');
+  if (prefix !== undefined && words.length > 0) throw new UsageError(`use either --prefix or "${words[0]}", not both`);
+  if (prefix !== undefined && (namespaces.length > 0 || etcdPrefix !== undefined))
+    throw new UsageError('--prefix selects keys, and --in and --etcd-prefix select objects of Kubernetes: use one way');
+  const selection = { words, prefix, namespaces, etcdPrefix };
+  return { source: parseSource(verb, values, files), keys, selection, encryptionConfig };
+}
+
+type MomentFlag = 'at' | 'since' | 'until';
+
+const isRevision = (text: string): boolean => /^\d{1,15}$/.test(text);
+const unitMs = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
+
+const parseWhen = (flag: MomentFlag, values: FlagValues, now: number): When =>
+  values[flag] === 'before-deletion' ? 'before-deletion' : parseBound(flag, values, now, ', or before-deletion');
+
+/** A revision, a time, or how long ago it was. `others`: the end of the message that lists these. */
+function parseBound(flag: MomentFlag, { [flag]: text }: FlagValues, now: number, others = ''): Bound | undefined {
+  if (text === undefined) return undefined;
+  if (isRevision(text)) return { revision: Number(text) };
+  if (/^(\d{1,9}[smhd])+$/.test(text)) {
+    const parts = [...text.matchAll(/(\d+)([smhd])/g)];
+    const ago = parts.reduce((sum, [, count, unit]) => sum + Number(count) * unitMs[unit as keyof typeof unitMs], 0);
+    return { time: Math.max(0, now - ago) };
+  }
+  const time = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : Number.NaN;
+  if (!Number.isNaN(time)) return { time };
+  throw new UsageError(
+    `--${flag} is "${text}": use a revision, a time such as 2026-12-21T18:00:00Z, or 30m, 2h or 1d for a time ago${others}`,
+  );
+}

@@ -1,0 +1,166 @@
+/** Opens the history that `log`, `get`, `diff` and `put-back` read: of an archive, or of a snapshot that a running cluster sends. */
+import { createReadStream } from 'node:fs';
+import { readBytes } from '../../archives/format/file.ts';
+import { keysNamed } from '../../archives/format/keys.ts';
+import { expectRevision, type Moment, momentMissing } from '../../archives/format/moment.ts';
+import { type RevisionTimes, resolveTime } from '../../archives/format/revision-times.ts';
+import type { Keys } from '../../archives/format/types.ts';
+import { describeSpan, expectPast, findRevision } from '../../archives/moments/find-moment.ts';
+import { tryPlans } from '../../archives/moments/try-plans.ts';
+import { openHistory, unpackHistory } from '../../archives/state/open-history.ts';
+import { type MomentPlan, planNewest } from '../../archives/state/plan-moment.ts';
+import type { StateHistory } from '../../archives/state/state-history.ts';
+import type { Store } from '../../archives/stores/store.ts';
+import type { HistoryCommand, When } from './history-flags.ts';
+import type { Source } from './source-flags.ts';
+import { noteTo, openStoreAt, refuseFolder } from './target.ts';
+import type { Terminal } from './terminal.ts';
+
+interface Opened {
+  readonly history: StateHistory;
+  readonly times: RevisionTimes;
+  /** The key of the archive, if it is in a store. */
+  readonly key?: string;
+  close(): Promise<void>;
+}
+
+/** A history, and the revision of a moment in it. */
+export interface Past extends Omit<Opened, 'close'> {
+  readonly revision: number;
+}
+
+/** Finds the key whose deletion `before-deletion` means. */
+export type FindKey = (history: StateHistory) => Promise<string>;
+
+/** The histories of a source. The archives of a cluster have several, and each moment may be in another one. */
+export class OpenedSource {
+  readonly #source: Source;
+  readonly #io: Terminal;
+  readonly #signal: AbortSignal;
+  readonly #store: Store | undefined;
+  readonly #keys: Keys | undefined;
+  /** By the objects that they are made of. */
+  readonly #opened = new Map<string, Opened>();
+
+  constructor(source: Source, io: Terminal, signal: AbortSignal, access: { store?: Store; keys?: Keys }) {
+    this.#source = source;
+    this.#io = io;
+    this.#signal = signal;
+    this.#store = access.store;
+    this.#keys = access.keys;
+  }
+
+  async newest(): Promise<Past> {
+    const opened = await this.#openNewest();
+    return { ...opened, revision: opened.history.newest };
+  }
+
+  /** Tells the user what is in doubt about the moment. Throws `ARCHIVE_MOMENT_MISSING` if the source does not have it. */
+  async at(when: When, findKey: FindKey): Promise<Past> {
+    if (when === undefined) return this.newest();
+    const [source, signal] = [this.#source, this.#signal];
+    const moment = toMoment(when);
+    if (source.kind !== 'cluster') return this.#findIn(await this.#openNewest(), moment, findKey);
+    const archives = { store: this.#store!, prefix: `${source.cluster}/`, keys: this.#keys, signal };
+    const { found, refusals } = await tryPlans(archives, moment, async (plan, wanted) => {
+      const isInUse = this.#opened.has(plan.objects.join());
+      const opened = await this.#openPlan(plan);
+      try {
+        return await this.#findIn(opened, wanted, findKey);
+      } catch (error) {
+        // Each history takes as much temporary space as the cluster has data.
+        if (!isInUse && this.#opened.delete(plan.objects.join())) await opened.close();
+        throw error;
+      }
+    });
+    refusals.forEach(noteTo(this.#io));
+    return found;
+  }
+
+  async close(): Promise<void> {
+    this.#store?.close();
+    for (const opened of this.#opened.values()) await opened.close();
+  }
+
+  async #findIn(opened: Opened, moment: Moment, findKey: FindKey): Promise<Past> {
+    const { history, times } = opened;
+    if (moment.kind === 'time' && resolveTime(times, moment.time).revision === undefined)
+      throw momentMissing(
+        `it is not known which revision was reached at ${new Date(moment.time).toISOString()}. The source has ${describeSpan(history, times)}. Name a revision, or before-deletion: raftsman archive log lists the changes`,
+      );
+    const wanted = moment.kind === 'beforeDeletion' ? { ...moment, key: await findKey(history) } : moment;
+    const { revision, notes = [] } = await findRevision(history, times, wanted, this.#signal);
+    if (this.#source.kind === 'members' && (revision < history.oldest || revision > history.newest))
+      throw momentMissing(
+        `revision ${revision} is not in the history of the members, which have ${describeSpan(history, [])}. An archive may have it`,
+      );
+    expectRevision(revision, history);
+    notes.forEach(noteTo(this.#io));
+    return { ...opened, revision };
+  }
+
+  async #openNewest(): Promise<Opened> {
+    const [source, signal] = [this.#source, this.#signal];
+    switch (source.kind) {
+      case 'members':
+        return this.#openOnce('', async () => {
+          const { fetchMemberState } = await import('./ask-members.ts');
+          const { reached, ...state } = await fetchMemberState(source, this.#io.env, signal);
+          return { ...state, times: [reached] };
+        });
+      case 'file':
+        return this.#openOnce('', async () => {
+          await refuseFolder(source);
+          const bytes = createReadStream(source.path, { highWaterMark: readBytes });
+          return unpackHistory(bytes, { keys: this.#keys, signal });
+        });
+      case 'store':
+        return this.#openPlan({ objects: [source.key] });
+      case 'cluster': {
+        const store = this.#store!;
+        const plan = await planNewest(store, `${source.cluster}/`, signal);
+        if (plan !== undefined) return this.#openPlan(plan);
+        throw new Error(
+          `${store.location} has no archive of ${source.cluster}: raftsman archive list shows what it has`,
+        );
+      }
+    }
+  }
+
+  #openPlan(plan: MomentPlan): Promise<Opened> {
+    return this.#openOnce(plan.objects.join(), async () => ({
+      ...(await openHistory(this.#store!, plan, { keys: this.#keys, signal: this.#signal })),
+      key: plan.objects[0],
+    }));
+  }
+
+  async #openOnce(name: string, open: () => Promise<Opened>): Promise<Opened> {
+    const opened = this.#opened.get(name) ?? (await open());
+    this.#opened.set(name, opened);
+    return opened;
+  }
+}
+
+function toMoment(when: NonNullable<When>): Moment {
+  // Each history is asked for the key.
+  if (when === 'before-deletion') return { kind: 'beforeDeletion', key: '' };
+  if ('revision' in when) return { kind: 'revision', ...when };
+  expectPast(when.time, Date.now());
+  return { kind: 'time', ...when };
+}
+
+export async function withSource<T>(
+  { source, keys: named }: HistoryCommand,
+  io: Terminal,
+  signal: AbortSignal,
+  work: (opened: OpenedSource) => Promise<T>,
+): Promise<T> {
+  const keys = named === undefined ? undefined : await keysNamed(named);
+  const place = 'manifest' in source ? await openStoreAt(source, io) : undefined;
+  const opened = new OpenedSource(source, io, signal, { store: place?.store, keys: keys ?? place?.keys });
+  try {
+    return await work(opened);
+  } finally {
+    await opened.close();
+  }
+}

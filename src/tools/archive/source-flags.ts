@@ -1,0 +1,72 @@
+/** The flags and words that name an archive, or members. */
+import { type FlagValues, UsageError } from './flag-table.ts';
+
+/** Where an archive is. */
+export type Place =
+  | { readonly kind: 'file'; readonly path: string }
+  | { readonly kind: 'store'; readonly manifest: string; readonly key: string; readonly mount: string | undefined };
+
+/** Members of a cluster, and how to reach them. */
+export interface MembersNamed {
+  readonly endpoints: string;
+  /** Undefined: detected by the members' answer. */
+  readonly engine: string | undefined;
+  /** Where the certificates for the endpoints are. */
+  readonly tlsFolder: string | undefined;
+  /** `NAME` or `NAME:PASSWORD`. */
+  readonly user: string | undefined;
+}
+
+/** Where `log`, `get`, `diff` and `put-back` read a history. */
+export type Source =
+  | Place
+  /** The archives of a cluster, which is named NAMESPACE/NAME. */
+  | {
+      readonly kind: 'cluster';
+      readonly manifest: string;
+      readonly mount: string | undefined;
+      readonly cluster: string;
+    }
+  | ({ readonly kind: 'members' } & MembersNamed);
+
+export function parsePlace(verb: string, { store, key, mount }: FlagValues, rest: readonly string[]): Place {
+  const [path, more] = rest;
+  if (more !== undefined) throw new UsageError(`unexpected argument "${more}"`);
+  if (store === undefined) {
+    if (key !== undefined) throw new UsageError('--key needs --store. For the keys of encrypted archives, use --keys');
+    if (mount !== undefined) throw new UsageError('--mount needs --store');
+    if (!path) throw new UsageError(`${verb} needs a FILE, or --store and --key`);
+    return { kind: 'file', path };
+  }
+  if (path !== undefined) throw new UsageError(`use either a file ("${path}") or --store and --key, not both`);
+  if (!key) throw new UsageError('--store needs --key');
+  return { kind: 'store', manifest: store, key, mount };
+}
+
+export const parseMembers = ({ endpoints = '', engine, user, 'tls-dir': tlsFolder }: FlagValues): MembersNamed => ({
+  endpoints,
+  engine,
+  tlsFolder,
+  user,
+});
+
+/** `files`: the words that may name a file. */
+export function parseSource(verb: string, values: FlagValues, files: readonly string[]): Source {
+  const { endpoints, cluster, store, key, mount } = values;
+  if (endpoints !== undefined) {
+    if (store !== undefined || files.length > 0)
+      throw new UsageError(`${verb} reads --endpoints or an archive, not both`);
+    return { kind: 'members', ...parseMembers(values) };
+  }
+  if (cluster === undefined) {
+    if (store === undefined && files.length === 0 && key === undefined)
+      throw new UsageError(`${verb} needs a FILE, or --store and --key, or --store and --cluster, or --endpoints`);
+    if (store !== undefined && key === undefined) throw new UsageError('--store needs --key or --cluster');
+    return parsePlace(verb, values, files);
+  }
+  if (!store) throw new UsageError('--cluster needs --store, the manifest of the RaftSnapshotStore with its archives');
+  if (key !== undefined || files.length > 0) throw new UsageError(`${verb} reads the archives of --cluster, or --key`);
+  if (!/^[^/]+\/[^/]+$/.test(cluster))
+    throw new UsageError(`--cluster is "${cluster}": use NAMESPACE/NAME, such as default/${cluster}`);
+  return { kind: 'cluster', manifest: store, mount, cluster };
+}
