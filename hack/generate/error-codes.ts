@@ -112,6 +112,21 @@ export const families: Vocabulary['families'] = [
     appears:
       'These appear in `status.failureCode` and in the message of a restore, and in the output of `raftsman archive put-back`.',
     codes: {
+      PUT_BACK_NOTHING_SELECTED:
+        'The selection matches nothing at that moment. Check the spelling, and name a moment before the deletion.',
+      PUT_BACK_TOO_LARGE:
+        'The selection is too large for one put-back, which takes at most 250,000 keys, or for one transaction of these members. Put it back in parts.',
+      PUT_BACK_VALUE_TOO_LARGE:
+        "A value does not fit into one request. All other keys are done. Raise the members' `--max-request-bytes`.",
+      PUT_BACK_NO_ROOM:
+        'The keys would fill the cluster, which would then refuse all writes. Raise its quota, or take a snapshot and compact it.',
+      PUT_BACK_NOT_WRITABLE:
+        'The cluster is full, shut for a restore, or corrupt. `kubectl raftsman status` says which.',
+      PUT_BACK_FORBIDDEN: 'The certificate or user may not read or write the selected keys. Grant these rights.',
+      PUT_BACK_KUBERNETES_RUNS:
+        'The keys belong to a Kubernetes that wrote in the last minute. Undelete its objects instead, or stop its API servers first.',
+      PUT_BACK_UNDO_COMPACTED:
+        'The members have compacted the revision that the undo needs, and no safety snapshot was taken. Put the keys back from an archive that has it.',
       PUT_BACK_SELECTION_INVALID: 'The selection is incomplete or wrong. The message names the field.',
     },
   },

@@ -60,7 +60,7 @@ export type Flag = keyof typeof jobFlags;
 /** How members are reached. */
 const access = ['tls-dir', 'credentials-dir', 'root-password-file', 'server-name'] as const;
 const login = ['login-role', 'login-token', 'login-path'] as const;
-const moments = ['revision', 'time', 'before-deletion-of', 'last'] as const;
+export const moments = ['revision', 'time', 'before-deletion-of', 'last'] as const;
 
 /** A whole archive of the largest embedded state takes minutes. */
 const HOUR = 3600;

@@ -47,6 +47,11 @@ export class EtcdKeys implements LiveKeys {
     return header?.revision ?? 0;
   }
 
+  async room(): Promise<number | undefined> {
+    const { dbSizeQuota, dbSizeInUse } = await this.#ask((client, limits) => client.status(limits));
+    return dbSizeQuota > 0 ? Math.max(0, dbSizeQuota - dbSizeInUse) : undefined;
+  }
+
   async *read(range: KeyRange, { revision = 0, keysOnly = false }: ReadOptions = {}): AsyncGenerator<StoredKey> {
     let request = { ...toWireRange(range), revision, keysOnly, limit: page.first };
     for (;;) {

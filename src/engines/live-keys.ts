@@ -35,6 +35,8 @@ export interface Changed {
 export interface LiveKeys {
   /** Linearizable. */
   revision(): Promise<number>;
+  /** How many more bytes the cluster can store before it refuses all writes. Undefined if it has no quota, or does not tell it. */
+  room(): Promise<number | undefined>;
   /** In the order of keys, in pages, and all at one revision. `ENGINE_REVISION_UNAVAILABLE` if that is compacted. */
   read(range: KeyRange, options?: ReadOptions): AsyncIterable<StoredKey>;
   /**

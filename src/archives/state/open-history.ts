@@ -28,6 +28,8 @@ export interface HistoryOptions {
   readonly signal: AbortSignal;
   /** The engine that the data will be restored into. Without it they are only looked at, and the summary has no checksum. */
   readonly restoreInto?: string;
+  /** For reading some keys of an archive that is named by its checksum: the summary has that, and the keys are not hashed. */
+  readonly checksumOnly?: boolean;
 }
 
 /** Reads the objects of a plan. `onProgress` gets how many of their bytes were read, and how many they have. */
@@ -48,7 +50,7 @@ export async function openHistory(
 /** The same for one archive that is in no store. */
 export async function unpackHistory(
   source: AsyncIterable<Uint8Array>,
-  { keys, signal, restoreInto }: HistoryOptions,
+  { keys, signal, restoreInto, checksumOnly = false }: HistoryOptions,
   onBytes?: (bytes: number) => void,
 ): Promise<OpenedHistory> {
   const folder = tmpdir();
@@ -63,9 +65,9 @@ export async function unpackHistory(
       spool: () => file,
       onState: (chunk) => writeAll(file, chunk),
       onProgress: ({ bytes }) => onBytes?.(bytes),
-      checksum: isForRestore,
+      checksum: isForRestore || checksumOnly,
       // A snapshot of another tool has no hash of its keys to compare with.
-      digest: isForRestore || form === undefined,
+      digest: !checksumOnly && (isForRestore || form === undefined),
     });
     expectArchive(summary, { engine: restoreInto });
     const { engine } = expectEngine(summary.meta, restoreInto ?? 'Etcd');

@@ -6,6 +6,7 @@ import { openStore } from '../../archives/stores/open-store.ts';
 import { StoreError } from '../../archives/stores/store.ts';
 import { NotAllowedError } from '../../base/engine-error.ts';
 import { createLog } from '../../base/log.ts';
+import { PutBackError } from '../put-back/put-back-way.ts';
 import { NamedError } from './archives-by-name.ts';
 import type { Env, Output } from './command-io.ts';
 import type { RunVerb, Verdict } from './job.ts';
@@ -105,6 +106,7 @@ function toFailure(verb: Verb, thrown: unknown, signal: AbortSignal): JobFailure
   const permanent =
     error instanceof NamedError ||
     error instanceof NotAllowedError ||
+    error instanceof PutBackError ||
     pointless.has(code) ||
     permanentCodes === 'all' ||
     permanentCodes.includes(code) ||

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { IsDateTime } from 'typebox/format';
 import { decodeTimes, type RevisionTimes } from '../../archives/format/revision-times.ts';
-import { type Flag, jobFlags, jobVerbs, type Verb } from '../../archives/job-verbs.ts';
+import { type Flag, jobFlags, jobVerbs, moments, type Verb } from '../../archives/job-verbs.ts';
 import { timeOf } from '../../archives/stores/parse-answers.ts';
 import { nearest } from '../../base/did-you-mean.ts';
 import { flagFault } from '../../base/flag-errors.ts';
@@ -46,22 +46,38 @@ export function parseJob(argv: readonly string[]): { verb: Verb; given: Flags } 
       throw new UsageError(`${verb} needs exactly one of ${names.map((name) => `--${name}`).join(', ')}`);
   }
   checkValues(given);
+  if (verb === 'put-back') checkPutBack(given);
   return { verb: verb as Verb, given };
 }
 
 function checkValues(given: Flags): void {
-  const { revision, aside, volume, endpoints } = given;
+  const { aside, volume, endpoints } = given;
   if ((aside ?? volume) !== undefined && !(aside && volume && endpoints))
     throw new UsageError('--aside and --volume need each other, and --endpoints');
   if (aside !== undefined && !/^[1-9]\d{0,8}(,[1-9]\d{0,8})*$/.test(aside))
     throw new UsageError(`--aside must be numbers of lineages such as 3,1, not "${aside}"`);
-  if (revision !== undefined && !/^[1-9]\d{0,15}$/.test(revision))
-    throw new UsageError(`--revision must be a revision, not "${revision}"`);
+  for (const name of ['revision', 'base', 'undo'] as const) {
+    const text = given[name];
+    if (text !== undefined && !/^[1-9]\d{0,15}$/.test(text))
+      throw new UsageError(`--${name} must be a revision, not "${text}"`);
+  }
   if (given.restores !== undefined && parseRestores(given.restores) === undefined)
     throw new UsageError(`--restores must be a list such as 1797876000000,oops:700:900, not "${given.restores}"`);
   const days = given['lock-days'];
   if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days))
     throw new UsageError(`--lock-days must be a number of days, not "${days}"`);
+}
+
+function checkPutBack(given: Flags): void {
+  const has = (name: Flag) => given[name] !== undefined;
+  if ((['key', 'prefix', 'aside'] as const).filter(has).length > 1)
+    throw new UsageError('put-back takes only one of --key, --prefix, --aside');
+  const named = moments.filter(has).length;
+  if (named > 1 || (named === 0 && !has('key')))
+    throw new UsageError(`put-back needs exactly one of ${moments.map((name) => `--${name}`).join(', ')}`);
+  const needs = { checksum: 'key', acknowledge: 'base', base: 'acknowledge', before: 'undo' } as const;
+  for (const [name, needed] of Object.entries(needs))
+    if (has(name as Flag) && !has(needed)) throw new UsageError(`--${name} needs --${needed}`);
 }
 
 /** Without samples that cannot be read: an archive is as good without them. */

@@ -24,9 +24,10 @@ environment:
   AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN
   AZURE_STORAGE_ACCOUNT, and one of AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN, AZURE_STORAGE_CONNECTION_STRING
   GOOGLE_CREDENTIALS         the JSON key file of a service account, as text
-  SOURCE_..., TARGET_...     any of these variables, for the two stores of copy. Each server gets only its own credentials
+  SOURCE_..., TARGET_...     any of these variables, for the two stores of copy and put-back. Each server gets only its own credentials
   RAFTSMAN_TERMINATION_LOG   the file for the result (default /dev/termination-log)
   RAFTSMAN_PROGRESS_PORT     the port of GET /progress (default ${progressPort})
+  RAFTSMAN_CHECK_AFTER_MS    how long put-back waits before it checks its writes (default 10000)
   RAFTSMAN_INITIAL_CLUSTER_STATE  existing: fetch does nothing, and prepare requires data
   RAFTSMAN_JOINING, POD_NAME the members that may join with an empty disk, and the name of this one (prepare)
   RAFTSMAN_INITIAL_CLUSTER   the members of the cluster, in the format of etcd's --initial-cluster, for data that are made here (prepare)

@@ -7,6 +7,7 @@ import type { MomentResult } from '../../archives/job-result.ts';
 import {
   collectFacts,
   describeSpan,
+  type FoundRevision,
   findRevision,
   type MomentFacts,
   narrowMoment,
@@ -21,16 +22,38 @@ import { parseAside, parseTimes } from './job-flags.ts';
 import { type AsideState, openAside } from './moment-aside.ts';
 import { parseMoment } from './moment-flags.ts';
 
+/** A history that has the moment. The caller closes it. */
+export interface OpenedMoment extends FoundRevision {
+  readonly history: StateHistory;
+  readonly times: RevisionTimes;
+  /** The earlier lineage that the history is of. */
+  readonly lineage?: number | undefined;
+  close(): Promise<void>;
+}
+
 export async function findMomentInMembers(job: Job): Promise<MomentResult> {
-  const { given, tracker, signal } = job;
+  job.tracker.at('Verifying', 0);
+  const opened = await openMomentInMembers(job, findRevision);
+  const { history, times, lineage } = opened;
+  const facts = await collectFacts(history, times, opened, { folder: tmpdir(), signal: job.signal }).finally(
+    opened.close,
+  );
+  if (lineage === undefined) return toMomentResult(facts, `${countChanges(facts)} taken out`);
+  const source = `it is of lineage ${lineage}, which the members keep aside`;
+  const note = `${source}: ${countChanges(facts)} taken out there, and all that was written in later lineages`;
+  return { ...toMomentResult(facts, note), lineage };
+}
+
+export async function openMomentInMembers(job: Job, find: typeof findRevision): Promise<OpenedMoment> {
+  const { given, signal } = job;
   const moment = parseMoment(given);
   const engine = openEngine(given.engine ?? 'Embedded');
-  tracker.at('Verifying', 0);
-  const { history, reached, close } = await askMembers(engine, job).finally(() => engine.close());
+  const state = await askMembers(engine, job).finally(() => engine.close());
   // Revisions rise from one lineage to the next, so the samples of all lineages form one series.
-  const search = new Search(moment, joinTimes([...parseTimes(given), reached], history.newest), signal);
-  const present = await search.lookIn(history, 'The members have').finally(close);
-  if (present) return toMomentResult(present, `${countChanges(present)} taken out`);
+  const times = joinTimes([...parseTimes(given), state.reached], state.history.newest);
+  const search = new Search(moment, times, find, signal);
+  const present = await search.lookIn(state, 'The members have');
+  if (present) return present;
 
   for (const lineage of parseAside(given)) {
     const name = `Lineage ${lineage}, which is kept aside,`;
@@ -42,16 +65,8 @@ export async function findMomentInMembers(job: Job): Promise<MomentResult> {
       search.noteUnreadable(`${name} cannot be read on this member's volume: ${(error as Error).message}`);
       continue;
     }
-    const facts = await search.lookIn(aside.history, `${name} has`).finally(aside.close);
-    if (facts === undefined) continue;
-    const source = `it is of lineage ${lineage}, which the members keep aside`;
-    return {
-      ...toMomentResult(
-        facts,
-        `${source}: ${countChanges(facts)} taken out there, and all that was written in later lineages`,
-      ),
-      lineage,
-    };
+    const earlier = await search.lookIn(aside, `${name} has`);
+    if (earlier) return { ...earlier, lineage };
   }
   throw search.refusal;
 }
@@ -75,26 +90,37 @@ const countChanges = ({ newerChanges }: MomentFacts): string =>
 class Search {
   #moment: Moment;
   readonly #times: RevisionTimes;
+  readonly #find: typeof findRevision;
   readonly #signal: AbortSignal;
   readonly #causes = new Set<string>();
   readonly #held: string[] = [];
   readonly #unreadable: string[] = [];
 
-  constructor(moment: Moment, times: RevisionTimes, signal: AbortSignal) {
+  constructor(moment: Moment, times: RevisionTimes, find: typeof findRevision, signal: AbortSignal) {
+    this.#find = find;
     this.#moment = moment;
     this.#times = times;
     this.#signal = signal;
   }
 
-  /** `subject` begins a sentence about the revisions of this history. Undefined if it does not have the moment. */
-  async lookIn(history: StateHistory, subject: string): Promise<MomentFacts | undefined> {
-    const [moment, times, signal] = [this.#moment, this.#times, this.#signal];
+  /** `subject` begins a sentence about the revisions of this history. If it does not have the moment, it is closed. */
+  async lookIn({ history, close }: AsideState, subject: string): Promise<OpenedMoment | undefined> {
+    let found: FoundRevision | undefined;
     try {
-      const { revision, notes = [] } = await findRevision(history, times, moment, signal);
+      found = await this.#findIn(history, subject);
+      return found && { ...found, history, times: this.#times, close };
+    } finally {
+      if (found === undefined) await close();
+    }
+  }
+
+  async #findIn(history: StateHistory, subject: string): Promise<FoundRevision | undefined> {
+    const [moment, times] = [this.#moment, this.#times];
+    try {
+      const { revision, notes = [] } = await this.#find(history, times, moment, this.#signal);
       // A history that could not be read may have a newer deletion of the key.
-      const found = { revision, notes: [...notes, ...this.#unreadable] };
       if (history.oldest <= revision && revision <= history.newest)
-        return await collectFacts(history, times, found, { folder: tmpdir(), signal });
+        return { revision, notes: [...notes, ...this.#unreadable] };
       const when = moment.kind === 'time' ? `, which the cluster had at ${new Date(moment.time).toISOString()},` : '';
       this.#causes.add(`revision ${revision}${when} is not in the history of the members`);
     } catch (error) {

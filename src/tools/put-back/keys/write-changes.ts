@@ -1,0 +1,159 @@
+/** Writes the changes of a plan in transactions. Each change has its own condition, so a client's newer write wins, and stops no other change. */
+import { EngineError } from '../../../base/engine-error.ts';
+import type { Found, KeyChange, LiveKeys } from '../../../engines/live-keys.ts';
+import { PutBackError } from '../put-back-way.ts';
+import type { Change } from './key-changes.ts';
+import type { KeyState } from './key-state.ts';
+
+/** Members take 127 nested transactions and 1.5 MiB by default. */
+const batch = { keys: 100, bytes: 1024 * 1024 };
+/** More would let the writes of clients wait behind ours. */
+const underWay = 3;
+/** The cluster's room is read again after this many bytes. */
+const roomEveryBytes = 4 * batch.bytes;
+
+/** A request has each key three times: in its condition, its write and its read. */
+const measureRequest = ({ key, to }: Change): number => 3 * key.length + (to?.bytes ?? 0);
+/** With what the pages of a database leave unused. */
+const measureStored = ({ key, to }: Change): number => 1.5 * (key.length + (to?.bytes ?? 0) + 64);
+
+const total = (changes: readonly Change[], measure: (change: Change) => number): number =>
+  changes.reduce((sum, change) => sum + measure(change), 0);
+
+export const fitsOneTransaction = (changes: readonly Change[]): boolean =>
+  changes.length <= 1 || (changes.length <= batch.keys && total(changes, measureRequest) <= batch.bytes);
+
+export const expectRoomFor = (changes: readonly Change[], live: LiveKeys): Promise<void> =>
+  expectRoom(total(changes, measureStored), live);
+
+/** A write beyond the quota raises an alarm, and then the members refuse the writes of all clients. */
+async function expectRoom(bytes: number, live: LiveKeys): Promise<void> {
+  const room = bytes === 0 ? undefined : await live.room();
+  if (room === undefined || room >= bytes) return;
+  const format = (some: number) => `${(some / 2 ** 20).toFixed(1)} MiB`;
+  throw new PutBackError(
+    'PUT_BACK_NO_ROOM',
+    `the keys need about ${format(bytes)}, and the cluster has ${format(room)} left below its quota. A full cluster refuses the writes of all clients. Raise the quota, or take a snapshot and compact the cluster. Then put back again`,
+  );
+}
+
+export interface Tally {
+  count: number;
+  alreadyThere: number;
+  lastRevision: number;
+  /** A client has changed these keys since the plan. */
+  readonly kept: Change[];
+}
+
+type Pending = KeyChange & { readonly planned: Change };
+
+/** `source` has the values that the changes name. */
+export async function writeChanges(
+  changes: readonly Change[],
+  source: KeyState,
+  live: LiveKeys,
+  onProgress: (done: number, total: number) => void,
+): Promise<Tally> {
+  const tally: Tally = { count: 0, alreadyThere: 0, lastRevision: 0, kept: [] };
+  const oversized: Change[] = [];
+  const isAtomic = fitsOneTransaction(changes);
+
+  async function send(part: readonly Pending[]): Promise<void> {
+    try {
+      const { revision, found } = await live.change(part);
+      tally.lastRevision = Math.max(tally.lastRevision, revision);
+      for (const [at, one] of part.entries()) note(tally, one, found[at]!);
+      onProgress(tally.count + tally.alreadyThere + tally.kept.length, changes.length);
+    } catch (error) {
+      if (!(error instanceof EngineError) || error.code !== 'ENGINE_TOO_LARGE') throw error;
+      if (part.length === 1) return void oversized.push(part[0]!.planned);
+      if (isAtomic) throw notAtomicError(part.length, error);
+      await send(part.slice(0, part.length >> 1));
+      await send(part.slice(part.length >> 1));
+    }
+  }
+
+  // When one sender fails, it closes the generator, and so the others end after their transaction.
+  const batches = withRoom(toBatches(withValues(changes, source)), total(changes, measureStored), live);
+  const sendAll = async () => {
+    for await (const part of batches) await send(part);
+  };
+  const ends = await Promise.allSettled(Array.from({ length: underWay }, sendAll));
+  for (const end of ends) if (end.status === 'rejected') throw end.reason;
+  if (oversized.length > 0) throw oversizedError(oversized);
+  return tally;
+}
+
+function note(tally: Tally, { value, planned }: Pending, found: Found): void {
+  if (found.isWritten) return void tally.count++;
+  const { instead } = found;
+  const isThere = instead === undefined ? value === undefined : !instead.hasLease && value?.equals(instead.value);
+  if (isThere) tally.alreadyThere++;
+  else tally.kept.push(planned);
+}
+
+/** Deletions come last, so that an interrupted run has removed nothing before it brought something back. */
+async function* withValues(changes: readonly Change[], source: KeyState): AsyncGenerator<Pending> {
+  const toPending = (planned: Change, value?: Buffer): Pending => ({
+    key: planned.key,
+    value,
+    ifModRevision: planned.from?.modRevision ?? 0,
+    planned,
+  });
+  const puts = new Map<string, Change>();
+  for (const change of changes) if (change.to !== undefined) puts.set(change.key, change);
+  if (puts.size > 0) {
+    const isWanted = (key: string, modRevision: number) => puts.get(key)?.to?.modRevision === modRevision;
+    for await (const { key, value } of source.readValues(isWanted)) yield toPending(puts.get(key)!, value);
+  }
+  for (const change of changes) if (change.to === undefined) yield toPending(change);
+}
+
+async function* toBatches(all: AsyncIterable<Pending>): AsyncGenerator<readonly Pending[]> {
+  let [part, bytes] = [[] as Pending[], 0];
+  for await (const one of all) {
+    const size = measureRequest(one.planned);
+    if (part.length === batch.keys || (part.length > 0 && bytes + size > batch.bytes)) {
+      yield part;
+      [part, bytes] = [[], 0];
+    }
+    part.push(one);
+    bytes += size;
+  }
+  if (part.length > 0) yield part;
+}
+
+/** Clients fill the cluster too. Asks for twice the next stretch, since members count a write a little later than they answer it. */
+async function* withRoom(
+  batches: AsyncIterable<readonly Pending[]>,
+  allBytes: number,
+  live: LiveKeys,
+): AsyncGenerator<readonly Pending[]> {
+  let [sent, askAt] = [0, 0];
+  for await (const part of batches) {
+    if (sent >= askAt) {
+      await expectRoom(Math.min(allBytes - sent, 2 * roomEveryBytes), live);
+      askAt = sent + roomEveryBytes;
+    }
+    for (const { planned } of part) sent += measureStored(planned);
+    yield part;
+  }
+}
+
+function notAtomicError(count: number, cause: EngineError): PutBackError {
+  return new PutBackError(
+    'PUT_BACK_TOO_LARGE',
+    `the plan is one transaction with ${count} keys, and the members refuse it (${cause.message}). Select fewer keys, or raise the members' --max-txn-ops and --max-request-bytes`,
+    { cause },
+  );
+}
+
+/** Names no key, since the message gets into a status. */
+function oversizedError(oversized: readonly Change[]): PutBackError {
+  const largest = oversized.reduce((one, other) => (measureRequest(other) > measureRequest(one) ? other : one));
+  const which = oversized.length === 1 ? '1 key does' : `${oversized.length} keys do`;
+  return new PutBackError(
+    'PUT_BACK_VALUE_TOO_LARGE',
+    `${which} not fit into one request, and all other keys are done. The largest value has ${largest.to?.bytes ?? 0} bytes: raftsman archive get lists the sizes. Raise the members' --max-request-bytes, and put back again`,
+  );
+}

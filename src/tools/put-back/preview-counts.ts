@@ -1,0 +1,55 @@
+/** Turns the names of a plan into the counts that a status shows. Pure. */
+import type { PutBackFacts, WrittenCounts } from '../../archives/job-result.ts';
+import type { Done } from './put-back.ts';
+import type { Preview } from './put-back-way.ts';
+
+export type PreviewCounts = Pick<PutBackFacts, 'isAtomic' | 'comesBack' | 'leftOut' | 'warnings'>;
+
+/** The largest counts come first. Beyond `mostKinds` in a list, further kinds count as `Other`, or only by their reason. */
+export function countPreview(
+  { isAtomic, comesBack, leftOut, warnings }: Preview,
+  mostKinds = Number.POSITIVE_INFINITY,
+): PreviewCounts {
+  const fold = <T extends object>(counted: readonly Counted<T>[], rename: (one: T) => T): Counted<T>[] => [
+    ...counted.slice(0, mostKinds),
+    ...countBy(counted.slice(mostKinds), rename, ({ count }) => count),
+  ];
+  const byReason = countBy(leftOut, ({ reason, kind }): { reason: string; kind?: string } => ({ reason, kind }));
+  return {
+    isAtomic,
+    comesBack: fold(
+      countBy(comesBack, ({ kind }) => ({ kind })),
+      () => ({ kind: 'Other' }),
+    ),
+    leftOut: fold(byReason, ({ reason }) => ({ reason })),
+    warnings: countBy(warnings, ({ reason }) => ({ reason })),
+  };
+}
+
+export function countDone({ written, checked }: Done): WrittenCounts {
+  return {
+    count: written.count,
+    alreadyThere: written.alreadyThere,
+    keptNewer: written.kept.length,
+    lastRevision: written.lastRevision,
+    goneAgain: checked.goneAgain.length,
+    changedByOthers: checked.changedByOthers.length,
+  };
+}
+
+type Counted<T> = T & { readonly count: number };
+
+function countBy<T, G extends object>(
+  items: readonly T[],
+  toGroup: (item: T) => G,
+  weigh: (item: T) => number = () => 1,
+): Counted<G>[] {
+  const groups = new Map<string, G & { count: number }>();
+  for (const item of items) {
+    const group = toGroup(item);
+    const id = Object.values(group).join(' ');
+    if (!groups.has(id)) groups.set(id, { ...group, count: 0 });
+    groups.get(id)!.count += weigh(item);
+  }
+  return [...groups].sort(([a, one], [b, other]) => other.count - one.count || (a < b ? -1 : 1)).map(([, one]) => one);
+}

@@ -1,0 +1,97 @@
+/** What both command lines show of a put-back. Pure. */
+import { explainPutBackReason } from '../../api/put-back-reasons.ts';
+import type { WrittenCounts } from '../../archives/job-result.ts';
+import type { NameList, Topic } from './name-list.ts';
+import type { PreviewCounts } from './preview-counts.ts';
+import type { Named } from './put-back-way.ts';
+
+/** The term is empty in a row that continues the one before. */
+export type Row = readonly [term: string, text: string];
+
+/** The kinds of keys in a plan. */
+const keyTerms: ReadonlyMap<string, string> = new Map([
+  ['Created', 'comes back'],
+  ['Overwritten', 'overwritten'],
+  ['Deleted', 'deleted'],
+]);
+
+const isKey = ({ kind }: { readonly kind?: string | undefined }) => kind === 'Key' || keyTerms.has(kind ?? '');
+
+/** `names`: a row with the first `mostNames` of them follows each count. */
+export function describePreview(counts: Partial<PreviewCounts>, names: NameList = {}, mostNames = 10): Row[] {
+  const { isAtomic, comesBack = [], leftOut = [], warnings = [] } = counts;
+  const nameRows = (topic: Topic, count: number, isMeant: (one: Named & { reason?: string }) => boolean) =>
+    describeNames(names[topic]?.filter(isMeant), count, mostNames);
+  const describeKeys = (): Row[] => [
+    ...[...keyTerms].flatMap(([kind, term]): Row[] => {
+      const count = sum(comesBack.filter((one) => one.kind === kind));
+      if (count === 0) return [];
+      return [[term, formatKinds([{ kind, count }])], ...nameRows('comes back', count, (one) => one.kind === kind)];
+    }),
+    ['atomic', isAtomic ? 'yes, one transaction' : 'no, clients can see a part while it is written'],
+  ];
+  const coming: Row[] =
+    comesBack.length === 0
+      ? [['comes back', 'nothing']]
+      : comesBack.every(isKey)
+        ? describeKeys()
+        : [['comes back', formatKinds(comesBack)], ...nameRows('comes back', sum(comesBack), () => true)];
+  return [
+    ...coming,
+    ...[...Map.groupBy(leftOut, ({ reason }) => reason)].flatMap(([reason, kinds]): Row[] => [
+      ['left out', `${formatKinds(kinds)}. ${explainPutBackReason(reason)}`],
+      ...nameRows('left out', sum(kinds), (one) => one.reason === reason),
+    ]),
+    ...warnings.flatMap(({ reason, count }): Row[] => [
+      ['warning', `${count}  ${explainPutBackReason(reason)}`],
+      ...nameRows('warning', count, (one) => one.reason === reason),
+    ]),
+  ];
+}
+
+export function describeWritten(
+  { count, alreadyThere, keptNewer, goneAgain, changedByOthers }: Omit<WrittenCounts, 'lastRevision'>,
+  names: NameList = {},
+  mostNames = 10,
+): Row[] {
+  const describe = (topic: Topic, howMany: number, meaning: string): Row[] =>
+    howMany === 0 ? [] : [[topic, `${howMany}  ${meaning}`], ...describeNames(names[topic], howMany, mostNames)];
+  return [
+    ['written', alreadyThere === 0 ? `${count}` : `${count}, and ${alreadyThere} already there`],
+    ...describe('kept', keptNewer, 'Not written: the cluster has changed since the plan, and the newer write stays.'),
+    ...describe('gone again', goneAgain, 'Deleted again within seconds. Pause the client or tool that deletes them.'),
+    ...describe('changed by others', changedByOthers, 'Clients or controllers have written these since.'),
+  ];
+}
+
+/** Two columns, without a line break at the end. */
+export function formatRows(rows: readonly Row[]): string {
+  const width = Math.max(...rows.map(([term]) => term.length));
+  return rows.map(([term, text]) => `  ${term.padEnd(width)}  ${text}`).join('\n');
+}
+
+const sum = (counted: readonly { readonly count: number }[]) => counted.reduce((all, { count }) => all + count, 0);
+
+function formatKinds(kinds: readonly { readonly kind?: string | undefined; readonly count: number }[]): string {
+  const total = sum(kinds);
+  if (kinds.every(isKey)) return total === 1 ? '1 key' : `${total} keys`;
+  return `${total}  ${kinds.map(({ kind = 'Other', count }) => `${kind} ${count}`).join(', ')}`;
+}
+
+function describeNames(all: readonly Named[] = [], count: number, mostNames: number): Row[] {
+  const shown = all.slice(0, mostNames).map(formatName);
+  if (shown.length === 0) return [];
+  return [['', shown.join(', ') + (count > shown.length ? ` and ${count - shown.length} more` : '')]];
+}
+
+function formatName(named: Named): string {
+  const { kind, namespace, name } = named;
+  if (isKey(named)) return quote(name);
+  return quote(`${kind.toLowerCase()}/${name}`) + (namespace === undefined ? '' : ` in ${quote(namespace)}`);
+}
+
+/** A key can hold any bytes, also those that a terminal takes for commands. */
+function quote(text: string): string {
+  if (/^[^\p{C}\s",]+$/u.test(text)) return text;
+  return JSON.stringify(text).replace(/\p{C}/gu, (one) => `\\u{${one.codePointAt(0)!.toString(16)}}`);
+}

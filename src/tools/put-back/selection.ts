@@ -1,0 +1,46 @@
+/** What a user wants back. */
+import * as Type from 'typebox';
+import { faultIn } from '../../api/check-schema.ts';
+import { type KeysTarget, keysTarget, type ObjectsTarget, objectsTarget } from '../../api/put-back.ts';
+import { PutBackError } from './put-back-way.ts';
+
+export type KeySelection = Omit<KeysTarget, 'clusterName' | 'safetyStoreName'>;
+export type ObjectSelection = Omit<ObjectsTarget, 'clusterName'>;
+
+/** The target of a RaftRestore, without the names of cluster and store. */
+export type Selection =
+  | { readonly keys: KeySelection; readonly objects?: undefined }
+  | { readonly objects: ObjectSelection; readonly keys?: undefined };
+
+const { clusterName: _keysCluster, safetyStoreName: _store, ...keyFields } = keysTarget.properties;
+const { clusterName: _objectsCluster, ...objectFields } = objectsTarget.properties;
+const schema = Type.Object({
+  keys: Type.Optional(Type.Object(keyFields)),
+  objects: Type.Optional(Type.Object(objectFields)),
+});
+
+/** Reads `--selection`. No selection stands for all keys or all objects. */
+export function parseSelection(text: string): Selection {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch (error) {
+    throw invalidSelection(`--selection is not JSON: ${(error as Error).message}`);
+  }
+  const fault = faultIn(schema, value, 'selection');
+  if (fault !== undefined) throw invalidSelection(fault);
+  const { keys, objects } = value as Type.Static<typeof schema>;
+  if (keys !== undefined && objects === undefined) {
+    if ((keys.prefix === undefined) === (keys.names === undefined))
+      throw invalidSelection('selection.keys must have exactly one of prefix, names');
+    return { keys };
+  }
+  if (objects === undefined || keys !== undefined)
+    throw invalidSelection('selection must have exactly one of keys, objects');
+  if ((objects.namespaces ?? objects.kinds ?? objects.names ?? objects.deletedUntil) === undefined)
+    throw invalidSelection('selection.objects must have at least one of namespaces, kinds, names, deletedUntil');
+  return { objects };
+}
+
+export const invalidSelection = (message: string): PutBackError =>
+  new PutBackError('PUT_BACK_SELECTION_INVALID', message);
