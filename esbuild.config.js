@@ -133,4 +133,5 @@ const licences = [...folders].sort().map((folder) => {
     .map((file) => readFileSync(join(folder, file), 'utf8').trim());
   return [`${name} ${version} (${license ?? 'see below'})`, ...texts].join('\n\n');
 });
+licences.push(readFileSync('src/archives/kubernetes/gen/LICENSE', 'utf8').trim());
 writeFileSync(join(outdir, 'THIRD-PARTY-LICENSES.txt'), `${licences.join(`\n\n${'-'.repeat(80)}\n\n`)}\n`);

@@ -50,6 +50,10 @@ export const families: Vocabulary['families'] = [
       ARCHIVE_OBJECT_MISSING:
         'The history has no such object. Check kind, name and namespace, or use an archive from before its deletion.',
       ARCHIVE_OBJECT_AMBIGUOUS: 'Several objects have this name. Add the kind with its group, or the namespace.',
+      ARCHIVE_OBJECT_NOT_CLEANABLE:
+        '`--clean` would lose a part of the object, or no API server would accept the result. Use a newer release, or get the object without `--clean`.',
+      ARCHIVE_ENCRYPTION_CONFIG_INVALID:
+        "The file of `--encryption-config` is not a valid EncryptionConfiguration. Use the file that kube-apiserver's `--encryption-provider-config` names.",
       ARCHIVE_FOREIGN:
         "The archive is intact, but the target's engine cannot use its data. Restore it into the program that wrote it.",
       ARCHIVE_SOURCE_UNKNOWN: 'The file or folder to convert is of no known kind, or not of the kind that you named.',

@@ -216,6 +216,9 @@ export type ArchiveErrorCode =
   | 'ARCHIVE_KUBERNETES_AMBIGUOUS'
   | 'ARCHIVE_OBJECT_MISSING'
   | 'ARCHIVE_OBJECT_AMBIGUOUS'
+  | 'ARCHIVE_OBJECT_NOT_CLEANABLE'
+  /** The EncryptionConfiguration of a Kubernetes, not the key of an archive. */
+  | 'ARCHIVE_ENCRYPTION_CONFIG_INVALID'
   /** A good archive, but the requested engine cannot use its state. */
   | 'ARCHIVE_FOREIGN'
   /** Conversion: the source is of no known kind, or not of the kind that the user named. */

@@ -36,6 +36,9 @@ export interface KubernetesObject {
   readonly [name: string]: unknown;
 }
 
+/** An object with more levels counts as damaged, so that no code that walks one runs out of stack. */
+export const mostLevels = 300;
+
 export const isJsonObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 

@@ -1,0 +1,103 @@
+/** Reads the keys of an EncryptionConfiguration. No message quotes the file: it holds secrets. */
+import { readFile } from 'node:fs/promises';
+import { parseAllDocuments } from 'yaml';
+import { ArchiveError } from '../format/types.ts';
+import type { Decryption, EncryptionKey, LocalProvider } from './decryption.ts';
+import { fieldAt, isJsonObject, type Json } from './object-json.ts';
+
+const secretBytes: Readonly<Record<LocalProvider, readonly number[]>> = {
+  aescbc: [16, 24, 32],
+  aesgcm: [16, 24, 32],
+  secretbox: [32],
+};
+const withoutKeys = ['identity', 'kms'];
+
+const advice = "Use the file that kube-apiserver's --encryption-provider-config names";
+const invalid = (file: string, what: string) =>
+  new ArchiveError('ARCHIVE_ENCRYPTION_CONFIG_INVALID', `${file} ${what}. ${advice}`);
+
+export async function readEncryptionConfig(file: string): Promise<Decryption> {
+  const bytes = await readFile(file).catch(({ code }: NodeJS.ErrnoException) => {
+    throw invalid(file, code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`);
+  });
+  return parseEncryptionConfig(bytes, file);
+}
+
+/** Takes YAML or JSON, several documents, and the Secret in which a hosted control plane keeps the file. */
+export function parseEncryptionConfig(bytes: Buffer, file: string): Decryption {
+  const documents = parseDocuments(bytes, file);
+  const configurations = documents.flatMap((one) =>
+    fieldAt(one, 'kind') === 'Secret' ? readSecret(one, file) : [one],
+  );
+  const found = configurations.filter(isConfiguration);
+  if (found.length === 0) throw invalid(file, 'has no EncryptionConfiguration');
+  const listAt = (value: Json, name: string, path: string) => {
+    const list = fieldAt(value, name);
+    if (!Array.isArray(list)) throw invalid(file, `has no list at ${path}${name}`);
+    return list.map((one, index) => [one, `${path}${name}[${index}]`] as const);
+  };
+  const keys = found
+    .flatMap((one) => listAt(one, 'resources', ''))
+    .flatMap(([resource, path]) => listAt(resource, 'providers', `${path}.`))
+    .flatMap(([entry, path]) => {
+      if (!isJsonObject(entry)) throw invalid(file, `has no provider at ${path}`);
+      // Programs that write the file leave unused providers as null.
+      const names = Object.keys(entry).filter((name) => !withoutKeys.includes(name) && !isNull(entry[name]));
+      return names.flatMap((name) => {
+        if (!Object.hasOwn(secretBytes, name))
+          throw invalid(
+            file,
+            `has a provider at ${path} that is none of ${[...Object.keys(secretBytes), ...withoutKeys].join(', ')}`,
+          );
+        const listed = listAt(entry[name]!, 'keys', `${path}.${name}.`);
+        return listed.map(([key, path]) => readKey(name as LocalProvider, key, path, file));
+      });
+    });
+  return { keys };
+}
+
+const isNull = (value: Json | undefined) => ['', '~', 'null', null].some((one) => one === value);
+
+/** `EncryptionConfig` is its name before Kubernetes 1.13. */
+const isConfiguration = (document: Json) =>
+  ['EncryptionConfiguration', 'EncryptionConfig'].some((kind) => kind === fieldAt(document, 'kind'));
+
+function parseDocuments(bytes: Buffer, file: string): Json[] {
+  // PowerShell's `>` writes UTF-16.
+  const text = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8');
+  // Every scalar stays text: a key may be called 1, or 0123.
+  return parseAllDocuments(text, { schema: 'failsafe', uniqueKeys: false, merge: true, logLevel: 'silent' }).map(
+    (document) => {
+      const line = document.errors[0]?.linePos?.[0].line;
+      if (document.errors.length > 0)
+        throw invalid(file, `is neither YAML nor JSON${line ? `: see line ${line}` : ''}`);
+      try {
+        return document.toJS();
+      } catch {
+        throw invalid(file, 'has an alias that cannot be resolved');
+      }
+    },
+  );
+}
+
+function readSecret(secret: Json, file: string): Json[] {
+  const entries = (name: string, encoding: BufferEncoding) =>
+    Object.values(fieldAt(secret, name) ?? {}).flatMap((one) =>
+      typeof one === 'string' ? [Buffer.from(one, encoding)] : [],
+    );
+  return [...entries('data', 'base64'), ...entries('stringData', 'utf8')]
+    .filter((bytes) => bytes.includes('EncryptionConfig'))
+    .flatMap((bytes) => parseDocuments(bytes, `the Secret in ${file}`));
+}
+
+function readKey(provider: LocalProvider, key: Json, path: string, file: string): EncryptionKey {
+  const [name, text] = [fieldAt(key, 'name'), fieldAt(key, 'secret')];
+  if (typeof name !== 'string' || name === '') throw invalid(file, `lacks ${path}.name`);
+  if (typeof text !== 'string' || text === '') throw invalid(file, `lacks ${path}.secret`);
+  if (!/^[A-Za-z\d+/]+={0,2}$/.test(text.replace(/\s/g, ''))) throw invalid(file, `has no base64 at ${path}.secret`);
+  const secret = Buffer.from(text, 'base64');
+  const sizes = secretBytes[provider];
+  if (!sizes.includes(secret.length))
+    throw invalid(file, `has ${secret.length} bytes at ${path}.secret, and ${provider} needs ${sizes.join(' or ')}`);
+  return { provider, name, secret };
+}
