@@ -276,6 +276,11 @@ export const undo = eachEngine((engine) =>
 
 export const changesLog = eachEngine((engine) => aim(`${engine}, archive log of 100,000 changes, s`, 2));
 
+export const archiveGet = eachEngine((engine) => ({
+  time: aim(`${engine}, archive get of one object, to archive verify`, 1.2),
+  memory: aim(`${engine}, memory of archive get, to that for a quarter of the data`, 1.2),
+}));
+
 const ofPause = (row: string, ms: number) => aim(`${row}, ms of own work`, ms);
 export const pause = {
   take: ofPause('leader takes a snapshot', 20),

@@ -11,6 +11,7 @@ import { EtcdClient } from '../../src/etcd/client.ts';
 import { until } from '../../test/setup/until.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
 import { versions } from '../kubernetes/parts.ts';
+import { benchArchiveGet } from './archive-get.ts';
 import type { EngineName } from './bare.ts';
 import { benchChangesLog } from './changes-log.ts';
 import { fill } from './database.ts';
@@ -62,6 +63,7 @@ export async function benchUndo(rounds: number, engines: readonly EngineName[]):
     }
   }
   verdicts.push(...(await benchChangesLog(rounds, engines, startMembers)));
+  verdicts.push(...(await benchArchiveGet(rounds, engines, startMembers)));
   return verdicts;
 }
 

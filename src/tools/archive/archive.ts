@@ -65,6 +65,9 @@ function refuseUsage({ message }: UsageError, io: Terminal): number {
 async function load(command: ArchiveCommand): Promise<void> {
   if (command.verb === 'save') await import('./save.ts');
   if (command.verb === 'log') await import('./log.ts');
+  if (command.verb === 'get') await import('./get.ts');
+  if (command.verb === 'diff') await import('./diff.ts');
+  if (command.verb === 'put-back') await import('./put-back.ts');
   if ('place' in command && command.place.kind === 'store') await import('./store-file.ts');
 }
 
@@ -90,9 +93,11 @@ async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSigna
     case 'log':
       return (await import('./log.ts')).log(command, io, signal);
     case 'get':
+      return (await import('./get.ts')).get(command, io, signal);
     case 'diff':
+      return (await import('./diff.ts')).diff(command, io, signal);
     case 'put-back':
-      throw new Error('this build does not have the command yet');
+      return (await import('./put-back.ts')).putBack(command, io, signal);
     case 'convert': {
       const { path, summary } = await convert(command, io, signal);
       io.stdout(`converted ${path} to ${nameOf(command.place)}: ${formatSummary(summary)}\n`);

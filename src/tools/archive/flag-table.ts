@@ -45,7 +45,7 @@ const flags = {
 } as const;
 
 const ofMembers = ['endpoints', 'cluster', 'engine', 'tls-dir', 'user'] as const;
-const ofSelection = [...ofMembers, 'prefix', 'in', 'etcd-prefix', 'encryption-config'] as const;
+const ofSelection = [...ofMembers, 'prefix', 'in', 'etcd-prefix'] as const;
 
 /** The flags that only some verbs accept. `--store` and the flags that belong to it are for all verbs. */
 const own = {
@@ -54,8 +54,8 @@ const own = {
   verify: [],
   list: ['cluster', 'namespace', 'last', 'output'],
   log: [...ofMembers, 'prefix', 'since', 'until', 'what', 'output'],
-  get: [...ofSelection, 'at', 'clean', 'output'],
-  diff: [...ofSelection, 'since', 'until', 'output'],
+  get: [...ofSelection, 'encryption-config', 'at', 'clean', 'output'],
+  diff: [...ofSelection, 'encryption-config', 'since', 'until', 'output'],
   'put-back': [...ofSelection, 'at', 'until', 'into', 'into-tls-dir', 'into-user', 'mode', 'undo', 'yes'],
   convert: ['from', 'compression', 'key-id'],
 } satisfies Record<string, readonly (keyof typeof flags)[]>;

@@ -27,6 +27,8 @@ export interface TypedSelection {
   readonly words: readonly string[];
   readonly prefix?: string | undefined;
   readonly namespaces: readonly string[];
+  /** Another flag says that objects are meant. */
+  readonly isOfObjects?: boolean;
   readonly etcdPrefix?: string | undefined;
 }
 
@@ -55,8 +57,8 @@ const modes = ['Missing', 'Overwrite', 'Exact'] as const;
 export interface PutBackCommand extends SelectingCommand {
   readonly verb: 'put-back';
   readonly at: When;
-  /** Objects that were deleted later stay deleted. */
-  readonly until: Bound | undefined;
+  /** A time in milliseconds. Objects that were deleted later stay deleted. */
+  readonly until: number | undefined;
   readonly into: MembersNamed;
   readonly mode: (typeof modes)[number] | undefined;
   /** The revision that the target had before the keys were put back. */
@@ -95,7 +97,7 @@ export function parsePutBack(values: FlagValues, words: readonly string[], now: 
   if (!endpoints)
     throw new UsageError('put-back needs --into, the members to write to, such as --into https://127.0.0.1:2379');
   const { selection } = selecting;
-  if (selection.words.length + selection.namespaces.length === 0 && !selection.prefix && !selection.etcdPrefix)
+  if (selection.words.length + selection.namespaces.length === 0 && !selection.prefix && values.until === undefined)
     throw new UsageError('put-back needs to know what to put back: name a KEY, --prefix, KIND/NAME or --in NAMESPACE');
   const mode = modes.find((one) => one.toLowerCase() === values.mode?.toLowerCase());
   if (mode === undefined && values.mode !== undefined)
@@ -110,7 +112,12 @@ export function parsePutBack(values: FlagValues, words: readonly string[], now: 
     tlsFolder: values['into-tls-dir'] ?? tlsFolder,
     user: values['into-user'] ?? user,
   };
-  const moments = { at: parseWhen('at', values, now), until: parseBound('until', values, now) };
+  const until = parseBound('until', values, now);
+  if (until !== undefined && !('time' in until))
+    throw new UsageError(
+      `--until is "${values.until}": put-back takes a time there, such as 2026-12-21T18:00:00Z or 30m`,
+    );
+  const moments = { at: parseWhen('at', values, now), until: until?.time };
   return { verb: 'put-back', ...selecting, ...moments, into, mode, undo: undo ? Number(undo) : undefined, isConfirmed };
 }
 
@@ -126,7 +133,13 @@ function parseSelecting(verb: string, values: FlagValues, typed: readonly string
   if (prefix !== undefined && words.length > 0) throw new UsageError(`use either --prefix or "${words[0]}", not both`);
   if (prefix !== undefined && (namespaces.length > 0 || etcdPrefix !== undefined))
     throw new UsageError('--prefix selects keys, and --in and --etcd-prefix select objects of Kubernetes: use one way');
-  const selection = { words, prefix, namespaces, etcdPrefix };
+  const selection = {
+    words,
+    prefix,
+    namespaces,
+    etcdPrefix,
+    isOfObjects: verb === 'put-back' && values.until !== undefined && prefix === undefined,
+  };
   return { source: parseSource(verb, values, files), keys, selection, encryptionConfig };
 }
 

@@ -9,10 +9,16 @@ export const usage = `usage: raftsman archive save    --endpoints URL[,URL...] F
        raftsman archive convert SOURCE FILE
        raftsman archive list    --store store.yaml [--namespace NAME] [--cluster NAME] [--last N] [-o json]
        raftsman archive log     FILE [--prefix KEY] [--since WHEN] [--until WHEN] [--what put,delete] [-o json]
-       raftsman archive log     --store store.yaml --cluster NAMESPACE/NAME …
-       raftsman archive log     --endpoints URL[,URL...] …
+       raftsman archive get     FILE [WHAT] [--at WHEN] [-o yaml|json|value] [--clean]
+       raftsman archive diff    FILE [WHAT] --since WHEN [--until WHEN] [-o yaml|json]
+       raftsman archive put-back FILE WHAT [--at WHEN] [--mode MODE] --into URL[,URL...] [--yes]
 
-To read or write an archive in a store, use --store store.yaml --key KEY instead of FILE.
+To read or write an archive in a store, use --store store.yaml --key KEY instead of FILE. log, get, diff and put-back also read
+--store store.yaml --cluster NAMESPACE/NAME (the archive that has the moment), and --endpoints URL[,URL...] (a running cluster).
+
+WHAT is KEY..., or --prefix KEY. For objects of Kubernetes, it is KIND[,KIND] or KIND/NAME..., or --in NAMESPACE, or both.
+WHEN is a revision, a time such as 2026-12-21T18:00:00Z, or 30m, 2h or 1d for a time ago. get, diff and put-back also take
+before-deletion: the moment before the last deletion of the one KEY, KIND/NAME or NAMESPACE.
 
   save      take a snapshot of a cluster, and write it to a new archive
   inspect   verify an archive, and describe it as JSON
@@ -21,6 +27,9 @@ To read or write an archive in a store, use --store store.yaml --key KEY instead
   log       list the changes in an archive since the last compaction, the newest last: when keys were put and deleted. With
             --cluster, this is the newest archive of that cluster; with --endpoints, a snapshot that a running cluster sends.
             Each change was made by the TIME beside it. With < it may have been made much earlier
+  get       list the keys or objects of a moment, or print them. Lists hide the values of Secrets
+  diff      list what was added, changed and deleted between two moments. -o yaml shows it line by line, and hides Secrets
+  put-back  write keys or deleted objects of a moment into a running cluster. Without --yes, it only shows what it would write
   convert   make an archive of a snapshot that another program took. SOURCE is one of:
               etcd        a file of etcdctl snapshot save, from etcd or from Raftsman's own engine, also as etcd-druid, k3s,
                           RKE2 and kops store it (gzip, zlib, lzw, zip, zstd); or the data folder of an etcd that is stopped.
@@ -32,18 +41,20 @@ To read or write an archive in a store, use --store store.yaml --key KEY instead
             Index, term, configuration and state do not change. Archives from the last three kinds can be verified and
             stored, and HashiCorp's programs can read them, but no cluster of etcd can be restored from them.
 
-inspect, verify and log also accept snapshots of etcd that were not converted.
+inspect, verify, log, get, diff and put-back also accept snapshots of etcd that were not converted.
 
-  --endpoints URL[,URL...]   save, log: the URLs of the members for clients. The first one that sends a whole snapshot is used
+  --endpoints URL[,URL...]   the URLs of the members for clients. The first one that sends a whole snapshot is used
   --cluster NAME             save: the name of the cluster, which is stored in the archive. list: only archives of this cluster
-  --engine TYPE              save, log: the engine of the members, ${engineTypes.join(' or ')} (default: detected). For Etcd, state.bin in the
+  --engine TYPE              the engine of the members, ${engineTypes.join(' or ')} (default: detected). For Etcd, state.bin in the
                              archive is the file that etcdctl snapshot save writes
                              save also takes Vault, OpenBao, Nomad and Consul. The archive is the file that their own commands
                              write. Address, token and certificates come from their variables, such as VAULT_ADDR, BAO_TOKEN,
                              VAULT_CACERT, NOMAD_REGION and CONSUL_HTTP_TOKEN
   --stale                    save, for Nomad and Consul: take the data that the server has, also without a leader. They may lack
                              the newest writes
-  --tls-dir FOLDER           save, log: the folder with tls.crt, tls.key and ca.crt, for https URLs
+  --tls-dir FOLDER           the folder with tls.crt, tls.key and ca.crt, for https URLs. Also that of kubeadm
+                             (/etc/kubernetes/pki/etcd), k3s or RKE2 (server/tls/etcd)
+  --user NAME[:PASSWORD]     the user of the members. The password may be in ETCDCTL_PASSWORD instead
   --compression FORM         save, convert: gzip, which HashiCorp's programs can read too, or zstd, which is faster (default: that
                              of the store, or gzip)
   --keys PATH                the keys of encrypted archives: a folder with one file for each key, named after the key's ID, or
@@ -58,10 +69,21 @@ inspect, verify and log also accept snapshots of etcd that were not converted.
   --mount FOLDER             the folder where the volume of the store is mounted (default /store)
   --namespace NAME           list: only archives of this namespace
   --last N                   list: the number of archives to show, the newest ones (default ${lastByDefault})
-  -o, --output json          list, log: print JSON
-  --prefix KEY               log: only keys that begin with this
-  --since WHEN, --until WHEN   log: only these changes. WHEN is a revision, a time such as 2026-12-21T18:00:00Z, or 30m, 2h or 1d
-                             for a time ago
+  -o, --output FORM          list, log: json. get, diff: json or yaml. get: also value, for the bytes of one key
+  --prefix KEY               only keys that begin with this
+  --since WHEN, --until WHEN   log: only these changes. diff: the two moments (default of --until: the newest revision).
+                             put-back: --until TIME selects objects whose deletion began by then
+  --at WHEN                  get, put-back: the moment (default: the newest revision)
+  --in NAMESPACE[,NAMESPACE]   only objects in these namespaces
+  --etcd-prefix PREFIX       the Kubernetes whose keys begin with this, such as /registry. Needed if the data hold several
+  --encryption-config FILE   get, diff: the API server's EncryptionConfiguration, to read encrypted objects
+  --clean                    get: leave out what a cluster has added to an object, so that kubectl apply takes it
+  --into URL[,URL...]        put-back: the members to write to
+  --into-tls-dir FOLDER, --into-user NAME[:PASSWORD]   put-back: for those members (default: --tls-dir and --user)
+  --mode MODE                put-back, for keys: Missing creates what is gone (default). Overwrite also resets changed keys.
+                             Exact also deletes keys that were created since
+  --undo REVISION            put-back, for keys: undo an earlier run, which has printed this command
+  -y, --yes                  put-back: write
   --what KIND[,KIND]         log: put or delete (default: both)
 
 exit status: 0 the archive is good, or the command succeeded; 1 it failed; 2 wrong usage

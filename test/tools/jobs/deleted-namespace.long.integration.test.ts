@@ -151,6 +151,39 @@ describe.each(['Embedded', 'Etcd'] as const)('a Kubernetes in a member of %s', (
     expect(out.split('\n').at(-2)).toContain(`--restore-until=${revision} `);
   });
 
+  test('archive get and diff show what the API server wrote, and hide Secrets in lists', async () => {
+    const look = (verb: string, ...words: string[]) => archive(verb, `--endpoints=${url}`, '--in=seen', ...words);
+    const decrypting = `--encryption-config=${join(folder, 'encryption.json')}`;
+    writeFileSync(join(folder, 'encryption.json'), JSON.stringify(encryption));
+    await fillNamespace('seen');
+    await kubectl('create', 'deployment', 'web', '--image=none.test/web', '--replicas=0', '--namespace=seen');
+    await kubectl('create', 'secret', 'generic', 'login', '--from-literal=password=sesame', '--namespace=seen');
+    const secret = Buffer.from('sesame').toString('base64');
+    await kubectl('delete', 'namespace', 'seen', '--timeout=2m');
+
+    const at = '--at=before-deletion';
+    const { out: list } = await look('get', at);
+    expect(list).toMatch(/^seen +Widget +a /m);
+    expect(list).toMatch(/^seen +Secret +login .* encrypted: aescbc, key one$/m);
+    expect((await look('get', 'deploy', 'web', at, '-oyaml')).out).toContain('image: none.test/web');
+    expect((await look('get', 'secret/login', at, '-oyaml', decrypting)).out).toContain(`password: ${secret}`);
+    expect((await look('get', 'deploy/wbe')).err).toContain('Did you mean deployment/web');
+    for (const words of [
+      ['get', at],
+      ['diff', '--since=before-deletion'],
+    ] as const) {
+      const { out } = await look(words[0], words[1], '-oyaml', decrypting);
+      expect([out.includes('password: (hidden)'), out.includes(secret)]).toEqual([true, false]);
+    }
+    expect((await look('diff', '--since=before-deletion')).out).toMatch(/^deleted +seen +Deployment +web /m);
+
+    const clean = join(folder, 'clean.yaml');
+    writeFileSync(clean, (await look('get', 'deployment/web', at, '--clean')).out);
+    await kubectl('create', 'namespace', 'seen');
+    await kubectl('apply', '-f', clean);
+    expect((await look('get', 'deployments')).out).toMatch(/^seen +Deployment +web /m);
+  });
+
   test('so it has if a finalizer keeps it Terminating', async () => {
     const inStuck = /\/stuck(\/|$)/;
     await fillNamespace('stuck');

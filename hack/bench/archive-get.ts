@@ -1,0 +1,84 @@
+/** Measures `raftsman archive get` of one object beside `archive verify` of the same archive, and whether its memory grows with the archive. */
+import { join } from 'node:path';
+import { EtcdClient } from '../../src/etcd/client.ts';
+import { mainFile } from '../../test/setup/program.ts';
+import type { EngineName } from './bare.ts';
+import { fill } from './database.ts';
+import { archiveGet } from './figures.ts';
+import { judge, type Verdict } from './limits.ts';
+import { output, removeFolder, temporaryFolder } from './owned.ts';
+import { median, row, title } from './table.ts';
+import { watched } from './timed.ts';
+import type { Members } from './undo-members.ts';
+
+const withinMs = 600_000;
+
+export async function benchArchiveGet(
+  rounds: number,
+  engines: readonly EngineName[],
+  startMembers: (engine: EngineName) => Promise<Members>,
+  megabytes = 1000,
+): Promise<readonly Verdict[]> {
+  const verdicts: Verdict[] = [];
+  title(`raftsman archive get of one object, beside archive verify: medians of ${rounds}`);
+  row('', 'MB', 'get, s', 'verify, s', 'ratio', 'get, MiB');
+  for (const engine of engines) {
+    const measure = async (size: number) => {
+      const runs = await measureSize(await startMembers(engine), size * 1e6, rounds);
+      const figures = (['get', 'verify', 'ratio', 'peak'] as const).map((name) => median(runs.map((one) => one[name])));
+      row(engine, size, ...figures.map((figure) => figure.toFixed(2)));
+      return runs;
+    };
+    const [small, large] = [await measure(megabytes / 4), await measure(megabytes)];
+    const smallPeak = median(small.map(({ peak }) => peak));
+    verdicts.push(
+      judge(
+        archiveGet[engine].time,
+        large.map(({ ratio }) => ratio),
+      ),
+      judge(
+        archiveGet[engine].memory,
+        large.map(({ peak }) => peak / smallPeak),
+      ),
+    );
+  }
+  return verdicts;
+}
+
+async function measureSize(members: Members, bytes: number, rounds: number) {
+  const folder = temporaryFolder('raftsman-bench-get-');
+  const run = (...words: string[]) => watched(process.execPath, [mainFile, 'archive', ...words]);
+  try {
+    const archive = join(folder, 'archive.tar.gz');
+    const [{ url }] = members.endpoints as [{ url: string }];
+    await fillKubernetes(url, bytes);
+    await output(process.execPath, [mainFile, 'archive', 'save', '--endpoints', url, archive], withinMs);
+    await members.close();
+    const runs = [];
+    for (let round = 0; round < rounds; round++) {
+      const [verify] = await run('verify', archive);
+      const [get, peak] = await run('get', archive, 'configmap/app', '--in', 'shop', '-o', 'yaml');
+      runs.push({ get, verify, ratio: get / verify, peak });
+    }
+    return runs;
+  } finally {
+    await members.close();
+    removeFolder(folder);
+  }
+}
+
+async function fillKubernetes(url: string, bytes: number): Promise<void> {
+  const client = new EtcdClient({ endpoints: [url], deadlineMs: 60_000 });
+  const put = (path: string, kind: string, metadata: object) =>
+    client.put({
+      key: Buffer.from(`/registry/${path}`),
+      value: Buffer.from(JSON.stringify({ apiVersion: 'v1', kind, metadata })),
+    });
+  try {
+    await put('namespaces/kube-system', 'Namespace', { name: 'kube-system' });
+    await fill(client, bytes, 'mixed');
+    await put('configmaps/shop/app', 'ConfigMap', { name: 'app', namespace: 'shop' });
+  } finally {
+    client.close();
+  }
+}
