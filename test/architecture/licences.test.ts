@@ -24,4 +24,5 @@ test('the image has the licences of the packages in it', async () => {
   for (const [name, version] of inImage) expect(text).toContain(`${name} ${version} (`);
   const fastify = readFileSync(join(root, 'node_modules/fastify/LICENSE'), 'utf8');
   expect(text).toContain(fastify.trim());
+  expect(text).toContain(readFileSync(join(root, 'src/archives/kubernetes/gen/LICENSE'), 'utf8').trim());
 });

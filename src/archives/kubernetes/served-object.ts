@@ -4,6 +4,8 @@ import { fieldAt, isJsonObject, type Json, type JsonObject } from './object-json
 /** By the stored `apiVersion` and `kind`. */
 const conversions: Readonly<Record<string, (stored: JsonObject) => JsonObject>> = {
   'apps/v1 StatefulSet': nameClaimTemplates,
+  // A new claim is stored with an empty status.
+  'v1 PersistentVolumeClaim': (stored) => ({ ...stored, status: { phase: 'Pending', ...asObject(stored.status) } }),
   // No Kubernetes since 1.22 serves these two versions, but objects are still stored in them.
   'apiextensions.k8s.io/v1beta1 CustomResourceDefinition': convertCrd,
   'apiregistration.k8s.io/v1beta1 APIService': (stored) => ({ ...stored, apiVersion: 'apiregistration.k8s.io/v1' }),

@@ -17,7 +17,8 @@ export const parsers: Readonly<Record<string, readonly string[]>> = {
   found: ['src/archives/state/verify-any-form.ts', 'src/archives/state/foreign/'],
   gateway: ['src/etcd/json.ts', 'src/etcd/json-values.ts'],
   http2: ['src/etcd/http2/'],
-  kubernetes: ['src/archives/kubernetes/kubernetes-value.ts'],
+  kubernetes: ['src/archives/kubernetes/'],
+  'kubernetes-keys': ['src/archives/kubernetes/encryption-config.ts'],
   products: ['src/archives/format/products/'],
   s3: [
     'src/archives/stores/s3/s3.ts',
