@@ -28,11 +28,13 @@ export function withoutOwners(value: Buffer): Buffer {
 }
 
 function cutField(message: Buffer, [wanted, ...below]: readonly number[]): Buffer {
-  const parts = splitFields(message).flatMap(({ number, type, whole, content }): Uint8Array[] => {
-    if (number !== wanted) return [whole];
-    if (below.length === 0) return [];
-    if (type !== WireType.LengthDelimited) return [whole];
-    return [new BinaryWriter().tag(number, type).bytes(cutField(content, below)).finish()];
+  const fields = splitFields(message);
+  // Of a message that occurs twice, the decoder has read only the last.
+  const inner = fields.findLast(({ number, type }) => number === wanted && type === WireType.LengthDelimited);
+  const parts = fields.flatMap((field): Uint8Array[] => {
+    if (below.length === 0) return field.number === wanted ? [] : [field.whole];
+    if (field !== inner) return [field.whole];
+    return [new BinaryWriter().tag(field.number, field.type).bytes(cutField(field.content, below)).finish()];
   });
   return Buffer.concat(parts);
 }
