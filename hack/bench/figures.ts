@@ -281,6 +281,11 @@ export const archiveGet = eachEngine((engine) => ({
   memory: aim(`${engine}, memory of archive get, to that for a quarter of the data`, 1.2),
 }));
 
+export const putKeys = eachEngine((engine) => ({
+  seconds: aim(`${engine}, 100,000 keys put back, s`, 15),
+  refused: aim(`${engine}, writes refused while keys are put back`, 0),
+}));
+
 const ofPause = (row: string, ms: number) => aim(`${row}, ms of own work`, ms);
 export const pause = {
   take: ofPause('leader takes a snapshot', 20),

@@ -18,6 +18,7 @@ import { fill } from './database.ts';
 import { undo as aims, floorSeconds } from './figures.ts';
 import { judge, type Verdict } from './limits.ts';
 import { output, removeFolder, temporaryFolder, withFarewell } from './owned.ts';
+import { benchPutKeys } from './put-keys.ts';
 import { median, row, title } from './table.ts';
 import { timed } from './timed.ts';
 import { type Members, startMembers } from './undo-members.ts';
@@ -64,6 +65,7 @@ export async function benchUndo(rounds: number, engines: readonly EngineName[]):
   }
   verdicts.push(...(await benchChangesLog(rounds, engines, startMembers)));
   verdicts.push(...(await benchArchiveGet(rounds, engines, startMembers)));
+  verdicts.push(...(await benchPutKeys(rounds, engines)));
   return verdicts;
 }
 

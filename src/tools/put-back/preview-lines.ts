@@ -30,6 +30,13 @@ export function describePreview(counts: Partial<PreviewCounts>, names: NameList 
     }),
     ['atomic', isAtomic ? 'yes, one transaction' : 'no, clients can see a part while it is written'],
   ];
+  const describeLeftOut = (reason: string): Row[] => {
+    const kinds = leftOut.filter((one) => one.reason === reason);
+    return [
+      ['left out', `${formatKinds(kinds)}. ${explainPutBackReason(reason)}`],
+      ...nameRows('left out', sum(kinds), (one) => one.reason === reason),
+    ];
+  };
   const coming: Row[] =
     comesBack.length === 0
       ? [['comes back', 'nothing']]
@@ -38,10 +45,7 @@ export function describePreview(counts: Partial<PreviewCounts>, names: NameList 
         : [['comes back', formatKinds(comesBack)], ...nameRows('comes back', sum(comesBack), () => true)];
   return [
     ...coming,
-    ...[...Map.groupBy(leftOut, ({ reason }) => reason)].flatMap(([reason, kinds]): Row[] => [
-      ['left out', `${formatKinds(kinds)}. ${explainPutBackReason(reason)}`],
-      ...nameRows('left out', sum(kinds), (one) => one.reason === reason),
-    ]),
+    ...[...new Set(leftOut.map(({ reason }) => reason))].flatMap(describeLeftOut),
     ...warnings.flatMap(({ reason, count }): Row[] => [
       ['warning', `${count}  ${explainPutBackReason(reason)}`],
       ...nameRows('warning', count, (one) => one.reason === reason),

@@ -46,8 +46,11 @@ test.each(verbs)('the bundle has %s in a chunk of its own, which exports run', (
   expect(chunk?.exports).toContain('run');
 });
 
-test('only save loads the engines at its start', () => {
-  expect(verbs.filter((verb) => listLoaded(`verbs/${verb}.ts`).includes('src/engines/register.ts'))).toEqual(['save']);
+test('only the verbs that always call members load the engines at their start', () => {
+  expect(verbs.filter((verb) => listLoaded(`verbs/${verb}.ts`).includes('src/engines/register.ts'))).toEqual([
+    'save',
+    'put-back',
+  ]);
   expect(listLoaded('archive-command.ts')).not.toContain('src/engines/register.ts');
 });
 

@@ -1,0 +1,50 @@
+import { expect, test } from '@jest/globals';
+import { parseOutcome, terminationMessageLimit } from '../../../src/archives/job-result.ts';
+import { toPutBackResult } from '../../../src/tools/jobs/put-back-result.ts';
+import { findChanges } from '../../../src/tools/put-back/keys/key-changes.ts';
+import { most } from '../../../src/tools/put-back/keys/key-state.ts';
+import { listPlanned } from '../../../src/tools/put-back/name-list.ts';
+import { countPreview } from '../../../src/tools/put-back/preview-counts.ts';
+import { describePreview, formatRows } from '../../../src/tools/put-back/preview-lines.ts';
+import type { Preview } from '../../../src/tools/put-back/put-back-way.ts';
+
+test('a preview of keys says what happens to each, and quotes what a terminal would obey', () => {
+  const preview: Preview = {
+    isAtomic: true,
+    comesBack: [
+      { kind: 'Deleted', name: '/a/\x1b[2J' },
+      ...['/a/1', '/a/2', '/a/3'].map((name) => ({ kind: 'Created', name })),
+    ],
+    leftOut: [],
+    warnings: [],
+  };
+  expect(formatRows(describePreview(countPreview(preview), listPlanned(preview), 2)).split('\n')).toEqual([
+    '  comes back  3 keys',
+    '              /a/1, /a/2 and 1 more',
+    '  deleted     1 key',
+    '              "/a/\\u001b[2J"',
+    '  atomic      yes, one transaction',
+  ]);
+});
+
+test('a result with very many kinds fits into a termination message, and keeps its sums', () => {
+  const named = Array.from({ length: 500 }, (_, at) => ({ kind: `${at}`.padEnd(300, 'k'), name: 'private' }));
+  const leftOut = named.map((one) => ({ ...one, reason: 'Exists' as const }));
+  const plan = { steps: [], preview: { isAtomic: false, comesBack: named, leftOut, warnings: [] } };
+  const source = { revision: 7, times: [], notes: Array(9).fill('\0'.repeat(4_000)) };
+  const result = toPutBackResult(source, { plan, base: 9, hash: 'abc' });
+  const text = JSON.stringify(result);
+  expect(Buffer.byteLength(text)).toBeLessThanOrEqual(terminationMessageLimit);
+  expect(text).not.toContain('private');
+  expect(parseOutcome(text)).toEqual(result);
+  for (const counts of [result.putBack.comesBack, result.putBack.leftOut])
+    expect(counts.map(({ count }) => count).reduce((sum, count) => sum + count)).toBe(500);
+});
+
+test('a plan beyond the limit is refused while it is made', async () => {
+  const facts = { modRevision: 2, hasLease: false, bytes: 0, digest: '' };
+  function* endless() {
+    for (let at = 0; ; at++) yield { ...facts, key: `${at}`.padEnd(most.nameBytes / 1_000) };
+  }
+  await expect(findChanges([], endless(), 'Exact')).rejects.toMatchObject({ code: 'PUT_BACK_TOO_LARGE' });
+});
