@@ -68,6 +68,9 @@ function addVersion(folders: ReadonlyMap<string, string>): void {
     if (!added.has(name)) {
       added.add(name);
       if (!messages.has(name)) messages.set(name, new Map());
+      // A field that this version has dropped must not appear as null in its objects.
+      for (const [number, field] of messages.get(name)!)
+        if (field.split(' ').length === 3) messages.get(name)!.set(number, `${field} empty`);
       for (const field of fields) messages.get(name)!.set(field.number, formatField(field, addType(field.type)));
     }
     return unions.test(name) ? `|${name}` : name;

@@ -574,7 +574,7 @@ export const messages: Readonly<Record<string, string>> = {
   'core/v1.NodeAffinity': '1 requiredDuringSchedulingIgnoredDuringExecution *core/v1.NodeSelector empty,2 preferredDuringSchedulingIgnoredDuringExecution []core/v1.PreferredSchedulingTerm empty',
   'core/v1.NodeAllocatableMappedResources': '1 name string,2 quantity *quantity',
   'core/v1.NodeAllocatableOverheadResources': '1 name string,2 perPod *quantity empty,3 perContainer *quantity empty',
-  'core/v1.NodeAllocatableResourceClaimStatus': '1 resourceClaimName string,2 containers []string empty,3 resources {}quantity,4 mapping []core/v1.NodeAllocatableMappedResources empty,5 overhead []core/v1.NodeAllocatableOverheadResources empty',
+  'core/v1.NodeAllocatableResourceClaimStatus': '1 resourceClaimName string,2 containers []string empty,3 resources {}quantity empty,4 mapping []core/v1.NodeAllocatableMappedResources empty,5 overhead []core/v1.NodeAllocatableOverheadResources empty',
   'core/v1.NodeCondition': '1 type string,2 status string,3 lastHeartbeatTime time empty,4 lastTransitionTime time empty,5 reason string empty,6 message string empty',
   'core/v1.NodeConfigSource': '2 configMap *core/v1.ConfigMapNodeConfigSource empty',
   'core/v1.NodeConfigStatus': '1 assigned *core/v1.NodeConfigSource empty,2 active *core/v1.NodeConfigSource empty,3 lastKnownGood *core/v1.NodeConfigSource empty,4 error string empty',
