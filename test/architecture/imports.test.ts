@@ -30,7 +30,7 @@ function tableOf(heading: string): Map<string, string[][]> {
   const page = readFileSync(join(root, 'docs/internals/architecture.md'), 'utf8');
   const section = page.split(/^## /m).find((one) => one.startsWith(heading)) ?? '';
   const namesIn = (cell: string) => [...cell.matchAll(/`([^`]+)`/g)].flatMap(([, names]) => names!.split(' '));
-  const rows = [...section.matchAll(/^\| `([\w/]+)` \|(.*)\|$/gm)];
+  const rows = [...section.matchAll(/^\| `([\w/-]+)` \|(.*)\|$/gm)];
   return new Map(rows.map(([, name, rest]) => [name!, rest!.split('|').map(namesIn)]));
 }
 const [parts, rooms] = [tableOf('Parts'), tableOf('Rooms')];
