@@ -9,6 +9,7 @@ import { CONFIRMED, isLasting, LEADER } from '../resources/labels.ts';
 import { clusterNames, schemeOf } from '../resources/names.ts';
 import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { type Health, judgeCluster, type Related } from './health.ts';
+import { formatPutBacks } from './put-back-words.ts';
 import { clusterOf, outcomeOf, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';
 import type { ClusterDetails, ClusterRow, KeptAsideRow, PolicyRow, SnapshotRow } from './shown.ts';
 
@@ -80,9 +81,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
       };
     }),
     runs: runs.filter((run) => outcomeOf(run) === 'Running').map((run) => runRow(run, now)),
-    snapshots: snapshots
-      .slice(0, MOST_SNAPSHOTS)
-      .map((row) => ({ ...row, restoreCommand: formatRestore(cluster, row) })),
+    snapshots: snapshots.slice(0, MOST_SNAPSHOTS).map((row) => ({ ...row, ...formatRestores(cluster, row) })),
     snapshotCount: snapshots.length,
     keptAside: keptAsideRows(cluster),
     upcoming: upcoming(cluster, policies, runs, now),
@@ -91,11 +90,18 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   };
 }
 
-function formatRestore(cluster: AnyCluster, { name, outcome, verified }: SnapshotRow): string | undefined {
-  if (outcome !== 'Succeeded' || verified?.outcome === 'Failed') return undefined;
+function formatRestores(
+  cluster: AnyCluster,
+  { name, outcome, verified }: SnapshotRow,
+): Pick<SnapshotRow, 'restoreCommand' | 'putBackCommands'> {
+  if (outcome !== 'Succeeded' || verified?.outcome === 'Failed') return {};
   // The operator cannot replace the data of an etcd that it does not run.
   const into = isExternal(cluster) && !productOf(cluster) ? ' --into restored --size 10Gi' : '';
-  return pluginCommand('restore', namedAs(cluster), `snapshot ${name}${into}`);
+  const named = namedAs(cluster);
+  return {
+    restoreCommand: pluginCommand('restore', named, `snapshot ${name}${into}`),
+    putBackCommands: productOf(cluster) ? undefined : formatPutBacks(named, name),
+  };
 }
 
 /** The embedded engine reports the version of the protocol that it speaks. Its own is in its image. */

@@ -1,8 +1,9 @@
 /** What keeps an advised command at the Kubernetes cluster that it is about. The browser runs this too. Pure. */
 
+/** A shell reads it as one word. */
+export const quoteWord = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+
 /** To be added to the end of a command. Empty without a context. */
-export function formatContextFlag(context: string | undefined): string {
-  if (context === undefined) return '';
-  const quoted = /^[\w@%+=:,./-]+$/.test(context) ? context : `'${context.replaceAll("'", "'\\''")}'`;
-  return ` --context=${quoted}`;
-}
+export const formatContextFlag = (context: string | undefined): string =>
+  context === undefined ? '' : ` --context=${quoteWord(context)}`;

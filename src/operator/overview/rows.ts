@@ -2,12 +2,13 @@
 import type { RaftCompactionPolicy } from '../../api/compaction.ts';
 import { type Condition, findCondition, isTrue } from '../../api/conditions.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
-import type { RaftRestore } from '../../api/restore.ts';
+import { isPutBack, type RaftRestore } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore } from '../../api/store.ts';
 import { TAKEN_AT } from '../resources/labels.ts';
 import { namedAs, spelledOut } from './cluster-state.ts';
 import { Patience } from './patience.ts';
+import { describePart } from './put-back-words.ts';
 import { clusterOf, judgeRun, type Run } from './run-state.ts';
 import type { Outcome, PolicyRow, RunRow, SnapshotRow, StoreRow } from './shown.ts';
 import { spanWords } from './time-words.ts';
@@ -37,6 +38,7 @@ export function runRow(run: Run, now = 0): RunRow {
     percent: hasPercent ? run.status?.progress?.percent : undefined,
     time: timeOf(run),
     source: run.kind === 'RaftRestore' ? describeSource(run) : undefined,
+    part: run.kind === 'RaftRestore' ? describePart(run) : undefined,
     isWaiting: outcome === 'Running' && isWaiting,
     ...(outcome === 'Running' && need),
   };
@@ -45,7 +47,9 @@ export function runRow(run: Run, now = 0): RunRow {
 const formatUtc = (time: string) =>
   Number.isNaN(Date.parse(time)) ? time : `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 
-function describeSource({ spec: { source }, status }: RaftRestore): string {
+export function describeSource(run: RaftRestore): string {
+  const { source } = run.spec;
+  const { status } = run;
   const { snapshotName, archive, newest, moment, undoOf } = source;
   if (snapshotName !== undefined) return `snapshot ${snapshotName}`;
   if (archive) return `archive ${archive.key} in store ${archive.storeName}`;
@@ -54,7 +58,7 @@ function describeSource({ spec: { source }, status }: RaftRestore): string {
   if (!moment) return `the data from before restore ${undoOf}`;
   if (moment.revision !== undefined) return `revision ${moment.revision}`;
   const asked = moment.before
-    ? `the moment before the deletion of ${moment.before.deletionOf}`
+    ? `the moment before ${isPutBack(run) ? 'a deletion' : `the deletion of ${moment.before.deletionOf}`}`
     : moment.time === undefined
       ? 'the last revision'
       : formatUtc(moment.time);

@@ -2,10 +2,11 @@
 import type { RaftCompaction } from '../../api/compaction.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
-import { type RaftRestore, storeNameIn, targetName } from '../../api/restore.ts';
+import { isPutBack, type RaftRestore, storeNameIn, targetName } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { limitsMs, type Patience } from './patience.ts';
+import { formatResume } from './put-back-words.ts';
 import { spanWords } from './time-words.ts';
 
 export type Run = RaftRestore | RaftRecovery | RaftCompaction | RaftSnapshot;
@@ -20,6 +21,7 @@ const WORKING: ReadonlySet<string> = new Set(
     ['Running', 'Settling', 'LookingForArchive'],
     ['Saving', 'Verifying', 'Shutting', 'Replacing', 'Comparing', 'Opening', 'Returning'],
     ['Restoring', 'ProvingWrite', 'Sending'],
+    ['Planning', 'Writing', 'Checking'],
     ['Looking', 'Choosing', 'Applying', 'Renewing', 'Growing'],
   ].flat(),
 );
@@ -70,14 +72,17 @@ export function judgeRun(run: Run, patience: Patience): RunState {
 }
 
 function stepBegan(run: Run): string | undefined {
-  if (run.kind === 'RaftRestore') return (run.status?.replacement ?? run.status?.sending)?.since;
+  if (run.kind === 'RaftRestore') return (run.status?.replacement ?? run.status?.sending ?? run.status?.putBack)?.since;
   return run.kind === 'RaftRecovery' ? run.status?.replacement?.since : undefined;
 }
 
 /** The time that these steps take grows with the data. A Job that cannot start has the same reason, but has read nothing. */
 function movesData(run: Run, reason: string): boolean {
   if (run.kind !== 'RaftRestore') return reason === 'Running' || reason === 'Settling';
-  return reason === 'Saving' || (['Verifying', 'Sending'].includes(reason) && (run.status?.progress?.bytes ?? 0) > 0);
+  return (
+    reason === 'Saving' ||
+    (['Verifying', 'Sending', 'Planning', 'Writing'].includes(reason) && (run.status?.progress?.bytes ?? 0) > 0)
+  );
 }
 
 function chooseCommand(run: Run, reason: string): string {
@@ -86,6 +91,7 @@ function chooseCommand(run: Run, reason: string): string {
   const store = storeOf(run);
   // No command here accepts a loss: the user has to read the question first.
   if (reason === 'NeedsAcknowledgement' && run.kind === 'RaftRecovery') return pluginCommand('recover', cluster);
+  if (reason === 'NeedsAcknowledgement' && run.kind === 'RaftRestore' && isPutBack(run)) return formatResume(run);
   if (reason === 'StoreNotReady' && store !== undefined)
     return kubectlCommand('describe', 'RaftSnapshotStore', { ...own, name: store });
   if (['VolumesTooSmall', 'QuotaTooSmall', 'ClusterPaused', 'ClusterHibernated'].includes(reason))

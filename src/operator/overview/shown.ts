@@ -67,6 +67,8 @@ export interface SnapshotRow extends Named {
   readonly isWaiting: boolean;
   /** The command that brings its data back, if it is good. */
   readonly restoreCommand?: string;
+  /** The commands that bring back only some of its objects or keys. */
+  readonly putBackCommands?: readonly string[];
   /** When it ended, or else when it was created. */
   readonly time: string;
   readonly store: string;
@@ -96,6 +98,8 @@ export interface RunRow extends Named {
   readonly time: string;
   /** The data that a restore was asked for. */
   readonly source?: string;
+  /** Set if a restore puts back only a part, such as `29 objects`. It has no names. */
+  readonly part?: string;
   /** It has not ended, and does no work now. */
   readonly isWaiting: boolean;
   /** Why it needs a person, such as `waits: volumes too small`. */

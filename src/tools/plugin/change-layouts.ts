@@ -1,5 +1,6 @@
 /** How `changes` prints its list: for programs, for a wide terminal and for a narrow one. Pure. */
 import {
+  type ChangedObject,
   type ChangeLayout,
   ChangeTable,
   changeData,
@@ -9,6 +10,7 @@ import {
   timeText,
 } from '../archive/change-lines.ts';
 import { formatData } from './data-formats.ts';
+import { formatObject } from './object-words.ts';
 import type { Flags } from './plugin-flags.ts';
 
 interface Revisions {
@@ -22,11 +24,20 @@ export function chooseLayout(
   history: Revisions,
   longestKey: number,
   room: number,
+  findObject: (key: Buffer) => ChangedObject | undefined = () => undefined,
 ): ChangeLayout {
   if (output === 'json') return jsonLayout(history);
   if (output === 'yaml') return yamlLayout(history);
   const table = new ChangeTable(longestKey, history.newest, wide === true);
-  return table.width <= room ? table : narrowLayout(history, wide === true);
+  const layout = table.width <= room ? table : narrowLayout(history, wide === true);
+  if (wide) return layout;
+  // People know an object of Kubernetes by its kind and name. `-o wide` keeps its key.
+  const line = (change: ListedChange) => {
+    const object = findObject(change.key);
+    const shown = layout.line(change);
+    return object ? shown.replace(keyText(change.key), () => formatObject(object)) : shown;
+  };
+  return { head: layout.head, line };
 }
 
 function yamlLayout({ oldest, newest }: Revisions): ChangeLayout {

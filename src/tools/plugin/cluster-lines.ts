@@ -73,7 +73,7 @@ export function clusterLines(
     });
   const runs = cluster.runs.filter((run) => !troubles.some(({ about }) => about === `${run.kind}/${run.name}`));
   const runLines = (run: RunRow) => {
-    const title = `${run.kind} ${run.name}${run.source ? ` of ${run.source}` : ''}${run.percent === undefined ? '' : `, ${run.percent}%`}`;
+    const title = `${run.kind} ${run.name}${run.source ? ` of ${run.part ? `${run.part} from ` : ''}${run.source}` : ''}${run.percent === undefined ? '' : `, ${run.percent}%`}`;
     if (isDown && run.isWaiting && run.kind !== 'RaftRecovery') return text(`${title}: ${run.step.toLowerCase()}`);
     return [...text(`${title}: ${run.message}`), ...toType(run.command === cluster.command ? undefined : run.command)];
   };

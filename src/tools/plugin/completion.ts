@@ -1,8 +1,10 @@
 /** What a shell offers at the Tab key. kubectl's own completion asks for it, with the words so far and the one that is being typed. */
 import { engineTypes } from '../../api/engine.ts';
-import { raftCluster, raftSnapshot, raftSnapshotStore } from '../../api/kinds.ts';
+import { raftCluster, raftRestore, raftSnapshot, raftSnapshotStore } from '../../api/kinds.ts';
+import { targetName } from '../../api/restore.ts';
 import { namespaces } from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/objects.ts';
+import { outcomeOf } from '../../operator/overview/rows.ts';
 import { spellsKind } from './object-names.ts';
 import {
   describeFlag,
@@ -15,6 +17,7 @@ import {
   parseWords,
   verbs,
 } from './plugin-flags.ts';
+import { modes } from './restore-keys.ts';
 import type { Screen } from './screen.ts';
 import { Session } from './session.ts';
 
@@ -50,6 +53,14 @@ async function offersAfter(
   const named = (objects: readonly KubeObject[]) => objects.map(({ metadata }) => metadata.name);
   const members = () =>
     looking(async (session) => (await session.cluster(cluster ?? '')).status?.members?.map(({ name }) => name) ?? []);
+  const restores = (hasEnded: boolean) =>
+    looking(async (session) =>
+      named(
+        (await session.visible(raftRestore)).filter(
+          (one) => targetName(one) === cluster && hasEnded === (outcomeOf(one) !== 'Running'),
+        ),
+      ),
+    );
   switch (awaited?.[0] as FlagName | undefined) {
     case undefined:
       break;
@@ -63,6 +74,10 @@ async function offersAfter(
       return engineTypes;
     case 'output':
       return isVerb(verb) ? formatsOf(verb) : [];
+    case 'mode':
+      return modes;
+    case 'resume':
+      return restores(false);
     case 'what':
       return ['put', 'delete'];
     case 'file':
@@ -81,7 +96,10 @@ async function offersAfter(
     return looking(async (session) => named(await session.clusters()).map((one) => start + one));
   }
   if (verb === 'move-leader' && words.length === 0) return members();
-  if (verb !== 'restore') return [];
+  if (verb !== 'restore' && verb !== 'undelete') return [];
+  if (words.join(' ') === 'undo') return restores(true);
+  // The names of deleted objects are only in a snapshot, which takes too long for a key press.
+  if (verb === 'undelete') return words.length === 0 ? ['namespace', 'crd', 'deployment', 'undo'] : [];
   if (words.join(' ') === 'snapshot')
     return looking(async (session) =>
       named((await session.visible(raftSnapshot)).filter(({ spec }) => spec.clusterName === cluster)),

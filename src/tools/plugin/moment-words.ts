@@ -2,6 +2,7 @@
 
 import { nearest } from '../../base/did-you-mean.ts';
 import { counted } from '../../operator/resources/units.ts';
+import type { Bound } from '../archive/history-flags.ts';
 import {
   DAY_MS,
   findTimes,
@@ -22,16 +23,18 @@ export const MOMENTS = `  10 minutes ago, 10m, 1.5 hours ago
   revision 812344, before revision 812345
   snapshot NAME
   newest backup, newest backup before 14:00
-  undo`;
+  undo, undo NAME`;
 
 /** Times are in milliseconds. `zone`: the one that the user has named, unless that is UTC. */
-export type Moment =
+export type PastMoment =
   | { readonly revision: number }
   | { readonly time: number; readonly zone?: Zone }
   | { readonly deletionOf: string }
   | { readonly snapshot: string }
-  | { readonly newest: { readonly notAfter?: number; readonly zone?: Zone } }
-  | { readonly undo: true };
+  | { readonly newest: { readonly notAfter?: number; readonly zone?: Zone } };
+
+/** `of`: the RaftRestore to undo. Default: the last one. */
+export type Moment = PastMoment | { readonly undo: true; readonly of?: string };
 
 const HOUR_MS = 3_600_000;
 
@@ -104,6 +107,8 @@ export function momentIn(words: readonly string[], now: number, around: Surround
   if (key !== undefined) return { deletionOf: key };
   const text = typed.trim().replace(/\s+/g, ' ');
   if (/^undo$/i.test(text)) return { undo: true };
+  const undone = /^undo (?:of )?(?:raftrestore[ /])?(\S+)$/i.exec(text)?.[1];
+  if (undone !== undefined) return { undo: true, of: undone };
   const snapshot = /^(?:snapshot|backup) (\S+)$/i.exec(text)?.[1];
   if (snapshot !== undefined) return { snapshot: snapshot.toLowerCase() };
   const [, before, digits = ''] = /^(before )?rev(?:ision)? (\S+)$/i.exec(text) ?? [];
@@ -125,6 +130,23 @@ export function momentIn(words: readonly string[], now: number, around: Surround
   if (!found) throw new UsageError(`"${text}" is no moment. ${suggestMoment(text, snapshots)}`);
   const { time, ...named } = found;
   return newest ? { newest: { notAfter: time, ...named } } : found;
+}
+
+/** A revision, how long ago it was, or a time as `restore` takes it. */
+export function parseBound(flag: string, text: string | undefined, now: number): Bound | undefined {
+  if (text === undefined) return undefined;
+  if (/^\d{1,15}$/.test(text)) return { revision: Number(text) };
+  const ago = durationIn(text);
+  if (ago !== undefined) return { time: now - ago };
+  const cure = 'use a revision, a time such as 14:03, or 10m for a time ago';
+  try {
+    const moment = momentIn([text], now);
+    if ('revision' in moment || 'time' in moment) return moment;
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    throw new UsageError(`--${flag}: ${error.message}`);
+  }
+  throw new UsageError(`--${flag} is "${text}": ${cure}`);
 }
 
 function suggestMoment(text: string, snapshots: readonly string[]): string {

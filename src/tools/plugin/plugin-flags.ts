@@ -1,6 +1,6 @@
 /** The commands of `kubectl raftsman` and their flags: one table, from which the help and the completion come too. Pure. */
 import { parseArgs } from 'node:util';
-import { raftCluster, raftSnapshotStore } from '../../api/kinds.ts';
+import { raftCluster, raftRestore, raftSnapshotStore } from '../../api/kinds.ts';
 import { nearest } from '../../base/did-you-mean.ts';
 import { flagFault } from '../../base/flag-errors.ts';
 import { connectionFlags } from './connection-flags.ts';
@@ -18,6 +18,18 @@ export const flags = {
   into: { value: 'NAME', help: 'create a new cluster with the data, and leave this one as it is' },
   size: { value: 'SIZE', help: "the size of a new cluster's volumes, such as 10Gi (default: that of the old cluster)" },
   engine: { value: 'TYPE', help: 'the engine of a new cluster, Embedded or Etcd (default: that of the old cluster)' },
+  in: { value: 'NAMESPACE', help: 'the namespace of the objects, in the Kubernetes that the cluster holds' },
+  at: {
+    value: 'MOMENT',
+    help: 'take the objects from this moment, as restore takes it (default: before the deletion)',
+  },
+  'etcd-prefix': { value: 'PREFIX', help: 'the Kubernetes that is meant, if the cluster holds several' },
+  key: { value: 'KEY', multiple: true, help: 'put back only this key. May be repeated' },
+  mode: {
+    value: 'MODE',
+    help: 'with --prefix or --key: Missing creates deleted keys, Overwrite also resets changed ones, Exact also deletes newer ones (default: Missing)',
+  },
+  resume: { value: 'NAME', help: 'go on with this RaftRestore: show its preview, ask, and wait' },
   yes: { short: 'y', help: 'do not ask' },
   acknowledge: { value: 'VALUE', help: 'accept the loss that this value stands for, without being asked' },
   keep: { value: 'HISTORY', help: 'the history to keep: a number of revisions, or a time such as 2h (default: all)' },
@@ -103,17 +115,40 @@ export const verbs = {
     help: 'list when keys were put and deleted',
     more: 'Each change was made by its TIME. With < it may have been made much earlier. Values are not shown.',
     flags: ['prefix', 'what', 'since', 'until', 'member'],
-    wide: 'versions, sizes and leases',
+    wide: 'keys of objects, versions, sizes and leases',
     ownFlags: {
       since: { value: 'WHEN', help: 'only changes from this revision or time on, such as 812344, 10m or 14:03' },
+    },
+  },
+  undelete: {
+    takes: 'CLUSTER [OBJECT]',
+    words: [1, Number.POSITIVE_INFINITY],
+    help: 'bring back deleted Kubernetes objects',
+    more: `After CLUSTER, type one of:
+  namespace/shop
+  crd/widgets.shop.test
+  deployment/web --in shop
+  --since 14:02 --until 14:05
+  configmaps --in shop --since 10m
+  undo, undo NAME
+With CLUSTER alone, it lists what was deleted.`,
+    flags: ['in', 'since', 'until', 'at', 'store', 'etcd-prefix', 'resume', 'yes', ...ofRuns],
+    ownFlags: {
+      since: { value: 'WHEN', help: 'all that was deleted from this revision or time on, such as 10m or 14:02' },
+      until: { value: 'WHEN', help: 'only what was deleted until this revision or time (default: now)' },
+      store: {
+        value: 'NAME',
+        help: "look only in this RaftSnapshotStore (default: the members, then the cluster's store)",
+      },
     },
   },
   restore: {
     takes: 'CLUSTER MOMENT',
     words: [2, Number.POSITIVE_INFINITY],
-    help: 'bring back the data of a moment',
-    more: `MOMENT is one of:\n${MOMENTS}`,
-    flags: ['into', 'size', 'engine', 'store', 'yes', ...ofRuns],
+    help: 'bring back some keys or all data',
+    more: `With --prefix or --key, all other keys stay as they are. Without, all data are replaced.\nMOMENT is one of:\n${MOMENTS}`,
+    flags: ['prefix', 'key', 'mode', 'into', 'size', 'engine', 'store', 'resume', 'yes', ...ofRuns],
+    ownFlags: { prefix: { value: 'KEY', help: 'put back only the keys that begin with this' } },
   },
   recover: {
     takes: 'CLUSTER',
@@ -204,7 +239,9 @@ export function parsePluginCommand(argv: readonly string[], others: readonly str
   if (command.flags.help) return command;
   const words = parseWords(verb, command.words);
   const { takes, words: counts } = verbs[verb];
-  if (words.length < counts[0] || words.length > counts[1] || (command.rest.length > 0 && verb !== 'connect'))
+  // The RaftRestore that is resumed has the moment.
+  const least = command.flags.resume === undefined ? counts[0] : 1;
+  if (words.length < least || words.length > counts[1] || (command.rest.length > 0 && verb !== 'connect'))
     throw new UsageError(`${verb} takes ${takes || 'only flags'}`);
   if (verb === 'status' && words.length > 0 && command.flags.selector !== undefined)
     throw new UsageError('status takes a CLUSTER or --selector, not both');
@@ -224,7 +261,7 @@ export function parseWords(verb: VerbName, typed: readonly string[]): readonly s
 }
 
 /** The flags that name an object. */
-const namedKinds = { member: podKind, store: raftSnapshotStore, into: raftCluster } as const;
+const namedKinds = { member: podKind, store: raftSnapshotStore, into: raftCluster, resume: raftRestore } as const;
 
 function parseValues(
   verb: VerbName,

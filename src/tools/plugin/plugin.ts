@@ -19,6 +19,7 @@ const commands: Readonly<Record<Exclude<VerbName, 'version'>, () => Promise<Runn
   snapshots: async () => (await import('./snapshots.ts')).snapshots,
   changes: async () => (await import('./changes.ts')).changes,
   compact: async () => (await import('./runs.ts')).compact,
+  undelete: async () => (await import('./undelete.ts')).undelete,
   restore: async () => (await import('./restore.ts')).restore,
   recover: async () => (await import('./recover.ts')).recover,
   'move-leader': async () => (await import('./move-leader.ts')).moveLeader,

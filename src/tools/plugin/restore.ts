@@ -7,61 +7,67 @@ import {
   maxClusterName,
   productOf,
 } from '../../api/cluster.ts';
-import { timestamp } from '../../api/conditions.ts';
 import { type EngineType, engineTypes } from '../../api/engine.ts';
 import { isProduct } from '../../api/external.ts';
 import { raftRestore, raftSnapshot } from '../../api/kinds.ts';
-import { type RaftRestore, type RaftRestoreSpec, targetName } from '../../api/restore.ts';
+import { type RaftRestore, targetName } from '../../api/restore.ts';
 import { firstSeen, resolveTime } from '../../archives/format/revision-times.ts';
 import type { Live } from '../../kube/objects.ts';
 import { quantity } from '../../kube/quantity.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
-import { outcomeOf, runRow, snapshotRows } from '../../operator/overview/rows.ts';
+import { quoteWord } from '../../operator/overview/context-flag.ts';
+import { outcomeOf, runRow } from '../../operator/overview/rows.ts';
 import type { RunRow } from '../../operator/overview/shown.ts';
 import { fromNow } from '../../operator/overview/time-words.ts';
 import { notFound } from '../../operator/resources/not-found.ts';
-import { counted, heldWords } from '../../operator/resources/units.ts';
+import { counted } from '../../operator/resources/units.ts';
 import { askToGoOn, describeTime, type Fact, tellFacts } from './consent.ts';
 import { copySpec } from './copy-spec.ts';
-import { type Moment, momentIn } from './moment-words.ts';
+import { type Moment, momentIn, type PastMoment } from './moment-words.ts';
 import type { Flags, PluginCommand } from './plugin-flags.ts';
+import { resumePutBack } from './put-back.ts';
+import { findKeysToUndo, parseKeys, restoreKeys, undoKeys } from './restore-keys.ts';
+import { findSource, type Source } from './restore-source.ts';
 import { readRevisionRecord } from './revision-lookup.ts';
 import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report, storeFor } from './runs.ts';
 import { Failure, type Session } from './session.ts';
 import { formatTime } from './time-zones.ts';
 import { UsageError } from './usage.ts';
 
-/** Where the data come from, and what the user is told about them. */
-interface Source {
-  readonly source: RaftRestoreSpec['source'];
-  readonly data: string;
-  readonly time?: string | undefined;
-  /** In the history of the cluster that the user has named. */
-  readonly revision?: number | undefined;
-  /** Said in place of that number. */
-  readonly revisionText?: string | undefined;
-}
-
 export async function restore(
   session: Session,
   { words: [name = '', ...momentWords], flags }: PluginCommand,
 ): Promise<void> {
   const { client, screen } = session;
+  if (flags.resume !== undefined) return resumePutBack(session, name, momentWords);
+  const keys = parseKeys(flags);
   const cluster = await session.findCluster(name);
   const snapshots =
     momentWords.length === 1 ? (await session.visible(raftSnapshot)).map(({ metadata }) => metadata.name) : [];
   const moment = momentIn(momentWords, session.now, { snapshots });
+  if ('undo' in moment) {
+    const undone = cluster && flags.into === undefined && (await findKeysToUndo(session, cluster, moment.of, keys));
+    if (undone) return undoKeys(session, undone);
+  } else if (keys) return restoreKeys(session, name, moment, keys);
   const isNew = flags.into !== undefined || cluster === undefined;
   if (!isNew && (flags.size ?? flags.engine) !== undefined)
     throw new UsageError('--size and --engine are for a new cluster: add --into');
   if (!isNew && isExternal(cluster) && !productOf(cluster))
     throw new Failure(
-      `Raftsman does not run the members of ${name}, so it cannot replace their data: restore into a new cluster with --into NAME`,
+      `Raftsman does not run the members of ${name}, so it cannot replace their data. Put a part back with --prefix, --key or undelete, or restore into a new cluster with --into NAME`,
     );
   const copy = isNew ? await planNewCluster(session, name, cluster, moment) : undefined;
   const target = copy ? { newCluster: { name: flags.into ?? name, spec: copy.spec } } : { cluster: { name } };
   if (!isNew || !('snapshot' in moment || 'newest' in moment)) await session.expectNewOperator(name, 'this restore');
-  const found = await findSource(session, name, moment, isNew ? undefined : cluster);
+  const found =
+    'undo' in moment
+      ? await undoOf(session, isNew ? undefined : cluster, moment.of)
+      : await findSource(
+          session,
+          name,
+          moment,
+          isNew && !('snapshot' in moment) ? await storeFor(session, name) : undefined,
+        );
   const manifest = manifestOf(session, raftRestore, flags.into ?? name, { source: found.source, target });
   if (flags['dry-run']) return printManifest(session, manifest);
   const known = { ...found, ...(cluster && (await lookUpMoment(session, cluster, moment))) };
@@ -72,6 +78,7 @@ export async function restore(
     tellFacts(session, heading, targetName(manifest), [...facts, leftOut]);
   } else if (!productOf(cluster)) {
     // Vault, Nomad and Consul have a question of their own, once the archive has been read.
+    if (!('undo' in moment)) adviseGentleWay(session, name, moment, momentWords);
     tellFacts(session, REPLACES, name, [...facts, ...describeEffects(cluster, known.revision)]);
     if (!flags.yes) await askToGoOn(session);
   }
@@ -91,7 +98,21 @@ export async function restore(
 }
 
 const REPLACES = 'This replaces all data of a cluster.';
-const FOUND_LATER = 'not known yet: the operator looks it up';
+
+function adviseGentleWay(
+  { screen, namespace }: Session,
+  name: string,
+  moment: PastMoment,
+  typed: readonly string[],
+): void {
+  const when =
+    'deletionOf' in moment ? `before deletion of ${quoteWord(moment.deletionOf)}` : typed.map(quoteWord).join(' ');
+  screen.tell(
+    'If only some keys or objects are lost, put these back instead. All other writes then stay:',
+    pluginCommand('restore', { namespace, name }, `${when} --prefix PREFIX`),
+    pluginCommand('undelete', { namespace, name }),
+  );
+}
 
 /** The revision of a time, or the time of a revision, as far as the operator's samples tell. */
 async function lookUpMoment(session: Session, cluster: Live<AnyCluster>, moment: Moment): Promise<Partial<Source>> {
@@ -194,72 +215,15 @@ async function planNewCluster(session: Session, name: string, cluster: AnyCluste
   return { spec: { ...(type === undefined ? {} : { engine: { type } }), storage: { size } }, leftOut: [] };
 }
 
-/** `into`: the cluster whose data are replaced. Undefined: a new one gets them. */
-async function findSource(
-  session: Session,
-  clusterName: string,
-  moment: Moment,
-  into: AnyCluster | undefined,
-): Promise<Source> {
-  if ('undo' in moment) return undoOf(session, into);
-  if ('snapshot' in moment) return snapshotNamed(session, moment.snapshot, clusterName);
-  if ('newest' in moment) {
-    const { notAfter, zone } = moment.newest;
-    const storeName = await storeFor(session, clusterName);
-    const newest = {
-      storeName,
-      clusterName,
-      verified: false,
-      ...(notAfter !== undefined && { notAfter: timestamp(new Date(notAfter)) }),
-    };
-    return {
-      source: { newest },
-      data: `those in the newest good archive in store ${storeName}`,
-      time: notAfter === undefined ? FOUND_LATER : `${describeTime(session, notAfter, zone)} or earlier`,
-    };
-  }
-  // Without a store, the moment is looked for in what the members remember.
-  const storeName =
-    into === undefined || session.flags.store !== undefined ? await storeFor(session, clusterName) : undefined;
-  const found = (what: object, when: string) => ({
-    source: { moment: { clusterName, ...(storeName && { storeName }), ...what } },
-    data: `as they were ${when}, from ${storeName ? `store ${storeName}` : "the members' history"}`,
-  });
-  if ('revision' in moment) return { ...found(moment, 'at this revision'), revision: moment.revision };
-  if ('time' in moment)
-    return {
-      ...found({ time: timestamp(new Date(moment.time)) }, 'at this time'),
-      time: describeTime(session, moment.time, moment.zone),
-      revisionText: FOUND_LATER,
-    };
-  // The layout would make one space of several.
-  const key = JSON.stringify(moment.deletionOf).replace(/(?<= ) /g, '\\u0020');
-  return { ...found({ before: moment }, `right before ${key} was last deleted`), revisionText: FOUND_LATER };
-}
-
-async function snapshotNamed(session: Session, name: string, clusterName: string): Promise<Source> {
-  const snapshot = await session.client.find(raftSnapshot, session.ref(name));
-  if (!snapshot) throw new Failure(notFound('RaftSnapshot', session.ref(name), await session.visible(raftSnapshot)));
-  // The row of a copy has the time of its original.
-  const { outcome, message, time } = snapshotRows([snapshot])[0]!;
-  if (outcome === 'Failed') throw new Failure(`RaftSnapshot ${name} has failed, and has no archive: ${message}`);
-  const { spec, status = {} } = snapshot;
-  const isOwn = spec.clusterName === clusterName;
-  const held = heldWords(status);
-  return {
-    source: { snapshotName: name },
-    data: `those in snapshot ${name}${isOwn ? '' : ` of ANOTHER cluster, ${spec.clusterName}`}${held && ` (${held})`}`,
-    time: outcome === 'Succeeded' ? describeTime(session, Date.parse(time)) : 'unknown: the snapshot is not complete',
-    revision: isOwn ? status.revision : undefined,
-  };
-}
-
-async function undoOf(session: Session, cluster: AnyCluster | undefined): Promise<Source> {
+async function undoOf(session: Session, cluster: AnyCluster | undefined, named: string | undefined): Promise<Source> {
   if (!cluster) throw new UsageError('undo is for the existing cluster whose data were replaced');
   const { metadata, status } = cluster;
-  const remembered = status?.pastRestores?.at(-1);
-  const last = remembered ?? (await lastRestoreOf(session, metadata.name));
-  if (!last) throw new Failure(`no RaftRestore has replaced the data of ${metadata.name}, so there is nothing to undo`);
+  const remembered = status?.pastRestores?.findLast(({ name }) => name === (named ?? name));
+  const last = remembered ?? (await lastRestoreOf(session, metadata.name, named));
+  if (!last)
+    throw new Failure(
+      `no RaftRestore ${named === undefined ? '' : `"${named}" `}has replaced the data of ${metadata.name}, so there is nothing to undo`,
+    );
   if (remembered && !status?.keptAside?.some(({ uid }) => uid === remembered.uid))
     throw new Failure(
       `the members no longer keep the data that ${metadata.name} had before RaftRestore ${last.name} (${fromNow(last.time, session.now)}). Restore a snapshot instead. To see them:`,
@@ -274,10 +238,15 @@ async function undoOf(session: Session, cluster: AnyCluster | undefined): Promis
 }
 
 /** With an operator of version 0.3, a cluster does not remember its restores. */
-async function lastRestoreOf(session: Session, cluster: string): Promise<RunRow | undefined> {
+async function lastRestoreOf(
+  session: Session,
+  cluster: string,
+  named: string | undefined,
+): Promise<RunRow | undefined> {
   const number = ({ status }: RaftRestore) => status?.replacement?.lineage?.number ?? 0;
   const [last] = (await session.visible(raftRestore))
     .filter((one) => targetName(one) === cluster && one.status?.replacement?.undoUntil !== undefined)
+    .filter(({ metadata }) => metadata.name === (named ?? metadata.name))
     .sort((a, b) => number(b) - number(a));
   return last && runRow(last);
 }

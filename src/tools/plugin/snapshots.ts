@@ -5,6 +5,7 @@ import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { isNotFound } from '../../kube/errors.ts';
 import { keyBeside } from '../../kube/objects.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
+import { formatPutBacks } from '../../operator/overview/put-back-words.ts';
 import { snapshotRows } from '../../operator/overview/rows.ts';
 import { describeKept, type SnapshotRow } from '../../operator/overview/shown.ts';
 import { fromNow } from '../../operator/overview/time-words.ts';
@@ -35,7 +36,9 @@ export async function snapshots(session: Session, { words: [name], flags }: Plug
   if (rows.length === 0) return screen.print(describeEmptyList(session, `RaftSnapshot${name ? ` of ${name}` : ''}`));
   screen.print(formatList(session, rows, chooseColumns(session.now, name === undefined)));
   const example = { namespace: flags['all-namespaces'] ? 'NAMESPACE' : session.namespace, name: name ?? 'CLUSTER' };
-  if (screen.isTerminal) screen.tell('To restore one:', pluginCommand('restore', example, 'snapshot NAME'));
+  if (!screen.isTerminal) return;
+  screen.tell('To put back only some keys or objects of one:', ...formatPutBacks(example, 'NAME'));
+  screen.tell('To replace all data with it:', pluginCommand('restore', example, 'snapshot NAME'));
 }
 
 function listRows(all: readonly RaftSnapshot[]): Row[] {

@@ -176,8 +176,12 @@ function snapshotTable(label: string, rows: readonly SnapshotRow[], now: number)
     outcome === 'Succeeded' ? store : `${store} (${outcome === 'Failed' ? 'failed' : 'copying'})`;
   const result = ({ outcome, isWaiting, message, givenUpBy }: SnapshotRow) =>
     html`${outcome === 'Succeeded' ? nothing : isWaiting ? badge('Warning', 'Waiting') : badge(outcome)}${remark(message ?? (givenUpBy && `Given up by restore ${givenUpBy}`))}`;
-  const restore = ({ restoreCommand: line }: SnapshotRow) =>
-    line === undefined ? nothing : html`<details class="restore"><summary>Restore</summary>${command(line)}</details>`;
+  const restore = ({ restoreCommand: line, putBackCommands: gentle = [] }: SnapshotRow) =>
+    line === undefined
+      ? nothing
+      : html`<details class="restore"><summary>Restore</summary>
+        ${gentle.length === 0 ? nothing : html`${remark('Only some objects or keys, while all else stays:')}${gentle.map((one) => command(one))}${remark('All data:')}`}
+        ${command(line)}</details>`;
   return table(label, rows, [
     {
       title: 'Snapshot',

@@ -116,7 +116,8 @@ export function runCard(run: RunRow, now: number): Shown {
   </article>`;
 }
 
-export const sourceLine = (run: RunRow | undefined): Shown => remark(run?.source && `Asked for ${run.source}`);
+export const sourceLine = (run: RunRow | undefined): Shown =>
+  remark(run?.source && `Asked for ${run.part ? `${run.part} from ` : ''}${run.source}`);
 
 const works = (problem: string | undefined, text = 'Ready') =>
   problem === undefined ? badge('Healthy', text) : html`${badge('Warning', 'Problem')}${remark(problem)}`;

@@ -1,0 +1,80 @@
+/** `undelete` without an object: lists what Kubernetes has deleted since the last compaction, with the command for each. */
+import { ArchiveError } from '../../archives/format/types.ts';
+import { findKubernetes } from '../../archives/kubernetes/find-object.ts';
+import { crdKeyOf, crdResource, namespaceResource } from '../../archives/kubernetes/object-keys.ts';
+import { pluginCommand } from '../../operator/overview/cluster-state.ts';
+import { timeText } from '../archive/change-lines.ts';
+import { type DeletedObject, listDeletedObjects } from '../archive/deleted-objects.ts';
+import { fetchHistory } from './member-history.ts';
+import { formatUndelete } from './object-words.ts';
+import { tabled } from './screen.ts';
+import { Failure, type Session } from './session.ts';
+import { UsageError } from './usage.ts';
+
+/** Kubernetes deletes these all day, and none of them comes back. */
+const PASSING =
+  /^(events|leases|masterleases|pods|services\/endpoints|endpointslices|ipaddresses|volumeattachments|minions)$/;
+
+export async function listDeleted(session: Session, name: string): Promise<void> {
+  const { screen, flags, signal } = session;
+  const { in: namespace, 'etcd-prefix': etcdPrefix, store, yes, output } = flags;
+  if (store !== undefined || yes || flags['dry-run'])
+    throw new UsageError(
+      'name an object, such as namespace/shop, or add --since. With CLUSTER alone, undelete lists what was deleted',
+    );
+  const ref = session.ref(name);
+  const opened = await fetchHistory(session, await session.cluster(name), 'undelete');
+  let all: DeletedObject[];
+  try {
+    const kubernetes = await findKubernetes(opened.history, { etcdPrefix, signal });
+    const selector = { namespaces: namespace === undefined ? [] : [namespace] };
+    all = await listDeletedObjects(opened, { kubernetes, selector, signal });
+  } catch (error) {
+    if (!(error instanceof ArchiveError)) throw error;
+    if (error.code !== 'ARCHIVE_KUBERNETES_MISSING' || etcdPrefix !== undefined) throw new Failure(error.message);
+    throw new Failure(
+      `${name} holds no Kubernetes. To list deleted keys:`,
+      pluginCommand('changes', ref, '--what delete'),
+    );
+  } finally {
+    await opened.close();
+  }
+  const rows = chooseListed(all, namespace !== undefined).map((one) => ({
+    time: timeText(one.time),
+    revision: one.began,
+    kind: one.kind,
+    namespace: one.namespace,
+    name: one.name,
+    state: one.ended === undefined ? 'Terminating' : one.isBack ? 'exists again' : 'deleted',
+    command: screen.formatCommand(formatUndelete(ref, { ...one, etcdPrefix })),
+  }));
+  if (output) return screen.data(rows, output);
+  const cells = rows.map((row) => [row.time, row.kind, row.namespace ?? '-', row.name, row.state]);
+  const [head = '', ...lines] = tabled(
+    [['TIME', 'KIND', 'NAMESPACE', 'NAME', 'STATE'], ...cells],
+    Number.POSITIVE_INFINITY,
+  );
+  if (rows.length === 0) screen.tell("The members' history has no deleted object.");
+  else screen.print([head, ...lines.flatMap((line, at) => [line, `  ${screen.toned('cyan', rows[at]!.command)}`])]);
+  if (opened.history.oldest > 1)
+    screen.tell(
+      `Deletions until revision ${opened.history.oldest} are compacted. If you name such an object, undelete looks in the snapshots:`,
+      pluginCommand('undelete', ref, 'KIND/NAME --in NAMESPACE'),
+    );
+}
+
+/** Leaves out what comes back with its owner, its CRD or its namespace. `--in` lists what was in a deleted namespace too. */
+function chooseListed(all: readonly DeletedObject[], isInside: boolean): DeletedObject[] {
+  const beginnings = (resource: string) =>
+    new Map(all.filter((one) => one.resource === resource).map((one) => [one.name, one]));
+  const [namespaces, definitions] = [beginnings(namespaceResource), beginnings(crdResource)];
+  const wentWith = ({ began }: DeletedObject, whole: DeletedObject | undefined) =>
+    whole !== undefined && whole.began <= began && began <= (whole.ended ?? began);
+  return all.filter(
+    (one) =>
+      !one.hasOwner &&
+      !PASSING.test(one.resource) &&
+      !wentWith(one, definitions.get(crdKeyOf(one)?.name ?? '')) &&
+      (isInside || !wentWith(one, namespaces.get(one.namespace ?? ''))),
+  );
+}

@@ -1,0 +1,202 @@
+/** What `undelete` and `restore --prefix` share: a RaftRestore plans, the user sees its preview and agrees, and it writes. */
+import { type AnyCluster, isExternal, productOf } from '../../api/cluster.ts';
+import { raftRestore } from '../../api/kinds.ts';
+import { isPutBack, type RaftRestore, targetName } from '../../api/restore.ts';
+import type { Live } from '../../kube/objects.ts';
+import { kubectlCommand, pluginCommand } from '../../operator/overview/cluster-state.ts';
+import { formatResume } from '../../operator/overview/put-back-words.ts';
+import { describeSource, outcomeOf } from '../../operator/overview/rows.ts';
+import { notFound } from '../../operator/resources/not-found.ts';
+import { describePreview, describeWritten } from '../put-back/preview-lines.ts';
+import { askToGoOn, describeTime, type Fact, tellFacts } from './consent.ts';
+import { readNames } from './put-back-log.ts';
+import { expectPutBackSupport } from './put-back-support.ts';
+import { awaitedValue, follow, report } from './runs.ts';
+import { explained } from './screen.ts';
+import { Failure, type Session } from './session.ts';
+import { formatTime } from './time-zones.ts';
+import { UsageError } from './usage.ts';
+
+/** The cluster, if a part of its data can be put back. */
+export async function findWritableCluster(session: Session, name: string): Promise<Live<AnyCluster>> {
+  const cluster = await session.cluster(name);
+  if (productOf(cluster))
+    throw new Failure(
+      `${name} is ${productOf(cluster)}, which takes only whole archives. To replace all of its data:`,
+      pluginCommand('restore', session.ref(name), 'newest backup'),
+    );
+  await expectPutBackSupport(session);
+  // With --dry-run, the user may apply the manifest together with that field.
+  if (isExternal(cluster) && !cluster.spec.external.allowPutBack && !session.flags['dry-run'])
+    throw new Failure(
+      `${name} is external, so Raftsman writes into it only with spec.external.allowPutBack. To allow that:`,
+      `${kubectlCommand('patch', 'RaftCluster', session.ref(name))} --type merge -p '{"spec":{"external":{"allowPutBack":true}}}'`,
+    );
+  return cluster;
+}
+
+const asks = (run: RaftRestore) => awaitedValue(run) !== undefined;
+
+/** Resolves when the RaftRestore asks, or has ended. It has written nothing by then. */
+export async function planPutBack(session: Session, manifest: RaftRestore): Promise<Live<RaftRestore>> {
+  return followPutBack(session, await session.client.create(raftRestore, manifest));
+}
+
+async function followPutBack(session: Session, run: Live<RaftRestore>): Promise<Live<RaftRestore>> {
+  try {
+    return await follow(session, raftRestore, run, asks);
+  } catch (error) {
+    if (!session.signal.aborted) throw error;
+    const state = run.spec.acknowledge === undefined ? 'writes nothing until you agree' : 'goes on';
+    throw new Failure(`RaftRestore ${run.metadata.name} ${state}. To follow it again:`, formatResume(run));
+  }
+}
+
+export interface Offer {
+  /** Where the data come from. */
+  readonly data: string;
+  /** Set if these are other data than the user has asked for. Then `--yes` is no consent. */
+  readonly doubt?: string;
+}
+
+/** Takes a RaftRestore from its question to its end. */
+export async function finishPutBack(session: Session, planned: Live<RaftRestore>, offer: Offer): Promise<void> {
+  let run = planned;
+  for (let { doubt } = offer; outcomeOf(run) === 'Running'; doubt = 'The plan has changed since you agreed.') {
+    await tellPlan(session, run, offer.data);
+    run = await passOnConsent(session, run, doubt);
+    if (session.flags['no-wait']) return reportAccepted(session, run);
+    run = await followPutBack(session, run);
+  }
+  await reportEnd(session, run);
+}
+
+/** `--resume`: goes on with a RaftRestore that a manifest or an interrupted command has created. */
+export async function resumePutBack(session: Session, cluster: string, words: readonly string[]): Promise<void> {
+  const { flags, client, signal } = session;
+  const selecting = ['in', 'since', 'until', 'at', 'etcd-prefix', 'prefix', 'key', 'mode'] as const;
+  const others = ['store', 'into', 'size', 'engine', 'name', 'dry-run'] as const;
+  const extra = [
+    ...words,
+    ...[...selecting, ...others].flatMap((flag) => (flags[flag] === undefined ? [] : `--${flag}`)),
+  ];
+  if (extra.length > 0) throw new UsageError(`--resume takes all from the RaftRestore: leave out ${extra.join(' ')}`);
+  const ref = session.ref(flags.resume ?? '');
+  const run = await client.find(raftRestore, ref, { signal });
+  if (!run) throw new Failure(notFound('RaftRestore', ref, await session.visible(raftRestore)));
+  if (!isPutBack(run) || targetName(run) !== cluster)
+    throw new Failure(
+      `RaftRestore ${ref.name} puts no keys or objects back into ${cluster}. To see what it does:`,
+      kubectlCommand('describe', 'RaftRestore', ref),
+    );
+  await finishPutBack(session, await followPutBack(session, run), { data: describeSource(run) });
+}
+
+async function passOnConsent(
+  session: Session,
+  run: Live<RaftRestore>,
+  doubt: string | undefined,
+): Promise<Live<RaftRestore>> {
+  const { screen, client, flags } = session;
+  const ref = session.ref(run.metadata.name);
+  if (doubt !== undefined) screen.tell(doubt);
+  if (doubt !== undefined && !screen.canAsk)
+    throw new Failure(
+      `RaftRestore ${ref.name} waits, and --yes does not answer this question. To accept the plan:`,
+      `${formatResume(run)} --yes`,
+    );
+  try {
+    if (doubt !== undefined || !flags.yes) await askToGoOn(session);
+  } catch (error) {
+    // An undo needs the record of what was written.
+    if (run.status?.putBack?.mayHaveWritten)
+      throw new Failure(`RaftRestore ${ref.name} may have written a part, and waits. To go on:`, formatResume(run));
+    if (flags.resume === undefined) await client.delete(raftRestore, ref);
+    throw error;
+  }
+  return client.patch(raftRestore, ref, { spec: { acknowledge: awaitedValue(run) } });
+}
+
+async function tellPlan(session: Session, run: RaftRestore, data: string): Promise<void> {
+  const { keys, objects } = run.spec.target;
+  const { moment, putBack } = run.status ?? {};
+  const names = await readNames(session, run);
+  const reached = moment?.time === undefined ? '' : `, reached by ${describeTime(session, Date.parse(moment.time))}`;
+  const heading = objects
+    ? 'This brings deleted objects back. Objects that exist stay as they are.'
+    : `This ${run.spec.source.undoOf === undefined ? 'puts keys back' : 'takes back the writes of a restore'}. All other keys stay as they are.`;
+  const facts: Fact[] = [
+    ['Selects', describeSelection(run)],
+    ['Data', data],
+    ['Revision', moment && `${moment.revision}${reached}`],
+    ...describePreview(putBack ?? {}, names).map(
+      ([term, text]): Fact => [term.replace(/^./, (one) => one.toUpperCase()), text],
+    ),
+    [
+      'Undo',
+      keys && `possible until the history is compacted${keys.safetyStoreName ? ', and later from a snapshot' : ''}`,
+    ],
+    ['Names', names ? undefined : `not shown: the log of Job ${putBack?.job} is gone, or you may not read it`],
+  ];
+  tellFacts(session, heading, targetName(run), facts);
+  if (objects) session.screen.tell('Pause Argo CD or Flux first if they would delete this again.');
+}
+
+function reportAccepted({ screen, flags: { output } }: Session, run: RaftRestore): void {
+  if (output) screen.data(run, output);
+  else screen.print([`RaftRestore ${run.metadata.name}: accepted`]);
+}
+
+async function reportEnd(session: Session, run: Live<RaftRestore>): Promise<void> {
+  const { screen, flags } = session;
+  const { putBack } = run.status ?? {};
+  const names = putBack && (await readNames(session, run));
+  const rows = putBack?.written
+    ? [
+        ...describeWritten(putBack.written, names),
+        ...describePreview({ warnings: putBack.warnings }, names).filter((_, at) => at > 0),
+      ]
+    : putBack?.comesBack
+      ? describePreview(putBack, names)
+      : [];
+  const tellRest = () => {
+    if (!flags.output && rows.length > 0) screen.print(explained(rows, screen.columns, '  '));
+    if (putBack?.written ? putBack.written.count + putBack.written.alreadyThere > 0 : putBack?.mayHaveWritten)
+      tellUndo(session, run);
+  };
+  // The cause of a failure comes last, where a terminal shows it.
+  if (outcomeOf(run) === 'Failed') tellRest();
+  report(session, run);
+  tellRest();
+}
+
+function tellUndo(session: Session, run: RaftRestore): void {
+  const cluster = session.ref(targetName(run));
+  const undo = `undo ${run.metadata.name}`;
+  if (run.spec.target.objects)
+    session.screen.tell(
+      'To undo this, delete the objects again. This prints the commands:',
+      pluginCommand('undelete', cluster, undo),
+    );
+  else if (run.spec.source.undoOf === undefined)
+    session.screen.tell('To undo this:', pluginCommand('restore', cluster, undo));
+}
+
+function describeSelection({ spec: { target } }: RaftRestore): string {
+  if (target.keys) {
+    const { prefix, names = [], mode = 'Missing' } = target.keys;
+    const keys =
+      prefix === undefined
+        ? names.map((one) => JSON.stringify(one)).join(', ')
+        : `keys that begin with ${JSON.stringify(prefix)}`;
+    return `${keys}, with mode ${mode}`;
+  }
+  const { names, kinds, namespaces, deletedUntil, etcdPrefix } = target.objects ?? {};
+  return [
+    (names ?? kinds)?.join(', ') ?? 'all objects',
+    ...(names && kinds ? [`of kind ${kinds.join(', ')}`] : []),
+    ...(namespaces ? [`in namespace ${namespaces.join(', ')}`] : []),
+    ...(etcdPrefix ? [`below ${etcdPrefix}`] : []),
+    ...(deletedUntil ? [`deleted until ${formatTime(Date.parse(deletedUntil))}`] : []),
+  ].join(' ');
+}
