@@ -94,7 +94,7 @@ function formatRestores(
   cluster: AnyCluster,
   { name, outcome, verified }: SnapshotRow,
 ): Pick<SnapshotRow, 'restoreCommand' | 'putBackCommands'> {
-  if (outcome !== 'Succeeded' || verified?.outcome === 'Failed') return {};
+  if (outcome !== 'Succeeded' || verified?.outcome === 'Failed') return { restoreCommand: undefined };
   // The operator cannot replace the data of an etcd that it does not run.
   const into = isExternal(cluster) && !productOf(cluster) ? ' --into restored --size 10Gi' : '';
   const named = namedAs(cluster);

@@ -101,7 +101,7 @@ describe('the program', () => {
     expect(said).toEqual({ code: 0, stdout: expect.stringMatching(stdout), stderr: '' });
   });
 
-  test.each(['help', 'help changes', 'help restore'])('%s fits 60 columns', async (line) => {
+  test.each(['help', 'help changes', 'help restore', 'help undelete'])('%s fits 60 columns', async (line) => {
     expect((await plugin(line, { COLUMNS: '60' })).stdout.split('\n').filter(({ length }) => length > 60)).toEqual([]);
   });
 
@@ -256,8 +256,38 @@ describe('changes', () => {
     });
   });
 
+  test('of an external etcd, lists objects by kind and name, and undelete lists the deleted ones', async () => {
+    const { client, clientUrl } = members.members[0]!;
+    await here.put(kinds.cluster, 'reachable', { external: { engine: 'Embedded', endpoints: [clientUrl] } });
+    const paths = ['namespaces/kube-system', 'events/shop/noise', 'deployments/shop/web'];
+    const keys = paths.map((path) => Buffer.from(`/registry/${path}`));
+    for (const key of keys) await client.put({ key, value: Buffer.from('a-secret-value') });
+    for (const key of keys.slice(1)) await client.deleteRange({ key });
+    const command = `kubectl raftsman undelete reachable -n ${here.namespace} deployment/web --in shop`;
+    const changed = await plugin('changes reachable -n HERE --prefix /registry/ --what delete', asNode20());
+    expect(changed.stdout).toMatch(/delete +deployment\/web --in shop\n$/);
+    expect(changed.stderr).toContain(`\n  ${command}\n`);
+    const { stdout } = await plugin('undelete reachable -n HERE', asNode20());
+    expect(rows(stdout).map((row) => row.slice(1))).toEqual([
+      ['KIND', 'NAMESPACE', 'NAME', 'STATE'],
+      ['Deployment', 'shop', 'web', 'deleted'],
+      [command],
+    ]);
+  });
+
+  test("without the right to read an external etcd's Secret, says what to type", async () => {
+    const endpoints = [members.members[0]!.clientUrl];
+    await here.put(kinds.cluster, 'guarded', { external: { endpoints, secretNames: ['own-client'] } });
+    const account = await here.account('onlooker');
+    await here.allow(account, { resources: ['raftclusters'], verbs: ['get'] });
+    const kubeconfig = await kubeconfigWith(server, account.token);
+    await expect(start(here, changes, 'changes guarded', { kubeconfig }).ended).rejects.toMatchObject({
+      message: expect.stringContaining('the right to read the Secret own-client'),
+      commands: [`raftsman archive log --endpoints ${endpoints[0]} --what delete`],
+    });
+  });
+
   test.each([
-    ['changes theirs', 'it has no pod to connect to'],
     ['changes orders --what get', 'use put, delete or put,delete'],
     ['changes orders --since undo', '--since is "undo": use a revision'],
     ['changes orders --until soon', '--until: "soon"'],
