@@ -8,6 +8,7 @@ import { inside } from './places.ts';
 import type { Programs } from './programs.ts';
 import type { Progress } from './progress.ts';
 import { checkAll, type Part, type Sandbox, startPart } from './sandbox.ts';
+import { LOCAL_STORAGE_URL, prepareStorageAccess } from './storage-access.ts';
 
 /** The storage of kube-apiserver: a server that speaks etcd's protocol. */
 export interface Storage {
@@ -20,7 +21,12 @@ export interface Storage {
 }
 
 /** Starts the storage in the cluster. It need not serve yet. */
-export type StartStorage = (sandbox: Sandbox, folder: string, programs: Programs) => Promise<Storage>;
+export type StartStorage = (
+  sandbox: Sandbox,
+  folder: string,
+  programs: Programs,
+  addresses: Addresses,
+) => Promise<Storage>;
 
 interface Context {
   readonly sandbox: Sandbox;
@@ -37,8 +43,8 @@ export async function startControlPlaneParts(
   depth: Depth,
   startStorage: StartStorage = startEtcd,
 ): Promise<Part[]> {
-  const { sandbox, folder, programs, api, progress } = context;
-  const storage = await startStorage(sandbox, folder, programs);
+  const { sandbox, folder, programs, addresses, api, progress } = context;
+  const storage = await startStorage(sandbox, folder, programs, addresses);
   const apiserver = startApiServer(context, storage);
   // The controller manager retries until the API serves. Its flags and certificates are read meanwhile.
   const parts = [...storage.parts, apiserver, stubborn(() => startControllerManager(context, depth))];
@@ -83,13 +89,12 @@ export const controllersReady = (api: Api, parts: readonly Part[], progress: Pro
     ),
   );
 
-async function startEtcd(sandbox: Sandbox, folder: string, programs: Programs): Promise<Storage> {
+async function startEtcd(sandbox: Sandbox, folder: string, programs: Programs, addresses: Addresses): Promise<Storage> {
   const etcd = startPart(sandbox, folder, 'etcd', [
     programs.inside('etcd'),
     '--name=etcd',
     `--data-dir=${inside.state}/etcd`,
-    '--listen-client-urls=http://127.0.0.1:2379',
-    '--advertise-client-urls=http://127.0.0.1:2379',
+    ...prepareStorageAccess(folder, addresses, 'Etcd'),
     '--listen-peer-urls=http://127.0.0.1:2380',
     '--initial-advertise-peer-urls=http://127.0.0.1:2380',
     '--initial-cluster=etcd=http://127.0.0.1:2380',
@@ -99,7 +104,7 @@ async function startEtcd(sandbox: Sandbox, folder: string, programs: Programs): 
     '--unsafe-no-fsync',
     '--log-level=warn',
   ]);
-  return { endpoints: ['http://127.0.0.1:2379'], parts: [etcd] };
+  return { endpoints: [LOCAL_STORAGE_URL], parts: [etcd] };
 }
 
 function startApiServer({ sandbox, folder, addresses, programs }: Context, { endpoints, flags = [] }: Storage): Part {
