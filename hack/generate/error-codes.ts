@@ -131,6 +131,14 @@ export const families: Vocabulary['families'] = [
         'The keys belong to a Kubernetes that wrote in the last minute. Undelete its objects instead, or stop its API servers first.',
       PUT_BACK_UNDO_COMPACTED:
         'The members have compacted the revision that the undo needs, and no safety snapshot was taken. Put the keys back from an archive that has it.',
+      PUT_BACK_OTHER_KUBERNETES:
+        'The source is of another Kubernetes cluster: its `kube-system` has another uid. Use a snapshot of this cluster.',
+      PUT_BACK_NAMESPACE_MADE_AGAIN:
+        'A client created the namespace between the plan and its writes. Pause that client, and undelete again.',
+      PUT_BACK_ENCRYPTION_UNPROVEN:
+        'No object of a kind is left that shows which encryption the API server reads. Create any object of that kind, and undelete again.',
+      PUT_BACK_OBJECTS_ENCRYPTED:
+        'Namespaces or claims are encrypted in etcd. Create the objects from the output of `raftsman archive get --clean`.',
       PUT_BACK_SELECTION_INVALID: 'The selection is incomplete or wrong. The message names the field.',
     },
   },

@@ -11,14 +11,20 @@ export const leftOutReasons = {
   MadeAgain:
     'A new object has this name. To get the old one, pause the tool that made the new one, delete the new one, and name the earlier time.',
   DeletedLater: 'The object was deleted after the end of the selected time.',
-  Generated: 'Kubernetes makes these again. The old ones would announce addresses of pods that are gone.',
+  Generated: 'Kubernetes makes these again. The old ones belong to pods that are gone.',
   PodWithoutOwner: 'No controller makes this pod again. Create it from the output of `raftsman archive get --clean`.',
   DescribesPresent: 'The object describes the state of the cluster at that moment, which has changed since.',
   WasTerminating: 'The deletion of the object had already begun at that moment. Name an earlier one to get it.',
+  WouldActAgain:
+    'This work of Raftsman had not ended at that moment. It would run again, with its old acknowledgement.',
+  PerhapsOwned:
+    'The object is gone too, and encrypted, so its owners are unknown. If it belongs to the selected objects, select it too.',
   OwnerMissing:
     'Its owner is gone or was made again, so Kubernetes would delete the object at once. Select the owner too, if it is gone.',
-  NamespaceMissing: 'Its namespace is gone and cannot come back from that moment.',
-  DefinitionMissing: 'Its CustomResourceDefinition is gone and cannot come back from that moment.',
+  NamespaceMissing:
+    'Its namespace cannot come back from that moment, or a new one of that name is still being deleted.',
+  DefinitionMissing:
+    'Its CustomResourceDefinition cannot come back from that moment, or was replaced. If a new one defines the same kind, undelete again.',
   AddressTaken:
     'Another Service has its cluster IP or node port. Create it from the output of `raftsman archive get --clean`.',
   VolumeDeleted: 'The volume had the reclaim policy Delete, so its data are gone.',
@@ -35,6 +41,12 @@ export const leftOutReasons = {
 export const warningReasons = {
   ClaimLost:
     'The volume of the claim was deleted, or belongs to another claim now. The claim will be Lost: its data are not in etcd.',
+  VolumeReleased:
+    'The volume of the claim has the reclaim policy Delete and was released, so its data may be gone. Set its policy to Retain now.',
+  BackendNeeded:
+    'The object needs a webhook or an API server in a pod. Requests that need that pod fail until it runs.',
+  PerhapsDeletedLater:
+    'The source has no revision for the end of the selected time, so the object may have been deleted after it.',
   NamespaceTerminating: 'The namespace is still being deleted. Its deletion is stopped, and what is left in it stays.',
   NamespaceMadeAgain:
     'The namespace was made again. Objects come back into the new one, where controllers may be quicker and make empty ones.',

@@ -3,9 +3,10 @@ import { KeysWay, type Undo } from './keys/keys-way.ts';
 import type { PutBackWay } from './put-back-way.ts';
 import { invalidSelection, type Selection } from './selection.ts';
 
-export async function openWay({ keys }: Selection, signal: AbortSignal, undo?: Undo): Promise<PutBackWay> {
+export async function openWay({ keys, objects }: Selection, signal: AbortSignal, undo?: Undo): Promise<PutBackWay> {
   if (keys !== undefined) return new KeysWay(keys, signal, undo);
   if (undo !== undefined)
     throw invalidSelection('only keys have an undo. Delete objects with kubectl, so that their finalizers run');
-  throw invalidSelection('this version puts only keys back');
+  const { ObjectsWay } = await import('./objects/objects-way.ts');
+  return new ObjectsWay(objects, signal);
 }

@@ -1,0 +1,44 @@
+/** What a person should know of an object that comes back. Pure. */
+import type { WarningReason } from '../../../api/put-back-reasons.ts';
+import { namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
+import type { Warning } from '../put-back-way.ts';
+import { findAfterwards, type Scene } from './leave-out.ts';
+import { isSameObject, type ObjectFacts, toNamed } from './object-facts.ts';
+
+export function findWarnings(scene: Scene): Warning[] {
+  const { past, present, comesBack } = scene;
+  const namespaces = new Set([...comesBack].flatMap((one) => past.findNamespace(one) ?? []));
+  const madeAgain = [...namespaces].filter((one) => !isSameObject(one, present.objects.get(one.key) ?? one));
+  return [
+    ...madeAgain.map((one): Warning => ({ ...toNamed(one), reason: 'NamespaceMadeAgain' })),
+    ...[...comesBack].flatMap((one) => listReasons(one, scene).map((reason) => ({ ...toNamed(one), reason }))),
+  ];
+}
+
+function listReasons(object: ObjectFacts, scene: Scene): WarningReason[] {
+  const live = scene.present.objects.get(object.key);
+  const isGone = live === undefined;
+  const convertsTo = findAfterwards(scene.past.findDefinition(object), scene)?.definition?.convertsTo;
+  const holds: Partial<Record<WarningReason, boolean | undefined>> = {
+    NamespaceTerminating: object.resource === namespaceResource && live?.isTerminating,
+    OwnersUnknown: object.content === 'encrypted',
+    NodePortUnreserved: object.hasNodePort && isGone,
+    LoadBalancerDeleted: object.hasLoadBalancer,
+    JobRunsAgain: object.isUnfinished,
+    BackendNeeded:
+      object.hasBackend ||
+      object.resource.endsWith('webhookconfigurations') ||
+      (convertsTo !== undefined && convertsTo !== object.version),
+  };
+  const ofVolume = object.volumeName === undefined ? [] : checkVolume(object, scene);
+  return [...ofVolume, ...(Object.keys(holds) as WarningReason[]).filter((reason) => holds[reason])];
+}
+
+function checkVolume(claim: ObjectFacts, scene: Scene): WarningReason[] {
+  const found = findAfterwards(scene.past.findVolume(claim), scene);
+  if (found === undefined) return ['ClaimLost'];
+  if (found.volume === undefined) return [];
+  const { claimUid = claim.uid, isRetained, isBound } = found.volume;
+  if (claimUid !== claim.uid) return ['ClaimLost'];
+  return isRetained || isBound ? [] : ['VolumeReleased'];
+}

@@ -1,0 +1,59 @@
+/** Puts deleted objects of Kubernetes back: it writes their old bytes into etcd, and only those that are missing. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { LiveKeys } from '../../../engines/live-keys.ts';
+import { expectRoomFor } from '../keys/write-changes.ts';
+import type { Checked, Named, Past, PutBackWay } from '../put-back-way.ts';
+import { invalidSelection, type ObjectSelection } from '../selection.ts';
+import { LiveObjects } from './live-objects.ts';
+import { toNamed } from './object-facts.ts';
+import { type ObjectsPlan, planObjects } from './plan-objects.ts';
+import { ObjectsWriter, type ObjectsWritten, type Pace } from './write-objects.ts';
+
+export class ObjectsWay implements PutBackWay<ObjectsPlan, ObjectsWritten> {
+  readonly #selection: ObjectSelection;
+  readonly #signal: AbortSignal;
+  readonly #pause: Pace['pause'];
+
+  constructor(
+    selection: ObjectSelection,
+    signal: AbortSignal,
+    pause: Pace['pause'] = (milliseconds) => sleep(milliseconds, undefined, { signal }),
+  ) {
+    const { namespaces, kinds, names, deletedUntil } = selection;
+    if (deletedUntil === undefined && ![namespaces, kinds, names].some((list) => list?.length))
+      throw invalidSelection(
+        'the selection would take every object. Name namespaces, kinds, names or deletedUntil, or restore the whole cluster',
+      );
+    if (deletedUntil !== undefined && Number.isNaN(Date.parse(deletedUntil)))
+      throw invalidSelection(`deletedUntil is "${deletedUntil}": use a time such as 2026-12-22T14:05:00Z`);
+    this.#selection = selection;
+    this.#signal = signal;
+    this.#pause = pause;
+  }
+
+  plan(past: Past, live: LiveKeys, base: number): Promise<ObjectsPlan> {
+    return planObjects(this.#selection, past, live, base, this.#signal);
+  }
+
+  expectRoom({ objects }: ObjectsPlan, live: LiveKeys): Promise<void> {
+    const changes = objects.map((one) => ({ key: one.key, from: undefined, to: { digest: '', ...one } }));
+    return expectRoomFor(changes, live);
+  }
+
+  write(plan: ObjectsPlan, live: LiveKeys, onProgress: Pace['onProgress']): Promise<ObjectsWritten> {
+    return new ObjectsWriter(plan, live, { signal: this.#signal, pause: this.#pause, onProgress }).write();
+  }
+
+  /** Controllers change what is back all the time. So only another object under the same name counts as a change. */
+  async check({ kubernetes }: ObjectsPlan, live: LiveKeys, { back }: ObjectsWritten): Promise<Checked> {
+    const present = await new LiveObjects(live, kubernetes).find(back.keys());
+    const goneAgain: Named[] = [];
+    const changedByOthers: Named[] = [];
+    for (const [one, createRevision] of back) {
+      const now = present.get(one.key);
+      if (now === undefined || now.isTerminating) goneAgain.push(toNamed(one));
+      else if (now.createRevision !== createRevision) changedByOthers.push(toNamed(one));
+    }
+    return { goneAgain, changedByOthers };
+  }
+}

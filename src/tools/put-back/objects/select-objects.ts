@@ -1,0 +1,70 @@
+/** Which objects of the moment a selector means, and which come with them. Pure. */
+import {
+  type CustomKinds,
+  matchesSelector,
+  type ObjectSelector,
+  parseObjectName,
+} from '../../../archives/kubernetes/object-keys.ts';
+import { nearest } from '../../../base/did-you-mean.ts';
+import { PutBackError } from '../put-back-way.ts';
+import type { ObjectFacts } from './object-facts.ts';
+import type { PastObjects } from './past-objects.ts';
+
+export interface Selected {
+  /** The matches, and all that was deleted with them: what they owned, and the objects of a Namespace or a CRD. */
+  readonly wanted: ReadonlySet<ObjectFacts>;
+  /** The Namespaces, CRDs and volumes that these need. They bring nothing else. */
+  readonly needed: ReadonlySet<ObjectFacts>;
+}
+
+/** The present plays no part here. So a new plan after an interrupted run still finds the dependents of an owner that is back. */
+export function addRelated(past: PastObjects, matches: Iterable<ObjectFacts>): Selected {
+  const children = new Map<ObjectFacts, ObjectFacts[]>();
+  for (const one of past.all)
+    for (const parent of past.findParents(one)) if (!children.get(parent)?.push(one)) children.set(parent, [one]);
+  const wanted = new Set(matches);
+  for (const one of wanted) for (const child of children.get(one) ?? []) wanted.add(child);
+  const needed = [...wanted].flatMap((one) => [
+    past.findNamespace(one),
+    past.findDefinition(one),
+    past.findVolume(one),
+  ]);
+  return { wanted, needed: new Set(needed.filter((one): one is ObjectFacts => one !== undefined && !wanted.has(one))) };
+}
+
+/** Refuses a namespace or a name that matches nothing, also beside others that match: it is probably mistyped. */
+export function findMatches(past: PastObjects, selector: ObjectSelector, customKinds: CustomKinds): ObjectFacts[] {
+  const { namespaces = [], kinds = [], names = [] } = selector;
+  const isMatch = (wanted: ObjectSelector, one: ObjectFacts) =>
+    matchesSelector(wanted, one, { kind: one.kind, customKinds });
+  // As with kubectl, a namespace does not hide a cluster-wide object that is named.
+  const isSelected = (one: ObjectFacts) =>
+    isMatch(one.namespace === undefined && names.length > 0 ? { kinds, names } : selector, one);
+  const known = past.all.filter(({ kind }) => kind === 'Namespace').map(({ name }) => name);
+  for (const name of namespaces)
+    if (!known.includes(name)) throw nothingSelected(`no namespace ${name}`, nearest(name, known));
+
+  const matches = past.all.filter(isSelected);
+  const where = namespaces.length === 0 ? '' : ` in ${namespaces.join(', ')}`;
+  for (const typed of names) {
+    if (matches.some((one) => isMatch({ names: [typed] }, one))) continue;
+    const { kind, name } = parseObjectName(typed);
+    const ofKind = past.all.filter((one) => isMatch({ kinds: kind === undefined ? kinds : [kind] }, one));
+    const others = ofKind.map((one) => one.name).filter((other) => other !== name);
+    throw nothingSelected(`no ${typed}${where}`, nearest(name, others));
+  }
+  if (matches.length === 0) throw nothingSelected(`no object of the kinds ${kinds.join(', ')}${where}`);
+  return matches;
+}
+
+const nothingSelected = (what: string, near?: string) =>
+  new PutBackError(
+    'PUT_BACK_NOTHING_SELECTED',
+    `there was ${what} at that moment. ${near === undefined ? '' : `Did you mean ${near}? `}Check the spelling, and name a moment before the deletion`,
+  );
+
+/** Encrypted objects that may have been deleted with a selected owner. They are not put back on a guess: one may be a revoked token. */
+export function findPerhapsOwned(past: PastObjects, { wanted }: Selected): ObjectFacts[] {
+  const namespaces = new Set([...wanted].filter((one) => one.content === 'readable').map((one) => one.namespace));
+  return past.all.filter((one) => one.content === 'encrypted' && !wanted.has(one) && namespaces.has(one.namespace));
+}
