@@ -225,8 +225,9 @@ async function downloadNewestArchive(prefix: string, file: string): Promise<void
     { environment: { AWS_ACCESS_KEY_ID: s3.accessKeyId, AWS_SECRET_ACCESS_KEY: s3.secretAccessKey } },
   );
   try {
-    const newest = (await Array.fromAsync(store.list(prefix))).at(-1)!;
-    await writeFile(file, (await store.get(newest.key)).chunks);
+    let newest = '';
+    for await (const { key } of store.list(prefix)) newest = key;
+    await writeFile(file, (await store.get(newest)).chunks);
   } finally {
     store.close();
   }
