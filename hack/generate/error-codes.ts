@@ -118,6 +118,8 @@ export const families: Vocabulary['families'] = [
     codes: {
       PUT_BACK_NOTHING_SELECTED:
         'The selection matches nothing at that moment. Check the spelling, and name a moment before the deletion.',
+      PUT_BACK_NOTHING:
+        'All that is selected is there already, or is left out. `status.putBack.leftOut` has the reasons.',
       PUT_BACK_TOO_LARGE:
         'The selection is too large for one put-back, which takes at most 250,000 keys, or for one transaction of these members. Put it back in parts.',
       PUT_BACK_VALUE_TOO_LARGE:

@@ -5,8 +5,8 @@ const groups = {
     UsersReady Verified True False Unknown`,
   'our kinds, and values of their fields': `RaftCluster RaftCompaction RaftRestore RaftSnapshot RaftSnapshotPolicy RaftSnapshotStore Allow
     Awaited Candidate CannotStart CertManager Checksum Consul Dead Defragmented Delete Done Embedded Etcd Follower Hung Ignored Leader
-    Learner Learning Lost Managed OwnNamespace Owned PodRefused Proven Retain Returned Secrets Serving Skipped Slow Starting Stuck
-    Unproven Unseen Update Vault`,
+    Learner Learning Lost Managed Missing OwnNamespace Owned PodRefused Proven PutBack Retain Returned Secrets Serving Skipped Slow
+    Starting Stuck Unproven Unseen Update Vault`,
   'states and causes that reach no status': `Any Assigned Beginning ClusterDeleted ClusterRecovered Labelled MomentGone MomentInFuture
     NothingToUndo Rechecking Reviving TargetExists Uninitialized Unusable Usable`,
   'reasons of events': `AddingMember AlarmEnded AlarmStands ArchiveLeft ArchiveProven ArchivesElsewhere ArchivesFound CertificateAuthority

@@ -301,7 +301,7 @@ export const reasons: Vocabulary['reasons'] = {
     RestoreNotFound: 'The RaftRestore in `spec.source.undoOf` does not exist. Correct the name in another RaftRestore.',
     WaitingForRestore: 'The restore to undo has not ended yet. Wait.',
     NeedsAcknowledgement:
-      'The restore needs your consent: the cluster is newer than the restore, another restore has run meanwhile, this one may have run before, or the target is Vault, Nomad or Consul. Run the command in the message, or delete the restore.',
+      'The restore needs your consent: it puts keys or objects back, the cluster is newer than the restore, another restore has run meanwhile, this one may have run before, or the target is Vault, Nomad or Consul. Run the command in the message, or delete the restore.',
     QuorumLost:
       'The cluster has no majority. [Recover it](../recover/lost-majority.md) first, or restore into a new cluster.',
     VolumesTooSmall: '[Make the disks larger](../run/disks.md#making-disks-larger). The message says how large.',
@@ -312,6 +312,12 @@ export const reasons: Vocabulary['reasons'] = {
     Replacing: 'The members are starting with the [restored data](../recover/restore.md#if-it-stops-in-the-middle).',
     Returning: 'The restore did not work, and the members get their earlier data back.',
     Opening: 'Clients are let in again, and the operator tries a write.',
+    PutBackNotAllowed:
+      'Keys and objects are written into an external cluster only with `spec.external.allowPutBack: true`.',
+    Planning: 'A Job compares the selected keys or objects with those of the cluster. Nothing has changed yet.',
+    Writing: 'A Job writes the keys or objects that you have acknowledged. The cluster goes on serving.',
+    Checking:
+      'The keys or objects are written. The Job waits ten seconds, and looks whether clients delete them again.',
     Sending: 'The archive is being sent to Vault, Nomad or Consul.',
     NeedsYou:
       'The archive could not be compared with the data of Vault, Nomad or Consul. The message says whether the servers have it already. Do what it asks, and the operator tries again.',

@@ -31,7 +31,18 @@ const memberStatus = Type.Object(
 const operation = Type.Object(
   {
     type: choice(
-      ['ScaleUp', 'ScaleDown', 'ReplaceMember', 'Update', 'Snapshot', 'Restore', 'Compaction', 'GrowDisk', 'Rotation'],
+      [
+        'ScaleUp',
+        'ScaleDown',
+        'ReplaceMember',
+        'Update',
+        'Snapshot',
+        'Restore',
+        'Compaction',
+        'GrowDisk',
+        'Rotation',
+        'PutBack',
+      ],
       'The type of the operation.',
     ),
     holder: Type.Optional(

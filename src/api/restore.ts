@@ -141,7 +141,7 @@ type Only<Given> = Given & {
 
 /**
  * The operator adds `newCluster`, with the same name, beside each other target: versions that do not know that target need this field to read
- * the object at all. They then refuse the restore (`operator/restores/earlier-versions.ts`).
+ * the object at all. They then refuse the restore (`standInFor`).
  */
 const target = Type.Unsafe<
   | Only<{ readonly newCluster: NewCluster }>
@@ -406,3 +406,9 @@ export const targetName = ({ spec: { target } }: RaftRestore): string =>
 /** Whether the restore writes some keys or objects into a cluster that goes on serving. */
 export const isPutBack = ({ spec: { target } }: RaftRestore): boolean =>
   target.keys !== undefined || target.objects !== undefined;
+
+/**
+ * The `spec.target.newCluster` of a restore of keys or objects. Without it, the caches of an operator of version 0.3 fail. That version never
+ * creates this cluster, because it has no members.
+ */
+export const standInFor = (name: string) => ({ name, spec: { replicas: 0, storage: { size: '1Gi' } } });

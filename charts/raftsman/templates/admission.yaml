@@ -111,15 +111,20 @@ spec:
         resources: [raftrestores]
   matchConditions:
     - name: replaces-data
-      expression: has(object.spec.target.cluster)
+      expression: has(object.spec.target.cluster) || has(object.spec.target.keys) || has(object.spec.target.objects)
     - name: orders-it
       expression: oldObject == null || object.spec.?acknowledge != oldObject.spec.?acknowledge
+  variables:
+    - name: field
+      expression: "has(object.spec.target.cluster) ? 'cluster' : has(object.spec.target.keys) ? 'keys' : 'objects'"
+    - name: cluster
+      expression: object.spec.target.?cluster.?name.or(object.spec.target.?keys.?clusterName).or(object.spec.target.?objects.?clusterName).orValue('')
   validations:
     - expression: >-
         authorizer.group('raftsman.dev').resource('raftclusters').namespace(request.namespace)
-        .name(object.spec.target.cluster.name).check('update').allowed()
+        .name(variables.cluster).check('update').allowed()
       reason: Forbidden
-      messageExpression: "'spec.target.cluster: this replaces the data of RaftCluster ' + object.spec.target.cluster.name + ', which you are not allowed to update'"
+      messageExpression: "'spec.target.' + variables.field + (variables.field == 'cluster' ? ': this replaces the data of' : ': this writes into') + ' RaftCluster ' + variables.cluster + ', which you are not allowed to update'"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,6 +1,7 @@
 /** Observes a compaction: reads the caches, and asks the members if they decide what is next. */
 import { type AnyCluster, type ExternalCluster, engineTypeOf, isExternal } from '../../api/cluster.ts';
 import type { RaftCompaction } from '../../api/compaction.ts';
+import type { PutBack } from '../../api/put-back.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { whoIsRefused } from '../../engines/missing-rights.ts';
 import { profileOf } from '../../engines/register.ts';
@@ -8,6 +9,7 @@ import { type Key, keyOf, type Live } from '../../kube/objects.ts';
 import { askMembers, type Maintained } from '../clusters/cluster/members/ask-members.ts';
 import { askExternal } from '../clusters/external/ask-external.ts';
 import { twinOf } from '../clusters/external/twin.ts';
+import { PUT_BACK_HISTORY_MS } from '../resources/deadlines.ts';
 import { anyCluster, type Dependencies } from '../resources/dependencies.ts';
 import { isReading } from '../resources/outcome.ts';
 import { describeEngineError, type RunMemory, refusalOf } from './compaction-memory.ts';
@@ -34,7 +36,7 @@ export async function observe(
   const known: Omit<CompactionSeen, 'live'> = {
     compaction,
     cluster,
-    readers: readersOf(deps, clusterKey),
+    readers: readersOf(deps, clusterKey, cluster),
     quotaBounds: type ? profileOf(type).quotaBounds : 'sizeBytes',
     samples: samplesOf(deps, revisions, compaction, cluster),
     failure: memory.failure(clock.monotonic()),
@@ -46,11 +48,21 @@ export async function observe(
 }
 
 /** Snapshots and restores that run, by kind and name. */
-function readersOf({ views }: Dependencies, cluster: Key): readonly string[] {
-  const snapshots = views.snapshots.byIndex('cluster', cluster).filter(({ spec }) => spec.copyOf === undefined);
+function readersOf({ views, clock }: Dependencies, key: Key, cluster: AnyCluster | undefined): readonly string[] {
+  const snapshots = views.snapshots.byIndex('cluster', key).filter(({ spec }) => spec.copyOf === undefined);
   // Once a restore has compared its data, they may be compacted. It may even wait for that.
-  const restores = views.restores.cache.byIndex('target', cluster).filter(({ status }) => !status?.restored);
+  const restores = views.restores.cache
+    .byIndex('target', key)
+    .filter(
+      ({ status }) => !status?.restored && (!status?.putBack || keepsHistory(status.putBack, cluster, clock.now())),
+    );
   return [...snapshots, ...restores].filter(isReading).map(({ kind, metadata }) => `${kind} "${metadata.name}"`);
+}
+
+/** A restore of keys or objects may wait for its answer for days. And a full cluster takes no writes until it is compacted. */
+function keepsHistory({ since }: PutBack, cluster: AnyCluster | undefined, nowMs: number): boolean {
+  const isFull = cluster?.status?.alarms?.some(({ type }) => type === 'NoSpace') ?? false;
+  return !isFull && nowMs - Date.parse(since) < PUT_BACK_HISTORY_MS;
 }
 
 function samplesOf(

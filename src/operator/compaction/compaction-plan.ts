@@ -62,6 +62,8 @@ export const DEFRAGMENT_TIMEOUT_MS = 600_000;
 /** How often to ask members that cannot be worked on: no watch reports them. */
 const RECHECK_MS = 5_000;
 const RETRY_MS = 10_000;
+/** No watch reports that a restore has kept the history for long enough. */
+const READERS_RECHECK_MS = 60_000;
 
 export function hasEnded({ status }: RaftCompaction): boolean {
   return status?.completionTime !== undefined;
@@ -146,7 +148,8 @@ export function planCompaction(observed: CompactionObserved, now: Date): Compact
   }
   if (failure && isLast(failure)) return fail(observed, failure.message, now);
   const missing = obstacle(observed);
-  if (missing) return wait(observed, missing, now);
+  if (missing)
+    return wait(observed, missing, now, missing.reason === 'WaitingForSnapshot' ? READERS_RECHECK_MS : undefined);
   // The lock is kept for a while: a member that was asked to defragment its data may still be busy with it.
   if (failure) {
     const why = waiting(failure.refusal ?? 'Retrying', `${failure.message}. The operator tries again`);

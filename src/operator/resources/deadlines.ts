@@ -49,3 +49,9 @@ export const recoveryDeadlinesMs = {
  * the lock to a RaftRestore, and begins again after that.
  */
 export const OWN_DEADLINE_MS = 10 * MINUTE_MS;
+
+/** A restore of keys or objects releases the lock if its Job is not at work after this time. */
+export const PUT_BACK_START_MS = 2 * MINUTE_MS;
+
+/** For so long at each of its steps, a restore of keys or objects keeps compactions from removing its moment and its base. */
+export const PUT_BACK_HISTORY_MS = 60 * MINUTE_MS;

@@ -3,7 +3,7 @@
 import type { AnyCluster, Operation } from '../../api/cluster.ts';
 import { timestamp } from '../../api/conditions.ts';
 import { raftCompaction, raftRecovery, raftRestore } from '../../api/kinds.ts';
-import type { Replacement } from '../../api/restore.ts';
+import { isPutBack, type RaftRestore, type Replacement } from '../../api/restore.ts';
 import { type KubeObject, keyOf, type Live } from '../../kube/objects.ts';
 import { OWN_DEADLINE_MS } from './deadlines.ts';
 import type { Dependencies, Views } from './dependencies.ts';
@@ -23,9 +23,13 @@ export interface WantedData extends Pick<Replacement, 'lineage'> {
   readonly isRestore?: boolean;
 }
 
+/** Version 0.3 finds no holder with such a name, and releases the lock. It might never end a restore whose target it does not know. */
+const PUT_BACK = ' (put-back)';
+
 /** The name of a holder in the status. */
-export function holderName({ kind, metadata }: KubeObject): string {
-  return `${kind}/${metadata.name}`;
+export function holderName(holder: KubeObject): string {
+  const mark = holder.kind === raftRestore.kind && isPutBack(holder as RaftRestore) ? PUT_BACK : '';
+  return `${holder.kind}/${holder.metadata.name}${mark}`;
 }
 
 /** Takes the lock, or changes what it says. Without an operation: releases it. */
@@ -96,7 +100,10 @@ export function holderEnded(cluster: Live<AnyCluster>, views: Holders): boolean 
   const kind = cluster.status?.operation?.holder?.split('/')[0];
   if (![raftCompaction.kind, raftRestore.kind, raftRecovery.kind].some((one) => one === kind)) return false;
   const holder = holderOf(cluster, views);
-  return holder === undefined || holder.status?.completionTime !== undefined;
+  if (holder === undefined || holder.status?.completionTime !== undefined) return true;
+  // A restore of keys or objects takes the lock only to write. So this one is a later one of its name, or has lost its status.
+  const { step } = (holder.kind === raftRestore.kind && holder.status?.putBack) || {};
+  return cluster.status?.operation?.type === 'PutBack' && step !== 'Writing' && step !== 'Checking';
 }
 
 /** What the RaftRestore or RaftRecovery that holds the lock wants to be done with the members' data. */
@@ -116,7 +123,7 @@ export function isGivenUp({ step, failure, lineage, before }: Replacement): bool
 }
 
 function holderOf({ metadata, status }: Live<AnyCluster>, { compactions, restores, recoveries }: Holders) {
-  const [kind, name = ''] = status?.operation?.holder?.split('/') ?? [];
+  const [kind, name = ''] = status?.operation?.holder?.replace(PUT_BACK, '').split('/') ?? [];
   const key = keyOf({ namespace: metadata.namespace ?? '', name });
   if (kind === raftCompaction.kind) return compactions.get(key);
   if (kind === raftRecovery.kind) return recoveries.get(key);

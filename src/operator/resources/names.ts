@@ -101,6 +101,7 @@ export const jobNames = {
   look: (restore: string) => `${restore}-look`,
   send: (restore: string) => `${restore}-send`,
   compare: (restore: string) => `${restore}-compare`,
+  putBack: (restore: string, number = 1) => `${restore}-put-${number}`,
 } as const;
 
 /** The one name of all objects that are created to prove a snapshot's archive. It is short enough for a cluster. */

@@ -171,7 +171,7 @@ function orderOf({ kind, metadata, spec }: OnceRecord): Order {
       moment?: object;
       undoOf?: string;
     };
-    readonly target?: { newCluster?: { name: string }; cluster?: { name: string } };
+    readonly target?: { newCluster?: { name: string }; cluster?: { name: string }; keys?: object; objects?: object };
   };
   const { snapshotName, archive, newest, moment } = source ?? {};
   const about = {
@@ -182,8 +182,10 @@ function orderOf({ kind, metadata, spec }: OnceRecord): Order {
     key: archive?.key,
     newest,
     moment,
-    newCluster: target?.cluster ? undefined : target?.newCluster?.name,
+    newCluster: (target?.cluster ?? target?.keys ?? target?.objects) ? undefined : target?.newCluster?.name,
     cluster: target?.cluster?.name,
+    keys: target?.keys,
+    objects: target?.objects,
     undoOf: source?.undoOf,
   };
   return { kind, name: metadata.name, about };

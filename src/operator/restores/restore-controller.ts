@@ -3,7 +3,14 @@
 import { isExternal, type RaftCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotStore } from '../../api/kinds.ts';
-import { type RaftRestore, storeNameIn, targetName } from '../../api/restore.ts';
+import {
+  isPutBack,
+  type RaftRestore,
+  type RaftRestoreStatus,
+  standInFor,
+  storeNameIn,
+  targetName,
+} from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { isAlreadyExists, isInvalid } from '../../kube/errors.ts';
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';
@@ -32,6 +39,8 @@ import type { InPlaceObserver } from './in-place/observe-members.ts';
 import { inPlaceObserver } from './in-place/observe-members.ts';
 import { isOfRestore } from './new-cluster/cluster-name.ts';
 import { type RestoredMembers, restoredMembers } from './new-cluster/new-members.ts';
+import { observePutBack } from './put-back/observe-put-back.ts';
+import { isWriting } from './put-back/put-back-status.ts';
 import type { AnyRestoreObserved } from './restore-plan.ts';
 import { planRestore } from './restore-plan.ts';
 import { planEnd } from './restore-status.ts';
@@ -82,7 +91,7 @@ export function restoreController(
     ): Promise<Live<RaftRestore>> => {
       switch (action.kind) {
         case 'status': {
-          const begins = action.status.replacement !== undefined && !isUnderway(current);
+          const begins = isChanging(action.status) && !isUnderway(current);
           const held = begins ? await addFinalizer(client, raftRestore, current, REPLACING_FINALIZER) : current;
           return writeRecord(client, raftRestore, views.restores, held, action.status);
         }
@@ -99,7 +108,7 @@ export function restoreController(
           return current;
       }
     };
-    const observed = await observe(deps, own, { members, inPlace }, restore, now, signal);
+    const observed = await observe(deps, own, { members, inPlace, revisions }, restore, now, signal);
     const result = await own.carryOut(restore, planRestore(observed, now), context, perform);
     if (refused === undefined) return result;
     const current = views.restores.get(key) ?? restore;
@@ -128,26 +137,33 @@ export function restoreController(
   };
 }
 
-/** Adds the field without which version 0.2 cannot read the object (api/restore.ts). */
+/** Adds the field without which earlier versions cannot read the object (api/restore.ts). */
 async function readableByEarlier(
   { client, views }: Dependencies,
   restore: Live<RaftRestore> | undefined,
 ): Promise<Live<RaftRestore> | undefined> {
   const { cluster, newCluster } = restore?.spec.target ?? {};
-  if (!restore || !cluster || newCluster || restore.metadata.deletionTimestamp !== undefined) return restore;
-  const { name } = cluster;
+  if (!restore || !(cluster || isPutBack(restore)) || newCluster || restore.metadata.deletionTimestamp !== undefined)
+    return restore;
+  const name = targetName(restore);
   const size = views.clusters.get(keyBeside(restore, name))?.spec.storage.size ?? '1Gi';
-  const spec = { target: { newCluster: { name, spec: { storage: { size } } } } };
+  const spec = { target: { newCluster: cluster ? { name, spec: { storage: { size } } } : standInFor(name) } };
   const changed = await client.patch(raftRestore, refOf(keyOf(restore)), { spec });
   views.restores.wrote(changed);
   return changed;
+}
+
+interface Observers {
+  readonly members: RestoredMembers;
+  readonly inPlace: InPlaceObserver;
+  readonly revisions: Pick<RevisionMemory, 'ofAllLineages'>;
 }
 
 /** Collects what the plan of a restore needs: from the caches, from Jobs and members and, if a cache may be behind, from the API server. */
 async function observe(
   deps: Dependencies,
   own: OwnedJobs<RaftRestore>,
-  { members, inPlace }: { readonly members: RestoredMembers; readonly inPlace: InPlaceObserver },
+  { members, inPlace, revisions }: Observers,
   restore: Live<RaftRestore>,
   now: Date,
   signal: AbortSignal,
@@ -160,7 +176,7 @@ async function observe(
   const storeName = restore.status?.archive?.storeName ?? storeNameIn(source) ?? snapshot?.spec.storeName;
   const store = storeName === undefined ? undefined : views.stores.get(keyBeside(restore, storeName));
   const targetKey = keyBeside(restore, targetName(restore));
-  const isNew = restore.spec.target.cluster === undefined;
+  const isNew = restore.spec.target.cluster === undefined && !isPutBack(restore);
   const target = isNew
     ? await targetOf(deps, restore, targetKey, signal)
     : (anyCluster(views, targetKey) as Live<RaftCluster> | undefined);
@@ -189,12 +205,16 @@ async function observe(
     ...(mine ? members.poll(key, restore, mine, memberPods) : members.forget(key)),
     ...(isNew ? {} : observeSafety(views, restore)),
     ...(isInPlace ? inPlace.observe(restore, target) : {}),
+    ...(isPutBack(restore) && target && !hasEnded(restore) ? observePutBack(deps, revisions, restore, target) : {}),
   };
 }
 
-/** Whether clients may be kept out of a cluster for this restore. */
+/** Whether clients may be kept out of a cluster for this restore, or its Job may write. */
 const isUnderway = ({ status }: RaftRestore): boolean =>
-  status?.replacement !== undefined && status.completionTime === undefined;
+  status !== undefined && isChanging(status) && status.completionTime === undefined;
+
+const isChanging = ({ replacement, putBack, completionTime }: RaftRestoreStatus): boolean =>
+  replacement !== undefined || (putBack !== undefined && isWriting(putBack) && completionTime === undefined);
 
 /** After its end, the cluster's controller still has to record what the restore has kept aside. It does so when it releases the lock. */
 function isNeeded(views: Views, restore: Live<RaftRestore>): boolean {
@@ -261,6 +281,17 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
     { kind: pods, selector: managed, keys: (pod) => [...byLabel(RESTORE)(pod), ...ofTarget(pod)] },
     { kind: persistentVolumeClaims, selector: managed, keys: ofTarget },
     watch({ kind: raftCluster, selector: own, keys: where('target') }),
+    // An undo waits for the end of the restore that it takes back.
+    watch({
+      kind: raftRestore,
+      selector: own,
+      keys: (restore) =>
+        views.restores.cache
+          .byIndex('target', keyBeside(restore, targetName(restore)))
+          .filter(({ spec }) => spec.source.undoOf === restore.metadata.name)
+          .map(keyOf),
+      changed: (before, after) => hasEnded(before) !== hasEnded(after),
+    }),
     watch({
       kind: raftSnapshot,
       selector: own,

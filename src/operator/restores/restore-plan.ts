@@ -6,7 +6,7 @@
  */
 
 import { productOf } from '../../api/cluster.ts';
-import type { RaftRestore } from '../../api/restore.ts';
+import { isPutBack, type RaftRestore } from '../../api/restore.ts';
 import { expiries } from '../resources/job-state.ts';
 import { mayHaveRun, pastOf } from '../resources/outcome.ts';
 import { note } from '../runtime/event-words.ts';
@@ -16,11 +16,13 @@ import { whatIsThere } from './new-cluster/cluster-name.ts';
 import { planNewCluster } from './new-cluster/new-cluster-plan.ts';
 import type { NewClusterObserved } from './new-cluster/new-cluster-types.ts';
 import { planIntoProduct } from './product/product-plan.ts';
+import { planPutBack } from './put-back/put-back-plan.ts';
+import type { PutBackFacts } from './put-back/put-back-types.ts';
 import { planEnd } from './restore-status.ts';
 import type { RestoreAction, RestoreObserved, RestorePlan } from './restore-types.ts';
 
 /** The controller observes the facts of one kind. Those of the others are empty. */
-export type AnyRestoreObserved = NewClusterObserved & InPlaceObserved;
+export type AnyRestoreObserved = NewClusterObserved & InPlaceObserved & PutBackFacts;
 
 export function planRestore(observed: AnyRestoreObserved, now: Date): RestorePlan {
   const { restore } = observed;
@@ -28,9 +30,10 @@ export function planRestore(observed: AnyRestoreObserved, now: Date): RestorePla
   if (past) return planAfterEnd(observed, past, now);
   const doubt = restore.status?.conditions === undefined ? mayHaveRun(restore) : undefined;
   if (doubt !== undefined) {
-    const message = `this restore may have run before, and how it ended is unknown: ${doubt}. Nothing was done, and ${whatIsThere(observed)}. To restore now, create another RaftRestore`;
+    const message = `this restore may have run before, and how it ended is unknown: ${doubt}. Nothing was done${isPutBack(restore) ? '' : `, and ${whatIsThere(observed)}`}. To restore now, create another RaftRestore`;
     return planEnd(observed, 'Rejected', message, now);
   }
+  if (isPutBack(restore)) return planPutBack(observed, now);
   if (!restore.spec.target.cluster) return planNewCluster(observed, now);
   const product = productOf(observed.target);
   return product || restore.status?.sending ? planIntoProduct(observed, product, now) : planInPlace(observed, now);

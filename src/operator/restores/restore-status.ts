@@ -1,6 +1,7 @@
 /** The status of a restore while it runs, waits and ends, and the event that goes with it. Pure. */
 import { productOf } from '../../api/cluster.ts';
 import { findCondition, type Observation, setCondition, setRun, timestamp } from '../../api/conditions.ts';
+import type { PutBack } from '../../api/put-back.ts';
 import type { RaftRestore, RaftRestoreStatus, Replacement, Sending } from '../../api/restore.ts';
 import type { Live } from '../../kube/objects.ts';
 import { expiries } from '../resources/job-state.ts';
@@ -21,13 +22,16 @@ export interface RestoreFacts {
   readonly restored?: RaftRestoreStatus['restored'];
   readonly replacement?: Replacement;
   readonly sending?: Sending;
+  readonly putBack?: PutBack;
+  readonly orderedFor?: RaftRestoreStatus['orderedFor'];
+  readonly verified?: Omit<Observation, 'type'>;
   /** Stays in the status only while the restore asks for it. */
   readonly acknowledge?: string;
   readonly percent?: number;
   readonly bytes?: number;
   readonly totalBytes?: number;
   /** The error code of its Job, or `DATA_DIFFER`. */
-  readonly failureCode?: string;
+  readonly failureCode?: string | undefined;
 }
 
 export function restoreStatus(
@@ -38,7 +42,7 @@ export function restoreStatus(
 ): RaftRestoreStatus {
   const { status: old, metadata } = restore;
   let conditions = old?.conditions ?? [];
-  for (const observation of observations) {
+  for (const observation of [...(facts.verified ? [{ type: 'Verified', ...facts.verified }] : []), ...observations]) {
     const observed = { ...observation, observedGeneration: metadata.generation };
     conditions = (
       observation.type === 'Complete'
@@ -61,6 +65,8 @@ export function restoreStatus(
     ...(facts.restored ? { restored: facts.restored } : {}),
     ...(facts.replacement ? { replacement: facts.replacement } : {}),
     ...(facts.sending ? { sending: facts.sending } : {}),
+    ...(facts.putBack ? { putBack: facts.putBack } : {}),
+    ...(facts.orderedFor ? { orderedFor: facts.orderedFor } : {}),
     ...(progress ? { progress } : {}),
     ...(facts.failureCode === undefined ? {} : { failureCode: facts.failureCode }),
   };
@@ -117,14 +123,9 @@ export function planEnd(
   reason: 'Rejected' | 'Failed',
   message: string,
   now: Date,
-  { verified, ...facts }: RestoreFacts & { readonly verified?: Omit<Observation, 'type'> } = {},
+  facts: RestoreFacts = {},
 ): RestorePlan {
-  const status = restoreStatus(
-    observed.restore,
-    [...(verified ? [{ type: 'Verified', ...verified }] : []), incomplete(reason, message)],
-    now,
-    { ...facts, completed: true },
-  );
+  const status = restoreStatus(observed.restore, [incomplete(reason, message)], now, { ...facts, completed: true });
   const event = warning(reason === 'Rejected' ? 'RestoreRejected' : 'RestoreFailed', 'Restore', message);
   return {
     actions: [{ kind: 'status', status }, { kind: 'event', event }, ...expiries(observed.jobs, now)],

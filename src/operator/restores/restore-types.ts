@@ -51,6 +51,8 @@ export interface RestoreTarget {
   readonly spec: NewClusterSpec;
   /** Set for Vault, Nomad and Consul. */
   readonly product?: Product;
+  /** It takes only some keys or objects, so neither the engine nor the size of the archive matters. */
+  readonly takesPart?: true;
   readonly phrases: TargetPhrases;
 }
 

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "652"
+    raftsman.dev/extent: "653"
 spec:
   group: raftsman.dev
   names:
@@ -2912,6 +2912,7 @@ spec:
                         - Compaction
                         - GrowDisk
                         - Rotation
+                        - PutBack
                     holder:
                       description: "The object that the operation belongs to, as Kind/name. Empty: the RaftCluster itself."
                       type: string

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "670"
+    raftsman.dev/extent: "673"
 spec:
   group: raftsman.dev
   names:
@@ -3231,6 +3231,19 @@ spec:
                       maximum: 9007199254740991
                     lost:
                       description: How many Jobs in a row have ended without a result.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    clusterId:
+                      description: The ID of the Raft cluster that the plan is for, in hex.
+                      type: string
+                      maxLength: 64
+                    readsAside:
+                      description: Whether the moment is also looked for in the data that a member keeps aside.
+                      type: boolean
+                    undoBase:
+                      description: "For an undo: the base of the restore that is taken back."
                       type: integer
                       format: int64
                       minimum: 0

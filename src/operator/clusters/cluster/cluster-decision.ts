@@ -178,7 +178,7 @@ export function onOwnDisks(membership: Work, foreignDisks: readonly string[] = [
 /**
  * Picks the first work that is underway. Later work waits for it, with one exception: while the membership only waits, a member that cannot
  * start because of what it runs is replaced by one as spec says now. Work that is blocked does not hold up later work, because that may fix
- * what it waits for. No step is taken while another object holds the cluster's lock.
+ * what it waits for. No step is taken while another object holds the cluster's lock, except that the cluster heals while keys are put back.
  */
 export function firstWork(
   { cluster, holderEnded }: Pick<ClusterObserved, 'cluster' | 'holderEnded'>,
@@ -197,6 +197,8 @@ export function firstWork(
       : (underway ?? all.find(({ waiting }) => waiting) ?? {});
   const lock = foreignLock(cluster, holderEnded);
   if (lock === undefined || first.step === undefined) return first;
+  const heals = first.step === mended?.step || (underway === membership && membership.operation?.type !== 'ScaleDown');
+  if (lock.type === 'PutBack' && heals) return first;
   const { step: _, operation: __, ...waits } = first;
   return { ...waits, waiting: { reason: 'Locked', message: `waits for ${lock.holder} (${lock.type})` } };
 }

@@ -55,7 +55,7 @@ function recordOrder({ restore, target, replacedLineage }: WithCluster, now: Dat
   const orderedFor = { uid: target.metadata.uid, lineage: replacedLineage ?? target.status?.lineage ?? 1 };
   const message = `RaftCluster "${target.metadata.name}" is looked at`;
   const verifying = { type: 'Complete', status: 'False', reason: 'Verifying', message } as const;
-  const status = { ...restoreStatus(restore, restore.status?.conditions ? [] : [verifying], now, {}), orderedFor };
+  const status = restoreStatus(restore, restore.status?.conditions ? [] : [verifying], now, { orderedFor });
   return { actions: [{ kind: 'status', status }], requeueAfterMs: REQUEUE_NOW };
 }
 

@@ -84,7 +84,7 @@ export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, n
 }
 
 /** The volume of the ready member that keeps most earlier data. The Job has to run on that member's node. */
-function asideToRead(observed: InPlaceObserved): JobInput['aside'] {
+export function asideToRead(observed: InPlaceObserved): JobInput['aside'] {
   const { target, memberPods = [] } = observed;
   const entries = target?.status?.keptAside?.toReversed() ?? [];
   const volumes = memberPods.filter(podReady).flatMap(({ metadata: { name }, spec: { nodeName } }) => {

@@ -30,6 +30,7 @@ export interface VerifyInput {
 export function verifyJob(input: VerifyInput): Manifest {
   const { name, restore, receiver, owner, store, checksum, settings } = input;
   const { verb, args } = taskOf(input);
+  const engine = receiver.takesPart ? [] : [`--engine=${receiver.product ?? receiver.spec.engine.type}`];
   return jobManifest({
     name,
     namespace: restore.metadata.namespace ?? 'default',
@@ -38,7 +39,7 @@ export function verifyJob(input: VerifyInput): Manifest {
     component: 'restore',
     labels: { [RESTORE]: restore.metadata.name },
     verb,
-    args: [...args, `--engine=${receiver.product ?? receiver.spec.engine.type}`, ...checksumFlag(checksum)],
+    args: [...args, ...engine, ...checksumFlag(checksum)],
     store: store.spec,
     storeName: store.metadata.name,
     worksFor: receiver.spec,
@@ -89,16 +90,19 @@ export function membersJob({
   });
 }
 
-function taskOf({ restore: { metadata, spec }, key, newestOf }: VerifyInput): Pick<JobInput, 'verb' | 'args'> {
-  const { newest, moment } = spec.source;
-  const prefixOf = (clusterName: string) => `--prefix=${metadata.namespace ?? 'default'}/${clusterName}/`;
+function taskOf({ restore, key, newestOf }: VerifyInput): Pick<JobInput, 'verb' | 'args'> {
+  const { newest, moment } = restore.spec.source;
   // Even if the archive is known by now, only `moment` reads the data of the moment.
-  if (moment) return { verb: 'moment', args: [prefixOf(moment.clusterName), momentFlag(moment)] };
+  if (moment) return { verb: 'moment', args: [prefixFlag(restore, moment.clusterName), momentFlag(moment)] };
   if (key !== undefined || !newest) return { verb: 'verify', args: [keyFlag(key ?? '')] };
   const { clusterName, notAfter, verified } = newest;
   const only = [...(notAfter === undefined ? [] : [`--not-after=${notAfter}`]), ...(verified ? ['--proven'] : [])];
-  return { verb: 'find', args: ['--newest', prefixOf(clusterName), ...only, ...restoresFlag(newestOf)] };
+  return { verb: 'find', args: ['--newest', prefixFlag(restore, clusterName), ...only, ...restoresFlag(newestOf)] };
 }
+
+/** For the Job that looks among the archives of a cluster. */
+export const prefixFlag = ({ metadata }: RaftRestore, clusterName: string): string =>
+  `--prefix=${metadata.namespace ?? 'default'}/${clusterName}/`;
 
 /** For the Job that finds a moment. */
 export function momentFlag({ revision, time, before }: Moment): string {

@@ -18,14 +18,22 @@ import { counted, heldWords } from '../../resources/units.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { planEnd, planProgress, planWait, refuseArchive, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
-import type { Archive, RestoreAction, RestoreObserved, RestorePlan, RestoreTarget } from '../restore-types.ts';
+import type {
+  Archive,
+  RestoreAction,
+  RestoreObserved,
+  RestorePlan,
+  RestoreTarget,
+  TargetPhrases,
+} from '../restore-types.ts';
 import { listDoubts, misfit } from './archive-fits.ts';
 import { planWithoutArchive, sourceOf } from './named-archive.ts';
 import { verifyJob } from './source-jobs.ts';
 
 const RECHECK_MS = 1_000;
 /** Failures that are about the archive or the request, not about the moment: a later try would end in the same way. */
-const final = /^(ARCHIVE_(?!READ_FAILED)|STORE_KEY_|ENGINE_UNKNOWN|JOB_USAGE)/;
+export const isRefusal = (code: string): boolean =>
+  /^(ARCHIVE_(?!READ_FAILED)|STORE_KEY_|ENGINE_UNKNOWN|JOB_USAGE)/.test(code);
 
 /** How many copies are tried at most: there are as many names for the Jobs that read them. */
 const MOST_COPIES = 3;
@@ -81,7 +89,7 @@ export function planVerification(
       const why = `${state.message} (${state.code})${elsewhere(state.code, observed.store)}. ${nothingDone(observed)}`;
       const copied = readCopy(observed, archive, `${where}: ${state.message}`, now);
       if (copied) return copied;
-      return final.test(state.code)
+      return isRefusal(state.code)
         ? refuseArchive(observed, 'Rejected', `${where} is refused: ${why}`, now, state.code)
         : refuseArchive(
             observed,
@@ -93,7 +101,12 @@ export function planVerification(
     }
     case 'succeeded':
       if (isArchiveResult(state.result))
-        return (receiver.product ? acceptArchiveOfProduct : acceptArchive)(observed, archive, state.result, now);
+        return (receiver.product || receiver.takesPart ? acceptAnySize : acceptArchive)(
+          observed,
+          archive,
+          state.result,
+          now,
+        );
       if (observed.restore.spec.source.newest && state.result.key === '') {
         const wanted = describeWanted(observed.restore.spec.source.newest, archive.storeName);
         const { notes = [] } = state.result;
@@ -109,7 +122,7 @@ export function planVerification(
  * A restore that names a RaftSnapshot reads a copy of it in another store, if the first store or archive fails. Undefined if there
  * is no other copy: the restore then waits or ends, as it would without copies.
  */
-function readCopy(
+export function readCopy(
   { restore, copies = [] }: RestoreObserved,
   archive: Archive,
   why: string,
@@ -185,8 +198,14 @@ function readSoFar(progress: Progress | undefined) {
   };
 }
 
-function startVerifying(observed: Verifying, archive: Archive, name: string, now: Date): RestorePlan {
-  const { restore, refused } = observed;
+/** The store from which a Job can read the archive, or what the restore does instead. */
+export function findReadableStore(
+  observed: RestoreObserved,
+  archive: Archive,
+  { done }: TargetPhrases,
+  now: Date,
+): { readonly store: Live<RaftSnapshotStore> } | RestorePlan {
+  const { restore } = observed;
   const { storeName = '', key } = archive;
   const found = storeFor('read', observed.store, { ...restore.metadata, name: storeName }, observed.others);
   if (found.reason === 'StoreNotFound') {
@@ -196,17 +215,21 @@ function startVerifying(observed: Verifying, archive: Archive, name: string, now
   const { store } = found;
   const unreadable = key === undefined ? undefined : whyUnreadable(store, key);
   if (unreadable !== undefined)
-    return planEnd(
-      observed,
-      'Rejected',
-      `${unreadable}. ${nothingDone(observed)}; then create another RaftRestore`,
-      now,
-    );
+    return planEnd(observed, 'Rejected', `${unreadable}. Nothing was ${done}; then create another RaftRestore`, now);
   if (found.reason) {
     const isRefused = findCondition(store.status?.conditions, 'Ready')?.status === 'False';
     const copied = isRefused && readCopy(observed, archive, found.message, now);
     return copied || planWait(observed, found.reason, `${found.message}. The restore continues once it is`, now);
   }
+  return { store };
+}
+
+function startVerifying(observed: Verifying, archive: Archive, name: string, now: Date): RestorePlan {
+  const { restore, refused } = observed;
+  const { storeName = '', key } = archive;
+  const found = findReadableStore(observed, archive, observed.receiver.phrases, now);
+  if ('actions' in found) return found;
+  const { store } = found;
   const [reason, message] =
     refused === undefined
       ? [
@@ -316,8 +339,8 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
   };
 }
 
-/** The Job has refused an archive of another product, and one with another checksum. */
-function acceptArchiveOfProduct(
+/** No members start from this archive. The Job has refused one of another product, and one with another checksum. */
+function acceptAnySize(
   { restore, jobs }: RestoreObserved,
   archive: Archive,
   result: ArchiveResult,

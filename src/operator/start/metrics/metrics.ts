@@ -5,7 +5,7 @@
 import type { Registry } from 'prom-client';
 import { type AnyCluster, engineOf, hibernates } from '../../../api/cluster.ts';
 import { isTrue } from '../../../api/conditions.ts';
-import { type RaftRestore, targetName } from '../../../api/restore.ts';
+import { isPutBack, type RaftRestore, targetName } from '../../../api/restore.ts';
 import type { ScheduledPolicy, ScheduledRun } from '../../../api/scheduled.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { type MemberStatus, mostLag } from '../../../engines/engine.ts';
@@ -227,12 +227,12 @@ export const restoreMeasures: readonly Measure<RaftRestore>[] = [
   },
 ];
 
-/** For each name of a target, the restore that ended last. */
+/** For each name of a target, the restore of all data that ended last. Keys that were put back must not hide its failure. */
 export function lastRestores(restores: readonly Live<RaftRestore>[]): readonly Live<RaftRestore>[] {
   const last = new Map<string, Live<RaftRestore>>();
   for (const restore of restores) {
     const end = restore.status?.completionTime;
-    if (end === undefined) continue;
+    if (end === undefined || isPutBack(restore)) continue;
     const target = `${restore.metadata.namespace}/${targetName(restore)}`;
     if (end >= (last.get(target)?.status?.completionTime ?? '')) last.set(target, restore);
   }

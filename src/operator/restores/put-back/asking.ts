@@ -1,0 +1,176 @@
+/** The first half of a restore of keys or objects: a Job makes the plan, and the user is asked. Nothing is written. Pure. */
+
+import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
+import type { PutBack } from '../../../api/put-back.ts';
+import { storeNameIn } from '../../../api/restore.ts';
+import { isPutBackResult, type PutBackResult } from '../../../archives/job-result.ts';
+import { currentJob, expiries, remedy } from '../../resources/job-state.ts';
+import { formatRestoreQuestion, parseQuestionFacts } from '../../resources/question.ts';
+import { hashOf } from '../../runtime/manifests.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
+import { asideToRead } from '../in-place/moment-in-members.ts';
+import { planProgress, planWait, type RestoreFacts, VERIFIED_PERCENT } from '../restore-status.ts';
+import { type Archive, phrasesOfExisting, type RestorePlan } from '../restore-types.ts';
+import { planWithoutArchive, sourceOf } from '../source/named-archive.ts';
+import { findReadableStore, isRefusal, planSource, readCopy } from '../source/verifying-archive.ts';
+import { nameJob, putBackJob } from './put-back-job.ts';
+import { findClusterObstacle } from './put-back-obstacles.ts';
+import { afterJobs, giveUp, MOST_LOST, RECHECK_MS, stopFor } from './put-back-status.ts';
+import type { Putting } from './put-back-types.ts';
+import { describeLeftOut, describePlan } from './put-back-words.ts';
+
+export function makePreview(putting: Putting, putBack: PutBack, now: Date): RestorePlan {
+  const { restore, cluster, target, refused } = putting;
+  if (restore.spec.source.newest && !isTrue(restore.status?.conditions, 'Verified'))
+    return planSource(
+      putting,
+      { name: cluster.metadata.name, spec: target!.spec, takesPart: true, phrases: phrasesOfExisting },
+      now,
+    );
+  const named = readsStore(putting) ? sourceOf(putting) : undefined;
+  if (named && named.kind !== 'archive') return planWithoutArchive(putting, named, now);
+  const archive = named?.archive;
+  const name = nameJob(restore, putBack);
+  const [job, state] = currentJob(putting, [name], now);
+  const report = (message: string, next: PutBack = { ...putBack, job: name }) =>
+    planProgress(putting, 'Planning', message, now, { started: true, archive, putBack: next });
+  const comparing = 'a Job compares the source with the cluster. Nothing is changed yet';
+  const found = archive && findReadableStore(putting, archive, phrasesOfExisting, now);
+  const wanted = () =>
+    putBackJob(putting, putBack, archive && found && 'store' in found ? { archive, ...found } : undefined);
+  if (!job || !state) {
+    const obstacle = findClusterObstacle(putting);
+    if (obstacle) return stopFor(putting, obstacle, now);
+    if (found && 'actions' in found) return found;
+    const plan =
+      refused === undefined
+        ? report(comparing)
+        : planWait(putting, 'JobRefused', `the Job cannot be created, and the operator tries again: ${refused}`, now);
+    return { actions: [...plan.actions, { kind: 'createJob', job: wanted() }] };
+  }
+  const tryAgain = (message: string, changes: Partial<PutBack>): RestorePlan => ({
+    actions: [
+      ...report(message, { ...putBack, round: (putBack.round ?? 0) + 1, ...changes }).actions,
+      ...expiries([job], now),
+    ],
+    requeueAfterMs: REQUEUE_NOW,
+  });
+  switch (state.kind) {
+    case 'starting': {
+      const today = found && 'actions' in found ? undefined : wanted();
+      return { actions: [...report(state.obstacle ?? comparing).actions, ...remedy(job, state, today)] };
+    }
+    case 'running':
+      return report(comparing);
+    case 'ending':
+      return { actions: [], requeueAfterMs: RECHECK_MS };
+    case 'succeeded':
+      return isPutBackResult(state.result)
+        ? ask(putting, { ...putBack, job: name }, state.result, now)
+        : giveUp(putting, 'Failed', 'the Job left the result of another task', now);
+    case 'lost':
+    case 'failed': {
+      const { code, message, permanent } =
+        state.kind === 'failed' ? state : { code: undefined, message: 'the Job left no result', permanent: false };
+      const isMissing = code === 'ARCHIVE_MOMENT_MISSING';
+      if (isMissing && !archive && !putBack.readsAside && asideToRead(putting))
+        return tryAgain('the moment is looked for in the data that a member keeps aside', { readsAside: true });
+      const copied = archive && /^(ARCHIVE|STORE)_/.test(code ?? '') && readCopy(putting, archive, message, now);
+      if (copied) return copied;
+      const lost = (putBack.lost ?? 0) + 1;
+      if (!permanent && lost < MOST_LOST) return tryAgain(`${message}. Another Job tries again`, { lost });
+      const isFinal = code !== undefined && (isRefusal(code) || code.startsWith('PUT_BACK_'));
+      return giveUp(
+        putting,
+        isFinal ? 'Rejected' : 'Failed',
+        code === undefined ? message : `${message} (${code})`,
+        now,
+        { failureCode: code },
+      );
+    }
+  }
+}
+
+/** Otherwise the source is the history of the members. */
+export function readsStore({ restore: { spec, status } }: Putting): boolean {
+  return (status?.archive?.storeName ?? storeNameIn(spec.source) ?? spec.source.snapshotName) !== undefined;
+}
+
+/** The value stands for this restore, these data and this plan, so that no manifest has it in advance. */
+const valueFor = ({ restore: { metadata, status } }: Putting, { plan }: PutBack): string =>
+  `put-back-${hashOf([metadata.uid, status?.orderedFor, plan]).slice(0, 8)}`;
+
+export const isAcknowledged = (putting: Putting, putBack: PutBack): boolean =>
+  putting.restore.spec.acknowledge === valueFor(putting, putBack);
+
+/** Records the plan that a Job has made, and asks. A plan that writes nothing ends the restore. */
+export function ask(putting: Putting, before: PutBack, result: PutBackResult, now: Date): RestorePlan {
+  const { restore, jobs } = putting;
+  const {
+    revision,
+    reachedAt = restore.status?.moment?.time,
+    acknowledge: plan,
+    written: _,
+    ...counts
+  } = result.putBack;
+  const { base, isAtomic, comesBack, leftOut, warnings } = counts;
+  const { lost: __, ...kept } = before;
+  const putBack: PutBack = {
+    ...kept,
+    step: 'Asking',
+    since: timestamp(now),
+    plan,
+    base,
+    isAtomic,
+    comesBack: [...comesBack],
+    leftOut: [...leftOut],
+    warnings: [...warnings],
+  };
+  const known = restore.status?.archive;
+  const archive: Archive =
+    known?.storeName === undefined ? { revision } : { ...known, key: result.key, checksum: result.checksum, revision };
+  const moment = {
+    revision,
+    ...(result.lineage !== undefined && { lineage: result.lineage }),
+    ...(reachedAt !== undefined && { time: reachedAt }),
+  };
+  const verified =
+    archive.key === undefined
+      ? { reason: 'MomentFound', message: `the members still have revision ${revision}` }
+      : { reason: 'ArchiveWhole', message: `archive "${archive.key}" is whole, and contains revision ${revision}` };
+  const facts: RestoreFacts = {
+    archive,
+    moment,
+    putBack,
+    percent: VERIFIED_PERCENT,
+    verified: { ...verified, status: 'True', message: [verified.message, ...(result.notes ?? [])].join('; ') },
+  };
+  if (comesBack.every(({ count }) => count === 0)) {
+    const why = describeLeftOut(putBack) ?? `All that is selected is already as it was at revision ${revision}`;
+    return giveUp(putting, 'Rejected', `there is nothing to put back. ${why}`, now, {
+      ...facts,
+      failureCode: 'PUT_BACK_NOTHING',
+    });
+  }
+  const acknowledge = valueFor(putting, putBack);
+  const question = formatRestoreQuestion(restore, describePlan(putting, putBack, moment, now), acknowledge);
+  const { actions } = planWait(putting, 'NeedsAcknowledgement', question, now, { ...facts, acknowledge });
+  // The log of the last Job has the names, so it stays. But a pod that has a member's volume would keep that from being replaced.
+  const done = jobs.filter(({ metadata }) => metadata.name !== putBack.job || moment.lineage !== undefined);
+  return afterJobs(putting, { actions: [...actions, ...expiries(done, now)] }, now);
+}
+
+export function askAgain(putting: Putting, putBack: PutBack, now: Date): RestorePlan {
+  const { restore } = putting;
+  const complete = findCondition(restore.status?.conditions, 'Complete');
+  // While the restore waited for something else, its message said that instead.
+  const facts =
+    complete?.reason === 'NeedsAcknowledgement'
+      ? parseQuestionFacts(complete.message)
+      : describePlan(putting, putBack, restore.status!.moment!, now);
+  const acknowledge = valueFor(putting, putBack);
+  return planWait(putting, 'NeedsAcknowledgement', formatRestoreQuestion(restore, facts, acknowledge), now, {
+    acknowledge,
+    putBack: { ...putBack, step: 'Asking' },
+  });
+}

@@ -1,0 +1,28 @@
+/** Collects what a restore of keys or objects needs to know, also of an external cluster. It asks no member. */
+
+import type { AnyCluster } from '../../../api/cluster.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
+import { keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
+import type { RevisionMemory } from '../../compaction/revision-history.ts';
+import type { Dependencies } from '../../resources/dependencies.ts';
+import type { InPlaceFacts } from '../in-place/in-place-types.ts';
+import { observeSafety } from '../source/safety-snapshot.ts';
+import type { PutBackFacts } from './put-back-types.ts';
+
+export function observePutBack(
+  { views, client }: Dependencies,
+  revisions: Pick<RevisionMemory, 'ofAllLineages'>,
+  restore: Live<RaftRestore>,
+  cluster: Live<AnyCluster>,
+): InPlaceFacts & PutBackFacts {
+  const { undoOf } = restore.spec.source;
+  const undone = undoOf === undefined ? undefined : views.restores.get(keyBeside(restore, undoOf));
+  return {
+    undone,
+    undoneSafety: undone && observeSafety(views, undone),
+    // Only the search for a moment reads them, and there can be thousands.
+    revisions: restore.status?.moment ? [] : revisions.ofAllLineages(cluster),
+    clockAheadMs: client.aheadMs,
+    compactionPolicies: views.compactionPolicies.cache.byIndex('cluster', keyOf(cluster)),
+  };
+}

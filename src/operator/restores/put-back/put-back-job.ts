@@ -1,0 +1,93 @@
+/** The Jobs that plan and write a restore of keys or objects. Pure. */
+
+import { engineOf, isExternal } from '../../../api/cluster.ts';
+import { isTrue } from '../../../api/conditions.ts';
+import type { PutBack } from '../../../api/put-back.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { checksumFlag, keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
+import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
+import { clientUrls } from '../../resources/client-urls.ts';
+import { jobManifest } from '../../resources/job-manifest.ts';
+import { RESTORE } from '../../resources/labels.ts';
+import { jobNames } from '../../resources/names.ts';
+import { isReadable } from '../../resources/store-readiness.ts';
+import { asideToRead } from '../in-place/moment-in-members.ts';
+import type { Archive } from '../restore-types.ts';
+import { momentFlag, prefixFlag } from '../source/source-jobs.ts';
+import { isWriting } from './put-back-status.ts';
+import type { Putting } from './put-back-types.ts';
+
+/** Each copy of an archive that is tried has a Job of its own, too. */
+export const nameJob = ({ metadata, status }: RaftRestore, { round = 0 }: PutBack): string =>
+  jobNames.putBack(metadata.name, 1 + round + (status?.passedOver?.length ?? 0));
+
+export interface StoredSource {
+  readonly archive: Archive;
+  readonly store: Live<RaftSnapshotStore>;
+}
+
+/** `source`: undefined for the history of the members. */
+export function putBackJob(putting: Putting, putBack: PutBack, source: StoredSource | undefined): Manifest {
+  const { restore, cluster, settings } = putting;
+  const { plan, base, undoBase, readsAside } = putBack;
+  const endpoints = isExternal(cluster) ? cluster.spec.external.endpoints : clientUrls(cluster);
+  const before = undoBase === undefined ? undefined : findSafetyArchive(putting);
+  const store = before?.store ?? source?.store;
+  return jobManifest({
+    name: nameJob(restore, putBack),
+    namespace: restore.metadata.namespace ?? 'default',
+    owner: ownedBy(restore),
+    cluster: cluster.metadata.name,
+    component: 'restore',
+    labels: { [RESTORE]: restore.metadata.name },
+    verb: 'put-back',
+    args: [
+      `--endpoints=${endpoints.join(',')}`,
+      `--engine=${engineOf(cluster)}`,
+      literal(`--selection=${formatSelection(restore)}`),
+      ...sourceFlags(putting, source?.archive),
+      ...(undoBase === undefined ? [] : [`--undo=${undoBase}`]),
+      ...(before ? [literal(`--before=${before.archive.key}`)] : []),
+      ...(isWriting(putBack) ? [`--acknowledge=${plan}`, `--base=${base}`] : []),
+    ],
+    store: store?.spec,
+    storeName: store?.metadata.name,
+    source: source?.store.metadata.name === store?.metadata.name ? undefined : source?.store.spec,
+    worksFor: cluster.spec,
+    speaksWith: cluster,
+    aside: readsAside || restore.status?.moment?.lineage !== undefined ? asideToRead(putting) : undefined,
+    settings,
+  });
+}
+
+function formatSelection({ spec: { target } }: RaftRestore): string {
+  if (target.keys) {
+    const { prefix, names, mode } = target.keys;
+    return JSON.stringify({ keys: { prefix, names, mode } });
+  }
+  const { clusterName: _, ...objects } = target.objects!;
+  return JSON.stringify({ objects });
+}
+
+/** Once a Job has found the archive and the revision, all later ones read exactly these. */
+function sourceFlags({ restore, cluster, revisions }: Putting, archive: Archive | undefined): string[] {
+  const { moment } = restore.spec.source;
+  const found = restore.status?.moment;
+  const where =
+    archive?.key !== undefined
+      ? [keyFlag(archive.key), ...checksumFlag(archive.checksum)]
+      : archive && moment
+        ? [prefixFlag(restore, moment.clusterName)]
+        : [];
+  if (found) return [...where, `--revision=${found.revision}`];
+  if (!moment) return where;
+  return [...where, momentFlag(moment), ...(moment.clusterName === cluster.metadata.name ? timesFlag(revisions) : [])];
+}
+
+/** Without it, an undo still works while the members have the history. */
+function findSafetyArchive({ undoneSafety }: Putting): StoredSource | undefined {
+  const { safety, safetyStore: store } = undoneSafety ?? {};
+  const isUsable = isTrue(safety?.status?.conditions, 'Complete') && !safety?.metadata.deletionTimestamp;
+  return isUsable && store && isReadable(store) ? { archive: { key: safety!.status!.key! }, store } : undefined;
+}

@@ -1,0 +1,70 @@
+/**
+ * A restore of some keys or objects into a cluster that goes on serving. A Job compares the source with the cluster, and nothing is written
+ * until a user has acknowledged that plan. A second Job writes it, while the restore holds the cluster's lock. Pure.
+ */
+
+import type { AnyCluster } from '../../../api/cluster.ts';
+import { timestamp } from '../../../api/conditions.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
+import { isObstacle } from '../in-place/in-place-types.ts';
+import { isOrderedFor } from '../in-place/order.ts';
+import { planProgress } from '../restore-status.ts';
+import type { RestorePlan } from '../restore-types.ts';
+import { planSafetySnapshot } from '../source/safety-snapshot.ts';
+import { askAgain, isAcknowledged, makePreview } from './asking.ts';
+import { findClusterObstacle, findOrderObstacle, findUndone, withoutCluster } from './put-back-obstacles.ts';
+import { isWriting, stopFor } from './put-back-status.ts';
+import type { PutBackObserved, Putting } from './put-back-types.ts';
+import { writePlan } from './writing.ts';
+
+export function planPutBack(observed: PutBackObserved, now: Date): RestorePlan {
+  const { restore, target } = observed;
+  const cluster = target as Live<AnyCluster> | undefined;
+  if (!target || !cluster || !isOrderedFor(restore, target)) return stopFor(observed, withoutCluster(restore), now);
+  const putting = { ...observed, cluster };
+  const { putBack } = restore.status ?? {};
+  if (putBack && isWriting(putBack)) return writePlan(putting, putBack, now);
+  const wrong = findOrderObstacle(putting);
+  if (wrong) return stopFor(putting, wrong, now);
+  if (putBack === undefined) return recordOrder(putting, now);
+  if (putBack.step === 'Planning') return makePreview(putting, putBack, now);
+  if (!isAcknowledged(putting, putBack)) return askAgain(putting, putBack, now);
+  const storeName = restore.spec.target.keys?.safetyStoreName;
+  const step = storeName === undefined || putBack.step === 'Saving' ? 'Writing' : 'Saving';
+  const saving = putBack.step === 'Saving' ? planSafetySnapshot(putting, storeName, now) : undefined;
+  if (saving) return saving;
+  const next = {
+    ...putBack,
+    step,
+    since: timestamp(now),
+    round: (putBack.round ?? 0) + (step === 'Writing' ? 1 : 0),
+  } as const;
+  return {
+    ...planProgress(putting, step, 'the plan is acknowledged', now, { putBack: next }),
+    requeueAfterMs: REQUEUE_NOW,
+  };
+}
+
+/** The plan is made for the data that the cluster has from now on. An undo reads the source of the restore that it takes back. */
+function recordOrder(putting: Putting, now: Date): RestorePlan {
+  const { restore, cluster } = putting;
+  const undone = restore.spec.source.undoOf === undefined ? undefined : findUndone(putting);
+  if (undone && isObstacle(undone)) return stopFor(putting, undone, now);
+  const obstacle = findClusterObstacle(putting);
+  if (obstacle) return stopFor(putting, obstacle, now);
+  const { clusterId, lineage = 1 } = cluster.status ?? {};
+  const plan = planProgress(putting, 'Planning', 'the source is compared with the cluster', now, {
+    // Version 0.3 creates no cluster for a restore that has named one (docs/internals/restores.md).
+    clusterName: cluster.metadata.name,
+    orderedFor: { uid: cluster.metadata.uid, lineage },
+    ...(undone && { archive: undone.archive, moment: undone.moment }),
+    putBack: {
+      step: 'Planning',
+      since: timestamp(now),
+      ...(clusterId !== undefined && { clusterId }),
+      ...(undone && { undoBase: undone.base }),
+    },
+  });
+  return { ...plan, requeueAfterMs: REQUEUE_NOW };
+}

@@ -1,0 +1,61 @@
+/** How a restore of keys or objects waits and ends: never while one of its Jobs may write, and never with the lock. Pure. */
+
+import type { PutBack } from '../../../api/put-back.ts';
+import { isAtWork, readJob } from '../../resources/job-state.ts';
+import { releaseLock } from '../../resources/lock.ts';
+import type { Obstacle } from '../in-place/in-place-types.ts';
+import { planEnd, planWait, type RestoreFacts } from '../restore-status.ts';
+import type { RestoreObserved, RestorePlan } from '../restore-types.ts';
+
+export const RECHECK_MS = 1_000;
+/** No watch reports that an operation of the cluster is overdue. */
+const OVERDUE_RECHECK_MS = 30_000;
+/** So many Jobs in a row may end without a result. */
+export const MOST_LOST = 3;
+
+export const isWriting = ({ step }: PutBack): boolean => step === 'Writing' || step === 'Checking';
+
+/** Stops the Jobs that have not ended. Once their pods are gone, it releases the lock, and then carries out `plan`. */
+export function afterJobs(observed: RestoreObserved, plan: RestorePlan, now: Date): RestorePlan {
+  const { restore, target, jobs, pods } = observed;
+  const unfinished = jobs.filter((job) => ['starting', 'running'].includes(readJob(job, pods, now).kind));
+  const orphans = pods.filter(
+    ({ metadata }) => !jobs.some((job) => metadata.ownerReferences?.[0]?.uid === job.metadata.uid),
+  );
+  if (unfinished.length === 0 && !orphans.some((pod) => isAtWork(pod, now)))
+    return { ...plan, actions: [...releaseLock(target, restore), ...plan.actions] };
+  return {
+    actions: unfinished.map(({ metadata: { name, uid } }) => ({ kind: 'deleteJob', name, uid })),
+    requeueAfterMs: RECHECK_MS,
+  };
+}
+
+export function stopFor(observed: RestoreObserved, { reason, message, isFinal }: Obstacle, now: Date): RestorePlan {
+  if (isFinal) return giveUp(observed, 'Rejected', message, now);
+  const plan = planWait(observed, reason, message, now);
+  return afterJobs(
+    observed,
+    { ...plan, ...(reason === 'WaitingForOperation' && { requeueAfterMs: OVERDUE_RECHECK_MS }) },
+    now,
+  );
+}
+
+/** Ends the restore, and says whether it may have written. If so, it has failed, whatever `reason` says. */
+export function giveUp(
+  observed: RestoreObserved,
+  reason: 'Rejected' | 'Failed',
+  why: string,
+  now: Date,
+  facts: RestoreFacts = {},
+): RestorePlan {
+  const plan = observed.restore.status?.putBack?.mayHaveWritten
+    ? planEnd(
+        observed,
+        'Failed',
+        `${why}. A part of the plan may have been written. Another RaftRestore shows what is still missing`,
+        now,
+        facts,
+      )
+    : planEnd(observed, reason, `${why}. Nothing was changed`, now, facts);
+  return afterJobs(observed, plan, now);
+}

@@ -1,0 +1,98 @@
+/** What a restore of keys or objects says about its plan and its result. It has counts, and neither names nor values. Pure. */
+
+import { isExternal } from '../../../api/cluster.ts';
+import { timestamp } from '../../../api/conditions.ts';
+import type { PutBack } from '../../../api/put-back.ts';
+import { explainPutBackReason } from '../../../api/put-back-reasons.ts';
+import type { RaftRestoreStatus } from '../../../api/restore.ts';
+import { counted } from '../../resources/units.ts';
+import { safetyNameOf } from '../source/safety-snapshot.ts';
+import type { Putting } from './put-back-types.ts';
+
+/** More kinds than these are only in `status.putBack`. */
+const MOST_KINDS = 12;
+
+const sum = (rows: readonly { readonly count: number }[]): number => rows.reduce((all, { count }) => all + count, 0);
+const nounOf = ({ restore }: Putting): string => (restore.spec.target.keys ? 'key' : 'object');
+
+/** The facts of the question, as whole sentences. */
+export function describePlan(
+  putting: Putting,
+  putBack: PutBack,
+  { revision, time }: NonNullable<RaftRestoreStatus['moment']>,
+  now: Date,
+): string {
+  const { restore, cluster } = putting;
+  const { comesBack = [], warnings = [], isAtomic, mayHaveWritten, job } = putBack;
+  const { undoOf } = restore.spec.source;
+  const kinds = comesBack.slice(0, MOST_KINDS).map(({ kind, count }) => `${kind} ${count}`);
+  const what = `${counted(sum(comesBack), nounOf(putting))} of RaftCluster "${cluster.metadata.name}"`;
+  const from = `revision ${revision}${time === undefined ? '' : ` (${time})`}`;
+  const lead =
+    undoOf === undefined ? `this takes ${what} back to ${from}` : `this undoes RaftRestore "${undoOf}" for ${what}`;
+  const sentences = [
+    `${lead}: ${[...kinds, ...(comesBack.length > MOST_KINDS ? ['and others'] : [])].join(', ')}`,
+    describeLeftOut(putBack),
+    ...warnings.map(({ reason, count }) => `Warning (${count}): ${explainPutBackReason(reason).replace(/\.$/, '')}`),
+    mayHaveWritten &&
+      'The cluster has changed since the last plan, so this is a new one. A part of the last one may have been written',
+    restore.spec.target.keys &&
+      (isAtomic
+        ? 'One transaction writes all of it'
+        : 'Several transactions write it, so clients can see a part of it'),
+    `The names are in: kubectl logs job/${job} --namespace ${restore.metadata.namespace}`,
+    describeUndo(putting, now),
+  ];
+  return `${sentences.filter(Boolean).join('. ')}.`;
+}
+
+/** Undefined if nothing is left out. */
+export function describeLeftOut({ leftOut = [] }: PutBack): string | undefined {
+  const reasons = [...Map.groupBy(leftOut, ({ reason }) => reason)].map(([reason, rows]) => `${reason} ${sum(rows)}`);
+  return reasons.length === 0 ? undefined : `Left out: ${reasons.join(', ')}`;
+}
+
+export function describeResult(putting: Putting, { written, job }: PutBack, now: Date): string {
+  const { count, alreadyThere, keptNewer, goneAgain, changedByOthers } = written!;
+  const { restore, cluster } = putting;
+  const sentences = [
+    `RaftCluster "${cluster.metadata.name}" has ${counted(count + alreadyThere, nounOf(putting))} as planned`,
+    keptNewer > 0 && `Clients had written ${keptNewer} more since the plan, and their values stay`,
+    goneAgain > 0 &&
+      `Seconds later, ${goneAgain} had been deleted again: pause what deletes them, such as Argo CD or Flux, and create another RaftRestore`,
+    changedByOthers > 0 && `Seconds later, clients had changed ${changedByOthers}`,
+    `The names are in: kubectl logs job/${job} --namespace ${restore.metadata.namespace}`,
+    describeUndo(putting, now),
+  ];
+  return sentences.filter(Boolean).join('. ');
+}
+
+/** For how long an undo is possible. */
+function describeUndo(putting: Putting, now: Date): string {
+  const { keys } = putting.restore.spec.target;
+  if (!keys) return 'To undo it, delete the objects with kubectl';
+  if (putting.restore.spec.source.undoOf !== undefined) return 'To take the undo back, put the keys back again';
+  const lasts =
+    keys.safetyStoreName === undefined
+      ? `until the history of the cluster is compacted${describeCompaction(putting, now)}`
+      : `while RaftSnapshot "${safetyNameOf(putting)}" exists`;
+  return `An undo is possible ${lasts}. It needs this RaftRestore and its source`;
+}
+
+/** When the present revision can be compacted at the earliest. */
+function describeCompaction({ cluster, compactionPolicies = [] }: Putting, now: Date): string {
+  const retention = isExternal(cluster) ? undefined : cluster.spec.engine.flags?.['auto-compaction-retention'];
+  if (isExternal(cluster)) return ', which an external cluster may do at any time';
+  if (retention !== undefined && retention !== '0')
+    return `, which its members do by auto-compaction-retention ${retention}`;
+  const [first] = compactionPolicies
+    .flatMap(({ metadata: { name }, spec: { keepSeconds, keepRevisions, suspend }, status }) => {
+      const next = Date.parse(status?.nextScheduleTime ?? '');
+      const compacts = !suspend && (keepSeconds ?? keepRevisions) !== undefined && !Number.isNaN(next);
+      return compacts ? [{ name, at: Math.max(next, now.getTime() + 1000 * (keepSeconds ?? 0)) }] : [];
+    })
+    .sort((a, b) => a.at - b.at);
+  return first
+    ? `, which RaftCompactionPolicy "${first.name}" does at ${timestamp(new Date(first.at))} at the earliest`
+    : ', for which no RaftCompactionPolicy has a time';
+}

@@ -1,0 +1,152 @@
+/**
+ * The second half of a restore of keys or objects: a Job writes the acknowledged plan, while the restore holds the cluster's lock. A Job may
+ * be stopped and run again at any time, since it writes only what is still missing. Pure.
+ */
+
+import { timestamp } from '../../../api/conditions.ts';
+import type { PutBack } from '../../../api/put-back.ts';
+import { isPutBackResult, type PutBackResult } from '../../../archives/job-result.ts';
+import { PUT_BACK_START_MS } from '../../resources/deadlines.ts';
+import { currentJob, expiries, remedy } from '../../resources/job-state.ts';
+import { holdsLock, lockedAgainst, takeLock } from '../../resources/lock.ts';
+import { note } from '../../runtime/event-words.ts';
+import { REQUEUE_NOW } from '../../runtime/retry.ts';
+import type { Obstacle } from '../in-place/in-place-types.ts';
+import { planProgress, planWait, restoreStatus, SERVING_PERCENT, VERIFIED_PERCENT } from '../restore-status.ts';
+import { phrasesOfExisting, type RestorePlan } from '../restore-types.ts';
+import { findReadableStore } from '../source/verifying-archive.ts';
+import { ask, readsStore } from './asking.ts';
+import { nameJob, putBackJob } from './put-back-job.ts';
+import { findClusterObstacle, findOrderObstacle } from './put-back-obstacles.ts';
+import { afterJobs, giveUp, MOST_LOST, RECHECK_MS, stopFor } from './put-back-status.ts';
+import type { Putting } from './put-back-types.ts';
+import { describeResult } from './put-back-words.ts';
+
+/** After a Job without a result, the lock is free for this long. */
+const PAUSE_MS = 30_000;
+/** The log of the Job is the only list of the objects that came back. An undo needs it. */
+const KEEP_NAMES_SECONDS = 24 * 3600;
+
+export function writePlan(putting: Putting, putBack: PutBack, now: Date): RestorePlan {
+  const { restore, cluster, progress } = putting;
+  const [job, state] = currentJob(putting, [nameJob(restore, putBack)], now);
+  if (state?.kind === 'succeeded' && isPutBackResult(state.result))
+    return (state.result.putBack.written ? complete : ask)(putting, putBack, state.result, now);
+  if (state?.kind === 'ending') return { actions: [], requeueAfterMs: RECHECK_MS };
+  const isDeleted = restore.metadata.deletionTimestamp !== undefined;
+  // Half of a namespace is worse than all of it, so a Job that is at work may finish.
+  if (isDeleted && state?.kind !== 'running') return giveUp(putting, 'Rejected', 'this RaftRestore was deleted', now);
+  const obstacle = findOrderObstacle(putting) ?? findClusterObstacle(putting) ?? findLockObstacle(putting, now);
+  if (obstacle) return stopFor(putting, obstacle, now);
+  if (!job || !state) return startJob(putting, putBack, now);
+  if (state.kind === 'failed' && state.permanent)
+    return giveUp(putting, 'Failed', `${state.message} (${state.code})`, now, { failureCode: state.code });
+  if (state.kind === 'failed') return tryAgain(putting, putBack, state.message, now);
+  if (state.kind !== 'starting' && state.kind !== 'running')
+    return tryAgain(putting, putBack, 'the Job left no result', now);
+  // A recovery has taken the lock, and released it again.
+  if (!holdsLock(cluster, restore)) return afterJobs(putting, { actions: [], requeueAfterMs: RECHECK_MS }, now);
+  if (state.kind === 'starting') {
+    const leftMs =
+      Date.parse(job.metadata.creationTimestamp) + PUT_BACK_START_MS - now.getTime() + (putting.clockAheadMs ?? 0);
+    if (leftMs <= 0 || state.isCutOff)
+      return tryAgain(putting, putBack, state.obstacle ?? 'the Job does not start', now);
+    const { actions } = planProgress(putting, 'Writing', state.obstacle ?? WRITING, now, {});
+    return { actions: [...actions, ...remedy(job, state, undefined)], requeueAfterMs: leftMs };
+  }
+  if (progress?.phase === 'Checking')
+    return planProgress(putting, 'Checking', 'the plan is written, and the Job looks at what becomes of it', now, {
+      putBack: { ...putBack, step: 'Checking', since: putBack.step === 'Checking' ? putBack.since : timestamp(now) },
+      percent: SERVING_PERCENT,
+    });
+  const share = progress?.phase === 'Writing' ? (progress.percent ?? 0) / 100 : 0;
+  const percent = VERIFIED_PERCENT + Math.floor(share * (SERVING_PERCENT - VERIFIED_PERCENT));
+  return putBack.step === 'Checking' ? { actions: [] } : planProgress(putting, 'Writing', WRITING, now, { percent });
+}
+
+const WRITING = 'a Job writes the plan, while the cluster goes on serving';
+
+function findLockObstacle({ restore, cluster }: Putting, now: Date): Obstacle | undefined {
+  const operation = lockedAgainst(cluster, restore, now);
+  const holder = operation?.holder ?? `RaftCluster "${cluster.metadata.name}"`;
+  return (
+    operation && {
+      reason: 'WaitingForOperation',
+      message: `${holder} is in progress (${operation.type}): the restore goes on after that`,
+    }
+  );
+}
+
+function startJob(putting: Putting, putBack: PutBack, now: Date): RestorePlan {
+  const { restore, cluster, refused } = putting;
+  const archive = restore.status!.archive!;
+  const pauseMs = putBack.lost ? Date.parse(putBack.since) + PAUSE_MS - now.getTime() : 0;
+  if (pauseMs > 0 && pauseMs <= PAUSE_MS) return afterJobs(putting, { actions: [], requeueAfterMs: pauseMs }, now);
+  const found = readsStore(putting)
+    ? findReadableStore({ ...putting, copies: [] }, archive, phrasesOfExisting, now)
+    : undefined;
+  if (found && 'actions' in found) return afterJobs(putting, found, now);
+  const lock = holdsLock(cluster, restore) ? cluster.status?.operation : undefined;
+  if (!lock) {
+    const taking = takeLock(restore, { type: 'PutBack', message: 'keys are put back, while clients go on' }, now);
+    return afterJobs(putting, { actions: [taking], requeueAfterMs: REQUEUE_NOW }, now);
+  }
+  if (
+    refused !== undefined &&
+    now.getTime() - Date.parse(lock.since) >= PUT_BACK_START_MS &&
+    lock.since >= putBack.since
+  )
+    return tryAgain(putting, putBack, `the Job cannot be created: ${refused}`, now);
+  const job = putBackJob(putting, putBack, found && { archive, ...found });
+  const facts = { putBack: { ...putBack, job: job.metadata.name, mayHaveWritten: true } };
+  const { actions } =
+    refused === undefined
+      ? planProgress(putting, 'Writing', WRITING, now, facts)
+      : planWait(
+          putting,
+          'JobRefused',
+          `the Job cannot be created, and the operator tries again: ${refused}`,
+          now,
+          facts,
+        );
+  return { actions: [...actions, { kind: 'createJob', job }] };
+}
+
+/** The failure is recorded first. The pause of the next round then stops this Job, and releases the lock. */
+function tryAgain(putting: Putting, putBack: PutBack, why: string, now: Date): RestorePlan {
+  const lost = (putBack.lost ?? 0) + 1;
+  const next: PutBack = { ...putBack, step: 'Writing', since: timestamp(now), round: (putBack.round ?? 0) + 1, lost };
+  const plan = planProgress(putting, 'Writing', `${why}. Another Job goes on with the plan`, now, { putBack: next });
+  return lost > MOST_LOST ? giveUp(putting, 'Failed', why, now) : { ...plan, requeueAfterMs: REQUEUE_NOW };
+}
+
+function complete(putting: Putting, before: PutBack, { putBack: result }: PutBackResult, now: Date): RestorePlan {
+  const { restore, jobs } = putting;
+  const { lost: _, ...kept } = before;
+  // The base is a newer one if the acknowledged one was compacted. The Job may have found more to warn of while it wrote.
+  const putBack: PutBack = {
+    ...kept,
+    step: 'Checking',
+    base: result.base,
+    warnings: [...result.warnings],
+    written: result.written!,
+  };
+  const message = describeResult(putting, putBack, now);
+  const done = { type: 'Complete', status: 'True', reason: 'Succeeded', message } as const;
+  const status = restoreStatus(restore, [done], now, { putBack, completed: true, percent: 100 });
+  const keepsNames = restore.spec.target.objects !== undefined && restore.status?.moment?.lineage === undefined;
+  const expiring = expiries(jobs, now).map((one) =>
+    keepsNames && one.name === putBack.job ? { ...one, seconds: KEEP_NAMES_SECONDS } : one,
+  );
+  return afterJobs(
+    putting,
+    {
+      actions: [
+        { kind: 'status', status },
+        ...expiring,
+        { kind: 'event', event: note('RestoreCompleted', 'Restore', message) },
+      ],
+    },
+    now,
+  );
+}
