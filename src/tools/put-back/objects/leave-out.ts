@@ -5,7 +5,9 @@ import { PutBackError } from '../put-back-way.ts';
 import {
   claimResource,
   isSameObject,
+  jobResource,
   type ObjectFacts,
+  ownWorkResources,
   plain,
   secretResource,
   serviceResource,
@@ -52,7 +54,7 @@ const describingPresent = new Set([
   'volumeattachments',
 ]);
 const generated = new Set(['pods', 'services/endpoints', 'endpointslices']);
-const needingLook = new Set([serviceResource, volumeResource, crdResource]);
+const needingLook = new Set([serviceResource, volumeResource, crdResource, jobResource, ...ownWorkResources]);
 
 /** The reasons that hold whatever the present is. */
 export function findLastingReason(object: ObjectFacts): LeftOutReason | undefined {

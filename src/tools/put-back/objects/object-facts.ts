@@ -13,6 +13,11 @@ export const claimResource = 'persistentvolumeclaims';
 export const volumeResource = 'persistentvolumes';
 export const serviceResource = 'services/specs';
 export const secretResource = 'secrets';
+export const jobResource = 'jobs';
+/** Raftsman's kinds that change a cluster once. */
+export const ownWorkResources = [raftRestore, raftRecovery, raftCompaction].map(
+  ({ group, plural }) => `${group}/${plural}`,
+);
 
 export interface Owner {
   readonly kind: string;
@@ -198,14 +203,12 @@ const detailsByResource = new Map<string, (object: KubernetesObject) => Details>
   [claimResource, ({ spec }) => ({ volumeName: textAt(spec, 'volumeName') })],
   [volumeResource, readVolume],
   [crdResource, readDefinition],
-  ['jobs', readJob],
+  [jobResource, readJob],
   ['endpointslices', readSlice],
   ['services/endpoints', readEndpoints],
   ['leases', ({ spec }) => ({ holder: textAt(spec, 'holderIdentity') })],
   ['apiregistration.k8s.io/apiservices', ({ spec }) => ({ hasBackend: Boolean(fieldAt(spec, 'service')) })],
-  ...[raftRestore, raftRecovery, raftCompaction].map(
-    ({ group, plural }) => [`${group}/${plural}`, readOwnWork] as const,
-  ),
+  ...ownWorkResources.map((resource) => [resource, readOwnWork] as const),
 ]);
 
 /** Whether a live object is the one of the past, and not another one under its name. */

@@ -1,6 +1,8 @@
 /** Which objects of the moment a selector means, and which come with them. Pure. */
 import {
   type CustomKinds,
+  isBuiltInKind,
+  matchesKind,
   matchesSelector,
   type ObjectSelector,
   parseObjectName,
@@ -32,7 +34,7 @@ export function addRelated(past: PastObjects, matches: Iterable<ObjectFacts>): S
   return { wanted, needed: new Set(needed.filter((one): one is ObjectFacts => one !== undefined && !wanted.has(one))) };
 }
 
-/** Refuses a namespace or a name that matches nothing, also beside others that match: it is probably mistyped. */
+/** Refuses a namespace, a kind or a name that matches nothing, also beside others that match: it is probably mistyped. */
 export function findMatches(past: PastObjects, selector: ObjectSelector, customKinds: CustomKinds): ObjectFacts[] {
   const { namespaces = [], kinds = [], names = [] } = selector;
   const isMatch = (wanted: ObjectSelector, one: ObjectFacts) =>
@@ -43,6 +45,14 @@ export function findMatches(past: PastObjects, selector: ObjectSelector, customK
   const known = past.all.filter(({ kind }) => kind === 'Namespace').map(({ name }) => name);
   for (const name of namespaces)
     if (!known.includes(name)) throw nothingSelected(`no namespace ${name}`, nearest(name, known));
+  const isCustomKind = (typed: string) =>
+    [...customKinds.keys()].some((resource) => matchesKind(typed, { resource }, { customKinds }));
+  for (const typed of kinds)
+    if (!isBuiltInKind(typed) && !isCustomKind(typed) && !past.all.some((one) => isMatch({ kinds: [typed] }, one)))
+      throw nothingSelected(
+        `no kind ${typed}`,
+        nearest(typed, [...new Set(past.all.map(({ kind }) => kind.toLowerCase()))]),
+      );
 
   const matches = past.all.filter(isSelected);
   const where = namespaces.length === 0 ? '' : ` in ${namespaces.join(', ')}`;

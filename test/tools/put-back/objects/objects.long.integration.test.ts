@@ -1,0 +1,385 @@
+/**
+ * Undeletes beside a real kube-apiserver, and a controller manager that has seen the deletion.
+ *
+ * @needs root conda go
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import type { LiveKeys } from '../../../../src/engines/live-keys.ts';
+import { until } from '../../../setup/until.ts';
+import {
+  type AnyObject,
+  formatNames,
+  objectPath,
+  ownedBy,
+  type RealKubernetes,
+  startKubernetes,
+} from './real-kubernetes.ts';
+import { claimSpec, createDatabase, createShop, describeVolume, podTemplate, readShop } from './shop.ts';
+
+let kubernetes: RealKubernetes;
+/** Long enough for the garbage collector to delete what it is going to delete. */
+const settleMs = 10_000;
+const untouched = { kept: [], goneAgain: [], changedByOthers: [] };
+
+beforeAll(async () => {
+  kubernetes = await startKubernetes(`undelete-${process.pid}`);
+  await kubernetes.define('Database');
+  await kubernetes.runOperator();
+  await kubernetes.create({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'stays', namespace: 'default' } });
+  await untilCollected('Database');
+});
+afterAll(() => kubernetes?.stop());
+
+/** The garbage collector learns of a new kind within 30 s. */
+async function untilCollected(kind: string): Promise<void> {
+  const metadata = { name: `probe-${kind.toLowerCase()}`, namespace: 'default' };
+  const gone = { apiVersion: 'shop.test/v1', kind, metadata: { name: 'gone', uid: 'gone' } };
+  const probe = await kubernetes.create({ ...gone, metadata: { ...metadata, ...ownedBy(gone) } });
+  await until(`the collector to know ${kind}`, async () => !(await kubernetes.get(probe)));
+}
+
+async function expectShop(namespace: string, wanted: object): Promise<void> {
+  const isBack = async () => isDeepStrictEqual(await readShop(kubernetes, namespace), wanted);
+  await until(isBack, { withinMs: 60_000, everyMs: 1000 }).catch(() => {});
+  expect(await readShop(kubernetes, namespace)).toEqual(wanted);
+}
+
+const readKey = async (key: string) => {
+  for await (const one of kubernetes.live.read({ key })) return one;
+  throw new Error(`there is no ${key}`);
+};
+
+/** Calls `after` when a transaction has been committed, and before its sender knows. */
+function interceptWrites(after: (key: string) => unknown): LiveKeys {
+  const { live } = kubernetes;
+  return {
+    revision: () => live.revision(),
+    room: () => live.room(),
+    read: (...given) => live.read(...given),
+    async change(changes) {
+      const changed = await live.change(changes);
+      if (changed.found[0]!.isWritten) await after(changes[0]!.key);
+      return changed;
+    },
+  };
+}
+
+test.concurrent.each([1, 2, 3])(
+  'a deleted namespace comes back with all uids, passwords and claims: run %i',
+  async (run) => {
+    const name = `shop-${run}`;
+    const namespace = await createShop(kubernetes, name);
+    const before = await readShop(kubernetes, name);
+    const revision = await kubernetes.live.revision();
+    await kubernetes.remove(namespace);
+
+    const plan = await kubernetes.plan({ namespaces: [name] }, revision);
+    expect(formatNames(plan.comesBack)).toEqual([...Object.keys(before), `Namespace/${name}`].sort());
+    expect(formatNames(plan.leftOut)).toEqual(
+      expect.arrayContaining(['Lease/leader DescribesPresent', 'Pod/bare PodWithoutOwner', 'Pod/db-0 Generated']),
+    );
+    expect(new Set(plan.warnings.map(({ reason }) => reason))).toEqual(
+      new Set(['OwnersUnknown', 'NodePortUnreserved']),
+    );
+    const done = await plan.write(undefined, settleMs);
+    expect(done).toMatchObject({ ...untouched, count: plan.comesBack.length });
+    await expectShop(name, before);
+    expect((await kubernetes.get(namespace)).metadata.uid).toBe(namespace.metadata.uid);
+    const listApps = async () => (await kubernetes.list('v1', 'Pod', name)).map(({ metadata }) => metadata.labels.app);
+    await until('new pods, and none of the finished Job', async () => `${await listApps()}` === 'db,web,web');
+    console.info(`${done.count} of ${plan.comesBack.length} objects in ${done.seconds.toFixed(1)} s`);
+  },
+);
+
+test.concurrent('a namespace that is stuck in Terminating comes back, also from a plan of its first second', async () => {
+  const namespace = await createShop(kubernetes, 'stuck');
+  const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'files', namespace: 'stuck' } };
+  await kubernetes.patch(claim, { metadata: { finalizers: ['kubernetes.io/pvc-protection', 'shop.test/never'] } });
+  const before = await readShop(kubernetes, 'stuck');
+  const revision = await kubernetes.live.revision();
+  await kubernetes.call('DELETE', objectPath(namespace));
+  const plan = await kubernetes.plan({ names: ['ns/stuck'] }, revision);
+  expect(formatNames(plan.warnings)).toContain('Namespace/stuck NamespaceTerminating');
+  await until(async () => (await kubernetes.get(claim)).metadata.deletionTimestamp);
+
+  expect(await plan.write(undefined, settleMs)).toMatchObject(untouched);
+  await expectShop('stuck', before);
+  expect(await kubernetes.get(namespace)).toMatchObject({
+    spec: { finalizers: ['kubernetes'] },
+    status: { phase: 'Active' },
+  });
+});
+
+test.concurrent('a run that dies again and again ends with the whole namespace', async () => {
+  const namespace = await createShop(kubernetes, 'dying');
+  const before = await readShop(kubernetes, 'dying');
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(namespace);
+  const plan = await kubernetes.plan({ namespaces: ['dying'] }, revision);
+  const dying = interceptWrites(() => Promise.reject(new Error('died')));
+  let deaths = 0;
+  while (
+    await plan.write(dying).then(
+      () => false,
+      ({ message }) => message === 'died',
+    )
+  )
+    deaths++;
+  expect(deaths).toBeGreaterThan(5);
+  expect(await plan.write(undefined, settleMs)).toMatchObject({ ...untouched, count: 0 });
+  await expectShop('dying', before);
+});
+
+test.concurrent('a prune comes back with the old passwords, though the operator is quicker', async () => {
+  const { make } = await kubernetes.namespace('pruned');
+  const databases = await Promise.all(['a', 'b', 'c', 'd', 'e'].map((name) => createDatabase(kubernetes, make, name)));
+  const later = await make('v1', 'ConfigMap', 'later');
+  const { 'ConfigMap/later': _later, ...before } = await readShop(kubernetes, 'pruned');
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(...databases);
+  await until(async () => Object.keys(await readShop(kubernetes, 'pruned')).length === 3);
+  const sample = { time: Date.now(), revision: await kubernetes.live.revision() };
+  await kubernetes.remove(later);
+
+  const one = await kubernetes.plan({ namespaces: ['pruned'], names: ['database/a'] }, revision);
+  expect(one.comesBack.map(({ kind }) => kind).sort()).toEqual([
+    'ControllerRevision',
+    'Database',
+    'PersistentVolumeClaim',
+    'StatefulSet',
+  ]);
+  expect(formatNames(one.leftOut)).toContain('Secret/a-password PerhapsOwned');
+
+  const selection = { namespaces: ['pruned'], deletedUntil: new Date(sample.time).toISOString() };
+  const plan = await kubernetes.plan(selection, revision, [sample]);
+  expect(formatNames(plan.leftOut)).toContain('ConfigMap/later DeletedLater');
+  const done = await plan.write(undefined, settleMs);
+  expect(done).toMatchObject({ goneAgain: [], changedByOthers: [] });
+  expect(formatNames(done.warnings)).toContain('Secret/a-password SecretReplaced');
+  // With its namespace open, a StatefulSet's controller makes an equal revision of its own before the second level is written.
+  expect(done.kept.filter(({ kind }) => kind !== 'ControllerRevision')).toEqual([]);
+  const now = await readShop(kubernetes, 'pruned');
+  for (const { kind, name } of done.kept) before[`${kind}/${name}`].uid = now[`${kind}/${name}`].uid;
+  await expectShop('pruned', before);
+});
+
+test.concurrent('a deleted CRD brings its objects, and what they owned', async () => {
+  const definition = await kubernetes.define('Widget');
+  const { make } = await kubernetes.namespace('widgets');
+  const objects: AnyObject[] = [];
+  for (let at = 0; at < 10; at++) {
+    const widget = await make('shop.test/v1', 'Widget', `w${at}`);
+    objects.push(widget, await make('v1', 'ConfigMap', `w${at}`, {}, ownedBy(widget)));
+  }
+  await untilCollected('Widget');
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(definition);
+  await until(async () => (await kubernetes.list('v1', 'ConfigMap', 'widgets')).length === 1);
+
+  const plan = await kubernetes.plan({ names: ['crd/widgets.shop.test'] }, revision);
+  expect(await plan.write(undefined, 35_000)).toMatchObject({ ...untouched, count: 21 });
+  for (const one of objects) expect((await kubernetes.get(one)).metadata.uid).toBe(one.metadata.uid);
+});
+
+test.concurrent('what would do harm is left out, and every kind can still be listed', async () => {
+  const definition = await kubernetes.define('Gadget', ['v1alpha1', 'v1']);
+  const { make } = await kubernetes.namespace('traps');
+  await make('v1', 'ConfigMap', 'exists');
+  const owner = await make('v1', 'ConfigMap', 'owner');
+  const child = await make('v1', 'ConfigMap', 'child', {}, ownedBy(owner));
+  const going = await make('v1', 'ConfigMap', 'going', {}, { finalizers: ['shop.test/wait'] });
+  await kubernetes.call('DELETE', objectPath(going));
+  const service = (name: string, more = {}) =>
+    make('v1', 'Service', name, { spec: { type: 'NodePort', ports: [{ port: 80 }], ...more } });
+  const [ip, port] = [await service('ip'), await service('port')];
+  const volumes = [
+    await kubernetes.create(describeVolume('traps', 'lost', 'Delete')),
+    await kubernetes.create(describeVolume('traps', 'kept')),
+  ];
+  const claim = (name: string) => make('v1', 'PersistentVolumeClaim', name, { spec: claimSpec });
+  const claims = [await claim('lost'), await claim('kept')];
+  for (const one of claims) await until(async () => (await kubernetes.get(one)).status.phase === 'Bound');
+  const slice = (name: string, by: string) =>
+    make(
+      'discovery.k8s.io/v1',
+      'EndpointSlice',
+      name,
+      { addressType: 'IPv4' },
+      { labels: { 'endpointslice.kubernetes.io/managed-by': by } },
+    );
+  const plainly = [
+    await make('shop.test/v1alpha1', 'Gadget', 'old'),
+    await slice('generated', 'endpointslice-controller.k8s.io'),
+    await slice('by-hand', 'shop.test'),
+    await make('v1', 'Secret', 'old-key'),
+    await make('v1', 'ConfigMap', 'damaged'),
+  ];
+  // These values exist for one moment only, since the API server cannot list them.
+  const [secret, config] = [
+    await readKey('/registry/secrets/traps/old-key'),
+    await readKey('/registry/configmaps/traps/damaged'),
+  ];
+  await kubernetes.remove(...plainly.slice(-2));
+  const underOldKey = Buffer.from(secret.value.toString('latin1').replace(':one:', ':old:'), 'latin1');
+  const bad = [
+    { key: secret.key, value: underOldKey, ifModRevision: 0 },
+    { key: config.key, value: config.value.subarray(0, 40), ifModRevision: 0 },
+  ];
+  const { revision } = await kubernetes.live.change(bad);
+  await kubernetes.live.change(bad.map(({ key }) => ({ key, value: undefined, ifModRevision: revision })));
+
+  await kubernetes.patch(going, { metadata: { finalizers: null } });
+  await kubernetes.remove(owner, ip, port, ...claims, ...volumes, ...plainly.slice(0, -2));
+  await until(async () => !(await kubernetes.get(child)));
+  await make('v1', 'ConfigMap', 'owner');
+  await service('has-ip', { type: 'ClusterIP', clusterIP: ip.spec.clusterIP });
+  const [alpha, stable] = definition.spec.versions;
+  await kubernetes.patch(definition, {
+    spec: {
+      versions: [
+        { ...alpha, storage: false },
+        { ...stable, storage: true },
+      ],
+    },
+  });
+  await kubernetes.patch(definition, { status: { storedVersions: ['v1'] } }, '/status');
+  await kubernetes.patch(definition, { spec: { versions: [{ ...stable, storage: true }] } });
+
+  const plan = await kubernetes.plan({ namespaces: ['traps'] }, revision);
+  expect(formatNames(plan.leftOut.filter(({ kind }) => kind !== 'Event'))).toEqual([
+    'ConfigMap/child OwnerMissing',
+    'ConfigMap/damaged Damaged',
+    'ConfigMap/exists Exists',
+    'ConfigMap/going WasTerminating',
+    'ConfigMap/kube-root-ca.crt Exists',
+    'ConfigMap/owner MadeAgain',
+    'EndpointSlice/generated Generated',
+    'Gadget/old VersionDropped',
+    'Namespace/traps Exists',
+    'PersistentVolume/traps-lost VolumeDeleted',
+    'Secret/old-key EncryptionKeyUnused',
+    'Service/ip AddressTaken',
+    'ServiceAccount/default Exists',
+  ]);
+  expect(formatNames(plan.warnings)).toEqual([
+    'PersistentVolumeClaim/lost ClaimLost',
+    'Service/port NodePortUnreserved',
+  ]);
+  await service('has-port', { ports: port.spec.ports });
+  const done = await plan.write();
+  expect([done.count, ...formatNames(done.kept)]).toEqual([4, 'Service/port AddressTaken']);
+  const phases = () => Promise.all(claims.map(async (one) => (await kubernetes.get(one)).status.phase));
+  await until(async () => `${await phases()}` === 'Lost,Bound');
+  for (const [apiVersion, kind] of [
+    ['v1', 'Secret'],
+    ['v1', 'ConfigMap'],
+    ['shop.test/v1', 'Gadget'],
+  ] as const)
+    await until(() => kubernetes.list(apiVersion, kind));
+});
+
+test.concurrent('the only encrypted values of a kind come back once a new one shows that the key is known', async () => {
+  const { self, make } = await kubernetes.namespace('only');
+  const template = await make('v1', 'PodTemplate', 'a', { template: podTemplate('a') });
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(self);
+  await expect(kubernetes.plan({ namespaces: ['only'] }, revision)).rejects.toMatchObject({
+    code: 'PUT_BACK_ENCRYPTION_UNPROVEN',
+    message: expect.stringContaining('Create any PodTemplate'),
+  });
+  await kubernetes.create({ ...template, metadata: { name: 'probe', namespace: 'default' } });
+  await (await kubernetes.plan({ namespaces: ['only'] }, revision)).write();
+  expect((await kubernetes.get(template)).metadata.uid).toBe(template.metadata.uid);
+});
+
+test.concurrent('a namespace that was made again stops an older plan, and a new plan warns of it', async () => {
+  const { self, make } = await kubernetes.namespace('again');
+  const config = await make('v1', 'ConfigMap', 'config');
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(self);
+  const older = await kubernetes.plan({ namespaces: ['again'] }, revision);
+  await kubernetes.namespace('again');
+  await expect(older.write()).rejects.toMatchObject({ code: 'PUT_BACK_NAMESPACE_MADE_AGAIN' });
+  expect(await kubernetes.get(config)).toBeUndefined();
+
+  const plan = await kubernetes.plan({ namespaces: ['again'] }, revision);
+  expect(formatNames([...plan.comesBack, ...plan.warnings])).toEqual([
+    'ConfigMap/config',
+    'Namespace/again NamespaceMadeAgain',
+  ]);
+  expect(await plan.write()).toMatchObject({ ...untouched, count: 1 });
+});
+
+test.concurrent('objects come back while a webhook is down, and its configuration comes back last', async () => {
+  const { self, make } = await kubernetes.namespace('hooked');
+  const config = await make('v1', 'ConfigMap', 'config');
+  const webhook = {
+    name: 'a.shop.test',
+    sideEffects: 'None',
+    admissionReviewVersions: ['v1'],
+    clientConfig: { service: { namespace: 'hooked', name: 'missing' } },
+    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'hooked' } },
+    rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }],
+  };
+  const hook = await kubernetes.create({
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingWebhookConfiguration',
+    metadata: { name: 'hooked' },
+    webhooks: [webhook],
+  });
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(hook, self);
+  const plan = await kubernetes.plan({ names: ['ns/hooked', 'validatingwebhookconfiguration/hooked'] }, revision);
+  expect(formatNames(plan.warnings)).toEqual(['ValidatingWebhookConfiguration/hooked BackendNeeded']);
+  const keys: string[] = [];
+  await plan.write(interceptWrites((key) => keys.push(key)));
+  expect(keys.slice(-2)).toEqual(['/registry/namespaces/hooked', '/registry/validatingwebhookconfigurations/hooked']);
+  let tries = 0;
+  await until(() =>
+    make('v1', 'ConfigMap', `try-${tries++}`).then(
+      () => false,
+      ({ message }) => message.includes('a.shop.test'),
+    ),
+  );
+
+  await kubernetes.remove(config);
+  await (await kubernetes.plan({ namespaces: ['hooked'], kinds: ['cm'] }, revision)).write();
+  expect((await kubernetes.get(config)).metadata.uid).toBe(config.metadata.uid);
+});
+
+test.concurrent('the check names what a tool has deleted again, and what it has replaced', async () => {
+  const { make } = await kubernetes.namespace('synced');
+  const configs = await Promise.all(['pruned', 'replaced', 'stays'].map((name) => make('v1', 'ConfigMap', name)));
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(...configs);
+  const syncing = interceptWrites(async (key) => {
+    if (key.endsWith('/pruned')) await kubernetes.remove(configs[0]);
+    if (key.endsWith('/replaced')) await kubernetes.remove(configs[1]).then(() => make('v1', 'ConfigMap', 'replaced'));
+  });
+  const { goneAgain, changedByOthers } = await (await kubernetes.plan({ namespaces: ['synced'] }, revision)).write(
+    syncing,
+  );
+  expect([formatNames(goneAgain), formatNames(changedByOthers)]).toEqual([
+    ['ConfigMap/pruned'],
+    ['ConfigMap/replaced'],
+  ]);
+});
+
+test('a watcher sees each of 1,000 objects', async () => {
+  const { make } = await kubernetes.namespace('many');
+  for (let from = 0; from < 1000; from += 20)
+    await Promise.all(
+      Array.from({ length: 20 }, (_, at) => make('v1', 'ConfigMap', `c${from + at}`, {}, { labels: { many: '' } })),
+    );
+  const revision = await kubernetes.live.revision();
+  await kubernetes.call('DELETE', '/api/v1/namespaces/many/configmaps?labelSelector=many');
+  const seen = new Map<string, string>();
+  await kubernetes.watch('/api/v1/namespaces/many/configmaps', (type, { metadata }) => {
+    if (type === 'ADDED' && metadata.labels) seen.set(metadata.name, metadata.resourceVersion);
+  });
+  const done = await (await kubernetes.plan({ namespaces: ['many'] }, revision)).write();
+  await until(() => seen.size === 1000, { seen: () => `${seen.size}` });
+  expect(new Set(seen.values()).size).toBe(1000);
+  console.info(`${done.count} objects in ${done.seconds.toFixed(1)} s`);
+});
