@@ -42,6 +42,15 @@ export class Clients {
       this.#acknowledged.add(through.data);
   }
 
+  /** A Job reaches members by their names. Whether it is told that the write is done. */
+  writeAsJob(): boolean {
+    const { members, time } = this.#world;
+    const leader = members.leaders().find(({ machine }) => machine.state === 'Up')!;
+    const isDone = members.write(leader, { id: ++this.#writes, bytes: 100, replaces: true, at: time.now() });
+    if (isDone) this.#acknowledged.add(leader.data);
+    return isDone;
+  }
+
   /** A client has ceased to keep its lease alive. Its watchers are told of the keys that go. */
   loseLease(): void {
     const { members, time } = this.#world;

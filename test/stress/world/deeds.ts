@@ -1,6 +1,7 @@
 /** What users do, at any moment. */
 import { raftCluster, raftCompaction, raftRecovery, raftRestore, raftSnapshot } from '../../../src/api/kinds.ts';
-import { persistentVolumeClaims } from '../../../src/kube/kinds.ts';
+import { isPutBack } from '../../../src/api/restore.ts';
+import { jobs, persistentVolumeClaims } from '../../../src/kube/kinds.ts';
 import { CONFIRMED, RESTART } from '../../../src/operator/resources/labels.ts';
 import type { Chance } from '../soak/random.ts';
 import { hasEnded, recordKinds } from './records.ts';
@@ -95,7 +96,8 @@ export const harmlessDeeds = {
     const { metadata, spec } = pickAny(chance, api.all(raftRestore)) ?? {};
     if (!metadata || !spec || metadata.deletionTimestamp !== undefined) return;
     api.delete(raftRestore, metadata.name);
-    const written = { source: spec.source, target: { cluster: spec.target.cluster } };
+    const { newCluster: _, ...target } = spec.target;
+    const written = { source: spec.source, target };
     const isGone = () => !api.find(raftRestore, metadata.name);
     when(scene, isGone, () => scene.createRecord(raftRestore, written, metadata.name));
   },
@@ -181,5 +183,36 @@ export const disturbingDeeds = {
       if (!keepsVolumes) for (const claim of api.all(persistentVolumeClaims)) api.delete(claim, claim.metadata.name);
       when(scene, () => keepsVolumes || api.all(persistentVolumeClaims).length === 0, create);
     });
+  },
+} satisfies Record<string, Deed>;
+
+function putBack(scene: Scene, chance: Chance, target: object): void {
+  const revision = pickAny(chance, scene.acknowledged.revisions().slice(-12)) ?? 1;
+  const snapshotName = pickAny(chance, scene.world.api.all(raftSnapshot))?.metadata.name ?? 'none';
+  const source = chance.next() < 0.6 ? { moment: { clusterName: CLUSTER, revision } } : { snapshotName };
+  scene.createRecord(raftRestore, { source, target });
+}
+
+/** Restores of a part, and what happens to them. */
+export const putBackDeeds = {
+  putKeysBack(scene, chance) {
+    const safety = chance.next() < 0.3 ? { safetyStoreName: STORE } : {};
+    putBack(scene, chance, { keys: { clusterName: CLUSTER, prefix: '/shop/', ...safety } });
+  },
+  undelete: (scene, chance) => putBack(scene, chance, { objects: { clusterName: CLUSTER, namespaces: ['shop'] } }),
+  /** Also with the wrong kind of target. */
+  undoPutBack(scene, chance) {
+    const { metadata, spec } = pickAny(chance, scene.world.api.all(raftRestore).filter(isPutBack)) ?? {};
+    if (!metadata || !spec) return;
+    const { newCluster: _, ...same } = spec.target;
+    const target = chance.next() < 0.8 ? same : { cluster: { name: CLUSTER } };
+    scene.createRecord(raftRestore, { source: { undoOf: metadata.name }, target });
+  },
+  deleteJob({ world: { api } }, chance) {
+    const job = pickAny(
+      chance,
+      api.all(jobs).filter(({ metadata }) => metadata.name.includes('-put-')),
+    );
+    if (job) api.delete(jobs, job.metadata.name);
   },
 } satisfies Record<string, Deed>;

@@ -1,11 +1,12 @@
 /** The plan of a run: a cluster, and deeds and faults with the times between them. It follows from the seed alone. */
 import { Chance } from '../soak/random.ts';
-import { disturbingDeeds, harmlessDeeds } from './deeds.ts';
+import { disturbingDeeds, harmlessDeeds, putBackDeeds } from './deeds.ts';
 import { faults } from './faults.ts';
 import type { Setting } from './scene.ts';
 import { MINUTE, SECOND } from './time.ts';
 
-export const deeds = { ...harmlessDeeds, ...disturbingDeeds, ...faults };
+const commonDeeds = { ...harmlessDeeds, ...disturbingDeeds, ...faults };
+export const deeds = { ...commonDeeds, ...putBackDeeds };
 export type DeedName = keyof typeof deeds;
 
 export interface Step {
@@ -37,11 +38,13 @@ export function planOf(seed: number, { only, without = [], engine }: Choice = {}
   const chance = new Chance(Math.imul(seed, 0x9e3779b1));
   const happens = (share: number) => chance.next() < share;
   const [ofUsers, ofFaults] = [chance.pick([0.1, 0.2, 0.35]), chance.pick([0, 0.1, 0.2])];
-  const some = (Object.keys(deeds) as DeedName[]).filter((name) => happens(name in faults ? ofFaults : ofUsers));
+  const some = (Object.keys(commonDeeds) as DeedName[]).filter((name) => happens(name in faults ? ofFaults : ofUsers));
   const restore = chance.pick(['moment', 'archive'] as const);
   // Without these, few runs would reach the steps of a recovery, or an undo.
   const theme = chance.pick([restore, restore, 'loseMajority', 'undo'] as const);
-  const kinds = (only ?? [restore, theme, ...some]).filter((name) => !without.includes(name));
+  // One seed in five. No chance is drawn for this, so the other seeds still find the rare faults that they have found.
+  const parts = seed % 5 === 2 ? ([...Object.keys(putBackDeeds), 'deleteRecord'] as DeedName[]) : [];
+  const kinds = (only ?? [restore, theme, ...some, ...parts]).filter((name) => !without.includes(name));
   const drawn = chance.pick(['Etcd', 'Embedded'] as const);
   const setting = {
     engine: engine ?? drawn,

@@ -5,6 +5,7 @@ import type { ResourceType } from '../../../src/kube/objects.ts';
 import { Acknowledged } from './checks/acknowledged.ts';
 import { Orders } from './checks/orders.ts';
 import { Promises } from './checks/promises.ts';
+import { checkPutBacks } from './checks/put-backs.ts';
 import { Clients } from './clients.ts';
 import { narrate } from './narrate.ts';
 import { CLUSTER, STORE, World } from './world.ts';
@@ -46,6 +47,7 @@ export class Scene {
     this.acknowledged = new Acknowledged(world, this.orders);
     this.promises = new Promises(world);
     this.clients = new Clients(world, this.acknowledged);
+    world.writePlan = checkPutBacks(world, () => this.clients.writeAsJob());
     world.api.create(raftSnapshotStore, { metadata: { name: STORE }, spec: { s3: { bucket: 'archives' } } });
   }
 

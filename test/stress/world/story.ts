@@ -11,6 +11,8 @@ export const failureKinds = {
   'untrue-status': 'a status says what is not so',
   'shut-in-vain': 'a restore kept clients out and then failed, without any fault',
   'other-history': 'a restore began on other data than it was made for',
+  'unasked-write': 'a put-back wrote a plan that no user had acknowledged',
+  'two-operations': 'a put-back wrote without the lock',
   'never-serves': 'the cluster does not take writes again',
   'lock-kept': 'the lock is never freed',
   'never-whole': 'a member that could run does not vote',

@@ -12,7 +12,7 @@ import { Kubelets } from './kubernetes/kubelets.ts';
 import type { Machine } from './kubernetes/machine.ts';
 import { StatefulSets } from './kubernetes/stateful-sets.ts';
 import { MemberLink, openModelEngine } from './members/engine.ts';
-import { Bucket, jobPrograms } from './members/job-programs.ts';
+import { Bucket, jobPrograms, type PlanWriter } from './members/job-programs.ts';
 import { MemberData } from './members/member-data.ts';
 import { Members } from './members/members.ts';
 import { podPrograms } from './members/pod-programs.ts';
@@ -31,11 +31,14 @@ export class World extends Ground {
   readonly memberLink = new MemberLink((ip) => this.kubelets.machineAt(ip));
   /** The tag of the operator's image. An update raises it. */
   release = 1;
+  /** The scene sets it, since it knows what clients were told. */
+  writePlan: PlanWriter = () => false;
   #operator: Life | undefined;
 
   constructor(seed: number) {
     super(seed);
-    runJobs(this, this.api, this.sets, jobPrograms(this, this.members, this.bucket));
+    const writePlan: PlanWriter = (restore, plan) => this.writePlan(restore, plan);
+    runJobs(this, this.api, this.sets, jobPrograms(this, this.members, this.bucket, writePlan));
     this.members.listeners.push(() => this.kubelets.probe());
   }
 

@@ -1,6 +1,6 @@
 /** What users have asked for by RaftRestores, and whether each restore keeps to that. */
 import { raftCluster, raftRecovery, raftRestore, raftSnapshot } from '../../../../src/api/kinds.ts';
-import type { RaftRestore } from '../../../../src/api/restore.ts';
+import { isPutBack, type RaftRestore } from '../../../../src/api/restore.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { isEqual } from '../kubernetes/patches.ts';
 import type { History } from '../members/history.ts';
@@ -49,6 +49,7 @@ export class Orders {
       if (object.status?.replacement && !before?.status?.replacement) this.#events.push({ what: 'a recovery' });
     });
     api.on(raftRestore, ({ type, object, before }) => {
+      if (isPutBack(object)) return;
       if (type === 'ADDED')
         this.all.unshift({ restore: object, eventsBefore: this.#events.length, createdAt: world.time.now() });
       const order = this.all.find(({ restore }) => restore.metadata.uid === object.metadata.uid)!;

@@ -7,11 +7,11 @@ import type { Ground } from '../ground.ts';
 import { Life, SECOND } from '../time.ts';
 import type { ApiServer } from './api-server.ts';
 import type { Machine } from './machine.ts';
-import { type Command, commandOf, type Exit, type PodTemplate, wholePods } from './pod-spec.ts';
+import { type Command, commandOf, type Exit, flagIn, type PodTemplate, wholePods } from './pod-spec.ts';
 import type { StatefulSets } from './stateful-sets.ts';
 
-/** `machine`: the one that the pod is bound to, for its volume. */
-export type JobProgram = (command: Command, machine: Machine | undefined) => Exit;
+/** `machine`: the one that the pod is bound to, for its volume. `owner`: the UID of the object that the Job belongs to. */
+export type JobProgram = (command: Command, machine: Machine | undefined, owner: string) => Exit;
 
 export function runJobs(ground: Ground, api: ApiServer, sets: StatefulSets, program: JobProgram): void {
   const { time } = ground;
@@ -63,8 +63,12 @@ export function runJobs(ground: Ground, api: ApiServer, sets: StatefulSets, prog
     const startedAt = time.stamp();
     const running = [{ name: JOB_CONTAINER, state: { running: { startedAt } } }];
     api.setStatus(wholePods, pod, { phase: 'Running', podIP: '10.9.9.9', containerStatuses: running });
-    await life.pass(ground.between(500, 2500));
-    const { code: exitCode, message } = program(commandOf(api, name, spec.containers[0]!)!, machine);
+    // A put-back takes long enough for deeds to meet it, before and after its writes.
+    const writesPlan = flagIn(spec.containers[0]!, 'acknowledge') !== undefined;
+    await life.pass(ground.between(500, writesPlan ? 15_000 : 2500));
+    const command = commandOf(api, name, spec.containers[0]!)!;
+    const { code: exitCode, message } = program(command, machine, controllerOf(job)?.uid ?? '');
+    if (writesPlan && exitCode === 0) await life.pass(10 * SECOND);
     const terminated = { exitCode, message, startedAt, finishedAt: time.stamp() };
     const containerStatuses = [{ name: JOB_CONTAINER, state: { terminated } }];
     api.setStatus(wholePods, pod, { phase: exitCode === 0 ? 'Succeeded' : 'Failed', containerStatuses });

@@ -14,6 +14,7 @@ import type { Modelled } from '../kubernetes/volume.ts';
 import { upTo } from './history.ts';
 import { MemberData } from './member-data.ts';
 import type { Members } from './members.ts';
+import { putBack } from './put-back-program.ts';
 import { bytesInUse, fingerprintOf, hasRevision, type State } from './state.ts';
 
 export interface Archive extends Modelled {
@@ -52,7 +53,15 @@ function exitAfter(error: unknown): Exit {
   return { code: permanent ? exitStatus.permanent : exitStatus.failed, message: JSON.stringify(outcome) };
 }
 
-export function jobPrograms({ time, story }: Ground, members: Members, bucket: Bucket): JobProgram {
+/** Writes a plan for the RaftRestore with this UID. False if the members refuse the write. */
+export type PlanWriter = (restore: string, plan: string) => boolean;
+
+export function jobPrograms(
+  { time, story }: Ground,
+  members: Members,
+  bucket: Bucket,
+  writePlan: PlanWriter,
+): JobProgram {
   /** Jobs reach members by their names, so also those that are not ready. */
   function leaderData(): MemberData {
     const leader = members.leaders().find(({ machine }) => machine.state === 'Up');
@@ -94,7 +103,7 @@ export function jobPrograms({ time, story }: Ground, members: Members, bucket: B
   }
 
   /** In the members' history, and then in the lineages that the machine keeps aside. */
-  function findMoment(command: Command, machine: Machine | undefined): Outcome {
+  function findMoment(command: Command, machine: Machine | undefined) {
     const places: { readonly state: State; readonly lineage?: number }[] = [{ state: leaderData().state }];
     for (const lineage of flagIn(command, 'aside')?.split(',').map(Number) ?? [])
       for (const [, file] of machine!.volume.files(`${dataFolder}/${asideName(lineage)}`))
@@ -111,10 +120,20 @@ export function jobPrograms({ time, story }: Ground, members: Members, bucket: B
     return { key: '', ...fingerprintOf(state, revision), recordsHash: upTo(state.history, revision).hash, ...range };
   }
 
-  function perform(command: Command, machine: Machine | undefined): Outcome {
+  function runPutBack(command: Command, machine: Machine | undefined, restore: string): Outcome {
+    const key = flagIn(command, 'key');
+    const source = key === undefined ? findMoment(command, machine) : bucket.read(command.env, key).result;
+    return putBack(command, { ...source, revision: source.revision! }, leaderData().state, (plan) => {
+      if (!writePlan(restore, plan)) throw coded('PUT_BACK_NOT_WRITABLE', 'the cluster takes no writes');
+      return leaderData().state.revision;
+    });
+  }
+
+  function perform(command: Command, machine: Machine | undefined, owner: string): Outcome {
     const [, verb] = command.args;
     const key = flagIn(command, 'key') ?? '';
     if (verb === 'save') return save(command, key);
+    if (verb === 'put-back') return runPutBack(command, machine, owner);
     if (verb === 'verify') return bucket.read(command.env, key).result;
     if (verb === 'moment' && flagIn(command, 'endpoints') !== undefined) return findMoment(command, machine);
     if (verb !== 'delete' && verb !== 'note' && verb !== 'check' && verb !== 'find') throw story.lack(`job ${verb}`);
@@ -125,9 +144,9 @@ export function jobPrograms({ time, story }: Ground, members: Members, bucket: B
     return found?.[1].result ?? { key };
   }
 
-  return (command, machine) => {
+  return (command, machine, owner) => {
     try {
-      return { code: exitStatus.done, message: JSON.stringify(perform(command, machine)) };
+      return { code: exitStatus.done, message: JSON.stringify(perform(command, machine, owner)) };
     } catch (error) {
       return exitAfter(error);
     }
