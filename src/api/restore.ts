@@ -412,3 +412,9 @@ export const isPutBack = ({ spec: { target } }: RaftRestore): boolean =>
  * creates this cluster, because it has no members.
  */
 export const standInFor = (name: string) => ({ name, spec: { replicas: 0, storage: { size: '1Gi' } } });
+
+/** For a client that creates a restore of keys or objects, and cannot be sure which operator reads it first. */
+export function withStandIn(restore: RaftRestore): RaftRestore {
+  const target = { ...restore.spec.target, newCluster: standInFor(targetName(restore)) };
+  return { ...restore, spec: { ...restore.spec, target } } as RaftRestore;
+}

@@ -7,7 +7,6 @@
 
 import { productOf } from '../../api/cluster.ts';
 import { isPutBack, type RaftRestore } from '../../api/restore.ts';
-import { expiries } from '../resources/job-state.ts';
 import { mayHaveRun, pastOf } from '../resources/outcome.ts';
 import { note } from '../runtime/event-words.ts';
 import { planInPlace } from './in-place/in-place-plan.ts';
@@ -17,6 +16,7 @@ import { planNewCluster } from './new-cluster/new-cluster-plan.ts';
 import type { NewClusterObserved } from './new-cluster/new-cluster-types.ts';
 import { planIntoProduct } from './product/product-plan.ts';
 import { planPutBack } from './put-back/put-back-plan.ts';
+import { expireJobs } from './put-back/put-back-status.ts';
 import type { PutBackFacts } from './put-back/put-back-types.ts';
 import { planEnd } from './restore-status.ts';
 import type { RestoreAction, RestoreObserved, RestorePlan } from './restore-types.ts';
@@ -40,7 +40,7 @@ export function planRestore(observed: AnyRestoreObserved, now: Date): RestorePla
 }
 
 function planAfterEnd(
-  { jobs }: RestoreObserved,
+  { restore, jobs }: RestoreObserved,
   { kind, write }: NonNullable<ReturnType<typeof pastOf<RaftRestore>>>,
   now: Date,
 ) {
@@ -50,5 +50,5 @@ function planAfterEnd(
       'this restore ran before the object was deleted and created again. It has its status back, and nothing is restored. To restore again, create a RaftRestore with another name';
     actions.push({ kind: 'event', event: note('RestoreReturned', 'Restore', text) });
   }
-  return { actions: [...actions, ...expiries(jobs, now)] };
+  return { actions: [...actions, ...expireJobs(restore, jobs, now)] };
 }

@@ -1,7 +1,7 @@
 /** `undelete`: finds the newest data that still have the deleted objects, and puts these back. */
 
 import { raftRestore, raftSnapshot } from '../../api/kinds.ts';
-import type { RaftRestore } from '../../api/restore.ts';
+import { type RaftRestore, withStandIn } from '../../api/restore.ts';
 import { maxRunName } from '../../api/snapshot.ts';
 import type { Live } from '../../kube/objects.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
@@ -53,7 +53,7 @@ export async function undelete(
   const manifest = manifestOf(session, raftRestore, name, { source: first.source, target });
   if (flags['dry-run']) return printManifest(session, manifest);
 
-  let run = await planPutBack(session, manifest);
+  let run = await planPutBack(session, withStandIn(manifest));
   let offer: Offer = first;
   if (!lacksObjects(run)) return finishPutBack(session, run, offer);
   const own = snapshotRows(snapshots.filter(({ spec }) => spec.clusterName === name));
@@ -67,7 +67,7 @@ export async function undelete(
       ...manifest.metadata,
       name: manifest.metadata.name.slice(0, maxRunName - ending.length) + ending,
     };
-    run = await planPutBack(session, { ...manifest, metadata, spec: { source: attempt.source, target } });
+    run = await planPutBack(session, withStandIn({ ...manifest, metadata, spec: { source: attempt.source, target } }));
     offer = attempt;
     if (!lacksObjects(run)) return finishPutBack(session, run, offer);
   }

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
+import { standInFor } from '../../../src/api/restore.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { version as raftsmanVersion } from '../../../src/base/version.ts';
 import { createClient } from '../../../src/kube/client.ts';
@@ -436,6 +437,22 @@ describe('the admission policies of the chart', () => {
     );
     expect(await tried('restorer', { newCluster: { name: 'other', spec: small } })).toBe('done');
     expect(await tried('owner', existing)).toBe('done');
+
+    const parts = { keys: { prefix: '/shop/' }, objects: { namespaces: ['shop'] } };
+    for (const [field, selection] of Object.entries(parts)) {
+      const target = { [field]: { clusterName: 'prod', ...selection } };
+      const refusal = `spec.target.${field}: this writes into RaftCluster prod, which you are not allowed to update`;
+      expect(await tried('restorer', target)).toContain(refusal);
+      expect(await tried('restorer', { ...target, newCluster: standInFor('prod') })).toContain(refusal);
+      const ref = { namespace: home, name: `r-${count}` };
+      expect(await tried('owner', target)).toBe('done');
+      const changes = (user: string, spec: object) =>
+        trying(user, (client) => client.patch(kinds.restore, ref, { spec }));
+      // The operator adds this field.
+      expect(await changes('restorer', { target: { newCluster: standInFor('prod') } })).toBe('done');
+      expect(await changes('restorer', { acknowledge: 'yes' })).toContain(refusal);
+      expect(await changes('owner', { acknowledge: 'yes' })).toBe('done');
+    }
 
     const recovers = (user: string) =>
       trying(user, (client) =>

@@ -37,7 +37,7 @@ export function findOrderObstacle({ restore, cluster }: Putting): Obstacle | und
     );
   if (source.undoOf !== undefined && target.objects)
     return refuse(
-      `spec.source.undoOf does not work for objects: deleted in etcd, they would skip their finalizers. Delete them with kubectl. This prints the commands: kubectl raftsman restore ${cluster.metadata.name} -n ${cluster.metadata.namespace} undo ${source.undoOf}`,
+      `spec.source.undoOf does not work for objects: deleted in etcd, they would skip their finalizers. Delete them with kubectl. This prints the commands: kubectl raftsman undelete ${cluster.metadata.name} -n ${cluster.metadata.namespace} undo ${source.undoOf}`,
     );
   if (source.moment && source.moment.storeName === undefined && source.moment.clusterName !== cluster.metadata.name)
     return refuse(

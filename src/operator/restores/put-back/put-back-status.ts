@@ -1,7 +1,8 @@
 /** How a restore of keys or objects waits and ends: never while one of its Jobs may write, and never with the lock. Pure. */
 
 import type { PutBack } from '../../../api/put-back.ts';
-import { isAtWork, readJob } from '../../resources/job-state.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
+import { type ExpireJob, expiries, isAtWork, readJob } from '../../resources/job-state.ts';
 import { releaseLock } from '../../resources/lock.ts';
 import type { Obstacle } from '../in-place/in-place-types.ts';
 import { planEnd, planWait, type RestoreFacts } from '../restore-status.ts';
@@ -12,6 +13,18 @@ export const RECHECK_MS = 1_000;
 const OVERDUE_RECHECK_MS = 30_000;
 /** So many Jobs in a row may end without a result. */
 export const MOST_LOST = 3;
+
+/** The log of the Job is the only list of the objects that came back. An undo needs it. */
+const KEEP_NAMES_SECONDS = 24 * 3600;
+
+/** For a restore that has ended. A pod with a member's volume must not stay for long: it would keep that volume from being replaced. */
+export function expireJobs({ spec, status }: RaftRestore, jobs: RestoreObserved['jobs'], now: Date): ExpireJob[] {
+  const { written, job } = status?.putBack ?? {};
+  const keepsNames = written && spec.target.objects && status?.moment?.lineage === undefined;
+  return expiries(jobs, now).map((one) =>
+    keepsNames && one.name === job ? { ...one, seconds: KEEP_NAMES_SECONDS } : one,
+  );
+}
 
 export const isWriting = ({ step }: PutBack): boolean => step === 'Writing' || step === 'Checking';
 

@@ -7,7 +7,7 @@ import { timestamp } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import { isPutBackResult, type PutBackResult } from '../../../archives/job-result.ts';
 import { PUT_BACK_START_MS } from '../../resources/deadlines.ts';
-import { currentJob, expiries, remedy } from '../../resources/job-state.ts';
+import { currentJob, remedy } from '../../resources/job-state.ts';
 import { holdsLock, lockedAgainst, takeLock } from '../../resources/lock.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
@@ -18,14 +18,12 @@ import { findReadableStore } from '../source/verifying-archive.ts';
 import { ask, readsStore } from './asking.ts';
 import { nameJob, putBackJob } from './put-back-job.ts';
 import { findClusterObstacle, findOrderObstacle } from './put-back-obstacles.ts';
-import { afterJobs, giveUp, MOST_LOST, RECHECK_MS, stopFor } from './put-back-status.ts';
+import { afterJobs, expireJobs, giveUp, MOST_LOST, RECHECK_MS, stopFor } from './put-back-status.ts';
 import type { Putting } from './put-back-types.ts';
 import { describeResult } from './put-back-words.ts';
 
 /** After a Job without a result, the lock is free for this long. */
 const PAUSE_MS = 30_000;
-/** The log of the Job is the only list of the objects that came back. An undo needs it. */
-const KEEP_NAMES_SECONDS = 24 * 3600;
 
 export function writePlan(putting: Putting, putBack: PutBack, now: Date): RestorePlan {
   const { restore, cluster, progress } = putting;
@@ -41,7 +39,7 @@ export function writePlan(putting: Putting, putBack: PutBack, now: Date): Restor
   if (!job || !state) return startJob(putting, putBack, now);
   if (state.kind === 'failed' && state.permanent)
     return giveUp(putting, 'Failed', `${state.message} (${state.code})`, now, { failureCode: state.code });
-  if (state.kind === 'failed') return tryAgain(putting, putBack, state.message, now);
+  if (state.kind === 'failed') return tryAgain(putting, putBack, state.message, now, state.code);
   if (state.kind !== 'starting' && state.kind !== 'running')
     return tryAgain(putting, putBack, 'the Job left no result', now);
   // A recovery has taken the lock, and released it again.
@@ -113,11 +111,13 @@ function startJob(putting: Putting, putBack: PutBack, now: Date): RestorePlan {
 }
 
 /** The failure is recorded first. The pause of the next round then stops this Job, and releases the lock. */
-function tryAgain(putting: Putting, putBack: PutBack, why: string, now: Date): RestorePlan {
+function tryAgain(putting: Putting, putBack: PutBack, why: string, now: Date, failureCode?: string): RestorePlan {
   const lost = (putBack.lost ?? 0) + 1;
   const next: PutBack = { ...putBack, step: 'Writing', since: timestamp(now), round: (putBack.round ?? 0) + 1, lost };
   const plan = planProgress(putting, 'Writing', `${why}. Another Job goes on with the plan`, now, { putBack: next });
-  return lost > MOST_LOST ? giveUp(putting, 'Failed', why, now) : { ...plan, requeueAfterMs: REQUEUE_NOW };
+  return lost > MOST_LOST
+    ? giveUp(putting, 'Failed', why, now, { failureCode })
+    : { ...plan, requeueAfterMs: REQUEUE_NOW };
 }
 
 function complete(putting: Putting, before: PutBack, { putBack: result }: PutBackResult, now: Date): RestorePlan {
@@ -134,16 +134,12 @@ function complete(putting: Putting, before: PutBack, { putBack: result }: PutBac
   const message = describeResult(putting, putBack, now);
   const done = { type: 'Complete', status: 'True', reason: 'Succeeded', message } as const;
   const status = restoreStatus(restore, [done], now, { putBack, completed: true, percent: 100 });
-  const keepsNames = restore.spec.target.objects !== undefined && restore.status?.moment?.lineage === undefined;
-  const expiring = expiries(jobs, now).map((one) =>
-    keepsNames && one.name === putBack.job ? { ...one, seconds: KEEP_NAMES_SECONDS } : one,
-  );
   return afterJobs(
     putting,
     {
       actions: [
         { kind: 'status', status },
-        ...expiring,
+        ...expireJobs({ ...restore, status }, jobs, now),
         { kind: 'event', event: note('RestoreCompleted', 'Restore', message) },
       ],
     },

@@ -54,6 +54,13 @@ describe('the first work that has begun goes on', () => {
     expect(firstWork({ cluster: locked }, members, idle, [grows])).toEqual({ waiting });
     expect(firstWork({ cluster: locked, holderEnded: true }, members, idle, [grows])).toEqual(grows);
   });
+
+  test('while keys are put back, members join, and other work waits', () => {
+    const operation = { type: 'PutBack' as const, holder: 'RaftRestore/x', since: '2026-11-22T02:00:00Z' };
+    const cluster = clusterOf('c', {}, { ...formedStatus, operation });
+    expect(firstWork({ cluster }, members, joins, [grows])).toEqual(joins);
+    expect(firstWork({ cluster }, members, idle, [grows]).waiting?.reason).toBe('Locked');
+  });
 });
 
 describe('a foreign disk in the place of a new member', () => {

@@ -5,9 +5,9 @@
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { versions } from '../../../../hack/kubernetes/parts.ts';
-import { patientClient } from '../../../etcd/client.ts';
 import { put } from '../../resources/data.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../../resources/plane.ts';
+import { kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
+import { acknowledge, afterMistake, beforeDeletion, mistaken, question, succeeded, waitsFor } from './mistake.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -16,45 +16,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await server?.stop();
 });
-
-const succeeded = { status: 'True', reason: 'Succeeded' } as const;
-const waitsFor = (reason: string) => ({ status: 'False', reason }) as const;
-
-/** A cluster `c` in which one key of `/shop/` was deleted, and then one changed and one created. */
-async function afterMistake(ground: Ground, engine: object) {
-  await ground.create(kinds.cluster, 'c', { ...small, replicas: 1, engine });
-  await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
-  const client = patientClient({ endpoints: [ground.node.endpoint('c-0')] });
-  await put(client, '/shop/apples', 'red');
-  await put(client, '/shop/pears', 'green');
-  await put(client, '/other', 'old');
-  await client.deleteRange({ key: Buffer.from('/shop/apples') });
-  await put(client, '/shop/pears', 'rotten');
-  await put(client, '/shop/plums', 'blue');
-  await put(client, '/other', 'new');
-  const read = async () => {
-    const { kvs } = await client.range({ key: Buffer.from('/'), rangeEnd: Buffer.from('0') });
-    return Object.fromEntries(
-      kvs.map(({ key, value }) => [Buffer.from(key).toString(), Buffer.from(value).toString()]),
-    );
-  };
-  return { client, read };
-}
-
-const mistaken = { '/other': 'new', '/shop/pears': 'rotten', '/shop/plums': 'blue' };
-const beforeDeletion = (clusterName: string) => ({ moment: { clusterName, before: { deletionOf: '/shop/apples' } } });
-
-async function question(ground: Ground, name: string) {
-  await ground.condition(kinds.restore, name, 'Complete', waitsFor('NeedsAcknowledgement'));
-  return (await ground.client.get(kinds.restore, { namespace: ground.namespace, name })).status!;
-}
-
-async function acknowledge(ground: Ground, name: string) {
-  const ref = { namespace: ground.namespace, name };
-  await ground.client.patch(kinds.restore, ref, { spec: { acknowledge: (await question(ground, name)).acknowledge } });
-  await ground.condition(kinds.restore, name, 'Complete', succeeded);
-  return (await ground.until(kinds.restore, name, (one) => !one?.metadata.finalizers?.length))!;
-}
 
 test.concurrent.each([{ type: 'Embedded' }, { type: 'Etcd', version: versions.etcd }])(
   '$type: a prefix comes back once that is acknowledged, other keys stay, and it can be undone',

@@ -1,0 +1,96 @@
+/**
+ * The operator of the last release meets put-backs, as after a downgrade. Its source comes from the history of this repository.
+ *
+ * @needs root conda history
+ */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { symlinkSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { apiVersion } from '../../../../src/api/meta.ts';
+import { type RaftRestore, withStandIn } from '../../../../src/api/restore.ts';
+import { released } from '../../../e2e/released.ts';
+import { newFolder } from '../../../setup/folder.ts';
+import { type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
+import { afterMistake, answer, beforeDeletion, mistaken, question, succeeded, waitsFor } from './mistake.ts';
+
+let server: Plane;
+beforeAll(async () => {
+  server = await plane('put-back-released');
+});
+afterAll(async () => {
+  await server?.stop();
+});
+
+/** Returns the function that stops it. */
+function startReleased({ namespace }: Ground): () => Promise<unknown> {
+  const root = resolve(import.meta.dirname, '../../../..');
+  const folder = newFolder();
+  const sources = join(folder, 'sources.tar');
+  execFileSync('git', ['archive', `--output=${sources}`, released.commit, 'src', 'package.json'], { cwd: root });
+  execFileSync('tar', ['-xf', sources, '-C', folder]);
+  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+  const flags = [
+    `--watch-namespace=${namespace}`,
+    '--leader-elect=false',
+    '--http-address=',
+    '--clusters-at-once=0',
+    '--log-level=error',
+  ];
+  const child = spawn(process.execPath, [join(folder, 'src/main.ts'), 'operator', ...flags], {
+    env: { KUBECONFIG: server.kubeconfig, RAFTSMAN_IMAGE: 'raftsman:test', RAFTSMAN_IMAGE_PULL_POLICY: 'Never' },
+    stdio: ['ignore', 'inherit', 'inherit'],
+  });
+  const ended = once(child, 'exit');
+  return () => {
+    child.kill();
+    return ended;
+  };
+}
+
+test(`${released.version} writes nothing for a put-back, creates no cluster and frees the lock, and the next upgrade goes on`, async () => {
+  await server.on('downgrade', async (ground) => {
+    const { namespace } = ground;
+    const { client, read } = await afterMistake(ground, { type: 'Embedded' });
+    await volumeStore(ground, 's');
+    await ground.create(kinds.snapshot, 'n', { clusterName: 'c', storeName: 's' });
+    await ground.condition(kinds.snapshot, 'n', 'Complete', succeeded);
+    const source = beforeDeletion('c');
+    const keys = (clusterName: string, name: string) => ({ keys: { clusterName, names: [name], mode: 'Overwrite' } });
+    // These are written by hand, so the operator adds the stand-in.
+    await ground.create(kinds.restore, 'asking', { source, target: keys('c', '/shop/pears') });
+    await ground.create(kinds.restore, 'stored', {
+      source: { moment: { ...source.moment, storeName: 's' } },
+      target: keys('c', '/shop/pears'),
+    });
+    await ground.create(kinds.restore, 'writing', { source, target: keys('c', '/shop/apples') });
+    const [asked] = await Promise.all([question(ground, 'asking'), question(ground, 'stored')]);
+    await answer(ground, 'writing');
+    await ground.condition(kinds.restore, 'writing', 'Complete', waitsFor('Checking'));
+    await ground.stopOperator();
+    expect((await ground.get(kinds.cluster, 'c'))?.status?.operation?.type).toBe('PutBack');
+    const spec = { source: { snapshotName: 'n' }, target: keys('absent', '/shop/pears') };
+    const unseen = { apiVersion, kind: 'RaftRestore', metadata: { namespace, name: 'unseen' }, spec } as RaftRestore;
+    await ground.client.create(kinds.restore, withStandIn(unseen));
+
+    const stop = startReleased(ground);
+    try {
+      await ground.until(kinds.cluster, 'c', (one) => one?.status?.operation?.type !== 'PutBack');
+      await ground.condition(kinds.restore, 'unseen', 'Complete', waitsFor('Rejected'));
+      await ground.condition(kinds.restore, 'stored', 'Complete', waitsFor('Failed'));
+      for (const name of ['asking', 'writing'])
+        await ground.condition(kinds.restore, name, 'Complete', waitsFor('SnapshotNotFound'));
+    } finally {
+      await stop();
+    }
+    const { items } = await ground.client.listAll(kinds.cluster, { namespace });
+    expect(items.map(({ metadata, status }) => [metadata.name, status?.lineage])).toEqual([['c', undefined]]);
+
+    await ground.startOperator();
+    await ground.condition(kinds.restore, 'writing', 'Complete', succeeded);
+    expect((await question(ground, 'asking')).acknowledge).toBe(asked.acknowledge);
+    expect(await read()).toEqual({ ...mistaken, '/shop/apples': 'red' });
+    client.close();
+  });
+});
