@@ -1,24 +1,28 @@
 /** Reads from a value that kube-apiserver has stored whether its object is being deleted. Pure. */
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
+import { decodeCbor } from './cbor-object.ts';
+import { fieldAt, type Json } from './object-json.ts';
+import { splitValue } from './value-form.ts';
 
 /**
- * `terminating`: an object with a `deletionTimestamp`. `plain`: any other object, and any value that is none of Kubernetes. `encrypted` and
- * `CBOR`: an object that cannot be read here.
+ * `terminating`: an object with a `deletionTimestamp`. `plain`: any other object, and any value that is none of Kubernetes. `encrypted`: an
+ * object that cannot be read here.
  */
-export type ValueState = 'plain' | 'terminating' | 'encrypted' | 'CBOR';
+export type ValueState = 'plain' | 'terminating' | 'encrypted';
 
-const protobufMagic = Buffer.from('k8s\0');
-const encryptedMagic = Buffer.from('k8s:enc:');
-const cborMagic = Buffer.of(0xd9, 0xd9, 0xf7);
 /** The numbers of the fields `Unknown.raw`, `metadata` (the same in every kind) and `ObjectMeta.deletionTimestamp`. */
 const pathToTimestamp = [2, 1, 9];
 
+/** Decodes as little as it can, since callers ask for every value of a history. */
 export function classifyValue(value: Buffer): ValueState {
-  const beginsWith = (magic: Buffer) => magic.equals(value.subarray(0, magic.length));
-  if (beginsWith(encryptedMagic)) return 'encrypted';
-  if (beginsWith(cborMagic)) return 'CBOR';
+  const { form, body } = splitValue(value);
+  if (form === 'encrypted') return form;
   try {
-    const isTerminating = beginsWith(protobufMagic) ? hasTimestampField(value) : hasTimestampProperty(value);
+    const isTerminating =
+      form === 'protobuf'
+        ? hasTimestampField(body)
+        : body.includes('deletionTimestamp') &&
+          hasTimestampProperty(form === 'CBOR' ? decodeCbor(body) : JSON.parse(body.toString()));
     return isTerminating ? 'terminating' : 'plain';
   } catch {
     // kube-apiserver writes no value that cannot be parsed, so another client wrote this one.
@@ -26,8 +30,8 @@ export function classifyValue(value: Buffer): ValueState {
   }
 }
 
-function hasTimestampField(value: Buffer): boolean {
-  let message: Uint8Array | undefined = value.subarray(protobufMagic.length);
+function hasTimestampField(body: Buffer): boolean {
+  let message: Uint8Array | undefined = body;
   for (const number of pathToTimestamp) message = message && findField(message, number);
   // An empty message is Go's zero time.
   return message !== undefined && message.length > 0;
@@ -43,8 +47,7 @@ function findField(message: Uint8Array, wanted: number): Uint8Array | undefined 
   return undefined;
 }
 
-function hasTimestampProperty(value: Buffer): boolean {
-  if (!value.includes('"deletionTimestamp"')) return false;
-  const { apiVersion, kind, metadata } = JSON.parse(value.toString());
-  return [apiVersion, kind, metadata?.deletionTimestamp].every((one) => typeof one === 'string');
-}
+const hasTimestampProperty = (object: Json): boolean =>
+  [['apiVersion'], ['kind'], ['metadata', 'deletionTimestamp']].every(
+    (path) => typeof fieldAt(object, ...path) === 'string',
+  );

@@ -19,7 +19,6 @@ export interface Deletion {
 }
 
 export interface UnreadableValue {
-  readonly form: 'encrypted' | 'CBOR';
   readonly revision: number;
 }
 
@@ -51,8 +50,8 @@ export class KeyDeletions {
     this.#created = createRevision;
     this.#markedAt = state === 'terminating' ? (this.#markedAt ?? revision) : undefined;
     // Kubernetes creates no object with a `deletionTimestamp`, so a first version needs no reading.
-    const isInDoubt = (state === 'encrypted' || state === 'CBOR') && version > 1;
-    this.#unreadable = isInDoubt ? { form: state, revision } : undefined;
+    const isInDoubt = state === 'encrypted' && version > 1;
+    this.#unreadable = isInDoubt ? { revision } : undefined;
   };
 
   /** The newest last. That one may not have ended. */
@@ -94,5 +93,5 @@ export async function findDeletions(
 }
 
 /** One sentence for people, without its full stop. */
-export const describeUnreadable = (key: string, { form, revision }: UnreadableValue): string =>
-  `the value of key ${key} at revision ${revision} is ${form}, so it is not known whether Kubernetes had begun to delete the object by then`;
+export const describeUnreadable = (key: string, { revision }: UnreadableValue): string =>
+  `the value of key ${key} at revision ${revision} is encrypted, so it is not known whether Kubernetes had begun to delete the object by then`;

@@ -109,4 +109,16 @@ export function testLooking(member: () => { readonly url: string; readonly clien
     const undo = /raftsman archive (put-back .*)/.exec(out)![1]!.split(' ');
     expect([(await archive(...undo)).status, await read()]).toEqual([0, []]);
   });
+
+  test('put-back resets changed keys only with --mode Overwrite, and deletes newer ones only with Exact', async () => {
+    const { url, client } = member();
+    const putBack = async (mode: string) => {
+      await archive('put-back', file, '--prefix=/shop/', '--at=2', '--into', url, `--mode=${mode}`, '--yes');
+      const { kvs } = await client.range({ key: Buffer.from('/shop/'), rangeEnd: Buffer.from('/shop0') });
+      return kvs.map(({ value }) => value);
+    };
+    expect(await putBack('Missing')).toEqual([wild, Buffer.from('one\nthree\n')]);
+    expect(await putBack('overwrite')).toEqual([wild, Buffer.from('one\ntwo\n')]);
+    expect(await putBack('Exact')).toEqual([Buffer.from('one\ntwo\n')]);
+  });
 }
