@@ -1,5 +1,5 @@
-/** What both command lines show of a put-back. Pure. */
-import { explainPutBackReason } from '../../api/put-back-reasons.ts';
+/** What both command lines show of a put-back. Pure. The plugin runs it on Node.js 20, which has no `Map.groupBy`. */
+import { explainPutBackReason, type LeftOutReason } from '../../api/put-back-reasons.ts';
 import type { WrittenCounts } from '../../archives/job-result.ts';
 import type { NameList, Topic } from './name-list.ts';
 import type { PreviewCounts } from './preview-counts.ts';
@@ -8,6 +8,9 @@ import type { Named } from './put-back-way.ts';
 /** The term is empty in a row that continues the one before. */
 export type Row = readonly [term: string, text: string];
 
+/** A namespace has about this many kinds. */
+const MOST_NAMES = 15;
+
 /** The kinds of keys in a plan. */
 const keyTerms: ReadonlyMap<string, string> = new Map([
   ['Created', 'comes back'],
@@ -15,10 +18,13 @@ const keyTerms: ReadonlyMap<string, string> = new Map([
   ['Deleted', 'deleted'],
 ]);
 
+/** Nearly each undelete leaves out such objects, and the user has nothing to do about them. So the preview only counts them. */
+const routine: readonly string[] = ['Generated', 'DescribesPresent'] satisfies LeftOutReason[];
+
 const isKey = ({ kind }: { readonly kind?: string | undefined }) => kind === 'Key' || keyTerms.has(kind ?? '');
 
-/** `names`: a row with the first `mostNames` of them follows each count. */
-export function describePreview(counts: Partial<PreviewCounts>, names: NameList = {}, mostNames = 10): Row[] {
+/** `names`: a row with at most `mostNames` of them follows each count. */
+export function describePreview(counts: Partial<PreviewCounts>, names: NameList = {}, mostNames = MOST_NAMES): Row[] {
   const { isAtomic, comesBack = [], leftOut = [], warnings = [] } = counts;
   const nameRows = (topic: Topic, count: number, isMeant: (one: Named & { reason?: string }) => boolean) =>
     describeNames(names[topic]?.filter(isMeant), count, mostNames);
@@ -34,7 +40,7 @@ export function describePreview(counts: Partial<PreviewCounts>, names: NameList 
     const kinds = leftOut.filter((one) => one.reason === reason);
     return [
       ['left out', `${formatKinds(kinds)}. ${explainPutBackReason(reason)}`],
-      ...nameRows('left out', sum(kinds), (one) => one.reason === reason),
+      ...(routine.includes(reason) ? [] : nameRows('left out', sum(kinds), (one) => one.reason === reason)),
     ];
   };
   const coming: Row[] =
@@ -47,7 +53,7 @@ export function describePreview(counts: Partial<PreviewCounts>, names: NameList 
     ...coming,
     ...[...new Set(leftOut.map(({ reason }) => reason))].flatMap(describeLeftOut),
     ...warnings.flatMap(({ reason, count }): Row[] => [
-      ['warning', `${count}  ${explainPutBackReason(reason)}`],
+      ['warning', `${formatCount(count, 'object')}. ${explainPutBackReason(reason)}`],
       ...nameRows('warning', count, (one) => one.reason === reason),
     ]),
   ];
@@ -56,10 +62,10 @@ export function describePreview(counts: Partial<PreviewCounts>, names: NameList 
 export function describeWritten(
   { count, alreadyThere, keptNewer, goneAgain, changedByOthers }: Omit<WrittenCounts, 'lastRevision'>,
   names: NameList = {},
-  mostNames = 10,
+  mostNames = MOST_NAMES,
 ): Row[] {
   const describe = (topic: Topic, howMany: number, meaning: string): Row[] =>
-    howMany === 0 ? [] : [[topic, `${howMany}  ${meaning}`], ...describeNames(names[topic], howMany, mostNames)];
+    howMany === 0 ? [] : [[topic, `${howMany}. ${meaning}`], ...describeNames(names[topic], howMany, mostNames)];
   return [
     ['written', alreadyThere === 0 ? `${count}` : `${count}, and ${alreadyThere} already there`],
     ...describe('kept', keptNewer, 'Not written: the cluster has changed since the plan, and the newer write stays.'),
@@ -76,23 +82,39 @@ export function formatRows(rows: readonly Row[]): string {
 
 const sum = (counted: readonly { readonly count: number }[]) => counted.reduce((all, { count }) => all + count, 0);
 
+const formatCount = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
 function formatKinds(kinds: readonly { readonly kind?: string | undefined; readonly count: number }[]): string {
   const total = sum(kinds);
-  if (kinds.every(isKey)) return total === 1 ? '1 key' : `${total} keys`;
-  return `${total}  ${kinds.map(({ kind = 'Other', count }) => `${kind} ${count}`).join(', ')}`;
+  if (kinds.every(isKey)) return formatCount(total, 'key');
+  return `${formatCount(total, 'object')}: ${kinds.map(({ kind = 'Other', count }) => `${kind} ${count}`).join(', ')}`;
 }
 
 function describeNames(all: readonly Named[] = [], count: number, mostNames: number): Row[] {
-  const shown = all.slice(0, mostNames).map(formatName);
+  const shown = chooseNames(all, mostNames);
   if (shown.length === 0) return [];
-  return [['', shown.join(', ') + (count > shown.length ? ` and ${count - shown.length} more` : '')]];
+  const groups = [...new Set(shown.map(({ namespace = '' }) => namespace))].sort().map((namespace) => {
+    const named = shown.filter((one) => (one.namespace ?? '') === namespace);
+    return (namespace && `in ${quote(namespace)}: `) + named.map(formatName).join(', ');
+  });
+  return [['', groups.join('; ') + (count > shown.length ? ` and ${count - shown.length} more` : '')]];
 }
 
-function formatName(named: Named): string {
-  const { kind, namespace, name } = named;
-  if (isKey(named)) return quote(name);
-  return quote(`${kind.toLowerCase()}/${name}`) + (namespace === undefined ? '' : ` in ${quote(namespace)}`);
+/** Takes the kinds in turn, so that many ConfigMaps do not hide the one StatefulSet. */
+function chooseNames(all: readonly Named[], mostNames: number): Named[] {
+  const kinds = [...new Set(all.map(({ kind }) => kind))].slice(0, mostNames);
+  const ranked = kinds.flatMap((kind) =>
+    all
+      .filter((one) => one.kind === kind)
+      .slice(0, mostNames)
+      .map((one, rank) => ({ one, rank })),
+  );
+  const chosen = new Set(ranked.toSorted((a, b) => a.rank - b.rank).slice(0, mostNames));
+  return ranked.filter((each) => chosen.has(each)).map(({ one }) => one);
 }
+
+const formatName = (named: Named): string =>
+  quote(isKey(named) ? named.name : `${named.kind.toLowerCase()}/${named.name}`);
 
 /** A key can hold any bytes, also those that a terminal takes for commands. */
 function quote(text: string): string {

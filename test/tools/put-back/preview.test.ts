@@ -48,3 +48,27 @@ test('a plan beyond the limit is refused while it is made', async () => {
   }
   await expect(findChanges([], endless(), 'Exact')).rejects.toMatchObject({ code: 'PUT_BACK_TOO_LARGE' });
 });
+
+test('a preview of objects names one of each kind first, each namespace once, and no Event', () => {
+  const inShop = (kind: string, ...names: string[]) => names.map((name) => ({ kind, namespace: 'shop', name }));
+  const preview: Preview = {
+    isAtomic: false,
+    comesBack: [
+      ...inShop('ConfigMap', 'a', 'b', 'c'),
+      { kind: 'Secret', namespace: 'mail', name: 'key' },
+      ...inShop('Deployment', 'web'),
+      { kind: 'Namespace', name: 'shop' },
+    ],
+    leftOut: [
+      ...inShop('Event', 'web.18f5').map((one) => ({ ...one, reason: 'DescribesPresent' as const })),
+      ...inShop('Pod', 'web-x7').map((one) => ({ ...one, reason: 'Generated' as const })),
+      ...inShop('Pod', 'debug').map((one) => ({ ...one, reason: 'PodWithoutOwner' as const })),
+    ],
+    warnings: [],
+  };
+  const rows = describePreview(countPreview(preview), listPlanned(preview), 5);
+  expect(rows.flatMap(([term, text]) => (term === '' ? [text] : []))).toEqual([
+    'namespace/shop; in mail: secret/key; in shop: configmap/a, configmap/b, deployment/web and 1 more',
+    'in shop: pod/debug',
+  ]);
+});
