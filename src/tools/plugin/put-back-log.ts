@@ -11,8 +11,8 @@ export async function readNames(session: Session, { status }: RaftRestore): Prom
   const job = status?.putBack?.job;
   if (job === undefined) return undefined;
   const own = await session.visible(pods, { labelSelector: `job-name=${job}` });
-  // An attempt that failed may have made another plan.
-  const pod = own.find((one) => one.status?.phase === 'Succeeded');
+  // An attempt that failed may have made another plan. A pod's phase follows its container's end later than the restore's status does.
+  const pod = own.find((one) => one.status?.containerStatuses?.[0]?.state?.terminated?.exitCode === 0);
   const container = pod?.spec.containers?.[0]?.name;
   if (pod === undefined || container === undefined) return undefined;
   const lines: string[] = [];

@@ -166,7 +166,10 @@ async function reportEnd(session: Session, run: Live<RaftRestore>): Promise<void
   };
   // The cause of a failure comes last, where a terminal shows it.
   if (outcomeOf(run) === 'Failed') tellRest();
-  report(session, run);
+  // The operator's message would repeat the rows and the undo.
+  if (outcomeOf(run) === 'Succeeded' && putBack?.written && !flags.output)
+    screen.print([`RaftRestore ${run.metadata.name} is done.`]);
+  else report(session, run);
   tellRest();
 }
 

@@ -187,10 +187,10 @@ test.concurrent('it shows the preview, asks again for a changed plan, and ends w
   await here.setStatus(kinds.restore, 'whole-way', { ...ended(true, 'done'), putBack: { written } });
   const { told, printed } = await command.ended;
   expect(told).toMatch(
-    /Revision +812344, .*\nComes back +4 Secret 3, Namespace 1\nLeft out +6 Pod 6.*\nWarning .*Lost.*\nNames +not shown/,
+    /Revision +812344, .*\nComes back +4 objects: Secret 3, Namespace 1\nLeft out +6 objects: Pod 6.*\nWarning .*Lost.*\nNames +not shown/,
   );
   expect(told).toMatch(/The plan has changed.*\nkubectl raftsman undelete demo -n \S+ undo whole-way$/s);
-  expect(printed).toMatch(/written +4\n +gone again +1/);
+  expect(printed).toMatch(/^RaftRestore whole-way is done\.\n +written +4\n +gone again +1\. /);
 });
 
 test.concurrent.each([
