@@ -1,7 +1,7 @@
 /** For pages that install Raftsman: a node already has the images that they name, as if it had pulled them. */
 import { linkSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { type Cluster, startNode } from '../../hack/kubernetes/cluster.ts';
+import { type Cluster, type StartOptions, startCluster } from '../../hack/kubernetes/cluster.ts';
 import { etcdImage } from '../../hack/kubernetes/etcd-image.ts';
 import { importImage, tagImage } from '../../hack/kubernetes/image-build.ts';
 import type { EtcdVersion } from '../../hack/kubernetes/parts.ts';
@@ -24,9 +24,9 @@ export async function nameImages(cluster: string): Promise<void> {
 }
 
 /** Starts a second Kubernetes, without Raftsman. */
-export async function newKubernetes(): Promise<Cluster> {
+export async function newKubernetes(options: Pick<StartOptions, 'storage'> = {}): Promise<Cluster> {
   const progress = toStderr();
-  const cluster = await startNode(`anew-${process.pid}`, progress);
+  const cluster = await startCluster(`anew-${process.pid}`, { depth: 'node', ephemeral: true, progress, ...options });
   const { name } = cluster;
   try {
     const archive = imageArchive(localName());

@@ -1,0 +1,118 @@
+/**
+ * A namespace is deleted on a real node, and comes back while Kubernetes keeps running. The stories go on from each other. They run on a
+ * Kubernetes that keeps its state in an etcd, and on one that keeps it in the embedded engine.
+ */
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import type { Cluster } from '../../hack/kubernetes/cluster.ts';
+import { ownStorage } from '../../hack/kubernetes/own-storage.ts';
+import { CONTROL_PLANE, readStorageAccess } from '../../hack/kubernetes/storage-access.ts';
+import type { RaftRestore } from '../../src/api/restore.ts';
+import { patienceMs } from '../setup/until.ts';
+import { newKubernetes } from './anew.ts';
+import { install, operatorReady, systemNamespace } from './install.ts';
+import { Kubectl } from './kubectl.ts';
+import { helm, kubeconfig, localName, removeNamespace } from './namespace.ts';
+import { newPluginUser, type PluginUser } from './plugin-user.ts';
+import { image } from './setup.ts';
+import { deleteShop, openShop, readShop, SECRET_VALUE, SHOP_OBJECTS, type ShopState } from './shop.ts';
+
+const namespace = 'e2e-undelete';
+
+describe.each(['Etcd', 'Embedded'] as const)('a Kubernetes in %s', (engine) => {
+  let second: Cluster | undefined;
+  let kubectl: Kubectl;
+  let shop: Kubectl;
+  let user: PluginUser;
+  let before: ShopState;
+  let said: string;
+
+  beforeAll(async () => {
+    if (engine === 'Embedded') second = await newKubernetes({ storage: ownStorage });
+    const access = { kubeconfig: second?.kubeconfig ?? kubeconfig() };
+    kubectl = new Kubectl({ ...access, kubectl: process.env['RAFTSMAN_E2E_KUBECTL']!, namespace });
+    if (second) await install({ ...access, helm: helm(), kubectl, image }, patienceMs);
+    const storage = readStorageAccess(second?.name ?? localName());
+    expect(storage.engine).toBe(engine);
+    await kubectl.run(['create', 'namespace', namespace]);
+    await kubectl.apply(storage.manifest);
+    shop = kubectl.in('e2e-shop');
+    [user, before] = await Promise.all([newPluginUser(kubectl), openShop(shop, image)]);
+  }, 900_000);
+
+  afterAll(async () => {
+    user?.reader.leave();
+    if (second) return second.stop();
+    await kubectl.run(['delete', 'namespace', shop.namespace, '--ignore-not-found']);
+    await removeNamespace(kubectl);
+  }, patienceMs);
+
+  test('a deleted namespace comes back with its uids, and the new pod reads the file on the old volume', async () => {
+    expect(Object.keys(before.uids)).toHaveLength(SHOP_OBJECTS);
+    await deleteShop(shop);
+    await kubectl.run(['create', 'configmap', 'written-later']);
+
+    expect(await user.type(`undelete ${CONTROL_PLANE}`)).toMatch(/Namespace +- +e2e-shop +deleted/);
+    said = await user.answer(`undelete ${CONTROL_PLANE} namespace/e2e-shop`, 'y');
+    expect(said).toMatch(
+      new RegExp(`Comes back +${SHOP_OBJECTS} objects.*statefulset/db.*Go on\\? .*written +${SHOP_OBJECTS}\\b`, 's'),
+    );
+    expect(await readShop(shop)).toEqual(before);
+    expect(await kubectl.get('configmap', 'written-later')).toBeDefined();
+  });
+
+  test('no value of a Secret is in the output, a status, an event, a log or the web UI', async () => {
+    const system = kubectl.in(systemNamespace);
+    const shown = {
+      plugin: said,
+      objects: await kubectl.run(['get', 'raftsman,jobs,pods', '--output=json']),
+      events: await kubectl.run(['get', 'events', '--all-namespaces', '--output=json']),
+      jobs: await kubectl.run(['logs', '--selector=job-name', '--tail=-1']),
+      operator: await system.run(['logs', 'deployment/raftsman']),
+      page: await readWebUi(system),
+    };
+    expect(shown.jobs).toContain('password-0');
+    expect(shown.page).toContain('RaftRestore');
+    const forms = [SECRET_VALUE, btoa(SECRET_VALUE)];
+    expect(Object.entries(shown).filter(([, text]) => forms.some((form) => text.includes(form)))).toEqual([]);
+  });
+
+  test('the commands of undo delete the namespace again', async () => {
+    const commands = (await user.type(`undelete ${CONTROL_PLANE} undo`)).match(/^kubectl .*/gm) ?? [];
+    await user.reader.type(commands.join('\n').replaceAll('CONTEXT', '"$(kubectl config current-context)"'));
+    expect(await kubectl.get('namespace', shop.namespace)).toBeUndefined();
+  });
+
+  test('the namespace comes back although the operator restarts while the Job writes', async () => {
+    const restartOperator = async () => {
+      await kubectl.until('the restore to write', patienceMs, async () => {
+        const restore = (await kubectl.get('raftrestore', 'disturbed')) as RaftRestore | undefined;
+        return restore?.status?.putBack?.mayHaveWritten;
+      });
+      await kubectl.in(systemNamespace).run(['delete', 'pods', '--all']);
+      await operatorReady(kubectl, patienceMs);
+    };
+    const [told] = await Promise.all([
+      user.type(`undelete ${CONTROL_PLANE} namespace/e2e-shop --name disturbed --yes`),
+      restartOperator(),
+    ]);
+    expect(told).toMatch(new RegExp(`written +${SHOP_OBJECTS}$`, 'm'));
+    expect(await readShop(shop)).toEqual(before);
+  });
+});
+
+/** All answers of the web UI that can mention the restore. */
+async function readWebUi(system: Kubectl): Promise<string> {
+  const token = (await system.run(['create', 'token', 'raftsman-reader'])).trim();
+  const forward = await system.forward('service/raftsman-page', 8080);
+  try {
+    const views = ['cluster', 'history', 'events'].map((view) => `${view}/${namespace}/${CONTROL_PLANE}`);
+    const answers = ['clusters', 'restores', ...views].map(async (path) => {
+      const answer = await fetch(`${forward.url}/api/${path}`, { headers: { authorization: `Bearer ${token}` } });
+      expect([path, answer.status]).toEqual([path, 200]);
+      return answer.text();
+    });
+    return (await Promise.all(answers)).join('\n');
+  } finally {
+    forward.close();
+  }
+}
