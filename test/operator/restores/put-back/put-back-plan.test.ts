@@ -3,6 +3,7 @@ import type { RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster
 import { findCondition, timestamp } from '../../../../src/api/conditions.ts';
 import type { PutBack } from '../../../../src/api/put-back.ts';
 import type { RaftRestore } from '../../../../src/api/restore.ts';
+import type { Job } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { holderName } from '../../../../src/operator/resources/lock.ts';
 import { type AnyRestoreObserved, planRestore } from '../../../../src/operator/restores/restore-plan.ts';
@@ -56,7 +57,7 @@ function decide(restore: Live<RaftRestore>, cluster: RaftClusterStatus = {}, mor
   return { actions, kinds, reason, message, putBack: status?.putBack, failureCode: status?.failureCode };
 }
 
-function withJob(status: object, message?: object, exitCode = 0) {
+function withJob(status: Job['status'], message?: object, exitCode = 0) {
   const job = jobOf('r-put-1', ownerOf('RaftRestore', 'r'), status);
   return {
     jobs: [job],
