@@ -8,7 +8,7 @@ import { inside } from './places.ts';
 import type { Programs } from './programs.ts';
 import type { Progress } from './progress.ts';
 import { checkAll, type Part, type Sandbox, startPart } from './sandbox.ts';
-import { LOCAL_STORAGE_URL, prepareStorageAccess } from './storage-access.ts';
+import { prepareStorageAccess } from './storage-access.ts';
 
 /** The storage of kube-apiserver: a server that speaks etcd's protocol. */
 export interface Storage {
@@ -90,11 +90,14 @@ export const controllersReady = (api: Api, parts: readonly Part[], progress: Pro
   );
 
 async function startEtcd(sandbox: Sandbox, folder: string, programs: Programs, addresses: Addresses): Promise<Storage> {
+  const local = 'http://127.0.0.1:2379';
+  const { url, storageFlags } = prepareStorageAccess(folder, addresses, 'Etcd');
   const etcd = startPart(sandbox, folder, 'etcd', [
     programs.inside('etcd'),
     '--name=etcd',
     `--data-dir=${inside.state}/etcd`,
-    ...prepareStorageAccess(folder, addresses, 'Etcd'),
+    `--listen-client-urls=${local},${url}`,
+    ...storageFlags,
     '--listen-peer-urls=http://127.0.0.1:2380',
     '--initial-advertise-peer-urls=http://127.0.0.1:2380',
     '--initial-cluster=etcd=http://127.0.0.1:2380',
@@ -104,7 +107,7 @@ async function startEtcd(sandbox: Sandbox, folder: string, programs: Programs, a
     '--unsafe-no-fsync',
     '--log-level=warn',
   ]);
-  return { endpoints: [LOCAL_STORAGE_URL], parts: [etcd] };
+  return { endpoints: [local], parts: [etcd] };
 }
 
 function startApiServer({ sandbox, folder, addresses, programs }: Context, { endpoints, flags = [] }: Storage): Part {

@@ -16,9 +16,6 @@ import { clusterFolder, inside } from './places.ts';
 const PORT = 12379;
 const FOLDER = 'storage-access';
 
-/** Where kube-apiserver reaches its storage. */
-export const LOCAL_STORAGE_URL = 'http://127.0.0.1:2379';
-
 /** The name of the RaftCluster in `StorageAccess.manifest`. */
 export const CONTROL_PLANE = 'control-plane';
 
@@ -31,8 +28,20 @@ export interface StorageAccess {
   readonly manifest: string;
 }
 
-/** Issues the certificates, and returns the flags with which the storage listens for clients. Both engines take the same flags. */
-export function prepareStorageAccess(folder: string, { node }: Addresses, engine: StorageAccess['engine']): string[] {
+export interface PreparedAccess {
+  readonly url: string;
+  /** With these, the storage asks its clients for a certificate. Both engines take the same flags. */
+  readonly storageFlags: readonly string[];
+  /** With these, kube-apiserver shows one. */
+  readonly apiServerFlags: readonly string[];
+}
+
+/** Issues the certificates. */
+export function prepareStorageAccess(
+  folder: string,
+  { node }: Addresses,
+  engine: StorageAccess['engine'],
+): PreparedAccess {
   const url = `https://${isIPv6(node) ? `[${node}]` : node}:${PORT}`;
   const authority = newAuthority('storage-ca');
   const server = issue(authority, { commonName: 'storage', hosts: [node] });
@@ -47,14 +56,18 @@ export function prepareStorageAccess(folder: string, { node }: Addresses, engine
   };
   mkdirSync(join(folder, FOLDER), { mode: 0o700 });
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, FOLDER, name), text, { mode: 0o600 });
-  return [
-    `--listen-client-urls=${LOCAL_STORAGE_URL},${url}`,
-    `--advertise-client-urls=${url}`,
-    '--client-cert-auth=true',
-    `--trusted-ca-file=${inside.state}/${FOLDER}/ca.crt`,
-    `--cert-file=${inside.state}/${FOLDER}/server.crt`,
-    `--key-file=${inside.state}/${FOLDER}/server.key`,
-  ];
+  const tls = `${inside.state}/${FOLDER}`;
+  return {
+    url,
+    storageFlags: [
+      `--advertise-client-urls=${url}`,
+      '--client-cert-auth=true',
+      `--trusted-ca-file=${tls}/ca.crt`,
+      `--cert-file=${tls}/server.crt`,
+      `--key-file=${tls}/server.key`,
+    ],
+    apiServerFlags: [`--etcd-cafile=${tls}/ca.crt`, `--etcd-certfile=${tls}/tls.crt`, `--etcd-keyfile=${tls}/tls.key`],
+  };
 }
 
 export function readStorageAccess(cluster: string): StorageAccess {
