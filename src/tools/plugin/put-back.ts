@@ -120,21 +120,25 @@ async function passOnConsent(
 async function tellPlan(session: Session, run: RaftRestore, data: string): Promise<void> {
   const { keys, objects } = run.spec.target;
   const { moment, putBack } = run.status ?? {};
+  const isUndo = run.spec.source.undoOf !== undefined;
   const names = await readNames(session, run);
   const reached = moment?.time === undefined ? '' : `, reached by ${describeTime(session, Date.parse(moment.time))}`;
   const heading = objects
     ? 'This brings deleted objects back. Objects that exist stay as they are.'
-    : `This ${run.spec.source.undoOf === undefined ? 'puts keys back' : 'takes back the writes of a restore'}. All other keys stay as they are.`;
+    : `This ${isUndo ? 'takes back the writes of a restore' : 'puts keys back'}. All other keys stay as they are.`;
   const facts: Fact[] = [
     ['Selects', describeSelection(run)],
     ['Data', data],
-    ['Revision', moment && `${moment.revision}${reached}`],
+    // The moment of an undo is that of the restore that it takes back.
+    ['Revision', moment && !isUndo ? `${moment.revision}${reached}` : undefined],
     ...describePreview(putBack ?? {}, names).map(
       ([term, text]): Fact => [term.replace(/^./, (one) => one.toUpperCase()), text],
     ),
     [
       'Undo',
-      keys && `possible until the history is compacted${keys.safetyStoreName ? ', and later from a snapshot' : ''}`,
+      keys && !isUndo
+        ? `possible until the history is compacted${keys.safetyStoreName ? ', and later from a snapshot' : ''}`
+        : undefined,
     ],
     ['Names', names ? undefined : `not shown: the log of Job ${putBack?.job} is gone, or you may not read it`],
   ];

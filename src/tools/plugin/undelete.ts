@@ -58,7 +58,7 @@ export async function undelete(
   if (!lacksObjects(run)) return finishPutBack(session, run, offer);
   const own = snapshotRows(snapshots.filter(({ spec }) => spec.clusterName === name));
   for (const [at, attempt] of (await listOtherSources(session, name, wanted, own)).entries()) {
-    session.screen.tell(`Not found: ${runRow(run).message}`);
+    // The failure's own message would advise the user to do what the plugin does next.
     session.screen.tell(attempt.transition);
     await discard(session, run);
     // The Job of the attempt before may still exist, and is named after its restore.
@@ -72,7 +72,7 @@ export async function undelete(
     if (!lacksObjects(run)) return finishPutBack(session, run, offer);
   }
   throw new Failure(
-    `RaftRestore ${run.metadata.name} has failed: ${runRow(run).message.replace(/\.$/, '')}. Nothing was changed. Check the name in the list of what was deleted, or name an older snapshot in --at:`,
+    `RaftRestore ${run.metadata.name} has failed: ${runRow(run).message.replace(/\.$/, '')}. Check the name in the list of what was deleted, or name an older snapshot in --at:`,
     pluginCommand('undelete', session.ref(name)),
     pluginCommand('snapshots', session.ref(name)),
   );
@@ -107,7 +107,7 @@ async function listOtherSources(
   if (storeName === undefined) return [];
   const attempts: Attempt[] = [];
   if (given === undefined) {
-    const transition = `The members' history does not have it: Kubernetes compacts that every five minutes. Looking in store ${storeName}.`;
+    const transition = `Not found in the members' history, which Kubernetes compacts every five minutes. Looking in store ${storeName}.`;
     attempts.push({ ...(await findSource(session, name, moment, storeName)), transition });
   }
   for (const snapshot of good.filter((one) => isBefore(one, moment)).slice(0, MOST_SNAPSHOTS)) {
@@ -115,7 +115,7 @@ async function listOtherSources(
     attempts.push({
       source: { snapshotName: snapshot.name },
       data: `those in snapshot ${snapshot.name}, taken ${describeTime(session, Date.parse(snapshot.time))}`,
-      transition: `Looking in snapshot ${snapshot.name}, taken ${age}.`,
+      transition: `Not found there. Looking in snapshot ${snapshot.name}, taken ${age}.`,
       doubt: `No archive has the moment that you have named. These are the objects of the newest snapshot that has them, taken ${age}. Later changes to them are lost, and what was deleted on purpose since then comes back too.`,
     });
   }

@@ -220,11 +220,20 @@ test.concurrent('it goes from the members to the store and to older snapshots, w
   expect(command.screen.told.join('\n')).toMatch(
     /Looking in store near.*snapshot day-1, taken \d+ years ago.*Later changes to them are lost/s,
   );
+  expect(command.screen.told.join('\n')).not.toContain('it is not there');
   expect(await find('far')).toBeUndefined();
   expect((await begin('undelete demo --resume far-4 --yes --no-wait').ended).printed).toBe(
     'RaftRestore far-4: accepted',
   );
   await accepted('far-4', 'one');
+});
+
+test.concurrent('the preview of an undo names neither the revision of the undone restore nor a further undo', async () => {
+  const command = begin('restore mixed undo b-keys --name undoing --yes --no-wait');
+  await ask('undoing', 'one', { comesBack: [{ kind: 'Deleted', count: 2 }] });
+  const { told } = await command.ended;
+  expect(told).toMatch(/Data +those from before RaftRestore b-keys\nDeleted +2 keys/);
+  expect(told).not.toMatch(/^Undo/m);
 });
 
 test.concurrent('another failure ends the search', async () => {
