@@ -19,6 +19,7 @@ import { chosenRelease } from '../kubernetes/ready.ts';
 import { writeEnvironment } from './environment.ts';
 import { StepError, Steps } from './steps.ts';
 import { count, restored, tell } from './story.ts';
+import { deleteAndUndelete, shopName, undeleteWords } from './undelete.ts';
 
 const run = promisify(execFile);
 const root = join(import.meta.dirname, '../..');
@@ -70,7 +71,7 @@ async function buildArchive(steps: Steps): Promise<{ tag: string; archive: strin
 
 async function onLocal(name: string, steps: Steps): Promise<void> {
   steps.say(`A Kubernetes starts on this machine. Raftsman runs a cluster of three members on it, takes snapshots, loses the cluster with all
-its disks, and brings it back. That takes a minute or two, and a little longer the first time.
+its disks, and brings it back. It also brings back a deleted namespace. That takes about two minutes, and longer the first time.
 `);
   const { cluster, tag } = await steps.run('a Kubernetes starts', async (note) => {
     const image = buildArchive(steps);
@@ -96,11 +97,19 @@ its disks, and brings it back. That takes a minute or two, and a little longer t
     note('helm has installed Raftsman, and its operator runs');
   });
   await fresh(kubectl, steps);
+  // Both stories mostly wait, so they run at the same time.
+  const undeleted = deleteAndUndelete(cluster, kubectl, tag);
+  undeleted.catch(() => {}); // reported where it is awaited
   const keys = await tell({
     kubectl,
     steps,
     store: readFileSync(join(root, 'examples/store-s3.yaml'), 'utf8'),
     storeName: 'the bucket raftsman',
+  });
+  await steps.run(`namespace ${shopName} is deleted: kubectl raftsman ${undeleteWords.join(' ')}`, async (note) => {
+    note(
+      `meanwhile namespace ${shopName} was deleted, and undelete brought back its ${await undeleted} objects with their old uids`,
+    );
   });
   const environment = await steps.run('etcdctl gets an address and a certificate', async (note) => {
     const file = await writeEnvironment(cluster, kubectl, restored, [

@@ -41,7 +41,7 @@ describe.each(['Etcd', 'Embedded'] as const)('a Kubernetes in %s', (engine) => {
 
   afterAll(async () => {
     user?.reader.leave();
-    if (second) return second.stop();
+    if (engine === 'Embedded') return second?.stop();
     await kubectl.run(['delete', 'namespace', shop.namespace, '--ignore-not-found']);
     await removeNamespace(kubectl);
   }, patienceMs);
