@@ -3,10 +3,16 @@
  *
  * @needs root conda go
  */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { parse } from 'yaml';
+import { apiVersion } from '../../../../src/api/meta.ts';
 import type { LiveKeys } from '../../../../src/engines/live-keys.ts';
+import { newFolder } from '../../../setup/folder.ts';
 import { until } from '../../../setup/until.ts';
+import { archive } from '../../archive/run.ts';
 import {
   type AnyObject,
   formatNames,
@@ -30,6 +36,16 @@ beforeAll(async () => {
   await untilCollected('Database');
 });
 afterAll(() => kubernetes?.stop());
+
+const untilListed = () => until('a list of every kind', () => kubernetes.listEveryKind().then(() => true));
+
+/** Jest runs no `afterEach` for concurrent tests. */
+function story(title: string, tell: () => Promise<void>): void {
+  test.concurrent(title, async () => {
+    await tell();
+    await untilListed();
+  });
+}
 
 /** The garbage collector learns of a new kind within 30 s. */
 async function untilCollected(kind: string): Promise<void> {
@@ -65,9 +81,8 @@ function interceptWrites(after: (key: string) => unknown): LiveKeys {
   };
 }
 
-test.concurrent.each([1, 2, 3])(
-  'a deleted namespace comes back with all uids, passwords and claims: run %i',
-  async (run) => {
+for (const run of [1, 2, 3])
+  story(`a deleted namespace comes back with all uids, passwords and claims: run ${run}`, async () => {
     const name = `shop-${run}`;
     const namespace = await createShop(kubernetes, name);
     const before = await readShop(kubernetes, name);
@@ -89,10 +104,9 @@ test.concurrent.each([1, 2, 3])(
     const listApps = async () => (await kubernetes.list('v1', 'Pod', name)).map(({ metadata }) => metadata.labels.app);
     await until('new pods, and none of the finished Job', async () => `${await listApps()}` === 'db,web,web');
     console.info(`${done.count} of ${plan.comesBack.length} objects in ${done.seconds.toFixed(1)} s`);
-  },
-);
+  });
 
-test.concurrent('a namespace that is stuck in Terminating comes back, also from a plan of its first second', async () => {
+story('a namespace that is stuck in Terminating comes back, also from a plan of its first second', async () => {
   const namespace = await createShop(kubernetes, 'stuck');
   const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'files', namespace: 'stuck' } };
   await kubernetes.patch(claim, { metadata: { finalizers: ['kubernetes.io/pvc-protection', 'shop.test/never'] } });
@@ -111,27 +125,108 @@ test.concurrent('a namespace that is stuck in Terminating comes back, also from 
   });
 });
 
-test.concurrent('a run that dies again and again ends with the whole namespace', async () => {
+/** Commits one write, and fails before its sender knows. */
+function dieAfterOneWrite(): LiveKeys {
+  const dying = interceptWrites(() => Promise.reject(new Error('died')));
+  let last: Promise<unknown> = Promise.resolve();
+  return {
+    ...dying,
+    change(changes) {
+      const changed = last.then(() => dying.change(changes));
+      last = changed;
+      return changed;
+    },
+  };
+}
+
+story('a run that dies after each transaction ends with the whole namespace', async () => {
   const namespace = await createShop(kubernetes, 'dying');
   const before = await readShop(kubernetes, 'dying');
   const revision = await kubernetes.live.revision();
   await kubernetes.remove(namespace);
   const plan = await kubernetes.plan({ namespaces: ['dying'] }, revision);
-  const dying = interceptWrites(() => Promise.reject(new Error('died')));
-  let deaths = 0;
-  while (
-    await plan.write(dying).then(
-      () => false,
-      ({ message }) => message === 'died',
-    )
-  )
-    deaths++;
-  expect(deaths).toBeGreaterThan(5);
+  for (const _each of plan.comesBack) await expect(plan.write(dieAfterOneWrite())).rejects.toThrow('died');
   expect(await plan.write(undefined, settleMs)).toMatchObject({ ...untouched, count: 0 });
   await expectShop('dying', before);
 });
 
-test.concurrent('a prune comes back with the old passwords, though the operator is quicker', async () => {
+story('a new plan finishes what an abandoned run has left', async () => {
+  const namespace = await createShop(kubernetes, 'half');
+  const before = await readShop(kubernetes, 'half');
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(namespace);
+  const dying = interceptWrites((key) => key.includes('/databases/') && Promise.reject(new Error('died')));
+  await expect((await kubernetes.plan({ namespaces: ['half'] }, revision)).write(dying)).rejects.toThrow('died');
+  const plan = await kubernetes.plan({ namespaces: ['half'] }, revision);
+  expect(await plan.write(undefined, settleMs)).toMatchObject(untouched);
+  await expectShop('half', before);
+});
+
+story('a claim and a CRD that are still being deleted stay, with all their objects', async () => {
+  const definition = await kubernetes.define('Gizmo');
+  const { make } = await kubernetes.namespace('held');
+  const held = { finalizers: ['shop.test/never'] };
+  await kubernetes.create(describeVolume('held', 'files', 'Delete'));
+  const claim = await make('v1', 'PersistentVolumeClaim', 'files', { spec: claimSpec }, held);
+  const gizmos = [await make('shop.test/v1', 'Gizmo', 'held', {}, held), await make('shop.test/v1', 'Gizmo', 'free')];
+  await until(async () => (await kubernetes.get(claim)).status.phase === 'Bound');
+  const revision = await kubernetes.live.revision();
+  for (const one of [claim, definition]) await kubernetes.call('DELETE', objectPath(one));
+  await until(async () => !(await kubernetes.get(gizmos[1])));
+
+  const plan = await kubernetes.plan({ namespaces: ['held'], names: ['pvc/files', 'crd/gizmos.shop.test'] }, revision);
+  expect(await plan.write(undefined, settleMs)).toMatchObject({ ...untouched, count: 4 });
+  for (const one of [claim, definition, ...gizmos]) {
+    const { uid, deletionTimestamp } = (await kubernetes.get(one)).metadata;
+    expect([uid, deletionTimestamp]).toEqual([one.metadata.uid, undefined]);
+  }
+  expect((await kubernetes.get(claim)).status.phase).toBe('Bound');
+  await make('shop.test/v1', 'Gizmo', 'new');
+});
+
+story('unfinished work of Raftsman stays deleted', async () => {
+  await kubernetes.create(parse(readFileSync('crds/raftcompactions.raftsman.dev.yaml', 'utf8')));
+  const { self, make } = await kubernetes.namespace('working');
+  const compact = (name: string) =>
+    make(apiVersion, 'RaftCompaction', name, { spec: { clusterName: 'a', keepRevisions: 1 } });
+  const running = await until(() => compact('running'));
+  await kubernetes.patch(await compact('ended'), { status: { completionTime: '2026-12-22T14:03:00Z' } }, '/status');
+  const { metadata } = parse(readFileSync('test/operator/resources/testdata/jobs/put-back.yaml', 'utf8'));
+  const template = podTemplate('job', { restartPolicy: 'Never' });
+  await make('batch/v1', 'Job', 'job', { spec: { template } }, { labels: metadata.labels });
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(self);
+  const plan = await kubernetes.plan({ namespaces: ['working'] }, revision);
+  expect(formatNames(plan.leftOut)).toEqual(
+    expect.arrayContaining(['Job/job WouldActAgain', 'RaftCompaction/running WouldActAgain']),
+  );
+  await plan.write();
+  const left = [
+    ...(await kubernetes.list('batch/v1', 'Job', 'working')),
+    ...(await kubernetes.list(apiVersion, running.kind, 'working')),
+  ];
+  expect(left.map((one) => one.metadata.name)).toEqual(['ended']);
+});
+
+story('archive put-back shows the preview, and with --yes writes a namespace from a file', async () => {
+  const namespace = await createShop(kubernetes, 'typed');
+  const before = await readShop(kubernetes, 'typed');
+  await kubernetes.remove(namespace);
+  const file = join(newFolder(), 'etcd.tar.gz');
+  expect(await archive('save', '--endpoints', kubernetes.etcdUrl, file)).toMatchObject({ status: 0 });
+  const words = ['put-back', file, '--in', 'typed', '--at', 'before-deletion', '--into', kubernetes.etcdUrl];
+  const preview = await archive(...words);
+  expect(preview.out).toMatch(/comes back +26 .*left out.*in typed: pod\/bare.*add --yes/s);
+  expect(await kubernetes.get(namespace)).toBeUndefined();
+  const written = await archive(...words, '--yes');
+  expect(written).toMatchObject({
+    status: 0,
+    out: expect.stringMatching(/written +26\n.*kubectl delete namespace\/typed/s),
+  });
+  await expectShop('typed', before);
+});
+
+story('a prune comes back with the old passwords, though the operator is quicker', async () => {
   const { make } = await kubernetes.namespace('pruned');
   const databases = await Promise.all(['a', 'b', 'c', 'd', 'e'].map((name) => createDatabase(kubernetes, make, name)));
   const later = await make('v1', 'ConfigMap', 'later');
@@ -154,7 +249,9 @@ test.concurrent('a prune comes back with the old passwords, though the operator 
   const selection = { namespaces: ['pruned'], deletedUntil: new Date(sample.time).toISOString() };
   const plan = await kubernetes.plan(selection, revision, [sample]);
   expect(formatNames(plan.leftOut)).toContain('ConfigMap/later DeletedLater');
-  const done = await plan.write(undefined, settleMs);
+  const password = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'a-password', namespace: 'pruned' } };
+  const slow = interceptWrites((key) => key.endsWith('/databases/pruned/a') && until(() => kubernetes.get(password)));
+  const done = await plan.write(slow, settleMs);
   expect(done).toMatchObject({ goneAgain: [], changedByOthers: [] });
   expect(formatNames(done.warnings)).toContain('Secret/a-password SecretReplaced');
   // With its namespace open, a StatefulSet's controller makes an equal revision of its own before the second level is written.
@@ -164,7 +261,7 @@ test.concurrent('a prune comes back with the old passwords, though the operator 
   await expectShop('pruned', before);
 });
 
-test.concurrent('a deleted CRD brings its objects, and what they owned', async () => {
+story('a deleted CRD brings its objects, and what they owned', async () => {
   const definition = await kubernetes.define('Widget');
   const { make } = await kubernetes.namespace('widgets');
   const objects: AnyObject[] = [];
@@ -182,7 +279,95 @@ test.concurrent('a deleted CRD brings its objects, and what they owned', async (
   for (const one of objects) expect((await kubernetes.get(one)).metadata.uid).toBe(one.metadata.uid);
 });
 
-test.concurrent('what would do harm is left out, and every kind can still be listed', async () => {
+story('the only encrypted values of a kind come back once a new one shows that the key is known', async () => {
+  const { self, make } = await kubernetes.namespace('only');
+  const template = await make('v1', 'PodTemplate', 'a', { template: podTemplate('a') });
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(self);
+  await expect(kubernetes.plan({ namespaces: ['only'] }, revision)).rejects.toMatchObject({
+    code: 'PUT_BACK_ENCRYPTION_UNPROVEN',
+    message: expect.stringContaining('Create any PodTemplate'),
+  });
+  await kubernetes.create({ ...template, metadata: { name: 'probe', namespace: 'default' } });
+  await (await kubernetes.plan({ namespaces: ['only'] }, revision)).write();
+  expect((await kubernetes.get(template)).metadata.uid).toBe(template.metadata.uid);
+});
+
+story('a namespace that was made again stops an older plan, and a new plan warns of it', async () => {
+  const { self, make } = await kubernetes.namespace('again');
+  const config = await make('v1', 'ConfigMap', 'config');
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(self);
+  const older = await kubernetes.plan({ namespaces: ['again'] }, revision);
+  await kubernetes.namespace('again');
+  await expect(older.write()).rejects.toMatchObject({ code: 'PUT_BACK_NAMESPACE_MADE_AGAIN' });
+  expect(await kubernetes.get(config)).toBeUndefined();
+
+  const plan = await kubernetes.plan({ namespaces: ['again'] }, revision);
+  expect(formatNames([...plan.comesBack, ...plan.warnings])).toEqual([
+    'ConfigMap/config',
+    'Namespace/again NamespaceMadeAgain',
+  ]);
+  expect(await plan.write()).toMatchObject({ ...untouched, count: 1 });
+});
+
+story('objects come back while a webhook is down, and its configuration comes back last', async () => {
+  const { self, make } = await kubernetes.namespace('hooked');
+  const config = await make('v1', 'ConfigMap', 'config');
+  const webhook = {
+    name: 'a.shop.test',
+    sideEffects: 'None',
+    admissionReviewVersions: ['v1'],
+    clientConfig: { service: { namespace: 'hooked', name: 'missing' } },
+    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'hooked' } },
+    rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }],
+  };
+  const hook = await kubernetes.create({
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingWebhookConfiguration',
+    metadata: { name: 'hooked' },
+    webhooks: [webhook],
+  });
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(hook, self);
+  const plan = await kubernetes.plan({ names: ['ns/hooked', 'validatingwebhookconfiguration/hooked'] }, revision);
+  expect(formatNames(plan.warnings)).toEqual(['ValidatingWebhookConfiguration/hooked BackendNeeded']);
+  const keys: string[] = [];
+  await plan.write(interceptWrites((key) => keys.push(key)));
+  expect(keys.slice(-2)).toEqual(['/registry/namespaces/hooked', '/registry/validatingwebhookconfigurations/hooked']);
+  let tries = 0;
+  await until(() =>
+    make('v1', 'ConfigMap', `try-${tries++}`).then(
+      () => false,
+      ({ message }) => message.includes('a.shop.test'),
+    ),
+  );
+
+  await kubernetes.remove(config);
+  await (await kubernetes.plan({ namespaces: ['hooked'], kinds: ['cm'] }, revision)).write();
+  expect((await kubernetes.get(config)).metadata.uid).toBe(config.metadata.uid);
+});
+
+story('the check names what a tool has deleted again, and what it has replaced', async () => {
+  const { make } = await kubernetes.namespace('synced');
+  const configs = await Promise.all(['pruned', 'replaced', 'stays'].map((name) => make('v1', 'ConfigMap', name)));
+  const revision = await kubernetes.live.revision();
+  await kubernetes.remove(...configs);
+  const syncing = interceptWrites(async (key) => {
+    if (key.endsWith('/pruned')) await kubernetes.remove(configs[0]);
+    if (key.endsWith('/replaced')) await kubernetes.remove(configs[1]).then(() => make('v1', 'ConfigMap', 'replaced'));
+  });
+  const { goneAgain, changedByOthers } = await (await kubernetes.plan({ namespaces: ['synced'] }, revision)).write(
+    syncing,
+  );
+  expect([formatNames(goneAgain), formatNames(changedByOthers)]).toEqual([
+    ['ConfigMap/pruned'],
+    ['ConfigMap/replaced'],
+  ]);
+});
+
+// Alone, since its unreadable values would make the lists of other stories fail for a moment.
+test('what would do harm is left out, and every kind can still be listed', async () => {
   const definition = await kubernetes.define('Gadget', ['v1alpha1', 'v1']);
   const { make } = await kubernetes.namespace('traps');
   await make('v1', 'ConfigMap', 'exists');
@@ -271,99 +456,17 @@ test.concurrent('what would do harm is left out, and every kind can still be lis
   expect([done.count, ...formatNames(done.kept)]).toEqual([4, 'Service/port AddressTaken']);
   const phases = () => Promise.all(claims.map(async (one) => (await kubernetes.get(one)).status.phase));
   await until(async () => `${await phases()}` === 'Lost,Bound');
-  for (const [apiVersion, kind] of [
-    ['v1', 'Secret'],
-    ['v1', 'ConfigMap'],
-    ['shop.test/v1', 'Gadget'],
-  ] as const)
-    await until(() => kubernetes.list(apiVersion, kind));
+  await untilListed();
 });
 
-test.concurrent('the only encrypted values of a kind come back once a new one shows that the key is known', async () => {
-  const { self, make } = await kubernetes.namespace('only');
-  const template = await make('v1', 'PodTemplate', 'a', { template: podTemplate('a') });
-  const revision = await kubernetes.live.revision();
-  await kubernetes.remove(self);
-  await expect(kubernetes.plan({ namespaces: ['only'] }, revision)).rejects.toMatchObject({
-    code: 'PUT_BACK_ENCRYPTION_UNPROVEN',
-    message: expect.stringContaining('Create any PodTemplate'),
-  });
-  await kubernetes.create({ ...template, metadata: { name: 'probe', namespace: 'default' } });
-  await (await kubernetes.plan({ namespaces: ['only'] }, revision)).write();
-  expect((await kubernetes.get(template)).metadata.uid).toBe(template.metadata.uid);
-});
-
-test.concurrent('a namespace that was made again stops an older plan, and a new plan warns of it', async () => {
-  const { self, make } = await kubernetes.namespace('again');
-  const config = await make('v1', 'ConfigMap', 'config');
-  const revision = await kubernetes.live.revision();
-  await kubernetes.remove(self);
-  const older = await kubernetes.plan({ namespaces: ['again'] }, revision);
-  await kubernetes.namespace('again');
-  await expect(older.write()).rejects.toMatchObject({ code: 'PUT_BACK_NAMESPACE_MADE_AGAIN' });
-  expect(await kubernetes.get(config)).toBeUndefined();
-
-  const plan = await kubernetes.plan({ namespaces: ['again'] }, revision);
-  expect(formatNames([...plan.comesBack, ...plan.warnings])).toEqual([
-    'ConfigMap/config',
-    'Namespace/again NamespaceMadeAgain',
-  ]);
-  expect(await plan.write()).toMatchObject({ ...untouched, count: 1 });
-});
-
-test.concurrent('objects come back while a webhook is down, and its configuration comes back last', async () => {
-  const { self, make } = await kubernetes.namespace('hooked');
-  const config = await make('v1', 'ConfigMap', 'config');
-  const webhook = {
-    name: 'a.shop.test',
-    sideEffects: 'None',
-    admissionReviewVersions: ['v1'],
-    clientConfig: { service: { namespace: 'hooked', name: 'missing' } },
-    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'hooked' } },
-    rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }],
-  };
-  const hook = await kubernetes.create({
-    apiVersion: 'admissionregistration.k8s.io/v1',
-    kind: 'ValidatingWebhookConfiguration',
-    metadata: { name: 'hooked' },
-    webhooks: [webhook],
-  });
-  const revision = await kubernetes.live.revision();
-  await kubernetes.remove(hook, self);
-  const plan = await kubernetes.plan({ names: ['ns/hooked', 'validatingwebhookconfiguration/hooked'] }, revision);
-  expect(formatNames(plan.warnings)).toEqual(['ValidatingWebhookConfiguration/hooked BackendNeeded']);
-  const keys: string[] = [];
-  await plan.write(interceptWrites((key) => keys.push(key)));
-  expect(keys.slice(-2)).toEqual(['/registry/namespaces/hooked', '/registry/validatingwebhookconfigurations/hooked']);
-  let tries = 0;
-  await until(() =>
-    make('v1', 'ConfigMap', `try-${tries++}`).then(
-      () => false,
-      ({ message }) => message.includes('a.shop.test'),
-    ),
-  );
-
-  await kubernetes.remove(config);
-  await (await kubernetes.plan({ namespaces: ['hooked'], kinds: ['cm'] }, revision)).write();
-  expect((await kubernetes.get(config)).metadata.uid).toBe(config.metadata.uid);
-});
-
-test.concurrent('the check names what a tool has deleted again, and what it has replaced', async () => {
-  const { make } = await kubernetes.namespace('synced');
-  const configs = await Promise.all(['pruned', 'replaced', 'stays'].map((name) => make('v1', 'ConfigMap', name)));
-  const revision = await kubernetes.live.revision();
-  await kubernetes.remove(...configs);
-  const syncing = interceptWrites(async (key) => {
-    if (key.endsWith('/pruned')) await kubernetes.remove(configs[0]);
-    if (key.endsWith('/replaced')) await kubernetes.remove(configs[1]).then(() => make('v1', 'ConfigMap', 'replaced'));
-  });
-  const { goneAgain, changedByOthers } = await (await kubernetes.plan({ namespaces: ['synced'] }, revision)).write(
-    syncing,
-  );
-  expect([formatNames(goneAgain), formatNames(changedByOthers)]).toEqual([
-    ['ConfigMap/pruned'],
-    ['ConfigMap/replaced'],
-  ]);
+test('a source of another Kubernetes is refused', async () => {
+  const other = await startKubernetes(`undelete-other-${process.pid}`);
+  try {
+    const plan = kubernetes.plan({ namespaces: ['default'] }, await kubernetes.live.revision(), [], other.live);
+    await expect(plan).rejects.toMatchObject({ code: 'PUT_BACK_OTHER_KUBERNETES' });
+  } finally {
+    await other.stop();
+  }
 });
 
 test('a watcher sees each of 1,000 objects', async () => {
@@ -381,5 +484,6 @@ test('a watcher sees each of 1,000 objects', async () => {
   const done = await (await kubernetes.plan({ namespaces: ['many'] }, revision)).write();
   await until(() => seen.size === 1000, { seen: () => `${seen.size}` });
   expect(new Set(seen.values()).size).toBe(1000);
+  await untilListed();
   console.info(`${done.count} objects in ${done.seconds.toFixed(1)} s`);
 });

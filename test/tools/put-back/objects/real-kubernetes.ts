@@ -91,6 +91,16 @@ export async function startKubernetes(name: string) {
 
   return {
     live,
+    etcdUrl: endpoints[0]!.url,
+    /** One value that the API server cannot read makes the list of its kind fail. */
+    async listEveryKind() {
+      const { groups } = await call('GET', '/apis');
+      const roots = ['/api/v1', ...groups.map((one: AnyObject) => `/apis/${one.preferredVersion.groupVersion}`)];
+      // For componentstatuses, the API server calls other programs.
+      for (const root of roots)
+        for (const { name, verbs } of (await call('GET', root)).resources)
+          if (verbs.includes('list') && name !== 'componentstatuses') await call('GET', `${root}/${name}`);
+    },
     call,
     get,
     create,
@@ -146,17 +156,17 @@ export async function startKubernetes(name: string) {
         create({ apiVersion: 'v1', kind: 'Secret', metadata, stringData: { password: randomUUID() } }).catch(() => {});
       }),
     /** Plans from the members' own history. `write` plans again at the same base, as the second Job does. */
-    async plan(selection: ObjectSelection, revision: number, times: RevisionTimes = []) {
+    async plan(selection: ObjectSelection, revision: number, times: RevisionTimes = [], into = live) {
       const state = await openMemberState(engine, endpoints, { signal });
       opened.push(state);
       const past = { history: state.history, times, revision };
       const way = new ObjectsWay(selection, signal);
-      const { plan, base, hash } = await planPutBack(way, past, live);
+      const { plan, base, hash } = await planPutBack(way, past, into);
       return {
         ...plan.preview,
-        async write(through: LiveKeys = live, checkAfterMs = 0) {
+        async write(through: LiveKeys = into, checkAfterMs = 0) {
           const began = performance.now();
-          const again = await planPutBack(way, past, live, base);
+          const again = await planPutBack(way, past, into, base);
           if (again.hash !== hash) throw new Error('the same base gave another plan');
           const done = await writePutBack(way, again, through, { signal, checkAfterMs });
           return { ...done.written, ...done.checked, seconds: (performance.now() - began - checkAfterMs) / 1000 };
