@@ -31,16 +31,10 @@ function startReleased({ namespace }: Ground): () => Promise<unknown> {
   execFileSync('git', ['archive', `--output=${sources}`, released.commit, 'src', 'package.json'], { cwd: root });
   execFileSync('tar', ['-xf', sources, '-C', folder]);
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-  const flags = [
-    `--watch-namespace=${namespace}`,
-    '--leader-elect=false',
-    '--http-address=',
-    '--clusters-at-once=0',
-    '--log-level=error',
-  ];
+  const flags = [`--watch-namespace=${namespace}`, '--leader-elect=false', '--http-address=', '--clusters-at-once=0'];
   const child = spawn(process.execPath, [join(folder, 'src/main.ts'), 'operator', ...flags], {
     env: { KUBECONFIG: server.kubeconfig, RAFTSMAN_IMAGE: 'raftsman:test', RAFTSMAN_IMAGE_PULL_POLICY: 'Never' },
-    stdio: ['ignore', 'inherit', 'inherit'],
+    stdio: 'ignore',
   });
   const ended = once(child, 'exit');
   return () => {
@@ -73,6 +67,8 @@ test(`${released.version} writes nothing for a put-back, creates no cluster and 
     const spec = { source: { snapshotName: 'n' }, target: keys('absent', '/shop/pears') };
     const unseen = { apiVersion, kind: 'RaftRestore', metadata: { namespace, name: 'unseen' }, spec } as RaftRestore;
     await ground.client.create(kinds.restore, withStandIn(unseen));
+    // No operator has added the stand-in to this one. The release fails at it, and goes on with all others.
+    await ground.create(kinds.restore, 'bare', { source, target: keys('c', '/shop/pears') });
 
     const stop = startReleased(ground);
     try {
@@ -90,6 +86,7 @@ test(`${released.version} writes nothing for a put-back, creates no cluster and 
     await ground.startOperator();
     await ground.condition(kinds.restore, 'writing', 'Complete', succeeded);
     expect((await question(ground, 'asking')).acknowledge).toBe(asked.acknowledge);
+    await question(ground, 'bare');
     expect(await read()).toEqual({ ...mistaken, '/shop/apples': 'red' });
     client.close();
   });
