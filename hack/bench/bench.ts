@@ -5,6 +5,7 @@ import { Failure } from '../kubernetes/failure.ts';
 import { tool } from '../kubernetes/go-build.ts';
 import { toStderr } from '../kubernetes/progress.ts';
 import { benchArchive } from './archive.ts';
+import { benchArchiveGet } from './archive-get.ts';
 import type { EngineName } from './bare.ts';
 import { benchConvert } from './convert.ts';
 import { benchForeign } from './foreign.ts';
@@ -17,6 +18,7 @@ import type { Kind } from './members.ts';
 import { benchMemory } from './memory.ts';
 import { benchOutage } from './outage.ts';
 import { benchPause } from './pause.ts';
+import { benchPutKeys } from './put-keys.ts';
 import { benchCpu, benchPuts, type PutOptions } from './puts.ts';
 import { benchRanges } from './ranges.ts';
 import { benchRestore } from './restore.ts';
@@ -26,12 +28,14 @@ import { benchStartup } from './startup.ts';
 import { watchStolen } from './stolen.ts';
 import { benchStreams } from './streams.ts';
 import { benchThousand } from './thousand.ts';
+import { benchUndelete } from './undelete.ts';
 import { benchUndo } from './undo.ts';
+import { startMembers } from './undo-members.ts';
 import { benchVault } from './vault.ts';
 
 const root = join(import.meta.dirname, '../..');
 const usage = `usage: bench.ts [puts] [cpu] [memory] [sizes] [ranges] [streams] [outage] [join] [pause] [convert] [archive] [vault] [undo] [startup] [life] [idle] [crowd]
-                [foreign] [thousand] [restore]
+                [get] [keys] [foreign] [thousand] [restore] [undelete]
                 [--rounds N] [--engine Embedded|Etcd]      (all but cpu, 5 rounds, both engines)
                 [--measure NAME,NAME]                      (of life: ${measureNames.join(', ')})
 
@@ -53,6 +57,8 @@ Three embedded members beside three of etcd, in turn, with the same flags:
   vault     a Job saves 1 GB of a real Vault, beside vault operator raft snapshot save
   undo      how long clients cannot write while a cluster gets earlier data, and while that is undone: 1, 50 and 512 MB,
             beside etcdutl snapshot restore. How soon archive log has listed 100,000 changes
+  get       archive get of one object in 1 GB, beside archive verify
+  keys      100,000 keys are put back while a client writes
 On a local Kubernetes of its own (root):
   startup   from apply to all members ready, beside a bare StatefulSet
   life      both engines, beside bare StatefulSets of the same images: start, scale, a deleted follower, write outages,
@@ -63,6 +69,7 @@ On a local Kubernetes of its own (root):
   thousand  what a thousand clusters cost the operator while it starts, at rest, and while snapshots of 500 are taken
   restore   from a RaftRestore of 512 MB to the first answered write, beside etcdutl snapshot restore and the start of a
             bare StatefulSet; data that shrink, and data that hardly do
+  undelete  from the acknowledgement until a deleted namespace of 30 objects is back, beside the start of its Job
   crowd     a new cluster's start alone, and while 40 others cannot be scheduled
 
 Ends with 1 if a promise is broken, if a ratio is clearly worse than the manual's pages on performance say in each of at least 3 rounds,
@@ -130,6 +137,8 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   archive: (rounds) => benchArchive(join(root, 'bin/raftsman'), rounds),
   vault: (rounds) => benchVault(join(root, 'bin/raftsman'), rounds),
   undo: benchUndo,
+  get: (rounds, engines) => benchArchiveGet(rounds, engines, startMembers),
+  keys: benchPutKeys,
   startup: (rounds) => unlimited(startup(rounds)),
   life: benchLife,
   idle: (_rounds, engines) => benchIdle(engines),
@@ -137,6 +146,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   foreign: benchForeign,
   thousand: benchThousand,
   restore: benchRestore,
+  undelete: benchUndelete,
 };
 const unlessTold = Object.keys(benchmarks).filter((name) => name !== 'cpu');
 

@@ -286,6 +286,8 @@ export const putKeys = eachEngine((engine) => ({
   refused: aim(`${engine}, writes refused while keys are put back`, 0),
 }));
 
+export const undeletedNamespace = aim("a namespace of 30 objects is back, s beyond the Job's start", 5);
+
 const ofPause = (row: string, ms: number) => aim(`${row}, ms of own work`, ms);
 export const pause = {
   take: ofPause('leader takes a snapshot', 20),

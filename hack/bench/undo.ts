@@ -11,14 +11,12 @@ import { EtcdClient } from '../../src/etcd/client.ts';
 import { until } from '../../test/setup/until.ts';
 import { etcdTools } from '../kubernetes/go-build.ts';
 import { versions } from '../kubernetes/parts.ts';
-import { benchArchiveGet } from './archive-get.ts';
 import type { EngineName } from './bare.ts';
 import { benchChangesLog } from './changes-log.ts';
 import { fill } from './database.ts';
 import { undo as aims, floorSeconds } from './figures.ts';
 import { judge, type Verdict } from './limits.ts';
 import { output, removeFolder, temporaryFolder, withFarewell } from './owned.ts';
-import { benchPutKeys } from './put-keys.ts';
 import { median, row, title } from './table.ts';
 import { timed } from './timed.ts';
 import { type Members, startMembers } from './undo-members.ts';
@@ -64,8 +62,6 @@ export async function benchUndo(rounds: number, engines: readonly EngineName[]):
     }
   }
   verdicts.push(...(await benchChangesLog(rounds, engines, startMembers)));
-  verdicts.push(...(await benchArchiveGet(rounds, engines, startMembers)));
-  verdicts.push(...(await benchPutKeys(rounds, engines)));
   return verdicts;
 }
 
