@@ -117,7 +117,7 @@ export const families: Vocabulary['families'] = [
       'These appear in `status.failureCode` and in the message of a restore, and in the output of `raftsman archive put-back`.',
     codes: {
       PUT_BACK_NOTHING_SELECTED:
-        'The selection matches nothing at that moment. Check the spelling, and name a moment before the deletion.',
+        "The selection matches nothing at that moment. Check the spelling, and name a moment before the deletion. The Job's log has a similar name, if there is one.",
       PUT_BACK_NOTHING:
         'All that is selected is there already, or is left out. `status.putBack.leftOut` has the reasons.',
       PUT_BACK_TOO_LARGE:

@@ -13,6 +13,7 @@ import { openForeignFile } from '../../archives/state/foreign/foreign-file.ts';
 import { openEtcdSource, unsealed } from '../../archives/state/foreign/foreign-source.ts';
 import { verifyAnyForm } from '../../archives/state/verify-any-form.ts';
 import type { Store } from '../../archives/stores/store.ts';
+import { PutBackError } from '../put-back/put-back-way.ts';
 import { type ArchiveCommand, parseArchiveCommand } from './archive-flags.ts';
 import { escapeControls } from './change-lines.ts';
 import { UsageError } from './flag-table.ts';
@@ -49,6 +50,7 @@ export async function runArchive(
     // A message may quote names that others have written.
     const message = stop.signal.aborted ? 'interrupted' : escapeControls(describeError(error));
     io.stderr(`raftsman archive ${command.verb}: ${message}\n`);
+    if (error instanceof PutBackError && error.hint !== undefined) io.stderr(`${escapeControls(error.hint)}\n`);
     return 1;
   } finally {
     process.off('SIGINT', onSignal);

@@ -55,7 +55,8 @@ export async function runArchiveJob(
     });
   } catch (error) {
     outcome = toFailure(verb, error, stop.signal);
-    log.error('job failed', { verb, key: given.key, ...outcome.error });
+    const hint = error instanceof PutBackError ? error.hint : undefined;
+    log.error('job failed', { verb, key: given.key, ...outcome.error, hint });
   }
   if ('verdict' in outcome) {
     output.stderr(`${outcome.verdict}\n`);

@@ -84,9 +84,12 @@ export interface PutBackWay<P extends Plan = Plan, W extends Written = Written> 
 export class PutBackError extends Error {
   override readonly name = 'PutBackError';
   readonly code: `PUT_BACK_${string}`;
+  /** Has names that the user did not type. It is for a Job's log or a terminal: more people may read a status. */
+  readonly hint: string | undefined;
 
-  constructor(code: `PUT_BACK_${string}`, message: string, options?: ErrorOptions) {
+  constructor(code: `PUT_BACK_${string}`, message: string, options?: ErrorOptions & { hint?: string | undefined }) {
     super(message, options);
     this.code = code;
+    this.hint = options?.hint;
   }
 }

@@ -64,7 +64,15 @@ export function changedFiles({ changes }: Mutant): ReadonlyMap<string, string> {
 
 /** The project's configuration for unit tests, with the copy's own folder. */
 const jestConfig = `import config from '../../jest.config.js';
-export default { ...config.projects[0], testTimeout: config.testTimeout, rootDir: import.meta.dirname };
+const [unit] = config.projects;
+const inProject = (path) => path.replace('<rootDir>', unit.rootDir);
+export default {
+  ...unit,
+  testEnvironment: inProject(unit.testEnvironment),
+  runtime: inProject(unit.runtime),
+  testTimeout: config.testTimeout,
+  rootDir: import.meta.dirname,
+};
 `;
 
 /** The tests that run against a copy, and the files that they need. */

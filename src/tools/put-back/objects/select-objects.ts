@@ -70,7 +70,8 @@ export function findMatches(past: PastObjects, selector: ObjectSelector, customK
 const nothingSelected = (what: string, near?: string) =>
   new PutBackError(
     'PUT_BACK_NOTHING_SELECTED',
-    `there was ${what} at that moment. ${near === undefined ? '' : `Did you mean ${near}? `}Check the spelling, and name a moment before the deletion`,
+    `there was ${what} at that moment. Check the spelling, and name a moment before the deletion`,
+    { hint: near === undefined ? undefined : `Did you mean ${near}?` },
   );
 
 /** Encrypted objects that may have been deleted with a selected owner. They are not put back on a guess: one may be a revoked token. */

@@ -84,7 +84,8 @@ export class ObjectsWriter {
       if (!namespace || !now || now.uid === (atBase.get(namespace.key) ?? namespace).uid) continue;
       throw new PutBackError(
         'PUT_BACK_NAMESPACE_MADE_AGAIN',
-        `namespace ${namespace.name} was made again after the plan. Pause the tool that made it, such as Argo CD or Flux, and undelete again: the new preview shows what can come back`,
+        'a namespace was made again after the plan. Pause the tool that made it, such as Argo CD or Flux, and undelete again: the new preview shows what can come back',
+        { hint: `The namespace is ${namespace.name}.` },
       );
     }
   }

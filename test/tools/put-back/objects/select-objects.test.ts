@@ -39,17 +39,22 @@ test.each<[ObjectSelector, string, string]>([
   expect([format(selected.wanted), format(selected.needed)]).toEqual([wanted, needed]);
 });
 
-test.each<[ObjectSelector, string]>([
-  [{ namespaces: ['shop', 'otter'] }, 'there was no namespace otter at that moment. Did you mean other?'],
+test.each<[ObjectSelector, string, string | undefined]>([
+  [{ namespaces: ['shop', 'otter'] }, 'there was no namespace otter at that moment. Check', 'Did you mean other?'],
   [
     { namespaces: ['shop'], names: ['pvc/files', 'deploy/wep'] },
-    'no deploy/wep in shop at that moment. Did you mean web?',
+    'no deploy/wep in shop at that moment. Check',
+    'Did you mean web?',
   ],
-  [{ namespaces: ['other'], names: ['deploy/web'] }, 'no deploy/web in other at that moment. Check the spelling'],
-  [{ kinds: ['cronjob'] }, 'no object of the kinds cronjob'],
-  [{ namespaces: ['shop'], kinds: ['deploy', 'secrte'] }, 'no kind secrte at that moment. Did you mean secret?'],
-])('%j is refused, since a part of it matches nothing', (selector, message) => {
-  expect(() => select(selector)).toThrow(message);
+  [{ namespaces: ['other'], names: ['deploy/web'] }, 'no deploy/web in other at that moment. Check', undefined],
+  [{ kinds: ['cronjob'] }, 'no object of the kinds cronjob', undefined],
+  [
+    { namespaces: ['shop'], kinds: ['deploy', 'secrte'] },
+    'no kind secrte at that moment. Check',
+    'Did you mean secret?',
+  ],
+])('%j is refused, since a part of it matches nothing', (selector, message, hint) => {
+  expect(() => select(selector)).toThrow(expect.objectContaining({ message: expect.stringContaining(message), hint }));
 });
 
 test('a kind that exists may have no object, beside one that has', () => {
