@@ -283,7 +283,7 @@ export const archiveGet = eachEngine((engine) => ({
 
 export const putKeys = eachEngine((engine) => ({
   seconds: aim(`${engine}, 100,000 keys put back, s`, 15),
-  refused: aim(`${engine}, writes refused while keys are put back`, 0),
+  refused: promise(`${engine}, writes refused while keys are put back`, 'at most', 0, 'the cluster goes on serving'),
 }));
 
 export const undeletedNamespace = aim("a namespace of 30 objects is back, s beyond the Job's start", 5);

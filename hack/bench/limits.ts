@@ -92,7 +92,7 @@ function ofRegression({ of, value }: Regression, ratios: readonly number[]): Fin
 }
 
 function ofAim({ bound, value }: Aim, figure: number): Finding {
-  const distance = figure === value ? 0 : figure / value - 1;
+  const distance = figure / value - 1;
   const percent = Math.round(Math.abs(distance) * 100);
   const where = percent === 0 ? 'at' : `${percent} % ${distance > 0 ? 'above' : 'below'}`;
   const isMissed = exceeds(bound === 'at most' ? distance : -distance, nearAim);

@@ -92,7 +92,6 @@ describe('the kinds of limits', () => {
     [aim(192), [199.2], 'aim         reached       x: 199, 4 % above the aim of at most 192'],
     [aim(0.9, 'at least'), [0.45], 'aim         missed        x: 0.45, 50 % below the aim of at least 0.9'],
     [aim(7), [7], 'aim         reached       x: 7, at the aim of at most 7'],
-    [aim(0), [0], 'aim         reached       x: 0, at the aim of at most 0'],
     [aim(7), [7, undefined], 'aim         NOT MEASURED  x: no figure in 1 of 2 rounds'],
   ])('a line has the kind, the figure, and the reason or the distance (%#)', (limit, rounds, line) => {
     expect(lineOf(judge(limit, rounds))).toBe(line);

@@ -150,7 +150,7 @@ export const checkers: Readonly<Record<CheckerName, (folder: string, mutant: Mut
   log: (folder) => tests('log', folder, ['wal-damage.test', 'wal-crash.test']),
   snapshots: (folder) => tests('snapshots', folder, ['snapshot-crash.test', 'snapshots-fuzz.test', 'recover.test']),
   leases: (folder) => tests('leases', folder, ['lessor.test']),
-  watches: (folder) => tests('watches', folder, ['watch/history.test', 'watch/watches.test']),
+  watches: (folder) => tests('watches', folder, ['member/serve/watch/']),
   recovery: (folder) => tests('recovery', folder, ['restores/recovery/', 'lineage-folders.test']),
   world: (folder, mutant) => seeds('world', 100, /./, (from, count) => seekInWorld(folder, mutant, from, count)),
   cluster: (folder, { shows }) => {

@@ -1,5 +1,5 @@
 /** A mutant: a copy of the source in which one rule is disabled. */
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const root = join(import.meta.dirname, '../../..');
@@ -75,17 +75,8 @@ export default {
 };
 `;
 
-/** The tests that run against a copy, and the files that they need. */
-const tests = [
-  ...['test/member/raft', 'test/member/storage', 'test/member/mvcc', 'test/etcd/single.ts'],
-  ...['test/member/serve/lease', 'test/member/manual-clock.ts', 'test/member/serve/watch'],
-  ...[
-    'test/operator/restores/recovery',
-    'test/operator/resources/objects.ts',
-    'test/stress/soak/random.ts',
-    'test/stress/world',
-  ],
-];
+/** What tests read besides `src` and `test`. A copy only links to it. */
+const linked = ['charts', 'crds', 'docs'];
 
 export interface Copy {
   /** Has `src`, and the tests that run against it. */
@@ -98,9 +89,8 @@ export function copyOf(mutant: Mutant, checker: CheckerName): Copy {
   const files = changedFiles(mutant);
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
-  for (const part of ['src', ...tests]) {
-    cpSync(join(root, part), join(folder, part), { recursive: true });
-  }
+  for (const part of ['src', 'test']) cpSync(join(root, part), join(folder, part), { recursive: true });
+  for (const part of linked) symlinkSync(join(root, part), join(folder, part));
   writeFileSync(join(folder, 'jest.config.js'), jestConfig);
   // The name is left out, since Jest accepts each name only once.
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };

@@ -44,7 +44,7 @@ export const restores: readonly Mutant[] = [
         to: 'holder.kind === raftRestore.kind ?',
       },
     ],
-    search: ['--kind', 'untrue-status', '--only', 'moment,archive,compact,scale,restart'],
+    search: ['--kind', 'two-operations', '--only', 'archive,compact'],
     checkers,
   },
   {

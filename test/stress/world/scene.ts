@@ -3,6 +3,7 @@ import type { EngineType } from '../../../src/api/engine.ts';
 import { raftCluster, raftSnapshotStore } from '../../../src/api/kinds.ts';
 import type { ResourceType } from '../../../src/kube/objects.ts';
 import { Acknowledged } from './checks/acknowledged.ts';
+import { checkLock } from './checks/lock.ts';
 import { Orders } from './checks/orders.ts';
 import { Promises } from './checks/promises.ts';
 import { checkPutBacks } from './checks/put-backs.ts';
@@ -44,6 +45,7 @@ export class Scene {
     this.world = world;
     this.setting = setting;
     this.orders = new Orders(world);
+    checkLock(world);
     this.acknowledged = new Acknowledged(world, this.orders);
     this.promises = new Promises(world);
     this.clients = new Clients(world, this.acknowledged);

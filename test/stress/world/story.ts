@@ -12,7 +12,7 @@ export const failureKinds = {
   'shut-in-vain': 'a restore kept clients out and then failed, without any fault',
   'other-history': 'a restore began on other data than it was made for',
   'unasked-write': 'a put-back wrote a plan that no user had acknowledged',
-  'two-operations': 'a put-back wrote without the lock',
+  'two-operations': 'a record acted without the lock, or took it from another',
   'never-serves': 'the cluster does not take writes again',
   'lock-kept': 'the lock is never freed',
   'never-whole': 'a member that could run does not vote',

@@ -47,7 +47,10 @@ export function findUnrest(world: World, { isSpecRefused, isMachineGone }: Handi
   if (operation) return unrest('lock-kept');
   const counts = [members.all(), members.groupOf(leader), votersOf(leader.data.state)].map(({ length }) => length);
   if ([readyReplicas, ...counts].some((count) => count !== cluster.spec.replicas)) return unrest('never-whole');
-  const stuck = open.find((record) => !waitsForPerson.test(stateOf(record) ?? ''));
+  // A compaction spares the history that a restore needs, also while that restore waits for a person.
+  const isHistoryKept = open.some((record) => stateOf(record) === 'VolumesTooSmall');
+  const mayWait = (state = '') => waitsForPerson.test(state) || (isHistoryKept && state === 'WaitingForSnapshot');
+  const stuck = open.find((record) => !mayWait(stateOf(record)));
   if (stuck) return unrest('never-ends', `${stuck.kind} ${stateOf(stuck)}`);
   const writes = apiLink.writes.filter(({ at }) => at > time.monotonic() - REST_MS);
   return writes.length > MOST_WRITES_AT_REST ? unrest('never-rests', writes.at(-1)!.what) : undefined;
