@@ -1,6 +1,7 @@
 /** Whether all has come to rest after the faults, and whether the cluster's status is true then. */
 import { findCondition } from '../../../../src/api/conditions.ts';
 import { persistentVolumeClaims } from '../../../../src/kube/kinds.ts';
+import { holderName } from '../../../../src/operator/resources/lock.ts';
 import { claimOf } from '../kubernetes/stateful-sets.ts';
 import { takesWrites, votersOf } from '../members/state.ts';
 import { completeOf, hasEnded, recordKinds, stateOf } from '../records.ts';
@@ -28,7 +29,7 @@ export function findUnrest(world: World, { isSpecRefused, isMachineGone }: Handi
   const cluster = world.cluster();
   const { operation, conditions, readyReplicas } = cluster?.status ?? {};
   const records = recordKinds.flatMap((kind) => api.all(kind));
-  const holder = records.find(({ kind, metadata }) => `${kind}/${metadata.name}` === operation?.holder);
+  const holder = records.find((record) => holderName(record) === operation?.holder);
   const open = records.filter((record) => !hasEnded(record));
   const unrest = (kind: FailureKind, where?: string): Failure => {
     const lock = holder ? `${holder.kind} ${stateOf(holder)}` : (operation?.type ?? 'no lock');

@@ -40,17 +40,25 @@ test.each<[ObjectSelector, string, string]>([
 });
 
 test.each<[ObjectSelector, string, string | undefined]>([
-  [{ namespaces: ['shop', 'otter'] }, 'there was no namespace otter at that moment. Check', 'Did you mean other?'],
+  [
+    { namespaces: ['shop', 'otter'] },
+    'there was no namespace otter at that moment. Check the spelling',
+    'Did you mean other?',
+  ],
   [
     { namespaces: ['shop'], names: ['pvc/files', 'deploy/wep'] },
-    'no deploy/wep in shop at that moment. Check',
+    'no deploy/wep in shop at that moment. Check the spelling',
     'Did you mean web?',
   ],
-  [{ namespaces: ['other'], names: ['deploy/web'] }, 'no deploy/web in other at that moment. Check', undefined],
+  [
+    { namespaces: ['other'], names: ['deploy/web'] },
+    'no deploy/web in other at that moment. Check the spelling',
+    undefined,
+  ],
   [{ kinds: ['cronjob'] }, 'no object of the kinds cronjob', undefined],
   [
     { namespaces: ['shop'], kinds: ['deploy', 'secrte'] },
-    'no kind secrte at that moment. Check',
+    'no kind secrte at that moment. Check the spelling',
     'Did you mean secret?',
   ],
 ])('%j is refused, since a part of it matches nothing', (selector, message, hint) => {
