@@ -53,6 +53,8 @@ export const jobFlags = {
   acknowledge: { type: 'string' },
   base: { type: 'string' },
   undo: { type: 'string' },
+  clusters: { type: 'string' },
+  spool: { type: 'string' },
 } as const;
 
 export type Flag = keyof typeof jobFlags;
@@ -74,8 +76,8 @@ export interface JobVerb {
   readonly permanentCodes?: 'all' | readonly string[];
   /** Kubernetes starts no second pod, not even after a drain. */
   readonly runsOnce?: true;
-  /** A Job that hangs ends after this long. */
-  readonly deadlineSeconds: number;
+  /** A Job that hangs ends after this long. Absent if it runs until it is stopped. */
+  readonly deadlineSeconds?: number;
   readonly required: readonly Flag[];
   readonly optional: readonly Flag[];
   /** Groups of optional flags. */
@@ -280,6 +282,17 @@ const rows = {
              --program FILE             the program of the server
              --unseal-dir DIR           unseal Vault with the file unseal-keys or seal.hcl in DIR
              --count JSON               count entries, such as [{"prefix":"shop/"},{"key":"version"}]`,
+  },
+  follow: {
+    writesStore: true,
+    readsArchive: false,
+    required: ['spool'],
+    optional: ['clusters'],
+    help: `archive the changes of clusters as they happen, until SIGTERM. GET /changes reports how far it is
+             --clusters JSON            [{"name","prefix","engine","endpoints","everySeconds","keepDays"}], each also with "tlsDir",
+                                        "credentialsDirs", "rootPasswordFile", "serverName", "lockDays" and "copies".
+                                        Default: RAFTSMAN_CLUSTERS
+             --spool DIR                where changes wait while the store is away, 1 GiB at most`,
   },
 } satisfies Record<string, JobVerb>;
 

@@ -25,6 +25,7 @@ environment:
   AZURE_STORAGE_ACCOUNT, and one of AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN, AZURE_STORAGE_CONNECTION_STRING
   GOOGLE_CREDENTIALS         the JSON key file of a service account, as text
   SOURCE_..., TARGET_...     any of these variables, for the two stores of copy and put-back. Each server gets only its own credentials
+  COPY1_..., COPY2_...       the same for the stores to which follow copies. Then the variables of its own store begin with TARGET_
   RAFTSMAN_TERMINATION_LOG   the file for the result (default /dev/termination-log)
   RAFTSMAN_PROGRESS_PORT     the port of GET /progress (default ${progressPort})
   RAFTSMAN_CHECK_AFTER_MS    how long put-back waits before it checks its writes (default 10000)

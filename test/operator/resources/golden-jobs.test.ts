@@ -28,6 +28,7 @@ const variants: Record<JobInput['verb'], readonly Partial<JobInput>[]> = {
   compare: [{ speaksWith: vault }],
   send: [{ speaksWith: vault }],
   try: [{ server }],
+  follow: [{ args: ['--spool=/spool'] }],
 };
 
 test.each(Object.keys(variants) as JobInput['verb'][])('%s', (verb) => {

@@ -1,0 +1,99 @@
+/** What the operator tells `raftsman job follow`, and what that pod reports at `GET /changes`. Neither has keys or values of a cluster. */
+import * as Type from 'typebox';
+import { Check } from 'typebox/schema';
+
+/** Has the clusters, as JSON, where there is no `--clusters`. */
+export const CLUSTERS_VARIABLE = 'RAFTSMAN_CLUSTERS';
+/** On the port of `/progress`. */
+export const REPORT_PATH = '/changes';
+/** The most that waits in `--spool` while the store is away, for all clusters together. */
+export const SPOOL_BYTES = 1024 ** 3;
+
+const name = Type.String({ minLength: 1 });
+const days = Type.Integer({ minimum: 1 });
+const count = Type.Integer({ minimum: 0 });
+/** RFC 3339, by the pod's clock. */
+const time = Type.String({ format: 'date-time' });
+
+export const followedClusterSchema = Type.Object({
+  name,
+  /** From `changesPrefix`. */
+  prefix: name,
+  engine: name,
+  /** The URLs of the members for clients. */
+  endpoints: Type.Array(name, { minItems: 1 }),
+  /** As `--tls-dir` of `save`: one folder, or several separated by commas. */
+  tlsDir: Type.Optional(name),
+  credentialsDirs: Type.Optional(Type.Array(name)),
+  rootPasswordFile: Type.Optional(name),
+  serverName: Type.Optional(name),
+  everySeconds: Type.Number({ exclusiveMinimum: 0 }),
+  keepDays: days,
+  lockDays: Type.Optional(days),
+  /** `store`: the number of a further store, from 1. Its variables begin with `COPY1_`, and so on. */
+  copies: Type.Optional(
+    Type.Array(
+      Type.Object({
+        store: Type.Integer({ minimum: 1 }),
+        keepDays: Type.Optional(days),
+        lockDays: Type.Optional(days),
+      }),
+    ),
+  ),
+});
+export type FollowedCluster = Type.Static<typeof followedClusterSchema>;
+
+/** The revisions between `afterRevision` and `nextRevision` cannot be restored. They were written between `from` and `until`. */
+const gapSchema = Type.Object({ afterRevision: count, nextRevision: count, from: time, until: time });
+export type ReportedGap = Type.Static<typeof gapSchema>;
+
+const copySchema = Type.Object({
+  store: Type.Integer(),
+  archivedRevision: Type.Optional(count),
+  code: Type.Optional(Type.String()),
+});
+export type ReportedCopy = Type.Static<typeof copySchema>;
+
+const clusterSchema = Type.Object({
+  name,
+  /** Of several that apply, the later one counts. */
+  state: Type.Enum(['Starting', 'Following', 'NeedsSnapshot', 'ClusterAway', 'StoreAway']),
+  /** The error behind `ClusterAway` and `StoreAway`. */
+  code: Type.Optional(Type.String()),
+  message: Type.Optional(Type.String()),
+  /** Absent until a member has answered. */
+  clusterId: Type.Optional(Type.String()),
+  folder: Type.Optional(Type.String()),
+  /** The last revision that is in the store. Absent while the folder is empty. */
+  archivedRevision: Type.Optional(count),
+  /** The highest revision that the cluster is known to have. */
+  seenRevision: Type.Optional(count),
+  /** All that the cluster had acknowledged by then is in the store. It moves on while the cluster is at rest. */
+  safeUntil: Type.Optional(time),
+  /** Since `safeUntil`. Without one: since the pod began. */
+  atRiskSeconds: Type.Number({ minimum: 0 }),
+  anyMomentSince: Type.Optional(time),
+  gapCount: count,
+  /** The newest few. */
+  gaps: Type.Array(gapSchema),
+  /** A snapshot of at least this revision is needed: the changes have no base, or there is a gap to close. */
+  needsSnapshotAfter: Type.Optional(count),
+  /** Received, and not in the store yet. */
+  waitingBytes: count,
+  copies: Type.Optional(Type.Array(copySchema)),
+});
+export type ClusterReport = Type.Static<typeof clusterSchema>;
+export type FollowState = ClusterReport['state'];
+
+const reportSchema = Type.Object({ clusters: Type.Array(clusterSchema) });
+export type FollowReport = Type.Static<typeof reportSchema>;
+
+/** Reads an answer of `/changes`; undefined when it is none. */
+export function parseFollowReport(body: string): FollowReport | undefined {
+  try {
+    const value: unknown = JSON.parse(body);
+    return Check(reportSchema, value) ? (value as FollowReport) : undefined;
+  } catch {
+    return undefined;
+  }
+}
