@@ -277,6 +277,9 @@ export const raftSnapshotPolicy: KindDefinition<RaftSnapshotPolicy> = {
       1,
     ),
     column('Backed-Up', 'integer', '.status.clusters.backedUp', 'The number of them whose last snapshot succeeded.', 1),
+    column('At-Risk', 'string', '.status.changes.atRisk', 'The period whose changes may not be in the store yet.'),
+    column('Any-Moment-Since', 'string', '.status.changes.anyMomentSince', 'The earliest moment that can be restored.'),
+    column('Gaps', 'integer', '.status.changes.gaps', 'The number of periods since then whose changes are missing.'),
   ],
   selectableFields: ['.spec.clusterName', '.spec.storeName'],
 };

@@ -1,5 +1,6 @@
 /** RaftSnapshotPolicy: when snapshots are taken and how long they are kept. */
 import * as Type from 'typebox';
+import { changesSpec, changesStatus } from './changes.ts';
 import { copies } from './copies.ts';
 import type { Resource } from './meta.ts';
 import { retention, retentionStatus } from './retention.ts';
@@ -44,6 +45,7 @@ export const policySpec = Type.Object(
     verification: Type.Optional(verificationSpec),
     lockDays: lockDays('an archive'),
     copies,
+    changes: Type.Optional(changesSpec),
   },
   {
     description: 'When to take snapshots, and which of them to keep.',
@@ -94,6 +96,7 @@ export const policyStatus = Type.Object(
     verification: Type.Optional(policyProofs),
     retention: Type.Optional(retentionStatus),
     clusters: Type.Optional(selectedClusters),
+    changes: Type.Optional(changesStatus),
   },
   { description: 'The last and next runs of the policy.' },
 );

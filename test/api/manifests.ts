@@ -492,6 +492,7 @@ export const examples: readonly Example[] = [
       verification: { mode: 'Checksum', every: 7, priorityClassName: 'low' },
       lockDays: 30,
       copies: [{ storeName: 'away', retention: everyRule, lockDays: 90 }, { storeName: 'farther' }],
+      changes: { everySeconds: 5, keepDays: 14 },
     }),
   },
   {
@@ -743,6 +744,8 @@ export const refused: readonly Refused[] = [
 
   refuse(snapshot({ clusterName: undefined }), 'spec.clusterName', 'Required value'),
   refuse(policy({ copies: [{ storeName: 'archives' }] }), 'spec.copies must name other stores than spec.storeName'),
+  refuse(policy({ changes: { everySeconds: 0 } }), 'spec.changes.everySeconds', 'greater than or equal to 1'),
+  refuse(policy({ changes: { keepDays: 0 } }), 'spec.changes.keepDays', 'greater than or equal to 1'),
   refuse(snapshot({ clusterName: '' }), 'spec.clusterName', 'at least 1 chars long'),
   refuse(snapshot({ storeName: 'Upper' }), 'spec.storeName must be the name of an object'),
   refuse(snapshot({ deletionPolicy: 'Keep' }), 'spec.deletionPolicy', 'supported values: "Retain", "Delete"'),

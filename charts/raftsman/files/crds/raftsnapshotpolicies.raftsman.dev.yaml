@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "118"
+    raftsman.dev/extent: "136"
 spec:
   group: raftsman.dev
   names:
@@ -86,6 +86,18 @@ spec:
           jsonPath: .status.clusters.backedUp
           description: The number of them whose last snapshot succeeded.
           priority: 1
+        - name: At-Risk
+          type: string
+          jsonPath: .status.changes.atRisk
+          description: The period whose changes may not be in the store yet.
+        - name: Any-Moment-Since
+          type: string
+          jsonPath: .status.changes.anyMomentSince
+          description: The earliest moment that can be restored.
+        - name: Gaps
+          type: integer
+          jsonPath: .status.changes.gaps
+          description: The number of periods since then whose changes are missing.
       selectableFields:
         - jsonPath: .spec.clusterName
         - jsonPath: .spec.storeName
@@ -586,6 +598,24 @@ spec:
                         format: int32
                         minimum: 1
                         maximum: 36500
+                changes:
+                  description: Archives every change between snapshots, so that any moment can be restored. {} turns it on. It works with
+                    the embedded engine and etcd, but not with Vault, Nomad or Consul.
+                  type: object
+                  properties:
+                    everySeconds:
+                      description: "The interval at which changes are written to the store, in seconds. While the store answers, at most twice
+                        this time is at risk. Default: 10."
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 3600
+                    keepDays:
+                      description: "The number of days for which changes are kept, with the snapshots that they build on. Default: 7."
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 3650
             status:
               description: The last and next runs of the policy.
               type: object
@@ -792,5 +822,81 @@ spec:
                             description: The reason, in one word.
                             type: string
                             maxLength: 1024
+                changes:
+                  description: "How far changes are archived, with spec.changes. The figures are updated at most once a minute: the
+                    metrics and the web UI have newer ones."
+                  type: object
+                  properties:
+                    clusterId:
+                      description: The ID of the cluster whose changes are being archived.
+                      type: string
+                      maxLength: 64
+                    archivedRevision:
+                      description: The newest revision in the store.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    safeUntil:
+                      description: All writes until this time are in the store.
+                      type: string
+                      format: date-time
+                    atRiskSeconds:
+                      description: "The period whose writes were not known to be in the store when this status was written, in seconds. With
+                        spec.clusterSelector: the longest of all clusters."
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    atRisk:
+                      description: The same period for people, such as 6s or 12m.
+                      type: string
+                      maxLength: 32
+                    anyMomentSince:
+                      description: The earliest moment that can be restored. Every later one can be too, unless it lies in a gap.
+                      type: string
+                      format: date-time
+                    gaps:
+                      description: The number of periods since then whose changes are missing.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    lastGaps:
+                      description: The newest gaps, up to 5.
+                      type: array
+                      maxItems: 5
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A period whose moments cannot be restored.
+                        type: object
+                        required:
+                          - afterRevision
+                          - nextRevision
+                        properties:
+                          afterRevision:
+                            description: The last revision before the gap.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          nextRevision:
+                            description: The first revision after the gap that can be restored.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          from:
+                            description: The last moment before the gap.
+                            type: string
+                            format: date-time
+                          until:
+                            description: The first moment after the gap.
+                            type: string
+                            format: date-time
+                    job:
+                      description: The Job that archives the changes.
+                      type: string
+                      maxLength: 63
               default:
                 observedGeneration: 0

@@ -1,0 +1,74 @@
+/** `spec.changes` and `status.changes` of a RaftSnapshotPolicy: the changes between snapshots, archived as they happen. */
+import * as Type from 'typebox';
+import { count, integer, listOf, text, time } from './schema.ts';
+
+const defaults = { everySeconds: 10, keepDays: 7 };
+
+export const changesSpec = Type.Object(
+  {
+    everySeconds: Type.Optional(
+      integer(
+        `The interval at which changes are written to the store, in seconds. While the store answers, at most twice this time is at risk. Default: ${defaults.everySeconds}.`,
+        { minimum: 1, maximum: 3600 },
+      ),
+    ),
+    keepDays: Type.Optional(
+      integer(
+        `The number of days for which changes are kept, with the snapshots that they build on. Default: ${defaults.keepDays}.`,
+        { minimum: 1, maximum: 3650 },
+      ),
+    ),
+  },
+  {
+    description:
+      'Archives every change between snapshots, so that any moment can be restored. {} turns it on. It works with the embedded engine and etcd, but not with Vault, Nomad or Consul.',
+  },
+);
+
+export type ChangesSpec = Type.Static<typeof changesSpec>;
+
+export function fillChangesDefaults(spec: ChangesSpec): Required<ChangesSpec> {
+  return { ...defaults, ...spec };
+}
+
+/** The type of the policy's condition. A policy without `spec.changes` does not have it. */
+export const CHANGES_ARCHIVED = 'ChangesArchived';
+
+/** The length of `status.changes.lastGaps`. */
+export const MOST_GAPS = 5;
+
+const gap = Type.Object(
+  {
+    afterRevision: count('The last revision before the gap.'),
+    nextRevision: count('The first revision after the gap that can be restored.'),
+    from: Type.Optional(time('The last moment before the gap.')),
+    until: Type.Optional(time('The first moment after the gap.')),
+  },
+  { description: 'A period whose moments cannot be restored.' },
+);
+
+export const changesStatus = Type.Object(
+  {
+    clusterId: Type.Optional(text('The ID of the cluster whose changes are being archived.', 64)),
+    archivedRevision: Type.Optional(count('The newest revision in the store.')),
+    safeUntil: Type.Optional(time('All writes until this time are in the store.')),
+    atRiskSeconds: Type.Optional(
+      count(
+        'The period whose writes were not known to be in the store when this status was written, in seconds. With spec.clusterSelector: the longest of all clusters.',
+      ),
+    ),
+    atRisk: Type.Optional(text('The same period for people, such as 6s or 12m.', 32)),
+    anyMomentSince: Type.Optional(
+      time('The earliest moment that can be restored. Every later one can be too, unless it lies in a gap.'),
+    ),
+    gaps: Type.Optional(count('The number of periods since then whose changes are missing.')),
+    lastGaps: Type.Optional(listOf(gap, { description: `The newest gaps, up to ${MOST_GAPS}.`, maxItems: MOST_GAPS })),
+    job: Type.Optional(text('The Job that archives the changes.', 63)),
+  },
+  {
+    description:
+      'How far changes are archived, with spec.changes. The figures are updated at most once a minute: the metrics and the web UI have newer ones.',
+  },
+);
+
+export type ChangesStatus = Type.Static<typeof changesStatus>;
