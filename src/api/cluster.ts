@@ -100,11 +100,25 @@ const bootstrap = Type.Object(
           checksum('The SHA-256 checksum of the archive, in hex. An archive with another checksum is rejected.'),
         ),
         until: Type.Optional({
-          ...count('The revision that the data are taken back to. Default: the newest one in the archive.'),
+          ...count('The revision of the data that the members start with. Default: the newest one in the archive.'),
           minimum: 1,
         }),
+        changes: Type.Optional(
+          archiveKey(
+            'The folder in the store with the archived changes that lead from the archive to the revision in until. Default: none are read.',
+            'spec.bootstrap.restore.changes',
+          ),
+        ),
       },
-      { description: 'The archive with the data that all members start with.' },
+      {
+        description: 'The archive with the data that all members start with.',
+        // Version 0.3 does not know `changes`. Its members stop, because the archive alone does not have that revision.
+        ...rules({
+          rule: '!has(self.changes) || has(self.until)',
+          message: 'spec.bootstrap.restore.until is required with changes: name the last revision to restore',
+          reason: 'FieldValueRequired',
+        }),
+      },
     ),
   },
   { description: 'The data that a new cluster starts with. Usually set by a RaftRestore. Default: no data.' },

@@ -17,7 +17,7 @@ const moment = Type.Object(
     }),
     storeName: Type.Optional(
       nameOf(
-        'The RaftSnapshotStore with archives of that cluster, in this namespace. Required for a new cluster. Default: the history that the members still have.',
+        'The RaftSnapshotStore with archives of that cluster, in this namespace. Required for a new cluster. Default: the history that the members still have, and then the store in which a RaftSnapshotPolicy archives their changes.',
         { maxLength: 63 },
       ),
     ),
@@ -37,11 +37,17 @@ const moment = Type.Object(
         { description: 'Restore the data as they were right before a key was deleted.' },
       ),
     ),
-    last: Type.Optional(Type.Boolean({ description: 'Restore the newest revision.', enum: [true] })),
+    last: Type.Optional(
+      Type.Boolean({
+        description:
+          'Restore the newest revision, with all archived changes. Data that a restore has given up do not count.',
+        enum: [true],
+      }),
+    ),
   },
   {
     description:
-      'The data of a cluster as they were at a moment: clusterName, and exactly one of revision, time, before and last. The archive that contains the moment is found in the store.',
+      'The data of a cluster as they were at a moment: clusterName, and exactly one of revision, time, before and last. The archive that contains the moment is found in the store, or the archive before it and the archived changes up to it.',
     ...rules({
       rule: '[has(self.revision), has(self.time), has(self.before), has(self.last)].exists_one(set, set)',
       message: 'spec.source.moment must have exactly one of revision, time, before, last',
@@ -235,6 +241,11 @@ export const lineage = Type.Object(
                 storeName: nameOf('The RaftSnapshotStore with the archive.'),
                 key: archiveKey('The key of the archive in the store.'),
                 checksum: Type.Optional(checksum('The SHA-256 checksum of the archive, in hex.')),
+                changes: Type.Optional(
+                  archiveKey(
+                    'The folder with the archived changes that lead from the archive to the revision in until.',
+                  ),
+                ),
               },
               { description: 'The archive that the new data are made of.' },
             ),
@@ -304,6 +315,18 @@ const sending = Type.Object(
   { description: 'The progress of a restore into Vault, Nomad or Consul.' },
 );
 
+/** `baseKey` is here and not in `key`: version 0.3 would restore that archive alone (docs/internals/restores.md). */
+const archivedChanges = Type.Object(
+  {
+    baseKey: archiveKey(
+      'The key of the archive that the changes are added to. Users and roles are those of this archive.',
+    ),
+    folder: archiveKey('The folder of the changes in the store.'),
+    count: count('The number of changes that are added.'),
+  },
+  { description: 'The archived changes that lead from an archive to the revision that is restored.' },
+);
+
 export const restoreStatus = Type.Object(
   {
     observedGeneration: Type.Optional(count('The metadata.generation that this status describes.')),
@@ -316,7 +339,10 @@ export const restoreStatus = Type.Object(
       Type.Object(
         {
           storeName: Type.Optional(nameOf('The RaftSnapshotStore with the archive.')),
-          key: Type.Optional(archiveKey('The key of the archive in the store.')),
+          key: Type.Optional(
+            archiveKey('The key of the archive in the store. With changes, it is in changes.baseKey.'),
+          ),
+          changes: Type.Optional(archivedChanges),
           sizeBytes: Type.Optional(count('The size of the archive, in bytes.')),
           stateBytes: Type.Optional(count('The size of the data in the archive, in bytes.')),
           ...archiveFacts,
@@ -340,6 +366,12 @@ export const restoreStatus = Type.Object(
           ),
         },
         { description: 'The moment that was found for spec.source.moment.' },
+      ),
+    ),
+    notInMembers: Type.Optional(
+      text(
+        'Why the members do not have the moment. It is then looked for in the store with their archived changes.',
+        4096,
       ),
     ),
     passedOver: Type.Optional(
@@ -398,6 +430,10 @@ export type RaftRestore = Resource<'RaftRestore', RaftRestoreSpec, RaftRestoreSt
 /** The store that the source names. Undefined if it names a snapshot, or no store. */
 export const storeNameIn = ({ archive, newest, moment: found }: RaftRestoreSpec['source']): string | undefined =>
   archive?.storeName ?? newest?.storeName ?? found?.storeName;
+
+/** The key of the archive that a restore reads, with or without changes behind it. */
+export const baseKeyOf = (archive: RaftRestoreStatus['archive']): string | undefined =>
+  archive?.changes?.baseKey ?? archive?.key;
 
 /** The name of the RaftCluster that gets the data. */
 export const targetName = ({ spec: { target } }: RaftRestore): string =>

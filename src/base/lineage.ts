@@ -23,8 +23,14 @@ export interface Lineage {
 export type LineageOrigin =
   /** The member's own data of lineage `aside`, as they were at revision `until`. */
   | { readonly aside: number; readonly until: number }
-  /** An archive, which is on the member's disk. `until`: its state at that revision; absent: all of it. */
-  | { readonly archive: { readonly key: string; readonly checksum?: string }; readonly until?: number }
+  /**
+   * An archive, which is on the member's disk. `until`: its state at that revision; absent: all of it. `changes`: the folder of the archived
+   * changes that lead from the archive to `until`. Version 0.3 does not know it, and stops because the archive lacks that revision.
+   */
+  | {
+      readonly archive: { readonly key: string; readonly checksum?: string; readonly changes?: string };
+      readonly until?: number;
+    }
   /** All that this member has, whether or not it was committed: a majority of its cluster is lost. `members` names it alone. */
   | { readonly survivor: string }
   /**
@@ -81,9 +87,10 @@ function originFrom(value: unknown): LineageOrigin | undefined {
   if (logEnd === true) return { logEnd };
   if (isCount(untouched, 1)) return { untouched };
   if (isCount(aside, 1)) return isRevision(until) ? { aside, until } : undefined;
-  const { key, checksum } = fieldsOf(archive);
+  const { key, checksum, changes } = fieldsOf(archive);
   if (!isText(key) || !isOptional(checksum, isText) || !isOptional(until, isRevision)) return undefined;
-  return { archive: { key, checksum }, until };
+  if (changes === undefined) return { archive: { key, checksum }, until };
+  return isText(changes) && until !== undefined ? { archive: { key, checksum, changes }, until } : undefined;
 }
 
 /** What a member says about its data when it ends at its start. */

@@ -72,6 +72,10 @@ export function timesFlag(samples: readonly { readonly time: string; readonly re
 /** Keys of archives that other tools have written may have any text. */
 export const keyFlag = (key: string): string => literal(`--key=${key}`);
 
+/** Makes `raftsman job` add the archived changes in this folder to its archive. An older image does not know the flag, and stops. */
+export const changesFlag = (folder: string | undefined): string[] =>
+  folder === undefined ? [] : [literal(`--changes=${folder}`)];
+
 /** Escapes `$(`, which Kubernetes would take for a variable. */
 export const literal = (argument: string): string => argument.replaceAll('$(', () => '$$(');
 
@@ -118,6 +122,7 @@ export function fetching(input: MemberInput, flags: readonly string[]): Json[] {
         ...flags,
         `--engine=${input.spec.engine.type}`,
         ...checksumFlag(archive.checksum),
+        ...(archive.changes === undefined ? [] : [...changesFlag(archive.changes), `--until=${archive.until}`]),
       ],
       env: [...(input.lineage ? [podName, joining, ...lineageEnv(input)] : []), ...archive.env],
       ports: [progress],

@@ -21,6 +21,8 @@ export interface MemberArchive {
   readonly checksum?: string;
   /** The revision that its data are taken back to. Absent: they stay as they are. */
   readonly until?: number;
+  /** The folder of the archived changes that lead from the archive to `until`. */
+  readonly changes?: string;
   readonly env: readonly Json[];
   readonly volumeMounts: readonly Json[];
   readonly volumes: readonly Json[];

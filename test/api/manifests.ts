@@ -150,7 +150,13 @@ const everything = cluster({
   },
   log: { snapshotThreshold: 100, snapshotPeriodSeconds: 0, trailingLogs: 0 },
   bootstrap: {
-    restore: { storeName: 'archives', key: 'demo/2026/07/a_b-c.snap', checksum: 'ab'.repeat(32), until: 7 },
+    restore: {
+      storeName: 'archives',
+      key: 'demo/2026/07/a_b-c.snap',
+      checksum: 'ab'.repeat(32),
+      until: 7,
+      changes: 'shop.changes/demo/cafe/',
+    },
   },
   paused: true,
   maintenanceWindow: { schedule: '0 2 * * SAT,SUN', timeZone: 'Europe/Berlin', durationMinutes: 180 },
@@ -662,6 +668,10 @@ export const refused: readonly Refused[] = [
   refuse(
     cluster({ bootstrap: { restore: { storeName: 's', key: 'k', checksum: 'abc' } } }),
     'spec.bootstrap.restore.checksum',
+  ),
+  refuse(
+    cluster({ bootstrap: { restore: { storeName: 's', key: 'k', changes: 'shop.changes/demo/cafe/' } } }),
+    'spec.bootstrap.restore.until is required with changes',
   ),
   refuse(cluster({}, 'c'.repeat(41)), 'metadata.name must begin with a letter', 'at most 40'),
   refuse(cluster({}, '1st'), 'metadata.name must begin with a letter'),

@@ -5,6 +5,7 @@ import { crc32c } from '../../base/crc/crc32c.ts';
 import { tokenOf } from '../../base/lineage.ts';
 import {
   basics,
+  changesFlag,
   checksumFlag,
   dataFolder,
   extraFlags,
@@ -212,6 +213,7 @@ function preparing(input: MemberInput, archive?: MemberArchive): Json {
       ...(archive ? [keyFlag(archive.key), ...checksumFlag(archive.checksum)] : []),
       ...(makes ? [`--token=${tokenOf(token, lineage)}`] : []),
       ...(archive?.until === undefined ? [] : [`--until=${archive.until}`]),
+      ...changesFlag(archive?.changes),
     ],
     env: [
       podName,

@@ -1,6 +1,6 @@
 /** What reads the archive of a RaftSnapshot: restores, and copies that are being made. The archive is not deleted meanwhile. */
 import { isTrue } from '../../../api/conditions.ts';
-import type { RaftRestore } from '../../../api/restore.ts';
+import { baseKeyOf, type RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
 import type { Views } from '../../resources/dependencies.ts';
@@ -20,7 +20,7 @@ export function isBeingRestored({ restores, snapshots }: Views, key: Key): boole
 /** Whether a restore from this snapshot's store may read its archive. The restore is assumed to be running. */
 function mayRead(restore: Live<RaftRestore>, { spec, status: taken }: RaftSnapshot): boolean {
   const { source } = restore.spec;
-  const key = restore.status?.archive?.key ?? source.archive?.key;
+  const key = baseKeyOf(restore.status?.archive) ?? source.archive?.key;
   // Users may name an archive as their bucket lists it, with the prefix that the store puts before all keys.
   if (key !== undefined) return taken?.key !== undefined && `/${key}`.endsWith(`/${taken.key}`);
   // The restore's Job looks for an archive, and names it only when it has ended.

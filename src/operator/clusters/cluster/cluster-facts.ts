@@ -102,8 +102,10 @@ function isComplete(members: readonly MemberObserved[], replicas: number, leads:
 }
 
 function startOf({ cluster, children, store, replacement }: ClusterObserved, formed: boolean): Start {
-  const replaces = replacement?.lineage?.origin?.archive;
-  if (replaces && store) return { archive: { store: store.spec, ...replaces } };
+  const { archive: replaces, until: last } = replacement?.lineage?.origin ?? {};
+  // Members read `until` from their lineage. Only the container that fetches changes needs it as a flag.
+  if (replaces && store)
+    return { archive: { store: store.spec, ...replaces, ...(replaces.changes && { until: last }) } };
   const restore = cluster.spec.bootstrap?.restore;
   if (!restore || formed) return {};
   if (!store)
@@ -120,8 +122,8 @@ function startOf({ cluster, children, store, replacement }: ClusterObserved, for
         message: `RaftSnapshotStore "${restore.storeName}" is not ready: ${whyNotReady(store)}`,
       },
     };
-  const { key, checksum, until } = restore;
-  return { archive: { store: store.spec, key, checksum, until } };
+  const { key, checksum, until, changes } = restore;
+  return { archive: { store: store.spec, key, checksum, until, changes } };
 }
 
 /** The input for the cluster's objects, except for what the plan decides. */

@@ -39,6 +39,8 @@ export interface Bootstrap {
   readonly checksum?: string;
   /** The revision that its data are taken back to. */
   readonly until?: number;
+  /** The folder of the archived changes that lead to `until`. */
+  readonly changes?: string;
 }
 
 export interface TemplateInput {
@@ -162,12 +164,13 @@ function memberPod({ cluster, settings, token, bootstrap, lineage, onlyApplies }
   return { pod, parts, reloadsTrust: profile.reloadsTrust, pods: template };
 }
 
-function archiveOf({ store, key, checksum, until }: Bootstrap, taken: PodTemplate['volumes']): MemberArchive {
+function archiveOf({ store, key, checksum, until, changes }: Bootstrap, taken: PodTemplate['volumes']): MemberArchive {
   const { env, volumeMounts, volumes } = furnitureOf(store.podTemplate, taken);
   return {
     key,
     checksum,
     until,
+    changes,
     env: [...storeEnvironment(store, true), ...env],
     volumeMounts: [...storeMounts(store, true), ...volumeMounts],
     volumes: [...storeVolumes(store), ...volumes],
