@@ -32,12 +32,20 @@ export function expectArchive(
   );
 }
 
+/** What an object of changes has in place of an engine. */
+export const changesEngine = 'Changes';
+
 /** For each engine, the other one whose archives it can restore. */
 const readable: Readonly<Partial<Record<string, string>>> = { Embedded: 'Etcd', Etcd: 'Embedded' };
 
 /** Throws `ARCHIVE_FOREIGN` unless the archive's state can be restored into that engine. */
 export function expectEngine({ raftsman: facts }: ArchiveMeta, engine: string): TakenFacts {
   if (facts !== undefined && isTaken(facts) && [engine, readable[engine]].includes(facts.engine)) return facts;
+  if (facts?.engine === changesEngine)
+    throw new ArchiveError(
+      'ARCHIVE_FOREIGN',
+      'this object holds only the changes that follow a snapshot, and no state. Name the cluster and a revision or a time in its place',
+    );
   const who = facts !== undefined && isTaken(facts) ? `; a cluster whose engine.type is ${facts.engine} can` : '';
   throw new ArchiveError(
     'ARCHIVE_FOREIGN',

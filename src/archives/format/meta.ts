@@ -106,6 +106,7 @@ function decodeFacts(value: unknown): ArchiveFacts {
     hash: facts.string('hash'),
     createdAt: facts.string('createdAt'),
     ...(facts.has('takenFrom') ? { takenFrom: facts.string('takenFrom') } : {}),
+    ...(facts.has('changes') ? { changes: facts.get('changes') } : {}),
     ...heldIn({ users: facts.get('users'), alarms: facts.get('alarms') }),
     ...(storageVersion === '' ? {} : { storageVersion }),
     ...(facts.has('dbSizeInUse') ? { dbSizeInUse: facts.safe('dbSizeInUse') } : {}),

@@ -29,6 +29,8 @@ export interface TakenFacts extends HeldFacts {
   readonly createdAt: string;
   /** What it was converted from, such as `etcd snapshot, gzip`. Absent if Raftsman took it from a member. */
   readonly takenFrom?: string;
+  /** Only in an object of changes. Its fields depend on its `version`: see `archives/changes`. */
+  readonly changes?: unknown;
 }
 
 /** Facts about a converted snapshot of another program, of which no more is known. */
@@ -207,6 +209,8 @@ export type ArchiveErrorCode =
   | 'ARCHIVE_HASH_MISMATCH'
   /** The size of `state.bin` is not the one in `meta.json` (NS-15, D19). */
   | 'ARCHIVE_SIZE_MISMATCH'
+  /** The checksums of an object of changes are right, but its content is not what Raftsman writes. */
+  | 'ARCHIVE_CHANGES_INVALID'
   /** Not the archive that was verified before, or whose checksum was given. */
   | 'ARCHIVE_CHANGED'
   /** A good archive, but its history does not contain the requested moment. */

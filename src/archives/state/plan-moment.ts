@@ -1,4 +1,5 @@
 /** Chooses the objects in a store that lead to a moment of a cluster. `openHistory` reads them. */
+import type { StoredChanges } from '../changes/list-changes.ts';
 import { expectEngine, timesIn } from '../format/check.ts';
 import { readMeta } from '../format/file.ts';
 import { type Moment, momentMissing } from '../format/moment.ts';
@@ -11,8 +12,18 @@ import { isBadArchive, mostRead, mostSeen, newestFirst } from './newest-first.ts
 export interface MomentPlan {
   /** The keys of the objects that make up the history: one archive. */
   readonly objects: readonly [string];
+  /** The archived changes that lead from that archive to the moment. Absent if the archive itself has the moment. */
+  readonly changes?: PlannedChanges;
   /** When revisions were reached, as other archives of the cluster tell. */
   readonly samples?: readonly Sample[];
+}
+
+export interface PlannedChanges {
+  readonly folder: string;
+  /** The history ends at this revision. */
+  readonly until: number;
+  /** The objects that the folder had for it. Without them, or if one is gone, `openHistory` lists the folder. */
+  readonly objects?: readonly StoredChanges[];
 }
 
 /** A cluster that was created again has the same prefix, but another ID and other revisions. */

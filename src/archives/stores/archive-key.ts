@@ -4,6 +4,9 @@ import { StoreError } from './store.ts';
 const pattern = /^[A-Za-z0-9_-][A-Za-z0-9._=+-]*(\/[A-Za-z0-9_-][A-Za-z0-9._=+-]*)*$/;
 const limit = 1024;
 
+/** What the keys of a namespace's changes begin with. No namespace has a dot in its name, so no archive's key begins like this. */
+export const changesRoot = (namespace: string): string => `${namespace}.changes/`;
+
 export function checkKey(key: string): string {
   if (key.length <= limit && pattern.test(key)) return key;
   throw new StoreError(
@@ -37,7 +40,7 @@ export function checkPrefix(prefix: string): string {
 
 /**
  * The possible meanings of a key to read. The first one that has an object counts. The key can be the store's own, below `prefix`. Or it
- * begins with the prefix, as the bucket or the volume lists it. With a namespace, only keys below its name are returned.
+ * begins with the prefix, as the bucket or the volume lists it. With a namespace, only its archives and changes are returned.
  */
 export function readingsOf(key: string, prefix?: string, namespace?: string): readonly string[] {
   checkReadable(key);
@@ -47,7 +50,8 @@ export function readingsOf(key: string, prefix?: string, namespace?: string): re
       ? [key.slice(prefix.length + 1)]
       : []),
   ];
-  return namespace === undefined ? readings : readings.filter((one) => one.startsWith(`${namespace}/`));
+  if (namespace === undefined) return readings;
+  return readings.filter((one) => one.startsWith(`${namespace}/`) || one.startsWith(changesRoot(namespace)));
 }
 
 /**

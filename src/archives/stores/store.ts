@@ -32,6 +32,14 @@ export interface PutOptions extends StoreCallOptions {
   readonly isNew?: boolean;
 }
 
+/** Both options only save time: a store that cannot follow one lists more. */
+export interface ListOptions extends StoreCallOptions {
+  /** Keys up to this one are not needed. */
+  readonly after?: string | undefined;
+  /** Of each folder right below the prefix, only the name is needed. It comes as a key that ends with a slash, in no particular order. */
+  readonly isShallow?: boolean;
+}
+
 export interface CheckOptions extends StoreCallOptions {
   /** For callers that are about to write archives: a volume must be empty or hold archives, so that other programs' data stay alone. */
   readonly first?: boolean;
@@ -60,7 +68,7 @@ export interface Store {
   /** Undefined if there is no such object. To delete an object that a user named, get the store's key here first. */
   head(key: string, options?: StoreCallOptions): Promise<StoredObject | undefined>;
   /** Every object whose key begins with `prefix`, in the order of the keys' bytes. Directory buckets of S3 have no order. */
-  list(prefix: string, options?: StoreCallOptions): AsyncIterable<StoredObject>;
+  list(prefix: string, options?: ListOptions): AsyncIterable<StoredObject>;
   /** No error when there is none. */
   delete(key: string, options?: StoreCallOptions): Promise<void>;
   /**

@@ -2,7 +2,7 @@
 import { type ArchiveFacts, isKeyOfFacts, readFacts } from './archive-facts.ts';
 import { describeForeignObject } from './foreign-archives.ts';
 import { timeOf } from './parse-answers.ts';
-import { type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
+import { type ListOptions, type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
 
 /** An archive of a RaftSnapshot. */
 export interface Held extends StoredObject {
@@ -44,17 +44,8 @@ export async function survey(
 ): Promise<Holdings> {
   const groups = new Map<string, Held[]>();
   let [objects, count, bytes, others] = [0, 0, 0, 0];
-  let mark: string | undefined;
-  for await (const object of store.list(prefix, { signal })) {
-    if (object.key === mark)
-      throw new StoreError(
-        'STORE_ANSWER_INVALID',
-        `${store.location} lists "${object.key}" again and again: its server, or a proxy, repeats its pages`,
-      );
+  for await (const object of listOnce(store, prefix, { signal })) {
     objects += 1;
-    // Notices a server that repeats its pages. The mark moves after 1, 2, 4, 8, … objects. So it comes to lie within a circle of any
-    // length, and is met again.
-    if ((objects & (objects - 1)) === 0) mark = object.key;
     if (isKeyOfFacts(object.key)) continue;
     const held = heldAs(object);
     if (held === undefined) others += 1;
@@ -69,6 +60,27 @@ export async function survey(
   }
   const newest = [...groups.values()].flatMap((kept) => (most > 0 ? kept.sort(byAge).slice(-most) : []));
   return { count, bytes, others, pages: Math.ceil(objects / pageSize), newest: newest.sort(byAge) };
+}
+
+/** Like `store.list`, but throws if the server repeats its pages. */
+export async function* listOnce(
+  store: Pick<Store, 'list' | 'location'>,
+  prefix: string,
+  options: ListOptions,
+): AsyncGenerator<StoredObject> {
+  let objects = 0;
+  let mark: string | undefined;
+  for await (const object of store.list(prefix, options)) {
+    if (object.key === mark)
+      throw new StoreError(
+        'STORE_ANSWER_INVALID',
+        `${store.location} lists "${object.key}" again and again: its server, or a proxy, repeats its pages`,
+      );
+    objects += 1;
+    // The mark moves after 1, 2, 4, 8, … objects. So it comes to lie within a circle of any length, and is met again.
+    if ((objects & (objects - 1)) === 0) mark = object.key;
+    yield object;
+  }
 }
 
 /** Undefined if the key does not have the form of our archives' names. */

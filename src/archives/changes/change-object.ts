@@ -1,0 +1,164 @@
+/**
+ * Writes and reads an object of changes. It is an archive whose state is records, so it has an archive's checksums, compression and
+ * encryption. Its metadata name the engine `Changes`, which no release can restore.
+ */
+import { changesEngine, isTaken } from '../format/check.ts';
+import { JsonFields } from '../format/json.ts';
+import type { RevisionTimes } from '../format/revision-times.ts';
+import {
+  ArchiveError,
+  type ArchiveMeta,
+  type ArchiveSummary,
+  type ArchiveWriting,
+  type Keys,
+  type Packing,
+} from '../format/types.ts';
+import { verifyArchive } from '../format/verify.ts';
+import { writeArchive } from '../format/write.ts';
+import {
+  type Change,
+  EntryReader,
+  EntryWriter,
+  encodeLeasesAndTimes,
+  invalidChangesError,
+  type Leases,
+} from './change-entries.ts';
+import type { ChangeName } from './change-keys.ts';
+import { Spool } from './spool.ts';
+
+export type { Change, Leases };
+
+/** Increase it when a reader of this version would misunderstand an object. */
+export const changesVersion = 1;
+
+/** What an object says about itself. Its key says the same. */
+export interface ChangesHead extends Pick<ChangeName, 'first' | 'last' | 'safeUntil'> {
+  readonly clusterId: string;
+  /** The engine of the cluster: `Etcd` or `Embedded`. */
+  readonly engine: string;
+}
+
+export interface ChangeBatch extends ChangesHead {
+  /** All changes of the revisions from `first` to `last`, in their order. None for a marker. */
+  readonly changes: readonly Change[];
+  /** Of the leases that these changes name, as far as they are known. */
+  readonly leases: Leases;
+  /**
+   * When revisions were received. Before the first revision after a quiet time, also the last time at which the revision before it was still
+   * the newest: only that tells a quiet cluster from a pod that was away.
+   */
+  readonly times: RevisionTimes;
+}
+
+/** Throws `ARCHIVE_CHANGES_INVALID` if a revision is missing. */
+export function writeChanges(batch: ChangeBatch, packing: Packing = {}): ArchiveWriting {
+  const writer = new EntryWriter(batch.first - 1);
+  const [records, rest] = [writer.encode(batch.changes), encodeLeasesAndTimes(batch.leases, batch.times)];
+  async function* state() {
+    yield records;
+    yield rest;
+  }
+  return packEntries(batch, writer, { sizeBytes: records.length + rest.length, pieces: state }, packing);
+}
+
+/** Puts an archive around the entries that `writer` has encoded. */
+export function packEntries(
+  { clusterId, engine, first, last, safeUntil }: ChangesHead,
+  writer: EntryWriter,
+  state: Pick<Spool, 'sizeBytes' | 'pieces'>,
+  packing: Packing,
+): ArchiveWriting {
+  if (writer.last !== last) throw invalidChangesError(`its changes end at revision ${writer.last}, not ${last}`);
+  const modifiedAt = new Date(safeUntil);
+  const meta: ArchiveMeta = {
+    version: 1,
+    id: `changes-${first}-${last}`,
+    index: 0n,
+    term: 0n,
+    configuration: { servers: [] },
+    configurationIndex: 0n,
+    size: state.sizeBytes,
+    raftsman: {
+      engine: changesEngine,
+      engineVersion: '',
+      clusterId,
+      cluster: '',
+      revision: last,
+      keys: 0,
+      hash: '',
+      createdAt: '',
+      changes: { version: changesVersion, engine, first, count: writer.count, safeUntil: modifiedAt.toISOString() },
+    },
+  };
+  return writeArchive(meta, state.pieces(), { ...packing, modifiedAt });
+}
+
+/** An object that was verified whole. */
+export interface OpenedChanges extends Omit<ChangeBatch, 'changes'> {
+  /** How many changes it has. */
+  readonly count: number;
+  readonly summary: ArchiveSummary;
+  /** Some changes at a time, which the caller may keep. A revision may go on in the next ones. Can be called again. */
+  changes(): AsyncGenerator<readonly Change[], void, undefined>;
+  close(): Promise<void>;
+}
+
+export interface ReadChangesOptions {
+  /** For objects that are encrypted. */
+  readonly keys?: Keys | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** For the temporary file of a large object. Default: the system's folder for them. */
+  readonly folder?: string | undefined;
+}
+
+/** Throws an ArchiveError unless all of the object is good: `ARCHIVE_VERSION_UNSUPPORTED` if a later release has written it. */
+export async function readChanges(
+  chunks: AsyncIterable<Uint8Array>,
+  { keys, signal, folder }: ReadChangesOptions = {},
+): Promise<OpenedChanges> {
+  const spool = new Spool(folder);
+  try {
+    const summary = await verifyArchive(chunks, { keys, signal, onState: (chunk) => spool.add(chunk) });
+    const head = readHead(summary.meta);
+    const whole = new EntryReader(head.first - 1);
+    for await (const piece of spool.pieces()) whole.read(piece);
+    whole.end();
+    if (whole.last !== head.last || whole.count !== head.count)
+      throw invalidChangesError(
+        `it has ${whole.count} changes up to revision ${whole.last}, and meta.json says ${head.count} up to revision ${head.last}`,
+      );
+    return {
+      ...head,
+      leases: whole.leases,
+      times: whole.times,
+      summary,
+      async *changes() {
+        const reader = new EntryReader(head.first - 1);
+        for await (const piece of spool.pieces()) {
+          const changes = reader.read(piece);
+          if (changes.length > 0) yield changes;
+        }
+      },
+      close: () => spool.close(),
+    };
+  } catch (error) {
+    await spool.close();
+    throw error;
+  }
+}
+
+function readHead({ raftsman: facts }: ArchiveMeta): ChangesHead & { readonly count: number } {
+  if (facts === undefined || !isTaken(facts) || facts.engine !== changesEngine)
+    throw new ArchiveError('ARCHIVE_FOREIGN', 'the archive is whole, but it holds a state, and no changes');
+  const fields = new JsonFields(facts.changes, 'Raftsman.changes of meta.json', invalidChangesError);
+  const version = fields.safe('version');
+  if (version !== changesVersion)
+    throw new ArchiveError(
+      'ARCHIVE_VERSION_UNSUPPORTED',
+      `these changes have version ${version} of their format, and this Raftsman reads version ${changesVersion}: use the release that wrote them, or a later one`,
+    );
+  const [first, safeUntil] = [fields.safe('first'), Date.parse(fields.string('safeUntil'))];
+  if (first < 1 || !(safeUntil >= 0)) throw invalidChangesError('meta.json has no first revision, or no safe time');
+  const { clusterId, revision: last } = facts;
+  return { clusterId, engine: fields.string('engine'), first, last, safeUntil, count: fields.safe('count') };
+}
