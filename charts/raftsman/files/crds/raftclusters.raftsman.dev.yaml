@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "653"
+    raftsman.dev/extent: "654"
 spec:
   group: raftsman.dev
   names:
@@ -2442,6 +2442,10 @@ spec:
                     restore:
                       description: The archive with the data that all members start with.
                       type: object
+                      x-kubernetes-validations:
+                        - rule: "!has(self.changes) || has(self.until)"
+                          message: "spec.bootstrap.restore.until is required with changes: name the last revision to restore"
+                          reason: FieldValueRequired
                       required:
                         - storeName
                         - key
@@ -2473,11 +2477,20 @@ spec:
                               message: "spec.bootstrap.restore.checksum must be a SHA-256 checksum as sha256sum prints it: 64 digits and letters from
                                 a to f"
                         until:
-                          description: "The revision that the data are taken back to. Default: the newest one in the archive."
+                          description: "The revision of the data that the members start with. Default: the newest one in the archive."
                           type: integer
                           format: int64
                           minimum: 1
                           maximum: 9007199254740991
+                        changes:
+                          description: "The folder in the store with the archived changes that lead from the archive to the revision in until.
+                            Default: none are read."
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                          x-kubernetes-validations:
+                            - rule: "!self.matches(r'[\\x00-\\x1f\\x7f]|(^|/)[.][.]?(/|$)')"
+                              message: spec.bootstrap.restore.changes must have no line breaks, and no part that is . or ..
                 external:
                   description: An etcd, Vault, Nomad or Consul that you already run. The operator takes snapshots of it and compacts an
                     etcd, but never creates, changes, restarts or removes its members. Deleting this RaftCluster does

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "84"
+    raftsman.dev/extent: "85"
 spec:
   group: raftsman.dev
   names:
@@ -414,6 +414,11 @@ spec:
                                   minLength: 64
                                   maxLength: 64
                                   pattern: ^[0-9a-f]{64}$
+                                changes:
+                                  description: The folder with the archived changes that lead from the archive to the revision in until.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 1024
                             survivor:
                               description: The member whose data, all of them, the new data are made of.
                               type: string

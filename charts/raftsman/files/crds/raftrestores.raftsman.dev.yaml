@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "673"
+    raftsman.dev/extent: "679"
 spec:
   group: raftsman.dev
   names:
@@ -190,7 +190,8 @@ spec:
                           default: false
                     moment:
                       description: "The data of a cluster as they were at a moment: clusterName, and exactly one of revision, time, before and
-                        last. The archive that contains the moment is found in the store."
+                        last. The archive that contains the moment is found in the store, or the archive before it and
+                        the archived changes up to it."
                       type: object
                       x-kubernetes-validations:
                         - rule: "[has(self.revision), has(self.time), has(self.before), has(self.last)].exists_one(set, set)"
@@ -209,7 +210,8 @@ spec:
                                 digits, "-" and "."'
                         storeName:
                           description: "The RaftSnapshotStore with archives of that cluster, in this namespace. Required for a new cluster.
-                            Default: the history that the members still have."
+                            Default: the history that the members still have, and then the store in which a
+                            RaftSnapshotPolicy archives their changes."
                           type: string
                           minLength: 1
                           maxLength: 63
@@ -239,7 +241,7 @@ spec:
                               type: string
                               maxLength: 4096
                         last:
-                          description: Restore the newest revision.
+                          description: Restore the newest revision, with all archived changes. Data that a restore has given up do not count.
                           type: boolean
                           enum:
                             - true
@@ -2810,10 +2812,34 @@ spec:
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                     key:
-                      description: The key of the archive in the store.
+                      description: The key of the archive in the store. With changes, it is in changes.baseKey.
                       type: string
                       minLength: 1
                       maxLength: 1024
+                    changes:
+                      description: The archived changes that lead from an archive to the revision that is restored.
+                      type: object
+                      required:
+                        - baseKey
+                        - folder
+                        - count
+                      properties:
+                        baseKey:
+                          description: The key of the archive that the changes are added to. Users and roles are those of this archive.
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        folder:
+                          description: The folder of the changes in the store.
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        count:
+                          description: The number of changes that are added.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
                     sizeBytes:
                       description: The size of the archive, in bytes.
                       type: integer
@@ -2929,6 +2955,10 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                notInMembers:
+                  description: Why the members do not have the moment. It is then looked for in the store with their archived changes.
+                  type: string
+                  maxLength: 4096
                 passedOver:
                   description: Archives that were tried before this one, and why they were not used.
                   type: array
@@ -3100,6 +3130,11 @@ spec:
                                   minLength: 64
                                   maxLength: 64
                                   pattern: ^[0-9a-f]{64}$
+                                changes:
+                                  description: The folder with the archived changes that lead from the archive to the revision in until.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 1024
                             survivor:
                               description: The member whose data, all of them, the new data are made of.
                               type: string
