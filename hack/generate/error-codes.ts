@@ -39,6 +39,8 @@ export const families: Vocabulary['families'] = [
       ARCHIVE_HASH_MISMATCH:
         'The archive is damaged: a hash in `SHA256SUMS` is missing, differs, or belongs to no file.',
       ARCHIVE_SIZE_MISMATCH: 'The archive is damaged: `state.bin` does not have the size that `meta.json` records.',
+      ARCHIVE_CHANGES_INVALID:
+        'An object of archived changes has the right checksums, but a revision in it is missing or not what its name says. Restore an earlier moment, or use a copy of the store.',
       ARCHIVE_CHANGED:
         'The archive is not the one that was verified, or whose checksum you gave. Check the checksum, and what writes to the store.',
       ARCHIVE_MOMENT_MISSING:
