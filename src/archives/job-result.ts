@@ -66,6 +66,26 @@ export interface ArchiveResult extends HeldFacts, Partial<MomentFacts> {
   readonly seal?: Seal;
   /** For `compare` and `try`. */
   readonly comparison?: Comparison;
+  /** For `moment` and `fetch`, if the moment lies behind this archive. */
+  readonly changes?: AppliedChanges;
+  /** For `find --newest`, if archived changes go on behind this archive. */
+  readonly changesReach?: ChangesReach;
+}
+
+/** The archived changes that lead from an archive to a moment. Users and roles are those of the archive. */
+export interface AppliedChanges {
+  /** In the archive's store. A later Job gets it as `--changes`, together with the revision. */
+  readonly folder: string;
+  /** Of changes of keys. */
+  readonly count: number;
+}
+
+/** How far archived changes go behind an archive without a gap, as their names tell. */
+export interface ChangesReach {
+  readonly folder: string;
+  readonly revision: number;
+  /** The cluster had no later revision at this time. RFC 3339, UTC. */
+  readonly safeUntil: string;
 }
 
 /** An archive beside the data that servers of Vault, Nomad or Consul have. Only entries that users have stored count. */
@@ -146,6 +166,8 @@ export interface PutBackResult {
   readonly key: string;
   /** Of the archive, as in `ArchiveResult`. */
   readonly checksum?: string;
+  /** As in `ArchiveResult`. */
+  readonly changes?: AppliedChanges;
   /** As in `MomentResult`. */
   readonly lineage?: number;
   /** What to know about the choice of the moment. */
@@ -250,6 +272,8 @@ export function parseOutcome(message: string | undefined): Outcome | undefined {
     ]),
     ...heldIn(value),
     ...notesIn(value),
+    ...changesIn(value),
+    ...(value['changesReach'] !== undefined && { changesReach: value['changesReach'] as ChangesReach }),
     ...(typeof value['sealed'] === 'boolean' ? { sealed: value['sealed'] } : {}),
     ...(Array.isArray(value['kinds']) && { kinds: value['kinds'] as KindCount[] }),
     ...(value['seal'] !== undefined && { seal: value['seal'] as Seal }),
@@ -268,6 +292,7 @@ function parsePutBack(key: string, value: Record<string, unknown>): PutBackResul
     ...(checksum !== undefined && { checksum: inHex(checksum) }),
     ...pickNumbers(value, ['lineage']),
     ...notesIn(value),
+    ...changesIn(value),
     putBack: facts as PutBackFacts,
   };
 }
@@ -299,6 +324,9 @@ const momentIn = (value: Record<string, unknown>) => ({
   ...pickNumbers(value, ['revision', 'keys', 'recordsHash', 'oldestRevision', 'newestRevision', 'newerChanges']),
   ...pickStrings(value, ['hash', 'reachedAt']),
 });
+
+const changesIn = ({ changes }: Record<string, unknown>): Pick<ArchiveResult, 'changes'> =>
+  changes === undefined ? {} : { changes: changes as AppliedChanges };
 
 function notesIn({ notes }: Record<string, unknown>): Pick<DeleteResult, 'notes'> {
   return Array.isArray(notes) ? { notes: notes.filter((note) => typeof note === 'string') } : {};

@@ -55,6 +55,8 @@ export const jobFlags = {
   undo: { type: 'string' },
   clusters: { type: 'string' },
   spool: { type: 'string' },
+  changes: { type: 'string' },
+  until: { type: 'string' },
 } as const;
 
 export type Flag = keyof typeof jobFlags;
@@ -159,10 +161,12 @@ const rows = {
     readsArchive: true,
     deadlineSeconds: HOUR,
     required: [],
-    optional: ['prefix', 'endpoints', 'engine', ...access, ...moments, 'times', 'aside', 'volume'],
+    optional: ['prefix', 'endpoints', 'engine', ...access, ...moments, 'times', 'aside', 'volume', 'restores'],
     exactlyOneOf: [['prefix', 'endpoints'], moments],
     help: `find a moment in the past of a cluster, and verify the data as they were then
-             --prefix PREFIX            the prefix of the cluster's archives. The first one that contains the moment is verified
+             --prefix PREFIX            the prefix of the cluster's archives. The first one that contains the moment is verified,
+                                        with the archived changes that lead from it to the moment
+             --restores LIST            with --prefix, as for find: --last ignores what these restores gave up
              --endpoints URL[,URL...]   instead of --prefix: the URLs of the members for clients, with the flags that save has for
                                         them. One of them sends a snapshot, which is not stored
              --engine TYPE              with --prefix: the engine that the data are for (default Embedded)
@@ -183,13 +187,14 @@ const rows = {
     required: ['endpoints', 'selection'],
     optional: [
       ...(['engine', ...access, 'key', 'checksum', 'prefix', ...moments, 'times', 'aside', 'volume'] as const),
-      ...(['acknowledge', 'base', 'undo', 'before'] as const),
+      ...(['changes', 'acknowledge', 'base', 'undo', 'before'] as const),
     ],
     help: `put keys, or objects of Kubernetes, back into a running cluster as they were at a moment. Without --acknowledge, only plan
              --endpoints URL[,URL...]   the members that are written to, with --engine and the flags that save has for them
              --selection JSON           {"keys":{"prefix" or "names","mode"}}, or
                                         {"objects":{"namespaces","kinds","names","deletedUntil","etcdPrefix"}}
              --key KEY                  the source: this archive, with --checksum as for verify. Default moment: its newest revision
+             --changes FOLDER           with --key and --revision: the archived changes that lead from the archive to the revision
              --prefix PREFIX            the source: the archives of a cluster. Without --key and --prefix: the members' history
              --revision, --time, --before-deletion-of, --last, --times, --aside, --volume   as for moment. With objects,
                                         --before-deletion-of also takes KIND/NAME
@@ -204,11 +209,13 @@ const rows = {
     readsArchive: true,
     deadlineSeconds: HOUR,
     required: ['key', 'output'],
-    optional: ['checksum', 'engine', 'unless-exists', 'if-older', 'extract', 'clear'],
+    optional: ['checksum', 'engine', 'unless-exists', 'if-older', 'extract', 'clear', 'changes', 'until'],
     help: `write an archive to a file, and verify it on the way
              --key KEY                  the key of the archive
              --output FILE              the file to write
              --extract                  write only the data, in the engine's own format
+             --changes FOLDER           add the archived changes in FOLDER. The file then has only the data, as a member sends them
+             --until N                  with --changes: the revision that they lead to
              --unless-exists PATH       do nothing if PATH exists
              --if-older DIR             do nothing unless the member in DIR has data older than RAFTSMAN_LINEAGE
              --clear PATH               first delete PATH, which an earlier attempt has left

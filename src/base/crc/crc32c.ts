@@ -90,3 +90,10 @@ export function followed(crc: number, bytes: number): number {
   }
   return result >>> 0;
 }
+
+/** Undoes `followed`, a bit at a time: only for short lengths. */
+export function preceded(crc: number, bytes: number): number {
+  let result = crc | 0;
+  for (let bit = 0; bit < 8 * bytes; bit++) result = result < 0 ? ((result ^ polynomial) << 1) | 1 : result << 1;
+  return result >>> 0;
+}

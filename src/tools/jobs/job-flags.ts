@@ -47,6 +47,7 @@ export function parseJob(argv: readonly string[]): { verb: Verb; given: Flags } 
   }
   checkValues(given);
   if (verb === 'put-back') checkPutBack(given);
+  if (verb === 'fetch') checkNeeds(given, { changes: 'until', until: 'changes' });
   return { verb: verb as Verb, given };
 }
 
@@ -56,7 +57,7 @@ function checkValues(given: Flags): void {
     throw new UsageError('--aside and --volume need each other, and --endpoints');
   if (aside !== undefined && !/^[1-9]\d{0,8}(,[1-9]\d{0,8})*$/.test(aside))
     throw new UsageError(`--aside must be numbers of lineages such as 3,1, not "${aside}"`);
-  for (const name of ['revision', 'base', 'undo'] as const) {
+  for (const name of ['revision', 'base', 'undo', 'until'] as const) {
     const text = given[name];
     if (text !== undefined && !/^[1-9]\d{0,15}$/.test(text))
       throw new UsageError(`--${name} must be a revision, not "${text}"`);
@@ -75,9 +76,14 @@ function checkPutBack(given: Flags): void {
   const named = moments.filter(has).length;
   if (named > 1 || (named === 0 && !has('key')))
     throw new UsageError(`put-back needs exactly one of ${moments.map((name) => `--${name}`).join(', ')}`);
-  const needs = { checksum: 'key', acknowledge: 'base', base: 'acknowledge', before: 'undo' } as const;
+  checkNeeds(given, { checksum: 'key', changes: 'key', acknowledge: 'base', base: 'acknowledge', before: 'undo' });
+  checkNeeds(given, { changes: 'revision' });
+}
+
+function checkNeeds(given: Flags, needs: { readonly [F in Flag]?: Flag }): void {
   for (const [name, needed] of Object.entries(needs))
-    if (has(name as Flag) && !has(needed)) throw new UsageError(`--${name} needs --${needed}`);
+    if (given[name as Flag] !== undefined && given[needed] === undefined)
+      throw new UsageError(`--${name} needs --${needed}`);
 }
 
 /** Without samples that cannot be read: an archive is as good without them. */

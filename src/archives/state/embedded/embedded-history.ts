@@ -87,7 +87,24 @@ function asInEtcd(record: StateRecord, buffer: Buffer, value: Buffer): readonly 
   return [revisionKey(modRevision, sub), head.finish(), value, ...tail];
 }
 
-function headerIn(fd: number): { readonly fields: StateHeader; readonly end: number } {
+/** Calls back for each record, without its value. Resolves to where the records end in the file. */
+export async function walkRecords(
+  file: FileHandle,
+  onRecord: (buffer: Buffer, record: DigestedRecord) => void,
+  signal?: AbortSignal,
+): Promise<number> {
+  const state = { fd: file.fd, sizeBytes: (await file.stat()).size };
+  const record = new StateRecord();
+  let { end } = headerIn(file.fd);
+  const reading = readRecords(state, record, (buffer, at, position) => {
+    onRecord(buffer, record);
+    end = position + record.valueEnd - at;
+  });
+  await inTurns(reading, signal);
+  return end;
+}
+
+export function headerIn(fd: number): { readonly fields: StateHeader; readonly end: number } {
   const length = readWhole(fd, Buffer.alloc(preambleBytes), 0).readUInt32LE(headerLengthAt);
   const header = readWhole(fd, Buffer.alloc(length), preambleBytes).toString();
   return { fields: JSON.parse(header) as StateHeader, end: preambleBytes + length };

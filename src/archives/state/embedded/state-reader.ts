@@ -11,6 +11,7 @@ export interface StateHeader {
   /** -1: never compacted. */
   readonly compactRevision: number;
   readonly keys: number;
+  readonly records: number;
   /** What the state holds about the cluster. */
   readonly attachment?: {
     readonly members?: Readonly<Record<string, { readonly peerUrls?: readonly string[] }>>;

@@ -1,0 +1,96 @@
+/**
+ * Makes the state of a later revision out of the state of a snapshot and the changes behind it. The events of a watch are the very records that a
+ * member stores, so they are appended to the file, and no member has to run. Users and roles are not among them: they stay as the snapshot has them.
+ */
+import type { FileHandle } from 'node:fs/promises';
+import type { EngineType } from '../../../api/engine.ts';
+import { RecordView } from '../../format/etcd/record-view.ts';
+import { momentMissing, unknownLeaseSeconds } from '../../format/moment.ts';
+import { ArchiveError } from '../../format/types.ts';
+import { openEmbeddedEnd } from './embedded-end.ts';
+import { openEtcdEnd } from './etcd-end.ts';
+import { LeasedKeys } from './leased-keys.ts';
+import type { AppendedChange } from './state-end.ts';
+
+export interface Appended {
+  /** The state's revision now. */
+  readonly revision: number;
+  /** Of changes. With none, the file is as it was. */
+  readonly count: number;
+}
+
+const openEnd = { Embedded: openEmbeddedEnd, Etcd: openEtcdEnd } satisfies Record<EngineType, unknown>;
+/** Bytes of records that wait in memory. */
+const flushBytes = 1024 * 1024;
+
+/**
+ * Changes `file` in place; after a failure it is useless. `engine`: whose form the file has. Changes of either engine fit both forms. The file
+ * loses the SHA-256 that follows a snapshot, since that would take another pass over it: `sealDatabase` adds it.
+ *
+ * `changes`: whole revisions, beginning with the one after the state's, in pieces of any size. A piece is not used once the next was asked for.
+ * Throws `ARCHIVE_MOMENT_MISSING` if a change is missing. `leases`: granted seconds by decimal ID. It is read after the last piece.
+ *
+ * A watch does not tell when a lease ends, only that its keys are deleted. A lease that came back without its keys would let a client believe
+ * that it still holds a lock. So the new state has exactly the leases that have keys.
+ */
+export async function appendChanges(
+  file: FileHandle,
+  engine: EngineType,
+  changes: AsyncIterable<Iterable<AppendedChange>> | Iterable<Iterable<AppendedChange>>,
+  leases: ReadonlyMap<string, number>,
+  signal?: AbortSignal,
+): Promise<Appended> {
+  const leased = new LeasedKeys();
+  const end = await openEnd[engine](file, leased, signal);
+  const fields = new RecordView();
+  let { revision } = end;
+  // The state's own last revision is whole.
+  let nextSub = Number.NaN;
+  let [count, waitingBytes] = [0, 0];
+  for await (const piece of changes) {
+    signal?.throwIfAborted();
+    for (const change of piece) {
+      const isNext = change.sub === 0 ? change.revision === revision + 1 : change.revision === revision;
+      if (!isNext || (change.sub !== 0 && change.sub !== nextSub)) throw outOfOrderError(change, revision);
+      readFields(change, fields);
+      leased.note(change.record, fields);
+      end.add(change, fields);
+      revision = change.revision;
+      nextSub = change.sub + 1;
+      count += 1;
+      waitingBytes += change.record.length;
+      if (waitingBytes < flushBytes) continue;
+      await end.flush();
+      waitingBytes = 0;
+    }
+  }
+  const grant = (id: string) => ({ id, ttl: leases.get(id) ?? end.leases.get(id) ?? unknownLeaseSeconds });
+  if (count > 0) await end.close(revision, leased.listLeases().map(grant));
+  return { revision, count };
+}
+
+function outOfOrderError({ revision, sub }: AppendedChange, reached: number): ArchiveError {
+  if (revision > reached + 1)
+    return momentMissing(
+      `the archived changes have a gap: revision ${revision} follows revision ${reached}. The nearest moment before the gap is revision ${reached}`,
+    );
+  return momentMissing(
+    `the archived changes are not whole: change ${sub + 1} of revision ${revision} is out of order after revision ${reached}`,
+  );
+}
+
+function readFields({ revision, isDeletion, record }: AppendedChange, fields: RecordView): void {
+  const invalid = (what: string, cause?: unknown) =>
+    new ArchiveError('ARCHIVE_SOURCE_INVALID', `an archived change of revision ${revision} ${what}`, { cause });
+  try {
+    fields.read(record, 0, record.length);
+  } catch (error) {
+    throw invalid('cannot be read', error);
+  }
+  const { modRevision, createRevision, version, lease } = fields;
+  if (modRevision !== revision) throw invalid(`has the record of revision ${modRevision}`);
+  const isPossible = isDeletion
+    ? version === 0 && lease === 0
+    : version > 0 && createRevision > 0 && createRevision <= revision;
+  if (!isPossible) throw invalid('has an impossible record');
+}
