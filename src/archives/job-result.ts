@@ -230,6 +230,16 @@ export type Outcome = ArchiveResult | MomentResult | PutBackResult | DeleteResul
 /** Exit statuses. 2 is for wrong usage, as everywhere. */
 export const exitStatus = { done: 0, failed: 1, usage: 2, permanent: 3 } as const;
 
+/**
+ * An outcome as a termination message has it. Raftsman 0.3.0 knows no archived changes, and would restore the archive alone. It does not take a
+ * result without `checksum` for that of an archive.
+ */
+export function toWritten(outcome: Outcome): object {
+  if (!isArchiveResult(outcome) || outcome.changes === undefined) return outcome;
+  const { checksum: baseChecksum, ...rest } = outcome;
+  return { ...rest, baseChecksum };
+}
+
 /** Reads a termination message; undefined if no Job of Raftsman has written it (an OOM kill leaves the end of the log, or nothing). */
 export function parseOutcome(message: string | undefined): Outcome | undefined {
   const value = parseObject(message);
@@ -243,14 +253,15 @@ export function parseOutcome(message: string | undefined): Outcome | undefined {
   const key = value['key'];
   if (typeof key !== 'string') return undefined;
   if ('putBack' in value) return parsePutBack(key, value);
-  if (!('checksum' in value)) {
+  const checksum = value['changes' in value ? 'baseChecksum' : 'checksum'];
+  if (checksum === undefined) {
     const contents = value['contents'];
     const moment = momentIn(value);
     if (moment.recordsHash !== undefined)
       return { key, ...(moment as MomentFacts), ...pickNumbers(value, ['lineage']), ...notesIn(value) };
     return { key, ...notesIn(value), ...(contents === undefined ? {} : { contents: contents as PackedContents }) };
   }
-  const { index, term, sizeBytes, checksum } = value;
+  const { index, term, sizeBytes } = value;
   if (typeof index !== 'number' || typeof term !== 'number' || typeof sizeBytes !== 'number') return undefined;
   if (typeof checksum !== 'string') return undefined;
   return {

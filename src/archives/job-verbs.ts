@@ -187,7 +187,7 @@ const rows = {
     required: ['endpoints', 'selection'],
     optional: [
       ...(['engine', ...access, 'key', 'checksum', 'prefix', ...moments, 'times', 'aside', 'volume'] as const),
-      ...(['changes', 'acknowledge', 'base', 'undo', 'before'] as const),
+      ...(['changes', 'restores', 'acknowledge', 'base', 'undo', 'before'] as const),
     ],
     help: `put keys, or objects of Kubernetes, back into a running cluster as they were at a moment. Without --acknowledge, only plan
              --endpoints URL[,URL...]   the members that are written to, with --engine and the flags that save has for them
@@ -196,8 +196,8 @@ const rows = {
              --key KEY                  the source: this archive, with --checksum as for verify. Default moment: its newest revision
              --changes FOLDER           with --key and --revision: the archived changes that lead from the archive to the revision
              --prefix PREFIX            the source: the archives of a cluster. Without --key and --prefix: the members' history
-             --revision, --time, --before-deletion-of, --last, --times, --aside, --volume   as for moment. With objects,
-                                        --before-deletion-of also takes KIND/NAME
+             --revision, --time, --before-deletion-of, --last, --times, --aside, --volume, --restores   as for moment. With
+                                        objects, --before-deletion-of also takes KIND/NAME
              --acknowledge HASH         write the plan that has this hash, and check the result after 10 s
              --base N                   with --acknowledge: the live revision at which that plan was made
              --undo N                   undo the put-back of the same keys and source whose base was N

@@ -7,6 +7,7 @@ import {
   type Phase,
   type Progress,
   terminationMessageLimit,
+  toWritten,
 } from '../../archives/job-result.ts';
 import type { Log } from '../../base/log.ts';
 
@@ -55,7 +56,7 @@ export async function serveProgress(tracker: Tracker, port: number, log: Log): P
  * longest facts of an archive are left out.
  */
 export function formatTerminationMessage(outcome: Outcome): string {
-  const whole = JSON.stringify(outcome);
+  const whole = JSON.stringify(toWritten(outcome));
   if (Buffer.byteLength(whole) <= terminationMessageLimit) return whole;
   if (!('error' in outcome))
     return Object.keys(outcome).length > 1 ? formatTerminationMessage(withoutLongest(outcome)) : whole;
