@@ -21,7 +21,7 @@ export const changesSpec = Type.Object(
   },
   {
     description:
-      'Archives every change between snapshots, so that any moment can be restored. {} turns it on. It works with the embedded engine and etcd, but not with Vault, Nomad or Consul.',
+      'Archives every change between snapshots, so that any moment can be restored. {} turns it on, and spec.suspend pauses it. It works with the embedded engine and etcd, but not with Vault, Nomad or Consul.',
   },
 );
 
@@ -33,6 +33,9 @@ export function fillChangesDefaults(spec: ChangesSpec): Required<ChangesSpec> {
 
 /** The type of the policy's condition. A policy without `spec.changes` does not have it. */
 export const CHANGES_ARCHIVED = 'ChangesArchived';
+
+/** How often a working operator writes the figures of `status.changes`: while they change, and while the cluster is at rest. */
+export const STATUS_EVERY_SECONDS = { busy: 60, atRest: 600 } as const;
 
 /** The length of `status.changes.lastGaps`. */
 export const MOST_GAPS = 5;
@@ -63,11 +66,12 @@ export const changesStatus = Type.Object(
     ),
     gaps: Type.Optional(count('The number of periods since then whose changes are missing.')),
     lastGaps: Type.Optional(listOf(gap, { description: `The newest gaps, up to ${MOST_GAPS}.`, maxItems: MOST_GAPS })),
+    updateTime: Type.Optional(time('The time when these figures were written.')),
     job: Type.Optional(text('The Job that archives the changes.', 63)),
   },
   {
     description:
-      'How far changes are archived, with spec.changes. The figures are updated at most once a minute: the metrics and the web UI have newer ones.',
+      'How far changes are archived, with spec.changes. The figures are updated once a minute, and every ten minutes for a cluster at rest: the metrics and the web UI have newer ones.',
   },
 );
 

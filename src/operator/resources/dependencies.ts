@@ -57,6 +57,7 @@ import { Latest } from '../runtime/latest.ts';
 import { partOf } from '../runtime/part.ts';
 import type { Manager, Store } from '../runtime/runtime-types.ts';
 import { writeStatus } from '../runtime/writes.ts';
+import type { ArchivedChanges } from './archived-changes.ts';
 import type { ExternalPolls } from './external-members/external-polls.ts';
 import { CLUSTER, COPIED_BY, FLEET, MANAGED_SELECTOR, POLICY, PROOF, RESTORE, SNAPSHOT } from './labels.ts';
 import { briefly } from './pods.ts';
@@ -75,6 +76,7 @@ export interface Dependencies {
   readonly views: Views;
   readonly certificates: Certificates;
   readonly users: UsersState;
+  readonly changes: ArchivedChanges;
   /** The members of external clusters. */
   readonly external: ExternalPolls;
   engine(type: EngineType): Engine;

@@ -31,6 +31,7 @@ import { USERS_CONTROLLER, usersController } from '../clusters/users/users-contr
 import { compactionController } from '../compaction/compaction-controller.ts';
 import { openRevisionMemory, RevisionSampler } from '../compaction/revision-sampler.ts';
 import { openPage, type Page, type PageSettings } from '../page/page.ts';
+import { ArchivedChanges } from '../resources/archived-changes.ts';
 import { createViews, type Dependencies } from '../resources/dependencies.ts';
 import { ExternalPolls } from '../resources/external-members/external-polls.ts';
 import { MANAGED_BY } from '../resources/labels.ts';
@@ -170,6 +171,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     views,
     certificates: new Certificates(),
     users: new UsersState(),
+    changes: new ArchivedChanges(clock),
     external: new ExternalPolls(
       {
         clock,

@@ -7,6 +7,7 @@ import { createLog } from '../../../src/base/log.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import type { Applier } from '../../../src/kube/apply.ts';
 import type { EventRecorder, KubeClient } from '../../../src/kube/contract.ts';
+import { ArchivedChanges } from '../../../src/operator/resources/archived-changes.ts';
 import type { Dependencies, Views } from '../../../src/operator/resources/dependencies.ts';
 import { Certificates } from '../../../src/operator/resources/tls-state.ts';
 import { UsersState } from '../../../src/operator/resources/users-state.ts';
@@ -31,15 +32,17 @@ export interface Given extends Partial<Pick<Dependencies, 'clock' | 'settings' |
 
 export function fakeDependencies(given: Given = {}): Dependencies {
   const { client = {}, applier = {}, events, manager, engine = {}, views, ...others } = given;
+  const { clock = manualClock(now.getTime()) } = given;
   return {
     client,
     applier,
     events: { record: () => {}, ...events },
     manager: { enqueue: () => {}, ...manager },
-    clock: manualClock(now.getTime()),
+    clock,
     settings,
     certificates: new Certificates(),
     users: new UsersState(),
+    changes: new ArchivedChanges(clock),
     engine: () => engine,
     views: { ...emptyViews(), ...views },
     workers: 1,

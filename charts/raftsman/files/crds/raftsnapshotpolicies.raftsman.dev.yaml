@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "136"
+    raftsman.dev/extent: "137"
 spec:
   group: raftsman.dev
   names:
@@ -599,8 +599,9 @@ spec:
                         minimum: 1
                         maximum: 36500
                 changes:
-                  description: Archives every change between snapshots, so that any moment can be restored. {} turns it on. It works with
-                    the embedded engine and etcd, but not with Vault, Nomad or Consul.
+                  description: Archives every change between snapshots, so that any moment can be restored. {} turns it on, and
+                    spec.suspend pauses it. It works with the embedded engine and etcd, but not with Vault, Nomad or
+                    Consul.
                   type: object
                   properties:
                     everySeconds:
@@ -823,8 +824,8 @@ spec:
                             type: string
                             maxLength: 1024
                 changes:
-                  description: "How far changes are archived, with spec.changes. The figures are updated at most once a minute: the
-                    metrics and the web UI have newer ones."
+                  description: "How far changes are archived, with spec.changes. The figures are updated once a minute, and every ten
+                    minutes for a cluster at rest: the metrics and the web UI have newer ones."
                   type: object
                   properties:
                     clusterId:
@@ -894,6 +895,10 @@ spec:
                             description: The first moment after the gap.
                             type: string
                             format: date-time
+                    updateTime:
+                      description: The time when these figures were written.
+                      type: string
+                      format: date-time
                     job:
                       description: The Job that archives the changes.
                       type: string
