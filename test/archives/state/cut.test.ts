@@ -3,69 +3,21 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { KeyHash } from '../../../src/archives/format/key-hash.ts';
 import { openEmbeddedHistory } from '../../../src/archives/state/embedded/embedded-history.ts';
 import { EtcdFile } from '../../../src/archives/state/embedded/etcd-file.ts';
 import { openEtcdHistory } from '../../../src/archives/state/etcd/etcd-history.ts';
 import type { StateHistory } from '../../../src/archives/state/state-history.ts';
 import { writeAll } from '../../../src/base/durable-files.ts';
 import { restoreStore } from '../../../src/member/mvcc/restore.ts';
-import { MvccStore } from '../../../src/member/mvcc/store.ts';
+import type { MvccStore } from '../../../src/member/mvcc/store.ts';
 import { readEtcdState } from '../../../src/member/state/etcd-state.ts';
 import { cutDatabase } from '../../../src/tools/jobs/prepare/cut-database.ts';
-import { all, anyDelete, anyPut, anyTxn, hashOf, put, range } from '../../member/mvcc/operations.ts';
+import { hashOf, put } from '../../member/mvcc/operations.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { sampleMeta } from '../format/samples.ts';
+import { anyChange, fingerprintAt, keysAt, storeOf } from './random-store.ts';
 
 const folder = newFolder();
-
-const anyLease = fc.constantFrom('7', '-8');
-const anyChange = fc.oneof(
-  { weight: 5, arbitrary: anyPut },
-  { weight: 2, arbitrary: anyDelete },
-  { weight: 3, arbitrary: anyTxn },
-  { weight: 1, arbitrary: anyLease.map((lease) => ({ kind: 'grant' as const, lease })) },
-  { weight: 1, arbitrary: anyLease.map((lease) => ({ kind: 'revoke' as const, lease })) },
-  { weight: 1, arbitrary: fc.integer({ min: 1, max: 100 }).map((percent) => ({ kind: 'compact' as const, percent })) },
-);
-type AnyChange = typeof anyChange extends fc.Arbitrary<infer T> ? T : never;
-
-function change(store: MvccStore, one: AnyChange): void {
-  if (one.kind === 'put') store.put(one);
-  else if (one.kind === 'delete') store.deleteRange(one);
-  else if (one.kind === 'txn') store.txn(one);
-  else if (one.kind === 'grant') store.grantLease(one.lease, 300);
-  else if (one.kind === 'revoke') store.revokeLease(one.lease);
-  // Nothing happens before revision 2.
-  else store.compact(Math.max(2, Math.ceil((store.revision * one.percent) / 100)));
-}
-
-function storeOf(changes: readonly AnyChange[], isSwept: boolean): MvccStore {
-  const store = new MvccStore();
-  store.grantLease('7', 300);
-  for (const each of changes) {
-    try {
-      change(store, each);
-    } catch {
-      // What the store refuses changes nothing.
-    }
-  }
-  while (isSwept && store.sweep());
-  return store;
-}
-
-const keysAt = (store: MvccStore, revision: number) =>
-  store.range(range(all, { revision })).records.map(({ key, value, createRevision, modRevision, version, lease }) => ({
-    ...{ key, createRevision, modRevision, version, lease },
-    value: Buffer.from(value).toString(),
-  }));
-
-function fingerprintAt(store: MvccStore, revision: number) {
-  const hash = new KeyHash();
-  const { records } = store.page('', revision, 1_000);
-  for (const record of records) hash.add(record, Buffer.from(record.key, 'latin1'), record.value);
-  return { keys: hash.keys, hash: hash.digest() };
-}
 
 /** What must hold for `cut`, which `store` was taken back to at `revision`. */
 function expectCut(cut: MvccStore, store: MvccStore, revision: number): void {

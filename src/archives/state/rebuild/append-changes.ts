@@ -4,13 +4,13 @@
  */
 import type { FileHandle } from 'node:fs/promises';
 import type { EngineType } from '../../../api/engine.ts';
+import type { Change, Leases } from '../../changes/change-entries.ts';
 import { RecordView } from '../../format/etcd/record-view.ts';
 import { momentMissing, unknownLeaseSeconds } from '../../format/moment.ts';
 import { ArchiveError } from '../../format/types.ts';
 import { openEmbeddedEnd } from './embedded-end.ts';
 import { openEtcdEnd } from './etcd-end.ts';
 import { LeasedKeys } from './leased-keys.ts';
-import type { AppendedChange } from './state-end.ts';
 
 export interface Appended {
   /** The state's revision now. */
@@ -28,7 +28,7 @@ const flushBytes = 1024 * 1024;
  * loses the SHA-256 that follows a snapshot, since that would take another pass over it: `sealDatabase` adds it.
  *
  * `changes`: whole revisions, beginning with the one after the state's, in pieces of any size. A piece is not used once the next was asked for.
- * Throws `ARCHIVE_MOMENT_MISSING` if a change is missing. `leases`: granted seconds by decimal ID. It is read after the last piece.
+ * Throws `ARCHIVE_MOMENT_MISSING` if a change is missing. `leases` is read after the last piece.
  *
  * A watch does not tell when a lease ends, only that its keys are deleted. A lease that came back without its keys would let a client believe
  * that it still holds a lock. So the new state has exactly the leases that have keys.
@@ -36,8 +36,8 @@ const flushBytes = 1024 * 1024;
 export async function appendChanges(
   file: FileHandle,
   engine: EngineType,
-  changes: AsyncIterable<Iterable<AppendedChange>> | Iterable<Iterable<AppendedChange>>,
-  leases: ReadonlyMap<string, number>,
+  changes: AsyncIterable<Iterable<Change>> | Iterable<Iterable<Change>>,
+  leases: Leases,
   signal?: AbortSignal,
 ): Promise<Appended> {
   const leased = new LeasedKeys();
@@ -64,12 +64,12 @@ export async function appendChanges(
       waitingBytes = 0;
     }
   }
-  const grant = (id: string) => ({ id, ttl: leases.get(id) ?? end.leases.get(id) ?? unknownLeaseSeconds });
+  const grant = (id: string) => ({ id, ttl: leases.get(BigInt(id)) || end.leases.get(id) || unknownLeaseSeconds });
   if (count > 0) await end.close(revision, leased.listLeases().map(grant));
   return { revision, count };
 }
 
-function outOfOrderError({ revision, sub }: AppendedChange, reached: number): ArchiveError {
+function outOfOrderError({ revision, sub }: Change, reached: number): ArchiveError {
   if (revision > reached + 1)
     return momentMissing(
       `the archived changes have a gap: revision ${revision} follows revision ${reached}. The nearest moment before the gap is revision ${reached}`,
@@ -79,16 +79,18 @@ function outOfOrderError({ revision, sub }: AppendedChange, reached: number): Ar
   );
 }
 
-function readFields({ revision, isDeletion, record }: AppendedChange, fields: RecordView): void {
+function readFields({ revision, isDeletion, record }: Change, fields: RecordView): void {
   const invalid = (what: string, cause?: unknown) =>
-    new ArchiveError('ARCHIVE_SOURCE_INVALID', `an archived change of revision ${revision} ${what}`, { cause });
+    new ArchiveError('ARCHIVE_CHANGES_INVALID', `an archived change of revision ${revision} ${what}`, { cause });
   try {
     fields.read(record, 0, record.length);
   } catch (error) {
     throw invalid('cannot be read', error);
   }
   const { modRevision, createRevision, version, lease } = fields;
-  if (modRevision !== revision) throw invalid(`has the record of revision ${modRevision}`);
+  // In a member's own database, the record of a deletion has only the key.
+  if (modRevision !== revision && !(isDeletion && modRevision === 0))
+    throw invalid(`has the record of revision ${modRevision}`);
   const isPossible = isDeletion
     ? version === 0 && lease === 0
     : version > 0 && createRevision > 0 && createRevision <= revision;

@@ -6,12 +6,13 @@ import type { FileHandle } from 'node:fs/promises';
 import { crc32c, followed, preceded } from '../../../base/crc/crc32c.ts';
 import { writeAll } from '../../../base/durable-files.ts';
 import { isSealed } from '../../../etcd/maintenance-stream.ts';
+import type { Change } from '../../changes/change-entries.ts';
 import type { RecordView } from '../../format/etcd/record-view.ts';
 import { readWhole } from '../../format/read-whole.ts';
 import { headerIn, walkRecords } from '../embedded/embedded-history.ts';
 import { type StateHeader, StateReader } from '../embedded/state-reader.ts';
 import type { LeasedKeys } from './leased-keys.ts';
-import type { AppendedChange, GrantedLease, StateEnd } from './state-end.ts';
+import type { GrantedLease, StateEnd } from './state-end.ts';
 
 const preambleBytes = 21;
 const [formatAt, sizeAt, headerLengthAt] = [8, 9, 17];
@@ -120,7 +121,7 @@ class StateBytes {
   #bytes = Buffer.allocUnsafeSlow(64 * 1024);
   #used = 0;
 
-  addRecord({ revision, sub, isDeletion, record }: AppendedChange, fields: RecordView): void {
+  addRecord({ revision, sub, isDeletion, record }: Change, fields: RecordView): void {
     this.#reserve(recordOverhead + record.length);
     this.#bytes[this.#used++] = recordMarker;
     this.#addNumber(revision);
