@@ -46,6 +46,7 @@ import { planRestore } from './restore-plan.ts';
 import { planEnd } from './restore-status.ts';
 import type { Archive, RestoreAction } from './restore-types.ts';
 import { observeSafety } from './source/safety-snapshot.ts';
+import { findChangesPolicy } from './source/store-of-changes.ts';
 
 export const RESTORE_CONTROLLER = 'restore';
 
@@ -182,6 +183,7 @@ async function observe(
     : (anyCluster(views, targetKey) as Live<RaftCluster> | undefined);
   const mine = target && !hasEnded(restore) && isOfRestore(restore, target) ? target : undefined;
   const memberPods = mine ? views.pods.byIndex('cluster', targetKey).filter(isMember) : [];
+  const newest = source.moment?.last ? source.moment : source.newest;
   const jobs = own.of(restore);
   const isInPlace = !isNew && target !== undefined && !isExternal(target) && !hasEnded(restore);
   if (!isInPlace) inPlace.forget(key);
@@ -198,7 +200,8 @@ async function observe(
     copies: source.snapshotName === undefined ? [] : copiesOf(views, restore, source.snapshotName),
     store,
     target,
-    newestOf: source.newest && anyCluster(views, keyBeside(restore, source.newest.clusterName)),
+    newestOf: newest && anyCluster(views, keyBeside(restore, newest.clusterName)),
+    changesStoreName: findChangesPolicy(views, targetKey)?.spec.storeName,
     disks: views.disks.byIndex('cluster', targetKey),
     // The Job reads the archive, and later each member fetches it.
     progress: own.progress(key, mine ? memberPods.filter(isFetching) : hasEnded(restore) ? [] : runningPods(jobs, now)),

@@ -19,6 +19,7 @@ export interface RestoreFacts {
   readonly clusterName?: string;
   readonly archive?: RaftRestoreStatus['archive'];
   readonly moment?: RaftRestoreStatus['moment'];
+  readonly notInMembers?: string;
   readonly restored?: RaftRestoreStatus['restored'];
   readonly replacement?: Replacement;
   readonly sending?: Sending;
@@ -62,6 +63,7 @@ export function restoreStatus(
     ...(facts.clusterName === undefined ? {} : { clusterName: facts.clusterName }),
     ...(facts.archive ? { archive: facts.archive } : {}),
     ...(facts.moment ? { moment: facts.moment } : {}),
+    ...(facts.notInMembers === undefined ? {} : { notInMembers: facts.notInMembers }),
     ...(facts.restored ? { restored: facts.restored } : {}),
     ...(facts.replacement ? { replacement: facts.replacement } : {}),
     ...(facts.sending ? { sending: facts.sending } : {}),

@@ -28,8 +28,10 @@ export interface RestoreObserved extends JobsObserved {
   /** Disks with the names that the target's disks would have. */
   readonly disks: readonly Live<PersistentVolumeClaim>[];
   readonly progress?: Progress;
-  /** The cluster whose newest archive is wanted, if it exists. */
+  /** The cluster whose newest archive or revision is wanted, if it exists. */
   readonly newestOf?: Live<AnyCluster> | undefined;
+  /** The store in which a policy archives the changes of the target. */
+  readonly changesStoreName?: string | undefined;
 }
 
 export type RestoreAction =

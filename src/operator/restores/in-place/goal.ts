@@ -5,6 +5,7 @@ import { isTrue } from '../../../api/conditions.ts';
 import { CONFIRMED } from '../../resources/labels.ts';
 import { diskOf } from '../../resources/names.ts';
 import { notFound } from '../../resources/not-found.ts';
+import { toOrigin } from '../source/archived-changes.ts';
 import type { Goal, InPlaceObserved, Obstacle, WithCluster } from './in-place-types.ts';
 /** Undefined: the source has to be read first. */
 export function goalOf(observed: WithCluster): Goal | Obstacle | undefined {
@@ -14,11 +15,9 @@ export function goalOf(observed: WithCluster): Goal | Obstacle | undefined {
   const { archive, conditions, moment } = restore.status ?? {};
   if (!isTrue(conditions, 'Verified') || archive?.revision === undefined) return undefined;
   const { lineage: present = 1, sizeBytes = 0, keptAside = [] } = target.status ?? {};
-  const { storeName, key, checksum, revision, stateBytes = sizeBytes } = archive;
-  if (storeName !== undefined && key !== undefined) {
-    const until = source.moment && !source.moment.last ? { until: revision } : {};
-    return { origin: { archive: { storeName, key, checksum }, ...until }, revision, sizeBytes: stateBytes };
-  }
+  const { revision, stateBytes = sizeBytes } = archive;
+  const origin = toOrigin(restore, archive);
+  if (origin) return { origin, revision, sizeBytes: stateBytes };
   const { lineage: aside = present } = moment ?? {};
   if (aside === present) return { origin: { aside, until: revision }, revision, sizeBytes };
   const entry = keptAside.find(({ lineage }) => lineage === aside);

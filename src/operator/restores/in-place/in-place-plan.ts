@@ -72,7 +72,8 @@ function stop(observed: InPlaceObserved, { reason, message, isFinal, acknowledge
 function readSource(observed: WithCluster, now: Date): RestorePlan {
   const { restore, target } = observed;
   const { moment } = restore.spec.source;
-  if (moment && moment.storeName === undefined) return findMomentInMembers(observed, moment, now);
+  if (moment && (moment.storeName ?? restore.status?.archive?.storeName) === undefined)
+    return findMomentInMembers(observed, moment, now);
   return planSource(
     observed,
     { name: targetName(restore), spec: specInForce(target), phrases: phrasesOfExisting },

@@ -15,6 +15,7 @@ import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { cureOfFull, isFull } from '../replacement/replaced-members.ts';
 import { planEnd, restoreStatus } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
+import { describeChanges } from '../source/archived-changes.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
 import { rollBack } from './replacement-steps.ts';
 /**
@@ -114,6 +115,7 @@ function succeed(underway: Underway): RestorePlan {
   const message = [
     `${who} of RaftCluster "${name}" ${hold} ${what} of revision ${restored}, which is revision ${revision} now, and ${take} writes`,
     ...(compared === size ? [] : ['The others join them']),
+    ...describeChanges(restore.status?.archive),
     ...(userChanges.length === 0 ? [] : [`As to users, ${userChanges.join(', and ')}`]),
     describeUndo(underway, undoUntil),
   ].join('. ');

@@ -15,6 +15,7 @@ import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { planEnd, planProgress, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { membersJob } from '../source/source-jobs.ts';
+import { turnToStore } from '../source/store-of-changes.ts';
 import { keepersOf } from './goal.ts';
 import type { InPlaceObserved } from './in-place-types.ts';
 
@@ -25,7 +26,7 @@ const numberOn = ({ metadata }: KubeObject): number => Number(metadata.labels?.[
 
 /**
  * A Job asks the members for their history, and finds the moment in it. They keep it since the last compaction or restore. If it is not there,
- * a second Job reads the data that one member keeps aside.
+ * a second Job reads the data that one member keeps aside. After that, the restore turns to the store with the archived changes.
  */
 export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, now: Date): RestorePlan {
   const { restore, target, settings, revisions, refused } = observed;
@@ -74,6 +75,9 @@ export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, n
     case 'failed': {
       const reason = state.code === 'ARCHIVE_MOMENT_MISSING' ? 'Rejected' : 'Failed';
       if (reason === 'Rejected' && aside && [first, again].includes(job.metadata.name)) return start(kept);
+      const turn = reason === 'Rejected' && turnToStore(observed, state.message);
+      if (turn)
+        return { ...planProgress(observed, 'Verifying', turn.message, now, turn.facts), requeueAfterMs: REQUEUE_NOW };
       return planEnd(observed, reason, `${state.message} (${state.code}). Nothing was changed`, now, {
         failureCode: state.code,
       });

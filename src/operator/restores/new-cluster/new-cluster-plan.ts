@@ -25,6 +25,7 @@ import {
 } from '../restore-status.ts';
 import type { Archive, RestoreObserved, RestorePlan, TargetPhrases } from '../restore-types.ts';
 import { archivedVersion, restoredSpec } from '../source/archive-fits.ts';
+import { describeChanges, toOrigin } from '../source/archived-changes.ts';
 import { planWithoutArchive, sourceOf } from '../source/named-archive.ts';
 import { planVerification } from '../source/verifying-archive.ts';
 import { isOfRestore, takenTarget } from './cluster-name.ts';
@@ -65,6 +66,11 @@ function planCluster(observed: NewClusterObserved, archive: Archive, now: Date):
   const { restore, target } = observed;
   const { name } = newClusterOf(restore);
   const mine = target && isOfRestore(restore, target) ? target : undefined;
+  // Version 0.3 drops the record of an archive with changes.
+  if (archive.revision === undefined) {
+    const message = `an older version of the operator has run meanwhile, and has dropped what was verified. ${mine ? `Delete RaftCluster "${name}" and its disks, and create` : 'Create'} another RaftRestore`;
+    return planEnd(observed, 'Failed', message, now);
+  }
   if (!mine && restore.status?.clusterName === undefined) return createCluster(observed, archive, now);
   if (!mine || mine.metadata.deletionTimestamp !== undefined) {
     const message = `RaftCluster "${name}" was deleted while it was restored: create another RaftRestore`;
@@ -202,7 +208,7 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
       : `all ${replicas} members of RaftCluster "${name}" hold`;
   const holds = `${hold} the ${counted(keys, 'key')} of revision ${archived}${moved}, hash ${hash}`;
   if (write?.taken) {
-    const message = `${holds}, and it takes writes`;
+    const message = [`${holds}, and it takes writes`, ...describeChanges(archive)].join('. ');
     const status = restoreStatus(restore, [{ type: 'Complete', status: 'True', reason: 'Succeeded', message }], now, {
       ...facts,
       completed: true,
@@ -280,9 +286,8 @@ export function restoredCluster(
   archive: NonNullable<RaftRestoreStatus['archive']>,
 ): Manifest {
   const { name, spec } = newClusterOf(restore);
-  const { storeName, key, checksum, revision } = archive;
-  const { moment } = restore.spec.source;
-  const until = moment === undefined || moment.last ? undefined : revision;
+  const { revision } = archive;
+  const { archive: stored, ...until } = toOrigin(restore, archive) ?? {};
   const proof = restore.metadata.labels?.[PROOF];
   return {
     apiVersion,
@@ -299,7 +304,7 @@ export function restoredCluster(
     },
     spec: {
       ...restoredSpec(spec, archivedVersion(spec, archive)),
-      bootstrap: { restore: { storeName, key, checksum, ...(until === undefined ? {} : { until }) } },
+      bootstrap: { restore: { ...stored, ...until } },
     },
   };
 }

@@ -11,7 +11,9 @@ import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { asideToRead } from '../in-place/moment-in-members.ts';
 import { planProgress, planWait, type RestoreFacts, VERIFIED_PERCENT } from '../restore-status.ts';
 import { type Archive, phrasesOfExisting, type RestorePlan } from '../restore-types.ts';
+import { describeFound, withSource } from '../source/archived-changes.ts';
 import { planWithoutArchive, sourceOf } from '../source/named-archive.ts';
+import { describeMembersRefusal, turnToStore } from '../source/store-of-changes.ts';
 import { findReadableStore, isRefusal, planSource, readCopy } from '../source/verifying-archive.ts';
 import { nameJob, putBackJob } from './put-back-job.ts';
 import { findClusterObstacle } from './put-back-obstacles.ts';
@@ -32,8 +34,8 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
   const archive = named?.archive;
   const name = nameJob(restore, putBack);
   const [job, state] = currentJob(putting, [name], now);
-  const report = (message: string, next: PutBack = { ...putBack, job: name }) =>
-    planProgress(putting, 'Planning', message, now, { started: true, archive, putBack: next });
+  const report = (message: string, next: PutBack = { ...putBack, job: name }, facts?: RestoreFacts) =>
+    planProgress(putting, 'Planning', message, now, { started: true, archive, putBack: next, ...facts });
   const comparing = 'a Job compares the source with the cluster. Nothing is changed yet';
   const found = archive && findReadableStore(putting, archive, phrasesOfExisting, now);
   const wanted = () =>
@@ -48,9 +50,9 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
         : planWait(putting, 'JobRefused', `the Job cannot be created, and the operator tries again: ${refused}`, now);
     return { actions: [...plan.actions, { kind: 'createJob', job: wanted() }] };
   }
-  const tryAgain = (message: string, changes: Partial<PutBack>): RestorePlan => ({
+  const tryAgain = (message: string, changes: Partial<PutBack>, facts?: RestoreFacts): RestorePlan => ({
     actions: [
-      ...report(message, { ...putBack, round: (putBack.round ?? 0) + 1, ...changes }).actions,
+      ...report(message, { ...putBack, round: (putBack.round ?? 0) + 1, ...changes }, facts).actions,
       ...expiries([job], now),
     ],
     requeueAfterMs: REQUEUE_NOW,
@@ -75,6 +77,8 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
       const isMissing = code === 'ARCHIVE_MOMENT_MISSING';
       if (isMissing && !archive && !putBack.readsAside && asideToRead(putting))
         return tryAgain('the moment is looked for in the data that a member keeps aside', { readsAside: true });
+      const turn = isMissing && !archive && turnToStore(putting, message);
+      if (turn) return tryAgain(turn.message, { readsAside: false }, turn.facts);
       const copied = archive && /^(ARCHIVE|STORE)_/.test(code ?? '') && readCopy(putting, archive, message, now);
       if (copied) return copied;
       const lost = (putBack.lost ?? 0) + 1;
@@ -83,7 +87,7 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
       return giveUp(
         putting,
         isFinal ? 'Rejected' : 'Failed',
-        code === undefined ? message : `${message} (${code})`,
+        code === undefined ? message : `${message} (${code})${describeMembersRefusal(putting)}`,
         now,
         { failureCode: code },
       );
@@ -128,16 +132,18 @@ export function ask(putting: Putting, before: PutBack, result: PutBackResult, no
   };
   const known = restore.status?.archive;
   const archive: Archive =
-    known?.storeName === undefined ? { revision } : { ...known, key: result.key, checksum: result.checksum, revision };
+    known?.storeName === undefined
+      ? { revision }
+      : { ...withSource(known, result), checksum: result.checksum, revision };
   const moment = {
     revision,
     ...(result.lineage !== undefined && { lineage: result.lineage }),
     ...(reachedAt !== undefined && { time: reachedAt }),
   };
   const verified =
-    archive.key === undefined
+    archive.storeName === undefined
       ? { reason: 'MomentFound', message: `the members still have revision ${revision}` }
-      : { reason: 'ArchiveWhole', message: `archive "${archive.key}" is whole, and contains revision ${revision}` };
+      : { reason: 'ArchiveWhole', message: describeFound(archive) };
   const facts: RestoreFacts = {
     archive,
     moment,

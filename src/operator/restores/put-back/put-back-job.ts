@@ -3,9 +3,10 @@
 import { engineOf, isExternal } from '../../../api/cluster.ts';
 import { isTrue } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
-import type { RaftRestore } from '../../../api/restore.ts';
+import { baseKeyOf, type RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { checksumFlag, keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
+import { restoresFlag } from '../../../base/given-up.ts';
+import { changesFlag, checksumFlag, keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
 import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
 import { clientUrls } from '../../resources/client-urls.ts';
 import { jobManifest } from '../../resources/job-manifest.ts';
@@ -71,14 +72,15 @@ function formatSelection({ spec: { target } }: RaftRestore): string {
 }
 
 /** Once a Job has found the archive and the revision, all later ones read exactly these. */
-function sourceFlags({ restore, cluster, revisions }: Putting, archive: Archive | undefined): string[] {
+function sourceFlags({ restore, cluster, revisions, newestOf }: Putting, archive: Archive | undefined): string[] {
   const { moment } = restore.spec.source;
   const found = restore.status?.moment;
+  const key = baseKeyOf(archive);
   const where =
-    archive?.key !== undefined
-      ? [keyFlag(archive.key), ...checksumFlag(archive.checksum)]
+    key !== undefined
+      ? [keyFlag(key), ...checksumFlag(archive?.checksum), ...changesFlag(archive?.changes?.folder)]
       : archive && moment
-        ? [prefixFlag(restore, moment.clusterName)]
+        ? [prefixFlag(restore, moment.clusterName), ...restoresFlag(newestOf)]
         : [];
   if (found) return [...where, `--revision=${found.revision}`];
   if (!moment) return where;

@@ -14,6 +14,7 @@ import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { Obstacle } from '../in-place/in-place-types.ts';
 import { planProgress, planWait, restoreStatus, SERVING_PERCENT, VERIFIED_PERCENT } from '../restore-status.ts';
 import { phrasesOfExisting, type RestorePlan } from '../restore-types.ts';
+import { turnToStore } from '../source/store-of-changes.ts';
 import { findReadableStore } from '../source/verifying-archive.ts';
 import { ask, readsStore } from './asking.ts';
 import { nameJob, putBackJob } from './put-back-job.ts';
@@ -37,6 +38,15 @@ export function writePlan(putting: Putting, putBack: PutBack, now: Date): Restor
   const obstacle = findOrderObstacle(putting) ?? findClusterObstacle(putting) ?? findLockObstacle(putting, now);
   if (obstacle) return stopFor(putting, obstacle, now);
   if (!job || !state) return startJob(putting, putBack, now);
+  const isCompacted = state.kind === 'failed' && state.code === 'ARCHIVE_MOMENT_MISSING' && !readsStore(putting);
+  const turn = isCompacted && turnToStore(putting, state.message);
+  if (turn) {
+    // The members have compacted the moment while the user decided. The same plan keeps its acknowledgement.
+    const round = (putBack.round ?? 0) + 1;
+    const planning: PutBack = { ...putBack, step: 'Planning', since: timestamp(now), round, readsAside: false };
+    const plan = planProgress(putting, 'Planning', turn.message, now, { ...turn.facts, putBack: planning });
+    return afterJobs(putting, { ...plan, requeueAfterMs: REQUEUE_NOW }, now);
+  }
   if (state.kind === 'failed' && state.permanent)
     return giveUp(putting, 'Failed', `${state.message} (${state.code})`, now, { failureCode: state.code });
   if (state.kind === 'failed') return tryAgain(putting, putBack, state.message, now, state.code);

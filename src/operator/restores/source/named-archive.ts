@@ -1,7 +1,7 @@
 /** Which archive a restore reads. Pure. */
 
 import { findCondition } from '../../../api/conditions.ts';
-import { storeNameIn } from '../../../api/restore.ts';
+import { baseKeyOf, storeNameIn } from '../../../api/restore.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { planEnd, planWait } from '../restore-status.ts';
 import type { Archive, RestoreObserved, RestorePlan } from '../restore-types.ts';
@@ -14,11 +14,11 @@ export type Source =
 /** Once the archive is in the status it stays, whatever happens to the snapshot that named it. */
 export function sourceOf({ restore, snapshot, copies = [], others }: RestoreObserved): Source {
   const known = restore.status?.archive;
-  if (known?.storeName !== undefined && known.key !== undefined) return { kind: 'archive', archive: known };
+  if (known?.storeName !== undefined && baseKeyOf(known) !== undefined) return { kind: 'archive', archive: known };
   const { source } = restore.spec;
   if (source.archive) return { kind: 'archive', archive: source.archive };
   // The Job that reads the archive finds out which one it is.
-  const storeName = storeNameIn(source);
+  const storeName = storeNameIn(source) ?? (source.moment && known?.storeName);
   if (storeName !== undefined) return { kind: 'archive', archive: { storeName } };
   const name = source.snapshotName ?? '';
   // A copy may outlive the original.

@@ -93,7 +93,11 @@ export function membersJob({
 function taskOf({ restore, key, newestOf }: VerifyInput): Pick<JobInput, 'verb' | 'args'> {
   const { newest, moment } = restore.spec.source;
   // Even if the archive is known by now, only `moment` reads the data of the moment.
-  if (moment) return { verb: 'moment', args: [prefixFlag(restore, moment.clusterName), momentFlag(moment)] };
+  if (moment)
+    return {
+      verb: 'moment',
+      args: [prefixFlag(restore, moment.clusterName), momentFlag(moment), ...restoresFlag(newestOf)],
+    };
   if (key !== undefined || !newest) return { verb: 'verify', args: [keyFlag(key ?? '')] };
   const { clusterName, notAfter, verified } = newest;
   const only = [...(notAfter === undefined ? [] : [`--not-after=${notAfter}`]), ...(verified ? ['--proven'] : [])];

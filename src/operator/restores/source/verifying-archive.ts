@@ -27,8 +27,10 @@ import type {
   TargetPhrases,
 } from '../restore-types.ts';
 import { listDoubts, misfit } from './archive-fits.ts';
+import { describeFound, describeReach, withSource } from './archived-changes.ts';
 import { planWithoutArchive, sourceOf } from './named-archive.ts';
 import { verifyJob } from './source-jobs.ts';
+import { describeMembersRefusal, isOfEarlierCluster } from './store-of-changes.ts';
 
 const RECHECK_MS = 1_000;
 /** Failures that are about the archive or the request, not about the moment: a later try would end in the same way. */
@@ -86,7 +88,7 @@ export function planVerification(
     }
     case 'failed': {
       const where = describeArchive(observed.restore, archive);
-      const why = `${state.message} (${state.code})${elsewhere(state.code, observed.store)}. ${nothingDone(observed)}`;
+      const why = `${state.message} (${state.code})${elsewhere(state.code, observed.store)}${describeMembersRefusal(observed)}. ${nothingDone(observed)}`;
       const copied = readCopy(observed, archive, `${where}: ${state.message}`, now);
       if (copied) return copied;
       return isRefusal(state.code)
@@ -153,11 +155,11 @@ export function readCopy(
 
 /**
  * The names of the Job that reads the archive, and of the one that reads it again if the first result was lost. Each archive
- * has its own names.
+ * has its own names. The first four are those of Jobs that have looked for the moment in the members.
  */
 function namesOf({ metadata, status }: RestoreObserved['restore']): readonly [string, string] {
   const { verify, verifyAgain } = jobNames;
-  const tried = status?.passedOver?.length ?? 0;
+  const tried = status?.notInMembers === undefined ? (status?.passedOver?.length ?? 0) : 2;
   return tried === 0
     ? [verify(metadata.name), verifyAgain(metadata.name)]
     : [`${verify(metadata.name)}-${2 * tried + 1}`, `${verify(metadata.name)}-${2 * tried + 2}`];
@@ -279,11 +281,14 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
     const message = `archive "${key}" is not the one asked for: its SHA-256 is ${checksum}, not ${archive.checksum}. ${nothingDone(observed)}`;
     return refuseArchive(observed, 'Rejected', message, now, 'ARCHIVE_CHANGED');
   }
-  const receiver = observed.receiver;
-  // The key as the store has it. Users may have written it as the bucket lists it.
+  const { receiver, target } = observed;
+  if (restore.status?.notInMembers !== undefined && target && isOfEarlierCluster(target, result)) {
+    const message = `RaftSnapshotStore "${archive.storeName}" has the moment only in archive "${key}", which is of an earlier cluster with this name${describeMembersRefusal(observed)}. ${nothingDone(observed)}. If you mean that cluster, set spec.source.moment.storeName in another RaftRestore`;
+    return refuseArchive(observed, 'Rejected', message, now, 'ARCHIVE_MOMENT_MISSING');
+  }
   const facts: Archive = {
-    ...archive,
-    key: result.key,
+    // The key as the store has it. Users may have written it as the bucket lists it.
+    ...withSource(archive, result),
     sizeBytes,
     ...(stateBytes !== undefined && { stateBytes }),
     ...archiveFacts(result),
@@ -292,7 +297,7 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
   const { reachedAt, notes = [] } = result;
   const reached = reachedAt === undefined ? '' : `, which was reached by ${reachedAt}`;
   const whole = moment
-    ? `archive "${key}" is whole, and contains revision ${revision}${reached}, with ${counted(keys, 'key')}`
+    ? `${describeFound(facts)}${reached}, with ${counted(keys, 'key')}`
     : `archive "${key}" is whole: revision ${revision}, ${counted(keys, 'key')}`;
   const chosen = newest && archive.key === undefined ? `; it is ${describeArchive(restore, archive)}` : '';
   const passedOver = notes.length === 0 ? '' : `. ${newest ? 'Newer ones were skipped: ' : ''}${notes.join('; ')}`;
@@ -304,7 +309,10 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
       verified: { status: 'True', reason: 'ArchiveWhole', message: summary },
       archive: facts,
     });
-  const mind = listDoubts(receiver, result, restore.metadata.labels?.[PROOF] !== undefined);
+  const mind = [
+    ...listDoubts(receiver, result, restore.metadata.labels?.[PROOF] !== undefined),
+    ...(newest && result.changesReach ? [describeReach(restore, result.changesReach)] : []),
+  ];
   const status = restoreStatus(
     restore,
     [
