@@ -30,6 +30,8 @@ export const followedClusterSchema = Type.Object({
   everySeconds: Type.Number({ exclusiveMinimum: 0 }),
   keepDays: days,
   lockDays: Type.Optional(days),
+  /** Folders that a restore is reading: nothing in them is deleted for its age. */
+  heldFolders: Type.Optional(Type.Array(name)),
   /** `store`: the number of a further store, from 1. Its variables begin with `COPY1_`, and so on. */
   copies: Type.Optional(
     Type.Array(
@@ -80,6 +82,8 @@ const clusterSchema = Type.Object({
   needsSnapshotAfter: Type.Optional(count),
   /** Received, and not in the store yet. */
   waitingBytes: count,
+  /** How far the pod's clock is ahead of the store's, or behind it if negative. Absent below 30 s. Moments by time are off by that much. */
+  clockAheadSeconds: Type.Optional(Type.Number()),
   copies: Type.Optional(Type.Array(copySchema)),
 });
 export type ClusterReport = Type.Static<typeof clusterSchema>;

@@ -10,6 +10,7 @@ import type { HeldFacts } from '../archives/format/held.ts';
 import { EngineError } from '../base/engine-error.ts';
 import type { VolumeReport } from '../base/lineage.ts';
 import type { PasswordUser } from '../etcd/client.ts';
+import type { ChangeFeed } from './change-feed.ts';
 import type { LiveKeys } from './live-keys.ts';
 
 /**
@@ -267,6 +268,8 @@ export interface Engine {
   openSnapshot(endpoints: readonly Endpoint[], options?: OpenSnapshotOptions): Promise<OpenSnapshot>;
   /** Reads and changes the keys of the cluster while it serves. `signal` ends all these calls. */
   keys(endpoints: readonly Endpoint[], options?: Pick<CallOptions, 'signal'>): LiveKeys;
+  /** Connects when first used. Absent where members do not tell their changes. */
+  openFeed?(endpoint: Endpoint): ChangeFeed;
   /** Absent where members know no users. */
   readonly users?: EngineUsers;
   /** Closes idle connections. The engine can be used again afterwards. */

@@ -14,6 +14,7 @@ import {
 } from '../etcd/gen/rpc.ts';
 import { decimalId, hexId } from '../etcd/ids.ts';
 import { methods } from '../etcd/methods.ts';
+import type { ChangeFeed } from './change-feed.ts';
 import { digestKeys } from './digest-member.ts';
 import type {
   Alarm,
@@ -28,6 +29,7 @@ import type {
   OpenSnapshotOptions,
   RecordsHash,
 } from './engine.ts';
+import { EtcdFeed } from './etcd-feed.ts';
 import { EtcdKeys } from './etcd-keys.ts';
 import { EtcdUsers } from './etcd-users.ts';
 import type { LiveKeys } from './live-keys.ts';
@@ -105,6 +107,8 @@ interface Connection {
 
 export abstract class EtcdProtocol implements Engine {
   abstract readonly type: EngineType;
+  /** See `ChangeFeed.mostBehind`. */
+  protected readonly mostBehind: number = Number.POSITIVE_INFINITY;
   readonly users = new EtcdUsers((endpoints, options, action) => this.call(endpoints, options, action));
   readonly #connections = new Map<string, Connection>();
   /** The last member list from each connection. `at`: how far the member was when it sent the list. */
@@ -292,6 +296,14 @@ export abstract class EtcdProtocol implements Engine {
 
   keys(endpoints: readonly Endpoint[], { signal }: CallOptions = {}): LiveKeys {
     return new EtcdKeys(endpoints, (some, options, action) => this.call(some, options, action), signal);
+  }
+
+  openFeed({ url, tls, user }: Endpoint): ChangeFeed {
+    try {
+      return new EtcdFeed(new EtcdClient({ endpoints: [url], tls, user }), translate, this.mostBehind);
+    } catch (error) {
+      throw translate(error);
+    }
   }
 
   close(): void {

@@ -19,6 +19,7 @@ import {
   DeleteRangeRequest,
   type DeleteRangeResponse,
   type HashKVResponse,
+  type LeaseTimeToLiveResponse,
   type MemberAddResponse,
   type MemberListResponse,
   type MemberPromoteResponse,
@@ -32,6 +33,7 @@ import {
   type StatusResponse,
   TxnRequest,
   type TxnResponse,
+  WatchCreateRequest,
 } from './gen/rpc.ts';
 import { authMethods, memberMethods, methods } from './methods.ts';
 import { putOp, withDefaults } from './requests.ts';
@@ -39,6 +41,7 @@ import { type ClientTls, secureContextOf } from './security.ts';
 import { openSnapshot, type SnapshotStream } from './snapshot-stream.ts';
 import { status } from './status.ts';
 import { StatusClient } from './status-client/status-client.ts';
+import { openWatch, type WatchCall } from './watch-call.ts';
 
 export interface EtcdClientOptions {
   /** `http://host:port` or `https://host:port`. The client tries the next one when one cannot be reached (UNAVAILABLE). */
@@ -135,6 +138,16 @@ export class EtcdClient {
     const whole = withDefaults(RangeRequest, request);
     if (whole.countOnly && whole.serializable) return this.#look(methods.range, whole, options);
     return this.#unary(methods.range, whole, true, options, whole.countOnly ? 'words' : 'data');
+  }
+
+  /** A linearizable read of no data, for the cluster's ID and revision in its header. Cheap enough to be polled. */
+  readHeader(options?: CallOptions): Promise<RangeResponse> {
+    return this.#look(methods.range, withDefaults(RangeRequest, { key: new Uint8Array(1), countOnly: true }), options);
+  }
+
+  /** The lease's ID is decimal. */
+  leaseTimeToLive(ID: string, options?: CallOptions): Promise<LeaseTimeToLiveResponse> {
+    return this.#look(methods.leaseTimeToLive, { ID, keys: false }, options);
   }
 
   put(request: Partial<PutRequest>, options?: CallOptions): Promise<PutResponse> {
@@ -254,6 +267,16 @@ export class EtcdClient {
     return this.#asUser(options, (given) =>
       this.#anywhere(true, given, 'data', (client, deadlineMs, endpoint) =>
         openSnapshot(endpoint, client, deadlineMs, { signal: given.signal, metadata: metadataOf(given) }),
+      ),
+    );
+  }
+
+  /** Resolves when the member has created the watch. */
+  watch(request: Partial<WatchCreateRequest>, options: CallOptions = {}): Promise<WatchCall> {
+    const whole = withDefaults(WatchCreateRequest, request);
+    return this.#asUser(options, (given) =>
+      this.#anywhere(true, given, 'data', (client, deadlineMs, endpoint) =>
+        openWatch(endpoint, client, whole, { deadlineMs, signal: given.signal, metadata: metadataOf(given) }),
       ),
     );
   }

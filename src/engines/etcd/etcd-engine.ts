@@ -28,6 +28,8 @@ const statusMs = 1_000;
 /** Upstream etcd. */
 export class EtcdEngine extends EtcdProtocol {
   readonly type = 'Etcd';
+  /** etcd sends 1,000 revisions at a time, and reads all that are left each time: 20,000 cost it 0.5 s, and 80,000 cost 6 s. */
+  protected override readonly mostBehind = 50_000;
 
   /**
    * Stores the stream in a file, and reads the facts of the snapshot there. The stream does not tell them, not even the revision, and the

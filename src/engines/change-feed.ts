@@ -1,0 +1,58 @@
+/** All changes of a cluster, as one member tells them. */
+import type { Change } from '../archives/changes/change-object.ts';
+import { EngineError } from '../base/engine-error.ts';
+
+export interface WatchedChange extends Change {
+  /** 0: none. */
+  readonly lease: number | bigint;
+}
+
+export interface Position {
+  readonly clusterId: string;
+  readonly revision: number;
+}
+
+export interface WatchOptions {
+  /** The watch fails if the member is of another cluster. */
+  readonly clusterId: string;
+  /** Lifts the limit of 64 MiB for one answer. etcd takes quadratic time to split an answer, so use it only after `ENGINE_TOO_LARGE`. */
+  readonly inFragments: boolean;
+  /** Until the watch has begun. */
+  readonly timeoutMs: number;
+}
+
+export interface ChangeWatch {
+  /**
+   * Each list has whole revisions that follow one another. An empty one shows only that the member is sending. It never ends but by an
+   * error: `CompactedError`, `ENGINE_TOO_LARGE`, or `ENGINE_UNAVAILABLE`, also when the member has lost its leader.
+   */
+  readonly changes: AsyncIterable<readonly WatchedChange[]>;
+  close(): void;
+}
+
+/** Every call rejects with an `EngineError`. */
+export interface ChangeFeed {
+  /** From further behind than this many revisions, a watch costs the member more than a snapshot does. */
+  readonly mostBehind: number;
+  isLeader(timeoutMs: number): Promise<boolean>;
+  /** Linearizable: a member that is cut off does not answer. */
+  readPosition(timeoutMs: number): Promise<Position>;
+  /** The key's record at a revision, or at the present one for 0. `ENGINE_REVISION_UNAVAILABLE` if that is compacted. */
+  readRecord(key: Uint8Array, revision: number, timeoutMs: number): Promise<Buffer | undefined>;
+  /** For how many seconds the lease was granted. Undefined if it has ended. */
+  readLease(id: bigint, timeoutMs: number): Promise<number | undefined>;
+  /** The changes after this revision. */
+  watch(after: number, options: WatchOptions): Promise<ChangeWatch>;
+  /** Also ends the calls that are under way. */
+  close(): void;
+}
+
+/** The member can tell only the changes after `revision`. */
+export class CompactedError extends EngineError {
+  readonly revision: number;
+
+  constructor(revision: number) {
+    super('ENGINE_REVISION_UNAVAILABLE', `the history is compacted up to revision ${revision}`);
+    this.revision = revision;
+  }
+}
