@@ -58,6 +58,18 @@ const returned = Type.Object(
   { description: 'A member that came back with its old data. They stay on its volume, and are not used.' },
 );
 
+const archivedChanges = Type.Object(
+  {
+    storeName: nameOf('The RaftSnapshotStore with the changes.'),
+    revision: count('The newest revision in the store.'),
+    safeUntil: Type.Optional(time('All writes until this time are in the store.')),
+  },
+  {
+    description:
+      'The archived changes of the cluster, if they may have writes that the survivors lack. A RaftRestore of that revision brings them back.',
+  },
+);
+
 const replacement = Type.Object(
   {
     step: choice(
@@ -116,6 +128,7 @@ export const recoveryStatus = Type.Object(
     others: Type.Optional(
       listOf(other, { description: 'The members that do not answer.', maxItems: 32, keys: ['member'] }),
     ),
+    archivedChanges: Type.Optional(archivedChanges),
     returned: Type.Optional(
       listOf(returned, {
         description: 'The members that came back with their old data.',
@@ -132,6 +145,7 @@ export type RaftRecoverySpec = Type.Static<typeof recoverySpec>;
 export type RaftRecoveryStatus = Type.Static<typeof recoveryStatus>;
 export type RecoveryState = NonNullable<RaftRecoveryStatus['state']>;
 export type RecoveryStep = NonNullable<RaftRecoveryStatus['replacement']>;
+export type ChangesInStore = Type.Static<typeof archivedChanges>;
 export type Survivor = Type.Static<typeof survivor>;
 export type OtherMember = Type.Static<typeof other>;
 export type ReturnedMember = Type.Static<typeof returned>;

@@ -361,7 +361,9 @@ function engineWarnings({ cluster }: ClusterObserved): EventInput[] {
 }
 
 function createdEvent(replicas: number, { archive }: Start): EventInput {
-  const from = archive ? ` from archive ${archive.key}` : '';
+  const from = archive
+    ? ` from archive ${archive.key}${archive.changes ? ` and its changes up to revision ${archive.until}` : ''}`
+    : '';
   return note('Created', 'CreateMembers', `creating ${replicas} member${replicas === 1 ? '' : 's'}${from}`);
 }
 

@@ -4,6 +4,7 @@ import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RaftRecoveryStatus } from '../../../api/recovery.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { formatRecoveryQuestion } from '../../resources/question.ts';
+import { describeChoice, describeStored, formatSource, mayLoseLess } from './changes-instead.ts';
 import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
 import { acknowledgementFor, bestOf, clockTime, type Facts, lossOf, lossWords } from './what-is-left.ts';
@@ -52,8 +53,16 @@ export function planQuestion(
   const first = names
     ? ` Kubernetes cannot start ${names}, and status.others says why: if you fix that instead, their data may come back.`
     : '';
-  const message = formatRecoveryQuestion(observed.recovery, `${more.problem ?? ''}${loss}.${first}${off}`, acknowledge);
-  const facts = { best: member, mayLose, acknowledge, survivors, others, lostAt, ...more.facts };
+  const { changes } = observed;
+  const archivedChanges = changes && mayLoseLess(changes, survivors) ? changes : undefined;
+  const best = survivors.find((one) => one.member === member);
+  const choice = archivedChanges ? ` ${describeChoice(cluster.metadata.name, archivedChanges, best)}` : '';
+  const message = formatRecoveryQuestion(
+    observed.recovery,
+    `${more.problem ?? ''}${loss}.${first}${choice}${off}`,
+    acknowledge,
+  );
+  const facts = { best: member, mayLose, acknowledge, survivors, others, lostAt, archivedChanges, ...more.facts };
   return {
     ...planStatus(observed, { state: 'NeedsAcknowledgement', message }, now, facts),
     requeueAfterMs: LOOK_AGAIN_MS,
@@ -63,8 +72,14 @@ export function planQuestion(
 export const COMES_BACK = 'If a machine or a disk comes back, the recovery goes on';
 
 /** The way out where no member has data that can be used. */
-export function restoreInstead(status: RaftCluster['status']): string {
-  const { name, time, beforeRestore } = status?.lastSnapshot ?? {};
+export function restoreInstead({
+  recovery,
+  cluster,
+  changes = recovery.status?.archivedChanges,
+}: RecoveryObserved): string {
+  if (changes)
+    return `${describeStored(changes)}: create a RaftRestore with spec: {${formatSource(recovery.spec.clusterName, changes)}} and a new cluster as spec.target.newCluster`;
+  const { name, time, beforeRestore } = cluster?.status?.lastSnapshot ?? {};
   return name === undefined
     ? 'There is no RaftSnapshot of it either: archives in a store can be restored by spec.source.newest of a RaftRestore'
     : `Its newest backup is RaftSnapshot "${name}" of ${time}${beforeRestore ? ', from before the restore' : ''}: create a RaftRestore with spec: {source: {snapshotName: ${name}}} and a new cluster as spec.target.newCluster`;

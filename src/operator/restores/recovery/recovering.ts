@@ -247,7 +247,7 @@ function failAtRest(
     step === 'Choosing'
       ? 'No member starts until you create another RaftRecovery: do so once that is put right, or a machine or a disk is back'
       : 'If a majority of the members comes back, the cluster serves again by itself. If fewer do, create another RaftRecovery';
-  return fail(observed, `${failure}. ${again}. ${restoreInstead(cluster.status)}`, now);
+  return fail(observed, `${failure}. ${again}. ${restoreInstead(observed)}`, now);
 }
 
 function fail(observed: RecoveryObserved, message: string, now: Date): RecoveryPlan {
@@ -295,7 +295,7 @@ function chooseSurvivor(
     const why = problem || `${joinNames(silent)} ${silent.length === 1 ? 'does' : 'do'} not start. `;
     const failure = `${why}No other member has its data`;
     if (!isOverdue(observed, replacement, now))
-      return planWait(observed, `${failure}. ${restoreInstead(cluster.status)}. ${COMES_BACK}`, now, 'NoSurvivor');
+      return planWait(observed, `${failure}. ${restoreInstead(observed)}. ${COMES_BACK}`, now, 'NoSurvivor');
     // An etcd that has begun to go on alone cannot be taken back.
     return lineage!.number === before.lineage + 1
       ? revive(observed, cluster, 'NoSurvivor', failure, now)
@@ -448,7 +448,7 @@ function letClientsIn(
     if (isOverdue(observed, replacement, now))
       return fail(
         observed,
-        `${refuses}. The operator lets clients in once ${member} runs. ${restoreInstead(cluster.status)}`,
+        `${refuses}. The operator lets clients in once ${member} runs. ${restoreInstead(observed)}`,
         now,
       );
     return planWait(observed, `clients are let in to ${member}${why}`, now);

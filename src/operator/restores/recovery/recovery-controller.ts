@@ -23,6 +23,7 @@ import {
   watch,
 } from '../../runtime/runtime-types.ts';
 import { replacedMembers, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
+import { findFurthest } from './changes-instead.ts';
 import { findChosen, questionsOf } from './recovering.ts';
 import { planRecovery } from './recovery-plan.ts';
 import type { RecoveryAction, RecoveryObserved } from './recovery-types.ts';
@@ -113,6 +114,7 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
       answers,
       ...(own && status?.completionTime === undefined
         ? {
+            changes: findFurthest(own, deps.changes.inStores(clusterKey)),
             hash: hashOf(recovery, own, answers),
             replaced: replaced.poll(key, isHolder ? questionsOf(recovery) : undefined, own, asked),
           }

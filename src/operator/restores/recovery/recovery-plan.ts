@@ -109,6 +109,7 @@ const nothing = {
   acknowledge: undefined,
   survivors: undefined,
   others: undefined,
+  archivedChanges: undefined,
 };
 
 /** The lock is only taken to begin. If the facts have changed since, it is released. */
@@ -175,7 +176,7 @@ function waitsFor(
   cluster: Live<RaftCluster>,
   left: Left | undefined,
 ): Obstacle | undefined {
-  const { metadata, status } = cluster;
+  const { metadata } = cluster;
   const name = `RaftCluster "${metadata.name}"`;
   if (!left) return undefined;
   const { survivors, unseen, starting, refused, others } = left;
@@ -203,7 +204,7 @@ function waitsFor(
   if (survivors.length > 0) return undefined;
   return {
     reason: 'NoSurvivor',
-    message: `no member of ${name} has its data any more. ${restoreInstead(status)}. ${COMES_BACK}`,
+    message: `no member of ${name} has its data any more. ${restoreInstead(observed)}. ${COMES_BACK}`,
   };
 }
 

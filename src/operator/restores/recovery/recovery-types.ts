@@ -1,7 +1,7 @@
 /** The input and the output of a recovery's plan. */
 
 import type { AnyCluster } from '../../../api/cluster.ts';
-import type { RaftRecovery, RaftRecoveryStatus } from '../../../api/recovery.ts';
+import type { ChangesInStore, RaftRecovery, RaftRecoveryStatus } from '../../../api/recovery.ts';
 import type { MemberStatus } from '../../../engines/engine.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../kube/kinds.ts';
@@ -26,6 +26,8 @@ export interface RecoveryObserved {
   readonly answers: ReadonlyMap<string, MemberStatus>;
   /** The hash of the data of the best survivor, at the revision in its last answer. */
   readonly hash?: string | undefined;
+  /** The store that has most of the cluster's changes. */
+  readonly changes?: ChangesInStore | undefined;
   /** What the survivor says once the recovery has begun. */
   readonly replaced?: ReplacedMembers;
 }

@@ -12,6 +12,7 @@ import { endsOf } from '../../resources/pods.ts';
 import { counted } from '../../resources/units.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { LOOK_AGAIN_MS } from './asking.ts';
+import { describeLeftInStore } from './changes-instead.ts';
 import { planStatus } from './recovery-status.ts';
 import type { RecoveryAction, RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
 
@@ -35,7 +36,8 @@ export function planGrowth(observed: RecoveryObserved, cluster: Live<RaftCluster
     status?.size === spec.replicas &&
     status.readyReplicas === spec.replicas &&
     isTrue(status.conditions, 'Ready', metadata.generation);
-  const { best, mayLose } = recovery.status!;
+  const { best, mayLose, archivedChanges } = recovery.status!;
+  const stored = archivedChanges ? ` ${describeLeftInStore(metadata.name, archivedChanges)}` : '';
   const progress = findCondition(status?.conditions, 'Progressing');
   // Only a user can end the wait for a node that stays dead.
   const why = progress?.reason === 'PodEnding' ? progress : findCondition(status?.conditions, 'Ready');
@@ -44,7 +46,7 @@ export function planGrowth(observed: RecoveryObserved, cluster: Live<RaftCluster
         observed,
         {
           state: 'Complete',
-          message: `${name} has all its ${counted(spec.replicas, 'member')} again, with the data of ${best} (may have lost: ${mayLose}).${kept}`,
+          message: `${name} has all its ${counted(spec.replicas, 'member')} again, with the data of ${best} (may have lost: ${mayLose}).${stored}${kept}`,
         },
         now,
         facts,
@@ -53,7 +55,7 @@ export function planGrowth(observed: RecoveryObserved, cluster: Live<RaftCluster
         observed,
         {
           state: 'Growing',
-          message: `${name} takes writes with the data of ${best}, and the other members join it: ${why?.message ?? 'they are starting'}.${kept}`,
+          message: `${name} takes writes with the data of ${best}, and the other members join it: ${why?.message ?? 'they are starting'}.${stored}${kept}`,
         },
         now,
         facts,

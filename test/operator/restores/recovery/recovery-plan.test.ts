@@ -1,12 +1,14 @@
 /** What a recovery says and does before anything is changed: each mistake and each obstacle gets words that say the next step. */
 
 import { describe, expect, test } from '@jest/globals';
-import type { AnyCluster, QuorumLoss, RaftClusterStatus } from '../../../../src/api/cluster.ts';
+import type { AnyCluster, QuorumLoss, RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import { timestamp } from '../../../../src/api/conditions.ts';
 import type { RaftRecovery, RecoveryStep } from '../../../../src/api/recovery.ts';
 import type { MemberStatus } from '../../../../src/engines/engine.ts';
 import type { Pod } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
+import type { Archived } from '../../../../src/operator/resources/archived-changes.ts';
+import { findFurthest } from '../../../../src/operator/restores/recovery/changes-instead.ts';
 import { planRecovery } from '../../../../src/operator/restores/recovery/recovery-plan.ts';
 import type { RecoveryObserved } from '../../../../src/operator/restores/recovery/recovery-types.ts';
 import type { ReplacedMember } from '../../../../src/operator/restores/replacement/replaced-members.ts';
@@ -56,6 +58,53 @@ function look(more: Partial<RecoveryObserved> = {}, spec: Partial<RaftRecovery['
   const complete = status?.conditions?.find(({ type }) => type === 'Complete');
   return { kinds: actions.map(({ kind }) => kind), status, reason: complete?.reason, message: complete?.message ?? '' };
 }
+
+describe('archived changes', () => {
+  const stored = { storeName: 's', revision: 9, safeUntil: '2026-11-22T02:13:24Z' };
+  const source = 'spec: {source: {moment: {clusterName: c, storeName: s, revision: 9}}}';
+
+  test('that go beyond the survivor are offered, and the value to acknowledge stays', () => {
+    const { status, message } = look({ changes: stored });
+    expect(status).toMatchObject({ archivedChanges: stored, acknowledge: look().status!.acknowledge });
+    expect(message).toContain(
+      `A restore may lose less: RaftSnapshotStore "s" has the cluster's changes up to revision 9, with all writes until 2026-11-22T02:13:24Z, and c-1 has revision 7. For that, create a RaftRestore with ${source}`,
+    );
+  });
+
+  test.each([
+    ['the survivor has that revision', { revision: 7 }, alone, false],
+    ['the survivor has a lower one', { revision: 8, safeUntil: '2026-11-22T02:00:00Z' }, alone, true],
+    ['a silent survivor is known to have later writes', { safeUntil: '2026-11-22T02:13:00Z' }, new Map(), false],
+    ['a silent survivor is not', {}, new Map(), true],
+  ])('are offered or not if %s', (_, changes, answers, isOffered) => {
+    const { status, message } = look({ changes: { ...stored, ...changes }, answers });
+    expect([status?.state, status?.archivedChanges !== undefined, message.includes('may lose less')]).toEqual([
+      'NeedsAcknowledgement',
+      isOffered,
+      isOffered,
+    ]);
+  });
+
+  test('are the way out if no member has data', () => {
+    const members = loss.members.map(({ name }) => ({ name, answers: false }));
+    const cluster = clusterOf('c', {}, { ...lost, quorumLoss: { ...loss, members } });
+    const { reason, message } = look({ cluster, pods: [], answers: new Map(), changes: stored });
+    expect(reason).toBe('NoSurvivor');
+    expect(message).toContain(source);
+  });
+
+  const archived = { storeName: 's', policies: ['p'], everySeconds: 10, atRiskSeconds: 3, clusterId: 'cafe' };
+  const usable = { ...archived, archivedRevision: 9, anyMomentSince: '2026-11-21T00:00:00Z' };
+  test.each<[string, readonly Archived[], string | undefined]>([
+    ['the store with the highest revision', [usable, { ...usable, storeName: 't', archivedRevision: 10 }], 't'],
+    ['none of another lineage', [{ ...usable, clusterId: 'beef' }], undefined],
+    ['none without a snapshot to build on', [{ ...archived, archivedRevision: 9 }], undefined],
+    ['none behind a gap', [{ ...usable, report: { needsSnapshotAfter: 8 } as never }], undefined],
+  ])('count from %s', (_, stores, storeName) => {
+    const cluster = clusterOf('c', {}, { ...lost, clusterId: 'cafe' }) as RaftCluster;
+    expect(findFurthest(cluster, stores)?.storeName).toBe(storeName);
+  });
+});
 
 describe('a cluster that has lost a majority', () => {
   const { status, message, kinds } = look();

@@ -1,0 +1,257 @@
+/** What each kind of restore does with a moment that lies in archived changes. */
+import { describe, expect, test } from '@jest/globals';
+import type { RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
+import { findCondition, timestamp } from '../../../../src/api/conditions.ts';
+import type { RaftRestore, RaftRestoreStatus } from '../../../../src/api/restore.ts';
+import { toWritten } from '../../../../src/archives/job-result.ts';
+import { lineageFrom } from '../../../../src/base/lineage.ts';
+import type { Live } from '../../../../src/kube/objects.ts';
+import { listHeldFolders } from '../../../../src/operator/resources/held-changes.ts';
+import { holderName } from '../../../../src/operator/resources/lock.ts';
+import { goalOf } from '../../../../src/operator/restores/in-place/goal.ts';
+import { type AnyRestoreObserved, planRestore } from '../../../../src/operator/restores/restore-plan.ts';
+import { findChangesPolicy } from '../../../../src/operator/restores/source/store-of-changes.ts';
+import {
+  archiveResult,
+  checksumHex,
+  clusterOf,
+  completeJob,
+  condition,
+  endedPod,
+  failedJob,
+  formedStatus,
+  jobOf,
+  now,
+  ownerOf,
+  policyOf,
+  restoreOf,
+  settings,
+  storeOf,
+} from '../../resources/objects.ts';
+
+type Source = RaftRestore['spec']['source'];
+
+const folder = 'default.changes/c/cafe/';
+const { key } = archiveResult;
+const result = { ...archiveResult, revision: 41, recordsHash: 5, changes: { folder, count: 34 } };
+const recorded = {
+  storeName: 's',
+  checksum: checksumHex,
+  revision: 41,
+  changes: { baseKey: key, folder, count: 34 },
+};
+const verified = { conditions: [condition('Verified', 'True', 'ArchiveWhole')], archive: recorded };
+const last: Source = { moment: { clusterName: 'c', storeName: 's', last: true } };
+const deletion: Source = { moment: { clusterName: 'c', before: { deletionOf: '/a' } } };
+const inPlace = { cluster: { name: 'c' } };
+const keys = { keys: { clusterName: 'c', prefix: '/shop/' } };
+const serving = { ...formedStatus, clusterId: 'cafe', conditions: [condition('Available', 'True', 'QuorumServes')] };
+const cluster = (status: RaftClusterStatus = {}) => clusterOf('c', {}, { ...serving, ...status }) as Live<RaftCluster>;
+
+function restoreInto(target: object, source: Source, status: RaftRestoreStatus = {}): Live<RaftRestore> {
+  const begun = {
+    conditions: [condition('Complete', 'False', 'Verifying')],
+    orderedFor: { uid: 'uid-of-c', lineage: 1 },
+  };
+  const restore = restoreOf(source, { ...begun, ...status });
+  return { ...restore, spec: { source, target } } as Live<RaftRestore>;
+}
+
+function decide(restore: Live<RaftRestore>, more: Partial<AnyRestoreObserved> = {}) {
+  const nothing = { jobs: [], pods: [], disks: [], inherited: [], fingerprints: new Map() };
+  const target = restore.spec.target.newCluster ? undefined : cluster();
+  const { actions } = planRestore({ restore, target, store: storeOf(), settings, ...nothing, ...more }, now);
+  const status = actions.find((action) => action.kind === 'status')?.status;
+  const job = actions.find((action) => action.kind === 'createJob')?.job;
+  const pod = job?.['spec'] as { template: { spec: { containers: { args: string[] }[] } } } | undefined;
+  return {
+    actions,
+    status,
+    job: job?.metadata.name,
+    args: pod?.template.spec.containers[0]?.args,
+    created: actions.find((action) => action.kind === 'createCluster')?.cluster['spec'],
+    complete: findCondition(status?.conditions, 'Complete'),
+    verified: findCondition(status?.conditions, 'Verified')?.message,
+  };
+}
+
+function ended(name: string, outcome: object) {
+  const isFailure = 'error' in outcome;
+  const job = jobOf(name, ownerOf('RaftRestore', 'r'), isFailure ? failedJob() : completeJob);
+  return { jobs: [job], pods: [endedPod(job, JSON.stringify(toWritten(outcome as never)), isFailure ? 3 : 0)] };
+}
+
+const missing = (message: string) => ({ error: { code: 'ARCHIVE_MOMENT_MISSING', message, permanent: true } });
+const gap = missing('it lies in a gap. The nearest moments are revision 30 and revision 50');
+
+describe('a new cluster', () => {
+  test('the status has base and changes, and no key that an older operator would restore alone', () => {
+    const { status, verified } = decide(restoreOf(last), ended('r-verify', result));
+    expect(status?.archive).toMatchObject(recorded);
+    expect(status?.archive).not.toHaveProperty('key');
+    expect(verified).toBe(
+      `archive "${key}" and 34 archived changes after it are whole, and lead to revision 41, with 5 keys; users and roles are those of the archive`,
+    );
+  });
+
+  test.each([
+    ['with changes, also the last moment names its revision', recorded, { changes: folder, until: 41 }],
+    ['without, it is the whole archive', { storeName: 's', key, checksum: checksumHex, revision: 41 }, {}],
+  ])('%s', (_, archive, more) => {
+    expect(decide(restoreOf(last, { ...verified, archive })).created).toHaveProperty('bootstrap', {
+      restore: { storeName: 's', key, checksum: checksumHex, ...more },
+    });
+  });
+
+  test('is not created once an older operator has dropped the changes from the status', () => {
+    const { created, complete } = decide(restoreOf(last, { ...verified, archive: { storeName: 's', revision: 41 } }));
+    expect(created).toBeUndefined();
+    expect(complete).toMatchObject({ reason: 'Failed', message: expect.stringContaining('an older version') });
+  });
+
+  test('a moment in a gap is refused, with the nearest moments', () => {
+    const { status, complete } = decide(restoreOf(last), ended('r-verify', gap));
+    expect(status?.failureCode).toBe('ARCHIVE_MOMENT_MISSING');
+    expect(complete).toMatchObject({ reason: 'Rejected', message: expect.stringContaining(gap.error.message) });
+  });
+
+  test('the newest archive is restored alone, with a warning that there is more', () => {
+    const changesReach = { folder, revision: 41, safeUntil: '2026-11-22T02:13:00Z' };
+    const restore = restoreOf({ newest: { clusterName: 'c', storeName: 's', verified: false } });
+    const { status, verified, actions } = decide(restore, ended('r-verify', { ...archiveResult, changesReach }));
+    expect(status?.archive).toMatchObject({ key, revision: 7 });
+    expect(verified).toMatch(/until revision 41 .*\{moment: \{clusterName: c, storeName: s, last: true\}\}$/);
+    expect(actions).toContainEqual({ kind: 'event', event: expect.objectContaining({ reason: 'RestoreMayNeedYou' }) });
+  });
+});
+
+describe('a running cluster', () => {
+  const compacted = missing('it is compacted');
+  const turned = { archive: { storeName: 's' }, notInMembers: 'it is compacted' };
+
+  test('its members get the folder and the revision, also through the variable', () => {
+    const restore = restoreInto(inPlace, last, verified);
+    const goal = goalOf({ restore, target: cluster() } as never) as { origin: object };
+    const archive = { key, checksum: checksumHex, changes: folder };
+    expect(goal.origin).toEqual({ archive: { storeName: 's', ...archive }, until: 41 });
+    expect(lineageFrom(JSON.stringify({ number: 2, origin: goal.origin }))?.origin).toEqual({ archive, until: 41 });
+    expect(lineageFrom(JSON.stringify({ number: 2, origin: { archive } }))).toBeUndefined();
+  });
+
+  test.each([
+    ['is looked for in the store of its changes', 's', 'Verifying', turned],
+    ['is refused if no policy archives changes', undefined, 'Rejected', { failureCode: 'ARCHIVE_MOMENT_MISSING' }],
+  ])('a moment that the members lack %s', (_, changesStoreName, reason, facts) => {
+    const { status, complete } = decide(restoreInto(inPlace, deletion), {
+      ...ended('r-verify', compacted),
+      changesStoreName,
+    });
+    expect(complete?.reason).toBe(reason);
+    expect(status).toMatchObject(facts);
+  });
+
+  test('the Job for the store has a name of its own, and needs the policy no more', () => {
+    const { job, args } = decide(restoreInto(inPlace, deletion, turned), ended('r-verify', compacted));
+    expect(job).toBe('r-verify-5');
+    expect(args).toEqual(expect.arrayContaining(['moment', '--prefix=default/c/', '--before-deletion-of=/a']));
+  });
+
+  test.each([
+    ['a moment of this cluster is taken', result, 'Restoring', /34 archived changes/],
+    [
+      'so is one of its earlier lineages',
+      { ...result, clusterId: 'beef', createdAt: timestamp(now) },
+      'Restoring',
+      /34/,
+    ],
+    [
+      'one of a deleted cluster with its name is not',
+      { ...result, clusterId: 'beef', createdAt: '2020-01-01T00:00:00Z' },
+      'Rejected',
+      /earlier cluster with this name.*set spec.source.moment.storeName/,
+    ],
+    [
+      'a refusal has both answers',
+      gap,
+      'Rejected',
+      /revision 30 and revision 50.*members do not have it either: it is compacted/,
+    ],
+  ])('in that store, %s', (_, outcome, reason, message) => {
+    const { complete } = decide(restoreInto(inPlace, deletion, turned), ended('r-verify-5', outcome));
+    expect(complete).toMatchObject({ reason, message: expect.stringMatching(message) });
+  });
+
+  test('of several policies, the one that keeps changes longest names the store', () => {
+    const all = [
+      { storeName: 'none' },
+      { storeName: 'week', changes: {} },
+      { storeName: 'day', changes: { keepDays: 1 } },
+    ];
+    const storeOfChanges = (specs: readonly object[]) =>
+      findChangesPolicy({ policies: { byIndex: () => specs.map((spec) => policyOf(spec)) } } as never, 'default/c')
+        ?.spec.storeName;
+    expect([storeOfChanges(all), storeOfChanges(all.slice(0, 1))]).toEqual(['week', undefined]);
+  });
+});
+
+describe('keys that are put back', () => {
+  const since = timestamp(now);
+  const planning = { putBack: { step: 'Planning', since } } as const;
+  const plan = { revision: 41, base: 50, acknowledge: 'abc', isAtomic: true, leftOut: [], warnings: [] };
+  const planned = { ...plan, comesBack: [{ kind: 'Created', count: 2 }] };
+  const writing = { moment: { revision: 41 }, putBack: { step: 'Writing', since, plan: 'abc', base: 50 } } as const;
+  const locking = (restore: Live<RaftRestore>) =>
+    cluster({ operation: { type: 'PutBack', holder: holderName(restore), since } });
+
+  test.each([
+    ['before the plan', planning],
+    ['while the user decided', { ...writing, archive: { revision: 41 } }],
+  ])('a moment that was compacted %s is looked for in the store of the changes', (_, before) => {
+    const seen = { ...ended('r-put-1', missing('it is compacted')), changesStoreName: 's' };
+    const { status } = decide(restoreInto(keys, deletion, before), seen);
+    const { job, args } = decide(restoreInto(keys, deletion, status), seen);
+    expect(job).toBe('r-put-2');
+    const moment = 'moment' in before ? '--revision=41' : '--before-deletion-of=/a';
+    expect(args).toEqual(expect.arrayContaining(['--prefix=default/c/', moment]));
+    expect(args?.join(' ')).not.toContain('--acknowledge');
+  });
+
+  test('the Job that writes reads the changes that the plan was made of', () => {
+    const outcome = { key, checksum: checksumHex, changes: result.changes, putBack: planned };
+    const { status, verified } = decide(
+      restoreInto(keys, last, { ...planning, archive: { storeName: 's' } }),
+      ended('r-put-1', outcome),
+    );
+    expect(status?.archive).toEqual(recorded);
+    expect(verified).toBe(`archive "${key}" and 34 archived changes after it are whole, and lead to revision 41`);
+    const restore = restoreInto(keys, last, { ...status, ...writing });
+    expect(decide(restore, { target: locking(restore) }).args).toEqual(
+      expect.arrayContaining([`--key=${key}`, `--changes=${folder}`, '--revision=41', '--acknowledge=abc']),
+    );
+  });
+});
+
+test.each([
+  ['a new cluster', restoreOf(last)],
+  ['keys', restoreInto(keys, last, { putBack: { step: 'Planning', since: timestamp(now) } })],
+])('the Job that finds the last moment for %s learns what restores have given up', (_, restore) => {
+  const past = {
+    name: 'oops',
+    uid: 'u',
+    source: 'x',
+    time: timestamp(now),
+    lineage: 2,
+    revision: 7,
+    from: { lineage: 1, revision: 9 },
+  };
+  const { args } = decide(restore, { newestOf: cluster({ pastRestores: [past] }) });
+  expect(args).toContainEqual(expect.stringMatching(/^--restores=\d+,oops:7:9$/));
+});
+
+test('a restore holds its folder of changes until it ends', () => {
+  const running = restoreOf(last, verified);
+  const done = restoreOf(last, { ...verified, completionTime: timestamp(now) });
+  expect(listHeldFolders([running, running, restoreOf(last)], 'default.changes/c/')).toEqual([folder]);
+  expect(listHeldFolders([running], 'default.changes/d/')).toEqual([]);
+  expect(listHeldFolders([done], 'default.changes/c/')).toEqual([]);
+});
