@@ -271,7 +271,7 @@ export function parseOutcome(message: string | undefined): Outcome | undefined {
     sizeBytes,
     checksum: inHex(checksum),
     ...momentIn(value),
-    ...pickNumbers(value, ['stateBytes', 'dbSizeInUse']),
+    ...pickNumbers(value, ['stateBytes', 'dbSizeInUse', 'compactedRevision']),
     ...pickStrings(value, [
       'engine',
       'engineVersion',

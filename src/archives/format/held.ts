@@ -7,6 +7,8 @@ export interface HeldFacts {
   readonly storageVersion?: string;
   /** Bytes that hold data, as the member reported. Defragmentation frees the rest. */
   readonly dbSizeInUse?: number;
+  /** The state has every change since this revision, as `History.oldest` says. */
+  readonly compactedRevision?: number | undefined;
 }
 
 export interface HeldUsers {

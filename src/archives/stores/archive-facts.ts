@@ -20,6 +20,7 @@ const schema = Type.Object({
   cluster: Type.Optional(text('The name of the cluster at that time.', 253)),
   createdAt: Type.Optional(time('When the snapshot was taken.')),
   stateBytes: Type.Optional(count('Bytes of the state, which disk and quota of each member must hold.')),
+  compactedRevision: Type.Optional(count('The oldest revision in the history of the archive.')),
   givenUpBy: Type.Optional(text('The RaftRestore that gave up the state in it.', 253)),
   verification: Type.Optional(
     Type.Object({ mode: text('How it was last proven.', 63), time: time('When it was last proven.') }),

@@ -55,12 +55,12 @@ export class EmbeddedEngine extends EtcdProtocol {
           close();
         }
       };
-      const { users, ...metadata } = stream.metadata;
+      const { users, compactedRevision, ...metadata } = stream.metadata;
       const endpoint = endpoints.find(({ url }) => url === stream.endpoint) ?? { url: stream.endpoint };
       return {
         endpoint,
         begunAt,
-        facts: { ...metadata, held: { users } },
+        facts: { ...metadata, held: { users, compactedRevision } },
         sizeBytes: stream.sizeBytes,
         chunks: chunks(),
         sha256: () => stream.sha256(),

@@ -1,6 +1,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
+import { historyIn } from '../../archives/format/etcd/backend-facts.ts';
 import { openNameless, piecesOf, readAt, withPlace } from '../../archives/format/file.ts';
 import { readBackendFacts, withEngineErrors } from '../../archives/state/etcd/backend-file.ts';
 import { digestBackend, sealBytes } from '../../archives/state/etcd/snapshot-file.ts';
@@ -64,6 +65,7 @@ export class EtcdEngine extends EtcdProtocol {
       const facts = await readBackendFacts(read);
       // A snapshot without these is better than none.
       const inside = await readHeldFacts(read).catch(() => ({}));
+      const history = await historyIn(read).catch(() => undefined);
       const status = await this.status(endpoint, calls);
       const chunks = async function* (): AsyncGenerator<Uint8Array> {
         try {
@@ -90,7 +92,7 @@ export class EtcdEngine extends EtcdProtocol {
           configurationIndex: 0,
           clusterId: status.clusterId,
           engineVersion: status.version,
-          held: { ...inside, dbSizeInUse: status.sizeInUseBytes },
+          held: { ...inside, dbSizeInUse: status.sizeInUseBytes, compactedRevision: history?.oldest },
         },
         sizeBytes,
         chunks: chunks(),

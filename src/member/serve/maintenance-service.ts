@@ -84,12 +84,13 @@ export function maintenanceRoutes(parts: MaintenanceServiceParts): readonly Rout
   };
 
   const inOwnForm = (snapshot: Snapshot): StateToSend => {
-    const { index, term, revision, sizeBytes } = snapshot.header;
+    const { index, term, revision, compactRevision, sizeBytes } = snapshot.header;
     const { configuration } = membership;
     const metadata = {
       index,
       term,
       revision,
+      compactedRevision: Math.max(1, compactRevision),
       configuration: configuration.members,
       configurationIndex: configuration.index,
       clusterId: driver.clusterId,

@@ -85,6 +85,7 @@ describe('a job', () => {
       index: Number(archive.meta.index),
       term: 3,
       revision: 31,
+      compactedRevision: 1,
       keys: 30,
       hash,
       sizeBytes: archive.sizeBytes,
