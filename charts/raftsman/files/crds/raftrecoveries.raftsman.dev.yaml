@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "85"
+    raftsman.dev/extent: "89"
 spec:
   group: raftsman.dev
   names:
@@ -272,6 +272,30 @@ spec:
                         description: What is known of the member.
                         type: string
                         maxLength: 1024
+                archivedChanges:
+                  description: The archived changes of the cluster, if they may have writes that the survivors lack. A RaftRestore of that
+                    revision brings them back.
+                  type: object
+                  required:
+                    - storeName
+                    - revision
+                  properties:
+                    storeName:
+                      description: The RaftSnapshotStore with the changes.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    revision:
+                      description: The newest revision in the store.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    safeUntil:
+                      description: All writes until this time are in the store.
+                      type: string
+                      format: date-time
                 returned:
                   description: The members that came back with their old data.
                   type: array
