@@ -68,7 +68,8 @@ function planCluster(observed: NewClusterObserved, archive: Archive, now: Date):
   const mine = target && isOfRestore(restore, target) ? target : undefined;
   // Version 0.3 drops the record of an archive with changes.
   if (archive.revision === undefined) {
-    const message = `an older version of the operator has run meanwhile, and has dropped what was verified. ${mine ? `Delete RaftCluster "${name}" and its disks, and create` : 'Create'} another RaftRestore`;
+    const first = mine ? `delete RaftCluster "${name}" and its disks, and ` : '';
+    const message = `an older version of the operator has run meanwhile, and has dropped what was verified: ${first}create another RaftRestore`;
     return planEnd(observed, 'Failed', message, now);
   }
   if (!mine && restore.status?.clusterName === undefined) return createCluster(observed, archive, now);
