@@ -59,7 +59,8 @@ export function coverRevisions<T extends Link>(objects: readonly T[], after: num
   for (let reached = after, at = 0; reached < until; ) {
     let best: T | undefined;
     for (; at < sorted.length && sorted[at]!.first <= reached + 1; at++)
-      if (sorted[at]!.last > (best?.last ?? reached)) best = sorted[at];
+      // Of equal ones, the last counts: it may have been written in place of a damaged one.
+      if (sorted[at]!.last >= (best?.last ?? reached + 1)) best = sorted[at];
     if (best === undefined) return undefined;
     cover.push(best);
     reached = best.last;

@@ -1,23 +1,22 @@
 /** Goes through the archives of a cluster that may have a moment, until one of them has it. */
-import { type Moment, momentMissing } from '../format/moment.ts';
-import type { Keys } from '../format/types.ts';
-import { isBadArchive } from '../state/newest-first.ts';
-import { type MomentPlan, planMoment } from '../state/plan-moment.ts';
+import { describeNearest, MissingChanges } from '../changes/nearest-moments.ts';
+import { CompactedRevision, type Moment, momentMissing } from '../format/moment.ts';
+import type { Shortfall } from '../state/moment-plan.ts';
+import { isBadArchive, mostRead } from '../state/newest-first.ts';
+import { type MomentPlan, type PlanOptions, planMoment } from '../state/plan-moment.ts';
 import type { Store } from '../stores/store.ts';
 import { narrowMoment } from './find-moment.ts';
 
-export interface ClusterArchives {
+export interface ClusterArchives extends PlanOptions {
   readonly store: Store;
   /** `namespace/cluster/`. */
   readonly prefix: string;
-  /** For archives that are encrypted. */
-  readonly keys?: Keys | undefined;
-  readonly signal: AbortSignal;
 }
 
 /**
  * `attempt` opens the history of a plan, and looks for the moment that it is given. If it finds that the archive is bad or lacks the moment, the
- * next plan is tried. `refusals` says why, for each plan before the one that served. Throws `ARCHIVE_MOMENT_MISSING` if none serves.
+ * next plan is tried. `refusals` says why, for the plans before the one that served, and what else is in doubt. Throws `ARCHIVE_MOMENT_MISSING`
+ * if none serves.
  */
 export async function tryPlans<T>(
   archives: ClusterArchives,
@@ -25,17 +24,37 @@ export async function tryPlans<T>(
   attempt: (plan: MomentPlan, moment: Moment) => Promise<T>,
 ): Promise<{ readonly found: T; readonly refusals: readonly string[] }> {
   const refusals: string[] = [];
+  const plans = planMoment(archives.store, archives.prefix, moment, archives);
   let wanted = moment;
-  for (const plan of await planMoment(archives.store, archives.prefix, moment, archives)) {
+  let missing: MissingChanges | undefined;
+  /** The first revision after the moment that a snapshot's own history has. */
+  let oldest = Number.POSITIVE_INFINITY;
+  let next = await plans.next();
+  for (; next.done !== true; next = await plans.next()) {
+    const plan = next.value;
+    // It needs the same revision.
+    if (missing !== undefined && plan.changes?.folder === missing.folder) continue;
     try {
-      return { found: await attempt(plan, wanted), refusals };
+      return { found: await attempt(plan, wanted), refusals: [...refusals, ...(plan.notes ?? [])] };
     } catch (error) {
       if (!isBadArchive(error)) throw error;
+      // Any other plan would end earlier, or find an earlier deletion.
+      if (error instanceof MissingChanges && (moment.kind === 'last' || moment.kind === 'beforeDeletion')) throw error;
+      if (error instanceof MissingChanges) missing = error;
+      if (error instanceof CompactedRevision) oldest = Math.min(oldest, error.oldest);
       wanted = narrowMoment(wanted, error);
-      refusals.push(`${plan.objects[0]}: ${error.message}`);
+      // The result of a Job has little room, so the last one takes the place of the one before it.
+      refusals[Math.min(refusals.length, mostRead - 1)] =
+        error instanceof MissingChanges ? error.reason : `${plan.objects[0]}: ${error.message}`;
     }
   }
-  throw momentMissing(
-    `${refusals.join('; ')}. kubectl raftsman snapshots lists the backups, and raftsman archive log (in the npm package) the changes in one`,
-  );
+  const shortfall = next.value;
+  if (shortfall?.reason === undefined && missing === undefined)
+    throw momentMissing(
+      `${refusals.join('; ')}. kubectl raftsman snapshots lists the backups, and raftsman archive log (in the npm package) the changes in one`,
+    );
+  const { reason = missing?.reason, before = missing?.before, after }: Shortfall = shortfall ?? {};
+  const nearest = { before, after: after && oldest < after.revision ? { revision: oldest, time: after.time } : after };
+  const others = refusals.filter((one) => one !== reason);
+  throw momentMissing([`${reason}. ${describeNearest(nearest)}`, ...others].join('; '));
 }

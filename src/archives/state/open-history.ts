@@ -3,12 +3,14 @@ import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import type { EngineType } from '../../api/engine.ts';
 import { writeAll } from '../../base/durable-files.ts';
+import type { ReadingStore } from '../changes/read-range.ts';
 import { expectArchive, expectEngine, timesIn } from '../format/check.ts';
 import { openNameless, withPlace } from '../format/file.ts';
 import { joinTimes, type RevisionTimes } from '../format/revision-times.ts';
 import type { ArchiveSummary, Keys } from '../format/types.ts';
-import type { Store } from '../stores/store.ts';
-import type { MomentPlan } from './plan-moment.ts';
+import { type AppliedChanges, applyChanges, type PlannedChanges } from './apply-changes.ts';
+import { expectOneRevision, findLag, findLead } from './clock-skew.ts';
+import type { MomentPlan } from './moment-plan.ts';
 import { stateForms } from './state-forms.ts';
 import type { StateHistory } from './state-history.ts';
 import { detectForm, verifyAnyForm } from './verify-any-form.ts';
@@ -17,7 +19,9 @@ export interface OpenedHistory {
   readonly history: StateHistory;
   readonly times: RevisionTimes;
   readonly summary: ArchiveSummary;
-  /** The state of the archive. */
+  /** Present if archived changes follow the archive. The summary is still that of the archive alone. */
+  readonly changes?: Omit<AppliedChanges, 'times'>;
+  /** The state of the archive, with those changes. */
   readonly file: FileHandle;
   close(): Promise<void>;
 }
@@ -32,19 +36,44 @@ export interface HistoryOptions {
   readonly checksumOnly?: boolean;
 }
 
-/** Reads the objects of a plan. `onProgress` gets how many of their bytes were read, and how many they have. */
+/** Reads the objects of a plan. `onProgress` gets how many bytes of its archive were read, and how many it has. */
 export async function openHistory(
-  store: Pick<Store, 'get'>,
-  { objects: [key], samples }: MomentPlan,
+  store: ReadingStore,
+  plan: MomentPlan,
   { onProgress, ...options }: HistoryOptions & { readonly onProgress?: (bytes: number, totalBytes: number) => void },
 ): Promise<OpenedHistory> {
-  const { sizeBytes, chunks } = await store.get(key, { signal: options.signal });
+  const { objects, changes, samples } = plan;
+  const { sizeBytes, chunks } = await store.get(objects[0], { signal: options.signal });
   onProgress?.(0, sizeBytes);
   const opened = await unpackHistory(chunks, options, (bytes) => onProgress?.(bytes, sizeBytes));
+  if (changes !== undefined)
+    return withChanges(store, opened, { ...plan, changes }, options).catch(async (error: unknown) => {
+      await opened.close();
+      throw withPlace(error, `the archived changes in ${tmpdir()}`);
+    });
   if (samples === undefined) return opened;
   const { clusterId } = expectEngine(opened.summary.meta, 'Etcd');
   const own = samples.filter((one) => one.clusterId === clusterId);
   return { ...opened, times: joinTimes([...own, ...opened.times], opened.history.newest) };
+}
+
+async function withChanges(
+  store: ReadingStore,
+  base: OpenedHistory,
+  { changes, time }: MomentPlan & { readonly changes: PlannedChanges },
+  { keys, signal }: HistoryOptions,
+): Promise<OpenedHistory> {
+  const { clusterId, createdAt, ...facts } = expectEngine(base.summary.meta, 'Etcd');
+  const engine = facts.engine as EngineType;
+  const { times, ...applied } = await applyChanges(store, base.file, { ...changes, engine, clusterId, keys, signal });
+  if (applied.count === 0) return base;
+  const history = await stateForms[engine].openHistory(base.file);
+  if (time !== undefined) {
+    const taken = { time: Date.parse(createdAt) || 0, revision: applied.after };
+    const skewMs = findLead(changes.objects ?? []) || -findLag(taken, times);
+    expectOneRevision(joinTimes([{ ...taken, time: 0 }, ...times], history.newest), time, skewMs);
+  }
+  return { ...base, history, times: joinTimes([...base.times, ...times], history.newest), changes: applied };
 }
 
 /** The same for one archive that is in no store. */

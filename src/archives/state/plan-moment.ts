@@ -1,127 +1,189 @@
-/** Chooses the objects in a store that lead to a moment of a cluster. `openHistory` reads them. */
-import type { StoredChanges } from '../changes/list-changes.ts';
-import { expectEngine, timesIn } from '../format/check.ts';
-import { readMeta } from '../format/file.ts';
+/** Chooses the objects in a store that lead to a moment of a cluster: a snapshot, and the changes behind it. `openHistory` reads them. */
+import type { Restores } from '../../base/given-up.ts';
+import { revisionStep } from '../../base/lineage.ts';
+import { formatMoment, type NearMoment } from '../changes/nearest-moments.ts';
 import { type Moment, momentMissing } from '../format/moment.ts';
-import type { RevisionTime } from '../format/revision-times.ts';
-import { ArchiveError, type Keys } from '../format/types.ts';
 import type { Store } from '../stores/store.ts';
-import { type Known, survey } from '../stores/survey-archives.ts';
-import { isBadArchive, mostRead, mostSeen, newestFirst } from './newest-first.ts';
+import { findLead } from './clock-skew.ts';
+import { type Candidate, ClusterPast, type Folder, type PastOptions } from './cluster-past.ts';
+import { findEnd, type MomentPlan, type Plans, planBehind, type Shortfall } from './moment-plan.ts';
+import { mostRead } from './newest-first.ts';
+import { planLast } from './plan-last.ts';
 
-export interface MomentPlan {
-  /** The keys of the objects that make up the history: one archive. */
-  readonly objects: readonly [string];
-  /** The archived changes that lead from that archive to the moment. Absent if the archive itself has the moment. */
-  readonly changes?: PlannedChanges;
-  /** When revisions were reached, as other archives of the cluster tell. */
-  readonly samples?: readonly Sample[];
+export type { MomentPlan };
+
+export interface PlanOptions extends PastOptions {
+  /** For the moment `last`: what the cluster remembers, if it still exists. */
+  readonly restores?: Restores | undefined;
 }
 
-export interface PlannedChanges {
-  readonly folder: string;
-  /** The history ends at this revision. */
-  readonly until: number;
-  /** The objects that the folder had for it. Without them, or if one is gone, `openHistory` lists the folder. */
-  readonly objects?: readonly StoredChanges[];
-}
-
-/** A cluster that was created again has the same prefix, but another ID and other revisions. */
-interface Sample extends RevisionTime {
-  readonly clusterId: string | undefined;
-}
-
-/** An archive, and the newest revision in it. */
-interface Candidate extends Sample {
-  readonly key: string;
-}
-
-interface PlanOptions {
-  /** For archives that are encrypted. */
-  readonly keys?: Keys | undefined;
-  readonly signal: AbortSignal;
-}
+/** How many snapshots before a moment are tried as the base of its changes. */
+const mostBases = 3;
 
 /**
- * At least one plan, the likeliest first: only its history shows whether a plan has the moment, or whether that was compacted.
+ * Only its history shows whether a plan has the moment, or whether that was compacted. So each plan is made when the one before it has failed.
  * `prefix`: `namespace/cluster/`. Throws `ARCHIVE_MOMENT_MISSING` if no archive can have the moment.
  */
-export async function planMoment(
-  store: Store,
-  prefix: string,
-  moment: Moment,
-  options: PlanOptions,
-): Promise<readonly MomentPlan[]> {
-  const { signal } = options;
-  const known: Candidate[] = [];
-  const listed = await survey(store, { prefix, most: mostSeen, signal });
-  for await (const one of newestFirst(store, listed.newest, { signal })) {
-    const candidate = await readCandidate(store, one, options);
-    if (candidate === undefined) continue;
-    known.push(candidate);
-    if (isEnough(known, moment)) break;
+export async function* planMoment(store: Store, prefix: string, moment: Moment, options: PlanOptions): Plans {
+  const past = await ClusterPast.open(store, prefix, options);
+  if ((await past.readUntil(() => true)).length === 0)
+    throw momentMissing(`${store.location} has no archive of ${prefix.slice(0, -1)}`);
+  const plans = choosePlans(past, moment, options);
+  for (;;) {
+    const next = await plans.next();
+    if (next.done === true) return next.value;
+    yield { ...next.value, notes: [...past.notes, ...(next.value.notes ?? [])] };
   }
-  const [newest] = known;
-  if (newest === undefined) throw momentMissing(`${store.location} has no archive of ${prefix.slice(0, -1)}`);
-  const likely = orderCandidates(known, moment);
-  if (likely.length === 0) throw tooNewError(newest, moment);
-  return likely.map(({ key }) => ({ objects: [key], samples: known }));
 }
 
-/**
- * The newest archive in the store's list, or undefined. Unlike the moment `last`, this skips nothing: a user who looks at the newest archive
- * has to learn that it is bad, and can read one that another program has written.
- */
-export async function planNewest(store: Store, prefix: string, signal: AbortSignal): Promise<MomentPlan | undefined> {
-  const [newest] = (await survey(store, { prefix, most: 1, signal })).newest;
-  return newest && { objects: [newest.key] };
+function choosePlans(past: ClusterPast, moment: Moment, { restores }: PlanOptions): Plans {
+  switch (moment.kind) {
+    case 'revision':
+      return planRevision(past, moment.revision);
+    case 'time':
+      return planTime(past, moment.time);
+    case 'beforeDeletion':
+      return planDeletion(past);
+    case 'last':
+      return planLast(past, restores);
+  }
 }
 
-/** Undefined for a file that is no archive. */
-async function readCandidate(
-  store: Store,
-  { held, facts, stranger }: Known,
-  { keys, signal }: PlanOptions,
-): Promise<Candidate | undefined> {
-  if (stranger !== undefined) return undefined;
-  const { key, takenAt } = held;
-  const { revision, clusterId } = facts ?? {};
-  if (revision !== undefined) return { key, clusterId, time: takenAt.getTime(), revision };
-  // Archives have no facts beside them if the credentials may not write or read those.
-  const meta = await readMeta((await store.get(key, { signal })).chunks, keys).catch((error: unknown) => {
-    if (error instanceof ArchiveError && isBadArchive(error)) return undefined;
-    throw error;
-  });
-  const last = meta && timesIn(meta).at(-1);
-  return last && { key, clusterId: expectEngine(meta, 'Etcd').clusterId, ...last };
-}
+const planAlone = (archives: readonly Candidate[], samples: MomentPlan['samples']): MomentPlan[] =>
+  archives.slice(0, mostRead).map(({ key }) => ({ objects: [key], samples }));
 
-const contains = (one: Candidate, moment: Moment): boolean =>
-  moment.kind === 'revision' ? one.revision >= moment.revision : moment.kind !== 'time' || one.time > moment.time;
-
-/** `known`: the newest first. The archive after those that may contain the moment is known as well. */
-function isEnough(known: readonly Candidate[], moment: Moment): boolean {
-  if (moment.kind === 'last' || moment.kind === 'beforeDeletion') return known.length === mostRead;
+async function* planRevision(past: ClusterPast, revision: number): Plans {
+  const contains = (one: Candidate) => one.revision >= revision;
   // A cluster that was created again begins with low revisions. So archives before it may contain a higher one.
-  return !contains(known.at(-1)!, moment) && (moment.kind === 'time' || known.some((one) => contains(one, moment)));
+  const readAround = () => past.readUntil((known) => !contains(known.at(-1)!) && known.some(contains));
+  const folder = await findFolder(past, revision);
+  if (folder === undefined) {
+    const known = await readAround();
+    if (!known.some(contains)) return refuseTooNew(past, known[0]!, `revision ${revision}`);
+    // The older an archive is, the less was compacted after the moment.
+    yield* planAlone(known.filter(contains).toReversed(), known);
+    const reason = `revision ${revision} is before the archived changes begin`;
+    const before = contains(known.at(-1)!) ? undefined : known.at(-1);
+    return past.folders.length === 0 ? undefined : { reason, before, after: known.findLast(contains) };
+  }
+  const isBase = (one: Candidate) => !contains(one) && past.fits(one, folder);
+  const known = await past.readUntil((some) => some.filter(isBase).length === mostBases);
+  // In a history that has ended, the same number meant other data.
+  const isEarlier = (one: Candidate) => one.time < folder.start.time && past.findHome(one) !== folder;
+  const isLater = (one: Candidate) =>
+    one.time > folder.start.time && past.findHome(one) !== folder && one.revision - revision < revisionStep / 2;
+  const containing = known.filter((one) => contains(one) && !isEarlier(one));
+  const later = containing.filter(isLater);
+  if (later.length > 0) {
+    yield* planAlone(later.toReversed(), known);
+    return undefined;
+  }
+  const [exact, others] = [true, false].map((is) => containing.filter((one) => (one.revision === revision) === is));
+  yield* planAlone(exact!.slice(0, 1), known);
+  let before: NearMoment | undefined;
+  let isReached = false;
+  for (const base of known.filter(isBase)) {
+    const reach = await past.reach(folder, base, ({ last }) => last >= revision);
+    if (reach.last < revision) {
+      // An older snapshot would need the same revisions.
+      before ??= findEnd(base, reach);
+      break;
+    }
+    isReached = true;
+    yield planBehind(base, reach, revision);
+  }
+  yield* planAlone([...exact!.slice(1), ...others!.toReversed()], known);
+  const after = containing.at(-1);
+  return isReached ? { after } : describeShortfall(`revision ${revision}`, before, after);
 }
 
-/**
- * The archives to read, the likeliest first. The older an archive is, the less was compacted after the moment. A deletion is looked for in
- * the newest archive first, since the newest deletion counts.
- */
-function orderCandidates(known: readonly Candidate[], moment: Moment): readonly Candidate[] {
-  if (moment.kind === 'last' || moment.kind === 'beforeDeletion') return known;
-  const [first, ...newer] = known.filter((one) => contains(one, moment)).toReversed();
-  if (first === undefined) return [];
-  // At the requested time, nothing may have changed since the archive before.
-  const before = moment.kind === 'time' ? known.slice(known.indexOf(first) + 1) : [];
-  return [first, ...before, ...newer].slice(0, mostRead);
+/** The newest history that had this revision, or whose changes end nearest before it. */
+async function findFolder(past: ClusterPast, revision: number): Promise<Folder | undefined> {
+  const begun = past.folders.filter(({ start }) => start.revision < revision);
+  for (const folder of begun) {
+    const { objects, beyond } = await past.reach(folder, { revision, time: 0 }, () => true);
+    if (objects.length + beyond.length > 0) return folder;
+  }
+  return begun[0];
 }
 
-function tooNewError({ key, time, revision }: Candidate, moment: Moment): ArchiveError {
-  const what = moment.kind === 'revision' ? `revision ${moment.revision}` : 'that time';
-  return momentMissing(
-    `no archive was taken after ${what}: the newest one, "${key}", has revision ${revision} of ${new Date(time).toISOString()}. If the cluster still runs, take a snapshot of it first`,
+async function* planTime(past: ClusterPast, time: number): Plans {
+  const isBefore = (one: Candidate) => one.time <= time;
+  const bases = past.folders.length === 0 ? 1 : mostBases;
+  const known = await past.readUntil((some) => some.filter(isBefore).length === bases);
+  const later = known.filter((one) => !isBefore(one)).toReversed();
+  const earlier = known.filter(isBefore);
+  const what = new Date(time).toISOString();
+  let end: (NearMoment & { readonly time: number; readonly clusterId: string }) | undefined;
+  let isReached = false;
+  for (const base of earlier)
+    for (const folder of past.folders.filter((one) => past.fits(base, one))) {
+      const reach = await past.reach(folder, base, (some) => some.safeUntil >= time + findLead(some.objects));
+      // By a clock that was ahead, the moment may be later.
+      const latest = Math.max(time, Math.min(reach.safeUntil, time + findLead(reach.objects)));
+      const safe = reach.objects.filter(({ safeUntil }) => safeUntil >= latest);
+      if (safe.length === 0) {
+        const { revision, time: safeUntil } = findEnd(base, reach);
+        const isFollowed = reach.objects.length + reach.beyond.length > 0;
+        if (isFollowed && safeUntil > (end?.time ?? 0))
+          end = { revision, time: safeUntil, clusterId: folder.clusterId };
+        continue;
+      }
+      isReached = true;
+      const until = safe.reduce((least, { last }) => Math.min(least, last), reach.last);
+      // Nothing has changed from the snapshot until then.
+      const samples = [{ ...base, time: safe.find(({ last }) => last === until)!.safeUntil }];
+      yield { ...planBehind(base, reach, until), time, ...(until === base.revision && { samples }) };
+    }
+  if (!isReached && end === undefined) {
+    const [first, ...newer] = later;
+    if (first === undefined) return refuseTooNew(past, known[0]!, 'that time');
+    // At the requested time, nothing may have changed since the archive before.
+    yield* planAlone([first, ...earlier.slice(0, 1), ...newer], known);
+    return past.folders.length === 0 ? undefined : describeShortfall(what, earlier[0], first);
+  }
+  // Where the archived changes fall short, only the own history of a later snapshot has the moment. The end of the changes must not stand in for it.
+  yield* planAlone(later, []);
+  return isReached ? { after: later[0] } : describeShortfall(what, end, later[0]);
+}
+
+/** The newest deletion counts. So each snapshot is read with the changes up to the next one, from the newest on. */
+async function* planDeletion(past: ClusterPast): Plans {
+  const samples = await past.readUntil((known) => known.length === mostRead);
+  const notes: string[] = [];
+  let newer: Candidate | undefined;
+  for await (const base of past.snapshots()) {
+    const folder = past.findHome(base);
+    const next = newer && past.findHome(newer) === folder ? newer.revision : Number.POSITIVE_INFINITY;
+    const reach = folder && (await past.reach(folder, base, ({ last }) => last >= next));
+    const until = Math.min(reach?.last ?? 0, next);
+    newer = base;
+    if (reach !== undefined && until < next && reach.beyond.length > 0)
+      notes.push(
+        `the archived changes have a gap after ${formatMoment(findEnd(base, reach))}, which may hide a later deletion`,
+      );
+    if (reach !== undefined && until > base.revision) yield { ...planBehind(base, reach, until), notes };
+    else if (samples.includes(base)) yield { objects: [base.key], samples, notes };
+    else if (base.time < (past.folders.at(-1)?.start.time ?? Number.POSITIVE_INFINITY)) break;
+  }
+  return undefined;
+}
+
+function describeShortfall(what: string, before: NearMoment | undefined, after: NearMoment | undefined): Shortfall {
+  const where =
+    before === undefined
+      ? 'before the first snapshot that the archived changes follow'
+      : after === undefined
+        ? 'after the last archived change that a snapshot leads to'
+        : 'in a gap of the archived changes';
+  return { reason: `${what} is ${where}`, before, after };
+}
+
+function refuseTooNew({ notes }: ClusterPast, { key, time, revision }: Candidate, what: string): never {
+  throw momentMissing(
+    [
+      `no archive was taken after ${what}: the newest one, "${key}", has revision ${revision} of ${new Date(time).toISOString()}. If the cluster still runs, take a snapshot of it first`,
+      ...notes,
+    ].join('; '),
   );
 }

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 /** Names that file systems and storage servers create in every volume. Names that begin with a dot are ignored as well. */
 const furniture = new Set(['lost+found', '@eaDir', '#recycle', '#snapshot', 'System Volume Information']);
-/** The names of archives: ours, and those that users bring. Facts count as well, since they may outlive their archive. */
-const archive = /\.(snap|tgz|tar\.gz)$|-[0-9a-f]{8}\.json$/;
+/** The names of archives: ours, and those that users bring. Facts count as well, since they may outlive their archive, and so do changes. */
+const archive = /\.(snap|tgz|tar\.gz)$|-[0-9a-f]{8}\.json$|^\d{16}-from-.*-[0-9a-f]{8}\.log$/;
 /** How many folders are searched for an archive. Beyond that, the files count as another program's. */
 const most = 2000;
 

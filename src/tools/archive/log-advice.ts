@@ -41,5 +41,6 @@ function formatWholeWay({ source }: LogCommand, key: string | undefined, revisio
   if (source.kind === 'members') return undefined;
   if (source.kind === 'file')
     return `${formatCommand(['raftsman', 'node', `--restore-archive=${source.path}`, `--restore-until=${revision}`])} …`;
-  return `source: {moment: {storeName: NAME, clusterName: ${key?.split('/').at(-2) ?? 'NAME'}, revision: ${revision}}}`;
+  const cluster = source.kind === 'cluster' ? source.cluster.split('/')[1] : key?.split('/').at(-2);
+  return `source: {moment: {storeName: NAME, clusterName: ${cluster ?? 'NAME'}, revision: ${revision}}}`;
 }

@@ -8,7 +8,7 @@ import type { Terminal } from './terminal.ts';
 
 export const log = (command: LogCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
   withSource(command, io, signal, async (source) => {
-    const { history, times, key } = await source.newest();
+    const { history, times, key } = await source.newest(command);
     const { from, to, isShort } = spanOf(command, history, times);
     if (isShort)
       io.stderr(

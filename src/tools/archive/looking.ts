@@ -52,8 +52,9 @@ export async function withLooking<T>(
   });
 }
 
-function describePast({ revision, times, key }: Past): string {
+function describePast({ revision, times, key, baseKey }: Past): string {
   const reached = firstSeen(times, revision);
   const time = reached && timeText({ by: reached.time, after: reached.time });
-  return `revision ${revision}${time ? `, which was reached by ${time}` : ''}${key ? `, from ${key}` : ''}`;
+  const origin = baseKey ? `${baseKey} and the changes behind it` : key;
+  return `revision ${revision}${time ? `, which was reached by ${time}` : ''}${origin ? `, from ${origin}` : ''}`;
 }

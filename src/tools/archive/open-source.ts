@@ -7,11 +7,12 @@ import { type RevisionTimes, resolveTime } from '../../archives/format/revision-
 import type { Keys } from '../../archives/format/types.ts';
 import { describeSpan, expectPast, findRevision } from '../../archives/moments/find-moment.ts';
 import { tryPlans } from '../../archives/moments/try-plans.ts';
+import type { MomentPlan } from '../../archives/state/moment-plan.ts';
 import { openHistory, unpackHistory } from '../../archives/state/open-history.ts';
-import { type MomentPlan, planNewest } from '../../archives/state/plan-moment.ts';
+import { planSpan } from '../../archives/state/plan-span.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
 import type { Store } from '../../archives/stores/store.ts';
-import type { HistoryCommand, When } from './history-flags.ts';
+import type { Bound, HistoryCommand, When } from './history-flags.ts';
 import type { Source } from './source-flags.ts';
 import { noteTo, openStoreAt, refuseFolder } from './target.ts';
 import type { Terminal } from './terminal.ts';
@@ -19,14 +20,21 @@ import type { Terminal } from './terminal.ts';
 interface Opened {
   readonly history: StateHistory;
   readonly times: RevisionTimes;
-  /** The key of the archive, if it is in a store. */
+  /** The key of the archive, if it is in a store and has the whole history. */
   readonly key?: string;
+  /** The key of the archive that archived changes follow, if the history has some. */
+  readonly baseKey?: string;
   close(): Promise<void>;
 }
 
 /** A history, and the revision of a moment in it. */
 export interface Past extends Omit<Opened, 'close'> {
   readonly revision: number;
+}
+
+interface Span {
+  readonly since?: Bound | undefined;
+  readonly until?: Bound | undefined;
 }
 
 /** Finds the key whose deletion `before-deletion` means. */
@@ -50,8 +58,12 @@ export class OpenedSource {
     this.#keys = access.keys;
   }
 
-  async newest(): Promise<Past> {
-    const opened = await this.#openNewest();
+  /**
+   * The newest history. Among the archives of a cluster, `span` chooses one that ends at its `until` and goes back to its `since`, as far as the
+   * archived changes are unbroken. Tells the user of a gap.
+   */
+  async newest(span: Span = {}): Promise<Past> {
+    const opened = await this.#openNewest(span);
     return { ...opened, revision: opened.history.newest };
   }
 
@@ -63,13 +75,13 @@ export class OpenedSource {
     if (source.kind !== 'cluster') return this.#findIn(await this.#openNewest(), moment, findKey);
     const archives = { store: this.#store!, prefix: `${source.cluster}/`, keys: this.#keys, signal };
     const { found, refusals } = await tryPlans(archives, moment, async (plan, wanted) => {
-      const isInUse = this.#opened.has(plan.objects.join());
+      const isInUse = this.#opened.has(namePlan(plan));
       const opened = await this.#openPlan(plan);
       try {
         return await this.#findIn(opened, wanted, findKey);
       } catch (error) {
         // Each history takes as much temporary space as the cluster has data.
-        if (!isInUse && this.#opened.delete(plan.objects.join())) await opened.close();
+        if (!isInUse && this.#opened.delete(namePlan(plan))) await opened.close();
         throw error;
       }
     });
@@ -99,7 +111,7 @@ export class OpenedSource {
     return { ...opened, revision };
   }
 
-  async #openNewest(): Promise<Opened> {
+  async #openNewest({ since, until }: Span = {}): Promise<Opened> {
     const [source, signal] = [this.#source, this.#signal];
     switch (source.kind) {
       case 'members':
@@ -118,7 +130,8 @@ export class OpenedSource {
         return this.#openPlan({ objects: [source.key] });
       case 'cluster': {
         const store = this.#store!;
-        const plan = await planNewest(store, `${source.cluster}/`, signal);
+        const plan = await planSpan(store, `${source.cluster}/`, { since, until }, { keys: this.#keys, signal });
+        plan?.notes?.forEach(noteTo(this.#io));
         if (plan !== undefined) return this.#openPlan(plan);
         throw new Error(
           `${store.location} has no archive of ${source.cluster}: raftsman archive list shows what it has`,
@@ -128,9 +141,9 @@ export class OpenedSource {
   }
 
   #openPlan(plan: MomentPlan): Promise<Opened> {
-    return this.#openOnce(plan.objects.join(), async () => ({
+    return this.#openOnce(namePlan(plan), async () => ({
       ...(await openHistory(this.#store!, plan, { keys: this.#keys, signal: this.#signal })),
-      key: plan.objects[0],
+      [plan.changes === undefined ? 'key' : 'baseKey']: plan.objects[0],
     }));
   }
 
@@ -140,6 +153,10 @@ export class OpenedSource {
     return opened;
   }
 }
+
+/** Plans of the same name give the same history. */
+const namePlan = ({ objects, changes, time }: MomentPlan): string =>
+  [...objects, changes?.folder, changes?.until, time].join();
 
 function toMoment(when: NonNullable<When>): Moment {
   // Each history is asked for the key.

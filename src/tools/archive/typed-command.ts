@@ -22,14 +22,16 @@ export const toFlags = (values: Readonly<Record<string, string | number | undefi
 /** A password is not repeated. */
 export const withoutPassword = ({ user }: MembersNamed): string | undefined => user?.split(':')[0];
 
-/** `key`: the archive that was read, if it is in a store. */
+/** `key`: the archive that was read, if it is in a store and no archived changes followed it. */
 export function toSourceWords({ source, keys }: HistoryCommand, key: string | undefined): string[] {
   switch (source.kind) {
     case 'file':
       return [source.path, ...toFlags({ keys })];
     case 'members':
       return toFlags({ endpoints: source.endpoints, 'tls-dir': source.tlsFolder, user: withoutPassword(source) });
-    default:
-      return toFlags({ store: source.manifest, mount: source.mount, key, keys });
+    default: {
+      const cluster = key === undefined && source.kind === 'cluster' ? source.cluster : undefined;
+      return toFlags({ store: source.manifest, mount: source.mount, key, cluster, keys });
+    }
   }
 }

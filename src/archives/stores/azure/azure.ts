@@ -7,7 +7,7 @@ import { checkPrefix } from '../archive-key.ts';
 import { type Answer, Exchange, type ExchangeOptions, type Outgoing } from '../http-exchange.ts';
 import { timeOf } from '../parse-answers.ts';
 import { type Headers, type ObjectHead, RemoteStore, type UploadOptions } from '../remote-store.ts';
-import { type Environment, type StoreCallOptions, type StoredObject, StoreError } from '../store.ts';
+import { type Environment, type ListOptions, type StoredObject, StoreError } from '../store.ts';
 import { notLockableError, type Operation } from '../store-operation.ts';
 import { sendInParts } from '../upload-parts.ts';
 import { type AzureAccess, azureAccess } from './azure-credentials.ts';
@@ -125,11 +125,15 @@ export class AzureStore extends RemoteStore {
     return { key, sizeBytes, etag: headers.etag };
   }
 
-  async *list(prefix: string, { signal }: StoreCallOptions = {}): AsyncGenerator<StoredObject> {
+  /** In the version of the API that we speak, a list cannot begin after a key. */
+  async *list(prefix: string, { signal, isShallow }: ListOptions = {}): AsyncGenerator<StoredObject> {
     checkPrefix(prefix);
     let marker = '';
     do {
-      const xml = await this.#page({ verb: 'list', key: prefix, signal }, { prefix: `${this.root}${prefix}`, marker });
+      const xml = await this.#page(
+        { verb: 'list', key: prefix, signal },
+        { prefix: `${this.root}${prefix}`, marker, delimiter: isShallow ? '/' : '' },
+      );
       for (const [blob] of xml.matchAll(/<Blob>.*?<\/Blob>/gs)) {
         const name = elementOf('Name', blob);
         // An account with a hierarchical namespace lists its folders as well.
@@ -138,6 +142,8 @@ export class AzureStore extends RemoteStore {
         const modifiedAt = timeOf(elementOf('Last-Modified', blob));
         yield { key: name.slice(this.root.length), sizeBytes, etag: elementOf('Etag', blob), modifiedAt };
       }
+      for (const [folder] of xml.matchAll(/<BlobPrefix>.*?<\/BlobPrefix>/gs))
+        yield { key: (elementOf('Name', folder) ?? '').slice(this.root.length), sizeBytes: 0 };
       marker = elementOf('NextMarker', xml) ?? '';
     } while (marker !== '');
   }

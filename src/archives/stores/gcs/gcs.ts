@@ -7,7 +7,7 @@ import { checkPrefix } from '../archive-key.ts';
 import { type Answer, Exchange, type ExchangeOptions, type Outgoing } from '../http-exchange.ts';
 import { jsonOf, timeOf } from '../parse-answers.ts';
 import { type Headers, type ObjectHead, RemoteStore, type UploadOptions } from '../remote-store.ts';
-import { type Environment, type StoreCallOptions, type StoredObject, StoreError } from '../store.ts';
+import { type Environment, type ListOptions, type StoredObject, StoreError } from '../store.ts';
 import { notLockableError, type Operation } from '../store-operation.ts';
 import { sendInParts } from '../upload-parts.ts';
 import { googleTokens } from './gcs-credentials.ts';
@@ -16,6 +16,7 @@ import { sendToSession } from './gcs-upload.ts';
 
 /** Bytes of one part, a multiple of 256 KiB. The next part is collected while one is sent, so an upload takes the memory of two. */
 const partSize = 8 * 1024 * 1024;
+const listedFields = 'kind,nextPageToken,items(name,size,etag,updated)';
 const kind = 'Google Cloud Storage';
 
 interface Call extends Omit<Outgoing, 'url'> {
@@ -132,15 +133,22 @@ export class GcsStore extends RemoteStore {
     }
   }
 
-  async *list(prefix: string, { signal }: StoreCallOptions = {}): AsyncGenerator<StoredObject> {
+  async *list(prefix: string, { signal, after, isShallow }: ListOptions = {}): AsyncGenerator<StoredObject> {
     checkPrefix(prefix);
     let pageToken = '';
     do {
-      const query = { prefix: `${this.root}${prefix}`, pageToken, maxResults: '1000' };
+      const query = {
+        prefix: `${this.root}${prefix}`,
+        pageToken,
+        maxResults: '1000',
+        startOffset: after === undefined ? '' : `${this.root}${after}`,
+        ...(isShallow && { delimiter: '/', fields: `${listedFields},prefixes` }),
+      };
       const page = await this.#page({ verb: 'list', key: prefix, signal }, query);
       for (const { name = '', size, etag, updated } of page.items ?? [])
         if (!name.endsWith('/'))
           yield { key: name.slice(this.root.length), sizeBytes: Number(size), etag, modifiedAt: timeOf(updated) };
+      for (const folder of page.prefixes ?? []) yield { key: folder.slice(this.root.length), sizeBytes: 0 };
       pageToken = page.nextPageToken ?? '';
     } while (pageToken !== '');
   }
@@ -223,9 +231,13 @@ export class GcsStore extends RemoteStore {
 
   async #page(operation: Operation, query: Readonly<Record<string, string>>) {
     const path = `/storage/v1/b/${encodeURIComponent(this.#spec.bucket)}/o`;
-    const fields = 'kind,nextPageToken,items(name,size,etag,updated)';
-    const answer = await this.#call(operation, { method: 'GET', path, query: { fields, ...query } });
-    const page: { kind?: string; nextPageToken?: string; items?: readonly Description[] } = jsonOf(answer.body);
+    const answer = await this.#call(operation, { method: 'GET', path, query: { fields: listedFields, ...query } });
+    const page: {
+      kind?: string;
+      prefixes?: readonly string[];
+      nextPageToken?: string;
+      items?: readonly Description[];
+    } = jsonOf(answer.body);
     if (page.kind !== 'storage#objects') throw this.#exchange.stranger(kind, answer);
     return page;
   }

@@ -22,7 +22,7 @@ export interface ClientOptions {
 }
 
 /** Directory buckets belong to S3 Express One Zone. */
-const isDirectory = (bucket: string) => bucket.endsWith('--x-s3');
+export const isDirectory = (bucket: string) => bucket.endsWith('--x-s3');
 
 /** The prefix to list for all keys that begin with `prefix`. Directory buckets list whole folders only, in no order. */
 export function listable(bucket: string, prefix: string): string {

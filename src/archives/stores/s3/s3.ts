@@ -5,10 +5,10 @@ import { checkPrefix } from '../archive-key.ts';
 import type { Probes } from '../credential-rights.ts';
 import { type Headers, type ObjectHead, RemoteStore, stoppedOr, type UploadOptions } from '../remote-store.ts';
 import { startIn } from '../resume-reading.ts';
-import { type S3Credentials, type StoreCallOptions, type StoredObject, StoreError } from '../store.ts';
+import { type ListOptions, type S3Credentials, type StoredObject, StoreError } from '../store.ts';
 import { type Attempt, notLockableError, type Operation, stoppedError } from '../store-operation.ts';
 import { readArchive } from '../store-transfer.ts';
-import { type ClientOptions, listable, openClient } from './s3-client.ts';
+import { type ClientOptions, isDirectory, listable, openClient } from './s3-client.ts';
 import { isBroken, isLocked, serverOf, translateS3 } from './s3-errors.ts';
 import { type Patience, patience } from './s3-exchange.ts';
 import { endOfLock, isLeftOpen, isWithoutLock, lockFor } from './s3-lock.ts';
@@ -109,12 +109,22 @@ export class S3Store extends RemoteStore {
     }
   }
 
-  async *list(prefix: string, { signal }: StoreCallOptions = {}): AsyncGenerator<StoredObject> {
+  async *list(prefix: string, { signal, after, isShallow }: ListOptions = {}): AsyncGenerator<StoredObject> {
     checkPrefix(prefix);
     let token: string | undefined;
     do {
       const Prefix = listable(this.#spec.bucket, `${this.root}${prefix}`);
-      const asked = { Bucket: this.#spec.bucket, Prefix, ContinuationToken: token };
+      const asked = {
+        Bucket: this.#spec.bucket,
+        Prefix,
+        ContinuationToken: token,
+        Delimiter: isShallow ? '/' : undefined,
+        // A directory bucket has no order, and refuses it.
+        StartAfter:
+          after === undefined || token !== undefined || isDirectory(this.#spec.bucket)
+            ? undefined
+            : `${this.root}${after}`,
+      };
       const page = await this.#ask({ verb: 'list', key: prefix, signal }, ({ sdk, client }, options) =>
         client.send(new sdk.ListObjectsV2Command(asked), options),
       );
@@ -122,6 +132,9 @@ export class S3Store extends RemoteStore {
         if (Key === undefined || Key.endsWith('/') || !Key.startsWith(`${this.root}${prefix}`)) continue;
         yield { key: Key.slice(this.root.length), sizeBytes: Size ?? 0, etag: ETag, modifiedAt: LastModified };
       }
+      for (const { Prefix: folder } of page.CommonPrefixes ?? [])
+        if (isShallow && folder?.startsWith(`${this.root}${prefix}`))
+          yield { key: folder.slice(this.root.length), sizeBytes: 0 };
       token = page.IsTruncated === true ? page.NextContinuationToken : undefined;
     } while (token !== undefined);
   }

@@ -7,6 +7,7 @@ import { checkKey, checkPrefix, readFirst, readingsOf } from '../archive-key.ts'
 import { listForeignFiles } from '../foreign-files.ts';
 import {
   type CheckOptions,
+  type ListOptions,
   type PutOptions,
   type Store,
   type StoreCallOptions,
@@ -143,10 +144,10 @@ export class VolumeStore implements Store {
     });
   }
 
-  async *list(prefix: string, options: StoreCallOptions = {}): AsyncGenerator<StoredObject> {
+  async *list(prefix: string, options: ListOptions = {}): AsyncGenerator<StoredObject> {
     checkPrefix(prefix);
     await this.check();
-    const keys = await this.#attempt('list', prefix, () => this.#keys(prefix)).catch((error: StoreError) => {
+    const keys = await this.#attempt('list', prefix, () => this.#keys(prefix, options)).catch((error: StoreError) => {
       // Nothing has been put yet.
       if (error.code === 'STORE_KEY_MISSING') return [];
       throw error;
@@ -154,6 +155,10 @@ export class VolumeStore implements Store {
     keys.sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
     for (const key of keys) {
       throwIfAborted(options.signal, prefix);
+      if (key.endsWith('/')) {
+        yield { key, sizeBytes: 0 };
+        continue;
+      }
       // One that was deleted meanwhile is not listed.
       const found = await this.#head(key).catch((error: StoreError) => {
         if (error.code !== 'STORE_KEY_MISSING') throw error;
@@ -215,7 +220,7 @@ export class VolumeStore implements Store {
   }
 
   /** Reads only the folders that can hold such keys. */
-  async #keys(prefix: string): Promise<string[]> {
+  async #keys(prefix: string, { after = '', isShallow }: ListOptions): Promise<string[]> {
     const base = prefix.slice(0, prefix.lastIndexOf('/') + 1);
     const folder = join(this.location, base);
     await this.#refuseOutside(folder, prefix);
@@ -223,8 +228,9 @@ export class VolumeStore implements Store {
     for (const entry of await readdir(folder, { withFileTypes: true })) {
       const key = `${base}${entry.name}`;
       if (entry.name.startsWith('.') || !key.startsWith(prefix)) continue;
-      if (entry.isFile()) keys.push(key);
-      if (!entry.isDirectory()) continue;
+      if (entry.isFile() && key > after) keys.push(key);
+      if (entry.isDirectory() && isShallow) keys.push(`${key}/`);
+      if (!entry.isDirectory() || isShallow) continue;
       for (const inner of await readdir(join(folder, entry.name), { recursive: true, withFileTypes: true })) {
         if (!inner.isFile() || inner.name.startsWith('.')) continue;
         const path = join(inner.parentPath, inner.name).slice(this.location.length + 1);

@@ -1,0 +1,151 @@
+/** Reads the changes of some revisions from a folder: each once, in their order, and only from objects that were verified whole. */
+import type { RevisionTime } from '../format/revision-times.ts';
+import { ArchiveError } from '../format/types.ts';
+import { type Store, StoreError } from '../stores/store.ts';
+import { coverRevisions, findRunFrom, findRuns } from './change-chain.ts';
+import { invalidChangesError } from './change-entries.ts';
+import { isMarker, parseFolder } from './change-keys.ts';
+import { type Change, type OpenedChanges, type ReadChangesOptions, readChanges } from './change-object.ts';
+import { findReach } from './find-reach.ts';
+import type { ListingStore, StoredChanges } from './list-changes.ts';
+import { MissingChanges } from './nearest-moments.ts';
+
+export type ReadingStore = ListingStore & Pick<Store, 'get'>;
+
+export interface RangeOptions extends Omit<ReadChangesOptions, 'folder'> {
+  readonly after: number;
+  readonly until: number;
+  /** What a list of the folder gave. Without them, or if they fall short, the folder is listed. */
+  readonly objects?: readonly StoredChanges[] | undefined;
+}
+
+/** How many objects are fetched at once: most are small, and take as long as any request. */
+const atOnce = 8;
+
+/** Verifies an object, also against its name. */
+export async function openChanges(
+  store: Pick<Store, 'get'>,
+  { key, folder, first, last }: Pick<StoredChanges, 'key' | 'folder' | 'first' | 'last'>,
+  options: ReadChangesOptions,
+): Promise<OpenedChanges> {
+  const opened = await readChanges((await store.get(key, { signal: options.signal })).chunks, options);
+  if (opened.first === first && opened.last === last && opened.clusterId === parseFolder(folder)?.clusterId)
+    return opened;
+  await opened.close();
+  throw invalidChangesError(
+    `it has revisions ${opened.first} to ${opened.last} of the cluster ${opened.clusterId}, and its key says otherwise`,
+  );
+}
+
+/** What the names of markers tell. */
+export const toSamples = (objects: readonly StoredChanges[]): RevisionTime[] =>
+  objects
+    .filter((one) => isMarker(one) && one.safeUntil > 0)
+    .map(({ safeUntil, last }) => ({ time: safeUntil, revision: last }));
+
+/** Iterate it once. If an object is gone or bad, others with its revisions take its place. Throws `MissingChanges` if there are none. */
+export class ChangeRange implements AsyncIterable<readonly Change[]> {
+  /** Granted seconds, of the objects that were read so far. */
+  readonly leases = new Map<bigint, number>();
+  /** Of the objects that were read so far, and in the end of the markers. In no order, and also of revisions outside of the range. */
+  readonly times: RevisionTime[] = [];
+  /** The engine of the cluster, once an object was read. */
+  engine: string | undefined;
+  readonly #store: ReadingStore;
+  readonly #folder: string;
+  readonly #options: RangeOptions;
+  /** Why objects cannot be used, by their keys. */
+  readonly #bad = new Map<string, string>();
+  #reached: number;
+
+  constructor(store: ReadingStore, folder: string, options: RangeOptions) {
+    this.#store = store;
+    this.#folder = folder;
+    this.#options = options;
+    this.#reached = options.after;
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<readonly Change[], void, undefined> {
+    const { until } = this.#options;
+    let objects = this.#options.objects ?? [];
+    let cover = coverRevisions(objects, this.#reached, until);
+    while (this.#reached < until) {
+      if (cover === undefined) {
+        objects = await this.#listGood();
+        cover = coverRevisions(objects, this.#reached, until);
+      }
+      if (cover === undefined) throw this.#toMissing(objects);
+      yield* this.#readCover(cover);
+      cover = undefined;
+    }
+    for (const sample of toSamples(objects)) this.times.push(sample);
+  }
+
+  async #listGood(): Promise<StoredChanges[]> {
+    const { until, signal } = this.#options;
+    const keepGood = (objects: readonly StoredChanges[]) => objects.filter(({ key }) => !this.#bad.has(key));
+    const { objects } = await findReach(this.#store, this.#folder, this.#reached, {
+      isEnough: (reach) => coverRevisions(keepGood(reach.objects), this.#reached, until) !== undefined,
+      signal,
+    });
+    return keepGood(objects);
+  }
+
+  /** Ends early at an object that cannot be used. */
+  async *#readCover(cover: readonly StoredChanges[]): AsyncGenerator<readonly Change[], void, undefined> {
+    const { keys, signal } = this.#options;
+    const underWay: Promise<OpenedChanges>[] = [];
+    try {
+      for (const [at, { key }] of cover.entries()) {
+        for (const next of cover.slice(at + underWay.length, at + atOnce)) {
+          const opening = openChanges(this.#store, next, { keys, signal });
+          // Its error is thrown when its turn comes.
+          opening.catch(() => {});
+          underWay.push(opening);
+        }
+        const opened = await underWay.shift()!.catch((error: unknown) => this.#noteBad(key, error));
+        if (opened === undefined) return;
+        yield* this.#readObject(opened);
+      }
+    } finally {
+      for (const one of await Promise.allSettled(underWay)) if (one.status === 'fulfilled') await one.value.close();
+    }
+  }
+
+  async *#readObject(opened: OpenedChanges): AsyncGenerator<readonly Change[], void, undefined> {
+    const [after, until] = [this.#reached, this.#options.until];
+    try {
+      this.engine = opened.engine;
+      for (const [id, seconds] of opened.leases) this.leases.set(id, seconds);
+      for (const sample of opened.times) this.times.push(sample);
+      const newest = opened.times.at(-1);
+      if (newest?.revision === opened.last && newest.time < opened.safeUntil)
+        this.times.push({ time: opened.safeUntil, revision: opened.last });
+      for await (const changes of opened.changes()) {
+        const wanted = changes.filter(({ revision }) => revision > after && revision <= until);
+        if (wanted.length > 0) yield wanted;
+        if (changes.at(-1)!.revision > until) break;
+      }
+      this.#reached = Math.min(opened.last, until);
+    } finally {
+      await opened.close();
+    }
+  }
+
+  /** Throws errors that another object would only hide: those of the store, and of the keys. */
+  #noteBad(key: string, error: unknown): undefined {
+    if (error instanceof StoreError && error.code === 'STORE_KEY_MISSING') this.#bad.set(key, `${key} is gone`);
+    else if (error instanceof ArchiveError && !/^ARCHIVE_(READ_FAILED|KEY_)/.test(error.code))
+      this.#bad.set(key, `${key} cannot be used: ${error.message}`);
+    else throw error;
+  }
+
+  #toMissing(objects: readonly StoredChanges[]): MissingChanges {
+    const run = findRunFrom(findRuns(objects), this.#reached);
+    const revision = run?.last ?? this.#reached;
+    const time = run?.safeUntil || this.times.findLast((one) => one.revision === revision)?.time;
+    const cause = [...this.#bad.values()].at(-1);
+    const reason = `the archived changes in ${this.#folder} lack revision ${revision + 1}${cause ? `: ${cause}` : ''}`;
+    return new MissingChanges(this.#folder, reason, { revision, time }, [...this.#bad.keys()]);
+  }
+}

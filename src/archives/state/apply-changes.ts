@@ -1,0 +1,95 @@
+/** Takes the verified state of a snapshot to a later revision, by the archived changes behind it. It first proves that both are of one history. */
+import type { FileHandle } from 'node:fs/promises';
+import type { EngineType } from '../../api/engine.ts';
+import { findRunFrom, findRuns } from '../changes/change-chain.ts';
+import { parseFolder } from '../changes/change-keys.ts';
+import type { Change } from '../changes/change-object.ts';
+import { findReach } from '../changes/find-reach.ts';
+import type { StoredChanges } from '../changes/list-changes.ts';
+import { MissingChanges } from '../changes/nearest-moments.ts';
+import { ChangeRange, type ReadingStore } from '../changes/read-range.ts';
+import { momentMissing } from '../format/moment.ts';
+import type { RevisionTime } from '../format/revision-times.ts';
+import type { Keys } from '../format/types.ts';
+import { appendChanges } from './rebuild/append-changes.ts';
+import { findMismatch } from './same-history.ts';
+import { stateForms } from './state-forms.ts';
+
+export interface PlannedChanges {
+  readonly folder: string;
+  /** The history ends at this revision. */
+  readonly until: number;
+  /** The objects that the folder had for it. Without them, or if one is gone, the folder is listed. */
+  readonly objects?: readonly StoredChanges[] | undefined;
+}
+
+export interface ApplyOptions extends PlannedChanges {
+  /** Whose form the file has. */
+  readonly engine: EngineType;
+  /** Of the snapshot. */
+  readonly clusterId: string;
+  /** For objects that are encrypted. */
+  readonly keys?: Keys | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface AppliedChanges {
+  readonly folder: string;
+  /** The revision of the snapshot. */
+  readonly after: number;
+  /** How many changes were appended. */
+  readonly count: number;
+  /** By the clock of the pod that archived them. In no order, and also of other revisions. */
+  readonly times: readonly RevisionTime[];
+}
+
+/** How many changes behind the snapshot are compared with the keys in it. */
+const mostProbed = 1000;
+
+/**
+ * Changes `file` in place; after a failure it is useless. Does nothing if the state has the revision `until` already. Throws
+ * `ARCHIVE_MOMENT_MISSING` if a revision is missing, or if the changes are of another history.
+ */
+export async function applyChanges(
+  store: ReadingStore,
+  file: FileHandle,
+  { engine, clusterId, folder, until, objects: planned, keys, signal }: ApplyOptions,
+): Promise<AppliedChanges> {
+  const base = await stateForms[engine].openHistory(file);
+  const after = base.newest;
+  if (parseFolder(folder)?.clusterId !== clusterId)
+    throw momentMissing(`${folder} is no folder of changes of the cluster ${clusterId}, which the snapshot is of`);
+  if (until <= after) return { folder, after, count: 0, times: [] };
+  const isEnough = ({ last }: { readonly last: number }) => last >= until;
+  const objects = planned ?? (await findReach(store, folder, after, { isEnough, signal })).objects;
+
+  const probe: Change[] = [];
+  // The last revision of the snapshot must come again as it is, if an object has it.
+  const overlaps = (findRunFrom(findRuns(objects), after)?.first ?? until) <= after;
+  if (overlaps)
+    try {
+      const overlap = new ChangeRange(store, folder, { after: after - 1, until: after, objects, keys, signal });
+      for await (const changes of overlap) for (const change of changes) probe.push(change);
+    } catch (error) {
+      // The moment does not need that object.
+      if (!(error instanceof MissingChanges)) throw error;
+    }
+  const range = new ChangeRange(store, folder, { after, until, objects, keys, signal });
+  const pieces = range[Symbol.asyncIterator]();
+  try {
+    const first = (await pieces.next()).value ?? [];
+    const mismatch = await findMismatch(base, probe, first.slice(0, mostProbed), signal);
+    if (mismatch !== undefined)
+      throw momentMissing(
+        `the changes in ${folder} are of another history than this snapshot: they differ at revision ${mismatch}. The cluster was probably restored by other means, and kept its ID`,
+      );
+    async function* all() {
+      yield first;
+      yield* pieces;
+    }
+    const { count } = await appendChanges(file, engine, all(), range.leases, signal);
+    return { folder, after, count, times: range.times };
+  } finally {
+    await pieces.return();
+  }
+}
