@@ -2,11 +2,14 @@
 import { type AnyCluster, engineOf, isExternal, productOf, quotaOf } from '../../api/cluster.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { isOpenBao, unmarkVersion } from '../../api/external.ts';
+import { isFleet, type RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { lagOf, largest, type MemberStatus } from '../../engines/engine.ts';
 import { ports } from '../../engines/member-flags.ts';
+import type { Archived } from '../resources/archived-changes.ts';
 import { CONFIRMED, isLasting, LEADER } from '../resources/labels.ts';
 import { clusterNames, schemeOf } from '../resources/names.ts';
+import { chooseChanges } from './changes-row.ts';
 import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { type Health, judgeCluster, type Related } from './health.ts';
 import { formatPutBacks } from './put-back-words.ts';
@@ -17,6 +20,8 @@ export interface Surroundings extends Related {
   readonly stores: readonly RaftSnapshotStore[];
   /** The members' last answers, by name. */
   readonly answers?: ReadonlyMap<string, MemberStatus>;
+  /** The last reports on its archived changes. Only the active operator has them. */
+  readonly archived?: readonly Archived[];
 }
 
 /** A retention may keep ten thousand. */
@@ -53,10 +58,15 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
   const snapshots = snapshotRows(taken);
   const policies = around.policies.map(policyRow).filter((policy) => policy.cluster === metadata.name);
   const used = new Set([...policies.flatMap(({ stores }) => stores), ...taken.map(({ spec }) => spec.storeName)]);
+  const archiving = around.policies.filter(
+    (one): one is RaftSnapshotPolicy =>
+      one.kind === 'RaftSnapshotPolicy' && !isFleet(one) && one.spec.clusterName === metadata.name,
+  );
   const health = judgeCluster(cluster, around, now);
   const quotaBytes = isExternal(cluster) ? undefined : quotaOf(cluster);
   return {
     ...clusterRow(cluster, health),
+    changes: chooseChanges(archiving, now, around.archived),
     version: status?.version,
     release: describeRelease(cluster),
     image: status?.image,

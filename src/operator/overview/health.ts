@@ -6,7 +6,7 @@ import { isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { findMemberTrouble } from './member-troubles.ts';
 import { limitsMs, Patience } from './patience.ts';
-import { findPolicyProblem, outcomeOf, type Policy } from './rows.ts';
+import { findChangesProblem, findPolicyProblem, outcomeOf, type Policy } from './rows.ts';
 import { clusterOf, judgeRun, type Run } from './run-state.ts';
 import type { State, Trouble } from './shown.ts';
 import { spanWords } from './time-words.ts';
@@ -55,7 +55,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
     backups.trouble,
     findBadArchive(runs),
     ...ofRuns.filter(isOfSnapshot),
-    ...policies.map((policy) => findPolicyTrouble(cluster, policy)),
+    ...policies.map((policy) => findPolicyTrouble(cluster, policy) ?? findChangesTrouble(cluster, policy, patience)),
   ];
   const found = [
     ofMembers,
@@ -105,7 +105,8 @@ export function changesHealth(before: Run, after: Run, now: number): boolean {
 
 /** The same for a policy. */
 export const changesProblem = (before: Policy, after: Policy): boolean =>
-  before.spec.suspend !== after.spec.suspend || findPolicyProblem(before)?.reason !== findPolicyProblem(after)?.reason;
+  before.spec.suspend !== after.spec.suspend ||
+  [findPolicyProblem, findChangesProblem].some((find) => find(before)?.reason !== find(after)?.reason);
 
 /** What the operator has concluded from an object that the caller does not see. */
 function readRecorded({ status }: AnyCluster, seen: readonly (Run | Policy)[]): { trouble?: Trouble; change?: Change } {
@@ -248,4 +249,26 @@ function findPolicyTrouble({ status }: AnyCluster, policy: Policy): Trouble | un
     command: kubectlCommand('describe', policy.kind, namedAs(policy)),
     about: nameWithKind(policy),
   };
+}
+
+/** A pod is replaced within seconds. The snapshot that a policy takes for its changes may need minutes. */
+function findChangesTrouble(cluster: AnyCluster, policy: Policy, patience: Patience): Trouble | undefined {
+  const problem = findChangesProblem(policy);
+  if (problem === undefined || !cluster.status?.formed) return undefined;
+  const { reason, message, lastTransitionTime } = problem;
+  if (!patience.hasRunOut(reason === 'NeedsSnapshot' ? limitsMs.step : limitsMs.settling, lastTransitionTime))
+    return undefined;
+  return {
+    isOutage: false,
+    title: `Changes are not archived: ${spelledOut(reason).toLowerCase()}`,
+    message,
+    command: adviseOnChanges(reason, cluster, policy),
+    about: nameWithKind(policy),
+  };
+}
+
+function adviseOnChanges(reason: string, cluster: AnyCluster, policy: Policy): string {
+  if (reason === 'NeedsSnapshot') return pluginCommand('snapshots', namedAs(cluster));
+  if (reason === 'StoreAway' || reason === 'ClusterAway') return pluginCommand('logs', namedAs(cluster));
+  return kubectlCommand('describe', policy.kind, namedAs(policy));
 }

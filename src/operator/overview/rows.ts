@@ -1,4 +1,6 @@
 /** One line for each snapshot, run, policy and store. Pure. */
+
+import { CHANGES_ARCHIVED, fillChangesDefaults } from '../../api/changes.ts';
 import type { RaftCompactionPolicy } from '../../api/compaction.ts';
 import { type Condition, findCondition, isTrue } from '../../api/conditions.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
@@ -6,12 +8,14 @@ import { isPutBack, type RaftRestore } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore } from '../../api/store.ts';
 import { TAKEN_AT } from '../resources/labels.ts';
+import { counted } from '../resources/units.ts';
+import { findPause } from './changes-row.ts';
 import { namedAs, spelledOut } from './cluster-state.ts';
 import { Patience } from './patience.ts';
 import { describePart } from './put-back-words.ts';
 import { clusterOf, judgeRun, type Run } from './run-state.ts';
 import type { Outcome, PolicyRow, RunRow, SnapshotRow, StoreRow } from './shown.ts';
-import { spanWords } from './time-words.ts';
+import { formatUtc, spanWords } from './time-words.ts';
 
 export { clusterOf, type Run };
 export type Policy = AnySnapshotPolicy | RaftCompactionPolicy;
@@ -44,9 +48,6 @@ export function runRow(run: Run, now = 0): RunRow {
   };
 }
 
-const formatUtc = (time: string) =>
-  Number.isNaN(Date.parse(time)) ? time : `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
-
 export function describeSource(run: RaftRestore): string {
   const { source } = run.spec;
   const { status } = run;
@@ -56,13 +57,14 @@ export function describeSource(run: RaftRestore): string {
   if (newest)
     return `the newest backup of ${newest.clusterName}${newest.notAfter ? ` before ${formatUtc(newest.notAfter)}` : ''}`;
   if (!moment) return `the data from before restore ${undoOf}`;
-  if (moment.revision !== undefined) return `revision ${moment.revision}`;
+  const where = status?.archive?.changes ? `, from archived changes in store ${status.archive.storeName}` : '';
+  if (moment.revision !== undefined) return `revision ${moment.revision}${where}`;
   const asked = moment.before
     ? `the moment before ${isPutBack(run) ? 'a deletion' : `the deletion of ${moment.before.deletionOf}`}`
     : moment.time === undefined
       ? 'the last revision'
       : formatUtc(moment.time);
-  return status?.moment ? `${asked}, which is revision ${status.moment.revision}` : asked;
+  return status?.moment ? `${asked}, which is revision ${status.moment.revision}${where}` : asked;
 }
 
 /** A copy is shown with its original. One whose original is gone has a row of its own. The newest comes first. */
@@ -113,6 +115,13 @@ export function findPolicyProblem({ status }: Policy): Condition | undefined {
   return fails('Ready', 'False') ?? fails('Degraded', 'True') ?? fails('Copied', 'False');
 }
 
+/** A pause is intended, and no problem. */
+export function findChangesProblem(policy: Policy): Condition | undefined {
+  if (policy.kind !== 'RaftSnapshotPolicy' || findPause(policy) !== undefined) return undefined;
+  const archived = findCondition(policy.status?.conditions, CHANGES_ARCHIVED);
+  return archived?.status === 'False' ? archived : undefined;
+}
+
 export function policyRow(policy: Policy): PolicyRow {
   const { spec, status } = policy;
   const common = {
@@ -123,7 +132,7 @@ export function policyRow(policy: Policy): PolicyRow {
     isSuspended: spec.suspend,
     lastSuccess: status?.lastSuccessfulTime,
     next: status?.nextScheduleTime,
-    problem: findPolicyProblem(policy)?.message,
+    problem: (findPolicyProblem(policy) ?? findChangesProblem(policy))?.message,
   };
   if (policy.kind === 'RaftCompactionPolicy') {
     const { clusterName, keepRevisions, keepSeconds } = policy.spec;
@@ -131,13 +140,16 @@ export function policyRow(policy: Policy): PolicyRow {
     const keeps = keepRevisions === undefined ? history : `${keepRevisions} revisions`;
     return { ...common, cluster: clusterName, stores: [], keeps };
   }
-  const { storeName, copies = [], retention } = policy.spec;
+  const { storeName, copies = [], retention, changes } = policy.spec;
   const rules = (['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const).filter((rule) => retention[rule]);
   return {
     ...common,
     cluster: isFleet(policy) ? undefined : policy.spec.clusterName,
     stores: [storeName, ...copies.map((copy) => copy.storeName)],
-    keeps: rules.map((rule) => (rule === 'last' ? `last ${retention.last}` : `${retention[rule]} ${rule}`)).join(', '),
+    keeps: [
+      ...rules.map((rule) => (rule === 'last' ? `last ${retention.last}` : `${retention[rule]} ${rule}`)),
+      ...(changes ? [`changes for ${counted(fillChangesDefaults(changes).keepDays, 'day')}`] : []),
+    ].join(', '),
   };
 }
 

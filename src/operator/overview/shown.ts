@@ -26,6 +26,37 @@ export interface Trouble {
   readonly about?: string;
 }
 
+/** The revisions between these two cannot be restored. */
+export interface GapRow {
+  readonly afterRevision: number;
+  readonly nextRevision: number;
+  readonly from?: string;
+  readonly until?: string;
+}
+
+/** How far a policy has archived the changes of its cluster. */
+export interface ChangesRow {
+  readonly policy: string;
+  readonly store: string;
+  /** Why no changes are archived, if that is intended. */
+  readonly pause?: string;
+  /** The writes of this last time may not be in the store. Absent during a pause, and until the operator has seen the policy. */
+  readonly atRiskSeconds?: number;
+  /** The time of that figure, if it is not of now. */
+  readonly reportedAt?: string;
+  /** No operator keeps the figures up to date. */
+  readonly isStale?: boolean;
+  /** More at risk than this needs a person. */
+  readonly limitSeconds: number;
+  readonly archivedRevision?: number;
+  readonly safeUntil?: string;
+  /** Absent until there is a snapshot that the changes build on. */
+  readonly anyMomentSince?: string;
+  readonly gapCount?: number;
+  /** The newest few, the newest first. */
+  readonly gaps: readonly GapRow[];
+}
+
 export interface ClusterRow extends Named {
   readonly state: State;
   /** Why it is not healthy, in a few words. */
@@ -42,6 +73,8 @@ export interface ClusterRow extends Named {
   /** Said beside its time, such as `from before the restore`. */
   readonly lastSnapshotNote?: string;
   readonly nextSnapshot?: string;
+  /** Absent: no policy that the reader may see archives its changes. */
+  readonly changes?: ChangesRow;
 }
 
 export interface MemberRow {
@@ -150,6 +183,7 @@ const keptWords: Readonly<Record<string, string>> = {
   last: 'one of the newest',
   proven: 'last verified',
   earlier: 'last of an earlier cluster',
+  moments: 'base of archived changes',
   'in-use': 'in use',
   locked: 'locked by the store',
   undated: 'its time is in the future',

@@ -21,3 +21,7 @@ export function fromNow(time: string, now: number): string {
   if (Math.abs(ahead) < 2_000) return 'now';
   return ahead < 0 ? `${spanWords(-ahead)} ago` : `in ${spanWords(ahead)}`;
 }
+
+/** `2026-12-22 14:03:00 UTC`, which the plugin takes as a moment. */
+export const formatUtc = (time: string): string =>
+  Number.isNaN(Date.parse(time)) ? time : `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')} UTC`;

@@ -4,7 +4,8 @@ import { raftCluster } from '../../api/kinds.ts';
 import { locationOf } from '../../api/store.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
 import { othersTurn } from '../../kube/event-loop.ts';
-import { type KubeObject, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
+import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
+import { chooseChanges } from '../overview/changes-row.ts';
 import { clusterDetails, clusterLine } from '../overview/cluster-details.ts';
 import { byUrgency, namedAs } from '../overview/cluster-state.ts';
 import { nameWithKind } from '../overview/health.ts';
@@ -17,6 +18,7 @@ import {
   type State,
   states,
 } from '../overview/shown.ts';
+import type { Archived } from '../resources/archived-changes.ts';
 import { anyCluster, type Views } from '../resources/dependencies.ts';
 import { FLEET, isLasting } from '../resources/labels.ts';
 import type { Latest } from '../runtime/latest.ts';
@@ -48,10 +50,17 @@ export class Lists {
     this.#limit = limit;
   }
 
-  async clusters(only: State | undefined): Promise<Clusters> {
-    const { clusters, external, snapshots } = this.#views;
+  async clusters(only: State | undefined, archived: (cluster: Key) => readonly Archived[]): Promise<Clusters> {
+    const { clusters, external, snapshots, policies } = this.#views;
     const all = [...(await this.#seen(clusters)), ...(await this.#seen(external))];
     const withSnapshots = await this.#reader.among(snapshots.cache.type, namespacesOf(all));
+    const archiving = new Set(
+      policies.cache.list().flatMap((one) => (one.spec.changes ? [keyBeside(one, one.spec.clusterName)] : [])),
+    );
+    const withChanges = await this.#reader.among(
+      policies.cache.type,
+      namespacesOf(all.filter((one) => archiving.has(keyOf(one)))),
+    );
     const running = (await this.#runs()).filter((run) => outcomeOf(run) === 'Running');
     const rows: ClusterRow[] = [];
     for (const cluster of all) {
@@ -59,7 +68,11 @@ export class Lists {
       const isShown = withSnapshots.has(cluster.metadata.namespace ?? '');
       const taken = isShown ? snapshots.cache.byIndex('cluster', keyOf(cluster)) : [];
       const own = running.filter((run) => keyBeside(run, clusterOf(run)) === keyOf(cluster));
-      rows.push(clusterLine(cluster, [...own, ...taken], this.#now));
+      const asking = withChanges.has(cluster.metadata.namespace ?? '')
+        ? policies.cache.byIndex('cluster', keyOf(cluster))
+        : [];
+      const changes = chooseChanges(asking, this.#now, archived(keyOf(cluster)));
+      rows.push({ ...clusterLine(cluster, [...own, ...taken], this.#now), changes });
     }
     const counts = Object.fromEntries(states.map((one) => [one, rows.filter(({ state }) => state === one).length]));
     const wanted = rows.filter(({ state }) => state === (only ?? state));
@@ -74,7 +87,11 @@ export class Lists {
   }
 
   /** Undefined if it does not exist, or the reader may not see it: the answer does not tell which. */
-  async cluster(named: Named, answers: ReadonlyMap<string, MemberStatus>): Promise<ClusterDetails | undefined> {
+  async cluster(
+    named: Named,
+    answers: ReadonlyMap<string, MemberStatus>,
+    archived: readonly Archived[],
+  ): Promise<ClusterDetails | undefined> {
     const views = this.#views;
     const key = keyOf(named);
     const cluster = anyCluster(views, key);
@@ -97,7 +114,7 @@ export class Lists {
     const runs = [...recoveries, ...restores, ...compactions, ...snapshots];
     return clusterDetails(
       cluster,
-      { runs, policies: [...policies, ...compactionPolicies], stores, answers },
+      { runs, policies: [...policies, ...compactionPolicies], stores, answers, archived },
       this.#now,
     );
   }

@@ -9,6 +9,7 @@ import { largest, type MemberStatus, mostLag } from '../../engines/engine.ts';
 import type { Connection } from '../../kube/contract.ts';
 import { othersTurn } from '../../kube/event-loop.ts';
 import { type Key, keyOf } from '../../kube/objects.ts';
+import type { Archived } from '../resources/archived-changes.ts';
 import { allClusters, anyCluster, type Views } from '../resources/dependencies.ts';
 import { type Clock, pause } from '../runtime/clock.ts';
 import type { Manager } from '../runtime/runtime-types.ts';
@@ -29,6 +30,7 @@ export interface PageOptions extends PageSettings {
   readonly views: Views;
   /** The last answers of a cluster's members that still count, by name. */
   members(cluster: Key): ReadonlyMap<string, MemberStatus>;
+  archived(cluster: Key): readonly Archived[];
   readonly clock: Clock;
   readonly log: Log;
 }

@@ -7,6 +7,7 @@ import type { MemberStatus } from '../../engines/engine.ts';
 import type { Connection } from '../../kube/contract.ts';
 import { type Key, keyOf } from '../../kube/objects.ts';
 import { type Named, states } from '../overview/shown.ts';
+import type { Archived } from '../resources/archived-changes.ts';
 import { anyCluster, type Views } from '../resources/dependencies.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { type Answer, CONTEXT_HEADER, type History, type Sample, TOKEN_HEADER } from './answers.ts';
@@ -23,6 +24,7 @@ export interface Sources {
   readonly manager: { readonly leading: boolean };
   readonly views: Views;
   members(cluster: Key): ReadonlyMap<string, MemberStatus>;
+  archived(cluster: Key): readonly Archived[];
   samples(cluster: Key): readonly Sample[];
   readonly clock: Clock;
   readonly log: Log;
@@ -84,7 +86,10 @@ export class Visit {
   }
 
   listClusters(state: string | undefined) {
-    return this.lists.clusters(states.find((known) => known === state));
+    return this.lists.clusters(
+      states.find((known) => known === state),
+      this.#sources.archived,
+    );
   }
 
   search(text = '') {
@@ -92,7 +97,8 @@ export class Visit {
   }
 
   async readCluster(cluster: Named) {
-    const details = await this.lists.cluster(cluster, this.#sources.members(keyOf(cluster)));
+    const { members, archived } = this.#sources;
+    const details = await this.lists.cluster(cluster, members(keyOf(cluster)), archived(keyOf(cluster)));
     if (details === undefined) throw new HttpError(404, NO_CLUSTER);
     return details;
   }

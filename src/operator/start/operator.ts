@@ -228,6 +228,8 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     views,
     acts: (where) => manager.leading && (responsibility?.acts(where) ?? true),
     members: (key) => (views.external.get(key) ? externalMembers(deps, key) : clusters.members(key)),
+    archived: (key) => deps.changes.inStores(key),
+    clock,
   };
   registerMetrics(manager.metrics, known);
   manager.run('revisions', (signal) => new RevisionSampler(deps, revisions, known, log).run(signal));

@@ -1,6 +1,8 @@
 /** One cluster as lines for a terminal. Pure. */
 import { raftSnapshot } from '../../api/kinds.ts';
+import { explainRisk, formatMissing, formatRisk, isOverLimit } from '../../operator/overview/changes-words.ts';
 import {
+  type ChangesRow,
   type ClusterDetails,
   type ClusterRow,
   describeKept,
@@ -9,11 +11,14 @@ import {
   type SnapshotRow,
   type State,
 } from '../../operator/overview/shown.ts';
-import { fromNow } from '../../operator/overview/time-words.ts';
+import { fromNow, spanWords } from '../../operator/overview/time-words.ts';
 import { inUnits } from '../../operator/resources/units.ts';
 import { explained, plain, type Screen, type Tone, tabled, wrapped } from './screen.ts';
+import { formatTime } from './time-zones.ts';
 
 const MOST_SNAPSHOTS = 3;
+const MOST_GAPS = 2;
+const EARLIEST = 'Earliest moment';
 /** Of one message. `-o json` has all of it. */
 const MOST_LINES = 6;
 /** The height of a usual terminal, without the prompt. */
@@ -126,6 +131,9 @@ export function clusterLines(
       ...(cluster.lastSnapshotNote === undefined ? [] : text(`last backup: ${lastSnapshotWords(cluster, now)}`)),
       ...listProblems(problems),
     ]),
+    ...(cluster.changes
+      ? part(plain(`Changes, archived in store ${cluster.changes.store}`), changesLines(cluster.changes, now, screen))
+      : []),
     ...part(
       'Kept aside on each volume',
       tabled(
@@ -154,6 +162,40 @@ export function clusterLines(
   ];
   // A terminal shows the end of a long text.
   return lines.length > SCREEN_LINES ? [...lines, ...part('Type next', toType(cluster.command))] : lines;
+}
+
+function changesLines(changes: ChangesRow, now: number, screen: Pick<Screen, 'columns' | 'toned'>): string[] {
+  const { anyMomentSince, gapCount = 0, gaps } = changes;
+  const at = (time: string) => formatTime(Date.parse(time));
+  const lines = (...rows: string[][]) =>
+    explained(
+      rows.map(([term = '', text = '']) => [term.padEnd(EARLIEST.length), text]),
+      screen.columns,
+      '  ',
+    );
+  const risk = lines(['At risk', [formatRisk(changes), explainRisk(changes, now)].filter(Boolean).join(', ')]);
+  const shown = gaps.slice(0, MOST_GAPS);
+  return [
+    ...(isOverLimit(changes) ? risk.map((line) => screen.toned('yellow', line)) : risk),
+    ...lines(
+      [
+        EARLIEST,
+        anyMomentSince
+          ? `${at(anyMomentSince)} (${fromNow(anyMomentSince, now)})`
+          : 'none yet: changes need a snapshot to build on',
+      ],
+      [
+        'Gaps',
+        gapCount === 0
+          ? 'none'
+          : `${gapCount}${gapCount > shown.length && shown.length > 0 ? ', of which the newest:' : ''}`,
+      ],
+      ...shown.map((gap) => [
+        '',
+        `${formatMissing(gap)}${gap.from && gap.until ? `, for ${spanWords(Date.parse(gap.until) - Date.parse(gap.from))} from ${at(gap.from)}` : ''}`,
+      ]),
+    ),
+  ];
 }
 
 export function describeOutcome({ outcome, isWaiting, verified, givenUpBy }: SnapshotRow): string {

@@ -109,8 +109,9 @@ async function offersAfter(
 
 /** What may follow the first words of a moment. */
 const momentWords = new Map([
-  ['', ['before', 'revision', 'snapshot', 'newest', 'yesterday', 'undo']],
+  ['', ['before', 'revision', 'snapshot', 'newest', 'last', 'yesterday', 'undo']],
   ['before', ['deletion', 'revision']],
   ['before deletion', ['of']],
   ['newest', ['backup']],
+  ['last', ['moment']],
 ]);

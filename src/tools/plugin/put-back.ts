@@ -7,6 +7,7 @@ import { kubectlCommand, pluginCommand } from '../../operator/overview/cluster-s
 import { formatResume } from '../../operator/overview/put-back-words.ts';
 import { describeSource, outcomeOf } from '../../operator/overview/rows.ts';
 import { notFound } from '../../operator/resources/not-found.ts';
+import { counted } from '../../operator/resources/units.ts';
 import { describePreview, describeWritten } from '../put-back/preview-lines.ts';
 import { askToGoOn, describeTime, type Fact, tellFacts } from './consent.ts';
 import { readNames } from './put-back-log.ts';
@@ -119,7 +120,7 @@ async function passOnConsent(
 
 async function tellPlan(session: Session, run: RaftRestore, data: string): Promise<void> {
   const { keys, objects } = run.spec.target;
-  const { moment, putBack } = run.status ?? {};
+  const { moment, putBack, archive } = run.status ?? {};
   const isUndo = run.spec.source.undoOf !== undefined;
   const names = await readNames(session, run);
   const reached = moment?.time === undefined ? '' : `, reached by ${describeTime(session, Date.parse(moment.time))}`;
@@ -129,6 +130,11 @@ async function tellPlan(session: Session, run: RaftRestore, data: string): Promi
   const facts: Fact[] = [
     ['Selects', describeSelection(run)],
     ['Data', data],
+    [
+      'Found in',
+      archive?.changes &&
+        `store ${archive.storeName}: a snapshot and ${counted(archive.changes.count, 'archived change')}`,
+    ],
     // The moment of an undo is that of the restore that it takes back.
     ['Revision', moment && !isUndo ? `${moment.revision}${reached}` : undefined],
     ...describePreview(putBack ?? {}, names).map(

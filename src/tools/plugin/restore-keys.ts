@@ -48,8 +48,8 @@ export async function restoreKeys(
   moment: PastMoment,
   keys: Keys,
 ): Promise<void> {
-  await findWritableCluster(session, clusterName);
-  await putKeysBack(session, await findSource(session, clusterName, moment), { clusterName, ...keys });
+  const cluster = await findWritableCluster(session, clusterName);
+  await putKeysBack(session, await findSource(session, clusterName, moment, cluster), { clusterName, ...keys });
 }
 
 export async function undoKeys(session: Session, undone: RaftRestore): Promise<void> {

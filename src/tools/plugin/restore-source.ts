@@ -1,10 +1,13 @@
 /** Turns a moment into the source of a RaftRestore, for `restore` and `undelete`. */
-import { timestamp } from '../../api/conditions.ts';
+import type { AnyCluster } from '../../api/cluster.ts';
+import { findCondition, timestamp } from '../../api/conditions.ts';
 import { raftSnapshot } from '../../api/kinds.ts';
 import type { RaftRestoreSpec } from '../../api/restore.ts';
 import { snapshotRows } from '../../operator/overview/rows.ts';
+import type { ChangesRow } from '../../operator/overview/shown.ts';
 import { notFound } from '../../operator/resources/not-found.ts';
 import { heldWords } from '../../operator/resources/units.ts';
+import { findArchivedChanges } from './changes-policy.ts';
 import { describeTime } from './consent.ts';
 import type { PastMoment } from './moment-words.ts';
 import { storeFor } from './runs.ts';
@@ -21,36 +24,50 @@ export interface Source {
   readonly revision?: number | undefined;
   /** Said in place of that number. */
   readonly revisionText?: string | undefined;
+  /** Set if the data may be a snapshot with archived changes. */
+  readonly mayUseChanges?: boolean;
 }
 
-/** `store`: where a time, a revision or a deletion is looked for. Default: in `--store`, or else in the members' history. */
+/**
+ * A time, a revision or a deletion is looked for in `--store`, or else in the history of the members and then in the archived changes.
+ * `cluster`: undefined if its members cannot be the source.
+ */
 export async function findSource(
   session: Session,
   clusterName: string,
   moment: PastMoment,
-  store?: string,
+  cluster: AnyCluster | undefined,
 ): Promise<Source> {
   if ('snapshot' in moment) return snapshotNamed(session, moment.snapshot, clusterName);
-  if ('newest' in moment) {
-    const { notAfter, zone } = moment.newest;
-    const storeName = await storeFor(session, clusterName);
-    const newest = {
-      storeName,
-      clusterName,
-      verified: false,
-      ...(notAfter !== undefined && { notAfter: timestamp(new Date(notAfter)) }),
-    };
-    return {
-      source: { newest },
-      data: `those in the newest good archive in store ${storeName}`,
-      time: notAfter === undefined ? FOUND_LATER : `${describeTime(session, notAfter, zone)} or earlier`,
-    };
+  const changes = await findArchivedChanges(session, clusterName);
+  if ('newest' in moment) return findNewestArchive(session, clusterName, moment.newest, changes);
+  const mayUseChanges = changes !== undefined;
+  // The operator would wait for the members before it turns to the store.
+  const isDown = findCondition(cluster?.status?.conditions, 'Available')?.status === 'False';
+  if (cluster && session.flags.store === undefined && !('last' in moment) && !(isDown && changes)) {
+    const found = describeMoment(session, clusterName, moment);
+    const data = changes ? `${found.data}, or else from the archived changes in store ${changes.store}` : found.data;
+    return { ...found, data, mayUseChanges };
   }
-  const storeName = store ?? (session.flags.store === undefined ? undefined : await storeFor(session, clusterName));
+  const found = describeMoment(session, clusterName, moment, changes?.store ?? (await storeFor(session, clusterName)));
+  const safeUntil = 'last' in moment ? changes?.safeUntil : undefined;
+  const time = safeUntil === undefined ? found.time : `${describeTime(session, Date.parse(safeUntil))} or later`;
+  return { ...found, time, mayUseChanges };
+}
+
+/** Without a store, the source is the members' history. */
+export function describeMoment(
+  session: Session,
+  clusterName: string,
+  moment: Exclude<PastMoment, { snapshot: unknown } | { newest: unknown }>,
+  storeName?: string,
+): Source {
   const found = (what: object, when: string) => ({
     source: { moment: { clusterName, ...(storeName && { storeName }), ...what } },
     data: `as they were ${when}, from ${storeName ? `store ${storeName}` : "the members' history"}`,
   });
+  if ('last' in moment)
+    return { ...found(moment, 'at the last archived revision'), time: FOUND_LATER, revisionText: FOUND_LATER };
   if ('revision' in moment) return { ...found(moment, 'at this revision'), revision: moment.revision };
   if ('time' in moment)
     return {
@@ -61,6 +78,30 @@ export async function findSource(
   // The layout would make one space of several.
   const key = JSON.stringify(moment.deletionOf).replace(/(?<= ) /g, '\\u0020');
   return { ...found({ before: moment }, `right before ${key} was last deleted`), revisionText: FOUND_LATER };
+}
+
+async function findNewestArchive(
+  session: Session,
+  clusterName: string,
+  { notAfter, zone }: Extract<PastMoment, { newest: unknown }>['newest'],
+  changes: ChangesRow | undefined,
+): Promise<Source> {
+  const storeName = await storeFor(session, clusterName);
+  const newest = {
+    storeName,
+    clusterName,
+    verified: false,
+    ...(notAfter !== undefined && { notAfter: timestamp(new Date(notAfter)) }),
+  };
+  if (changes)
+    session.screen.tell(
+      `The changes of ${clusterName} are archived, and this leaves out those after the snapshot. To get them too, say ${notAfter === undefined ? '"last moment"' : 'only the time'} instead.`,
+    );
+  return {
+    source: { newest },
+    data: `those in the newest good archive in store ${storeName}`,
+    time: notAfter === undefined ? FOUND_LATER : `${describeTime(session, notAfter, zone)} or earlier`,
+  };
 }
 
 async function snapshotNamed(session: Session, name: string, clusterName: string): Promise<Source> {

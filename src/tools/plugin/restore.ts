@@ -29,7 +29,7 @@ import { resumePutBack } from './put-back.ts';
 import { findKeysToUndo, parseKeys, restoreKeys, undoKeys } from './restore-keys.ts';
 import { findSource, type Source } from './restore-source.ts';
 import { readRevisionRecord } from './revision-lookup.ts';
-import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report, storeFor } from './runs.ts';
+import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report } from './runs.ts';
 import { Failure, type Session } from './session.ts';
 import { formatTime } from './time-zones.ts';
 import { UsageError } from './usage.ts';
@@ -62,15 +62,10 @@ export async function restore(
   const found =
     'undo' in moment
       ? await undoOf(session, isNew ? undefined : cluster, moment.of)
-      : await findSource(
-          session,
-          name,
-          moment,
-          isNew && !('snapshot' in moment) ? await storeFor(session, name) : undefined,
-        );
+      : await findSource(session, name, moment, isNew ? undefined : cluster);
   const manifest = manifestOf(session, raftRestore, flags.into ?? name, { source: found.source, target });
   if (flags['dry-run']) return printManifest(session, manifest);
-  const known = { ...found, ...(cluster && (await lookUpMoment(session, cluster, moment))) };
+  const known = { ...found, ...(cluster && (await lookUpMoment(session, cluster, moment, found))) };
   const facts = describeSource(known);
   if (isNew) {
     const leftOut = ['Left out', copy?.leftOut.join(', ') || undefined] as const;
@@ -79,7 +74,7 @@ export async function restore(
   } else if (!productOf(cluster)) {
     // Vault, Nomad and Consul have a question of their own, once the archive has been read.
     if (!('undo' in moment)) adviseGentleWay(session, name, moment, momentWords);
-    tellFacts(session, REPLACES, name, [...facts, ...describeEffects(cluster, known.revision)]);
+    tellFacts(session, REPLACES, name, [...facts, ...describeEffects(cluster, known)]);
     if (!flags.yes) await askToGoOn(session);
   }
   let run = await client.create(raftRestore, manifest);
@@ -115,7 +110,12 @@ function adviseGentleWay(
 }
 
 /** The revision of a time, or the time of a revision, as far as the operator's samples tell. */
-async function lookUpMoment(session: Session, cluster: Live<AnyCluster>, moment: Moment): Promise<Partial<Source>> {
+async function lookUpMoment(
+  session: Session,
+  cluster: Live<AnyCluster>,
+  moment: Moment,
+  { mayUseChanges }: Source,
+): Promise<Partial<Source>> {
   if (!('time' in moment || 'revision' in moment)) return {};
   const { times = [] } = (await readRevisionRecord(session, cluster)) ?? {};
   if ('revision' in moment) {
@@ -125,7 +125,9 @@ async function lookUpMoment(session: Session, cluster: Live<AnyCluster>, moment:
   const { before, after, revision } = resolveTime(times, moment.time);
   if (before === undefined || (after !== undefined && revision === undefined)) return {};
   // The newest samples are not saved yet. So a time after the last saved one is known only if the cluster has not changed since.
-  if (after === undefined && before.revision !== cluster.status?.revision)
+  // Archived changes have times of their own, which are more exact than the samples.
+  const next = after?.revision ?? cluster.status?.revision;
+  if ((after === undefined || mayUseChanges) && before.revision !== next)
     return { revisionText: `${before.revision} or later: the operator looks it up` };
   const reached = formatTime(firstSeen(times, before.revision)!.time, moment.zone);
   return { revision: before.revision, revisionText: `${before.revision}, reached by ${reached}` };
@@ -139,16 +141,19 @@ function describeSource({ data, time, revision, revisionText }: Source): Fact[] 
   ];
 }
 
-function describeEffects({ status }: AnyCluster, revision: number | undefined): Fact[] {
+function describeEffects({ status }: AnyCluster, { revision, mayUseChanges }: Source): Fact[] {
   const present = status?.revision;
   // A restore raises the revision by a billion, so a difference across one counts no writes.
   const behind = revision === undefined || present === undefined ? 0 : present - revision;
   const count = behind > 0 && behind < 500_000_000 ? `: at least ${counted(behind, 'revision')}` : '';
+  const users = mayUseChanges
+    ? 'if the data come from the store, those of the snapshot before the moment'
+    : 'those of a snapshot or an undo';
   return [
     ['Loses', `all that was written later${count}`],
     ['Clients', 'wait for some seconds'],
     ['Leases', 'each one that loses or gains a key ends, and its keys go. So locks and elections start again'],
-    ['Users', 'those of a snapshot or an undo replace the present ones, with their passwords'],
+    ['Users', `${users} replace the present ones, with their passwords`],
     ['Undo', 'possible for 24 hours'],
   ];
 }

@@ -11,6 +11,8 @@ import {
 import { pause, systemClock } from '../../kube/clock.ts';
 import { TransportError } from '../../kube/errors.ts';
 import { keyBeside, keyOf } from '../../kube/objects.ts';
+import { chooseChanges } from '../../operator/overview/changes-row.ts';
+import { formatRisk } from '../../operator/overview/changes-words.ts';
 import { clusterDetails, clusterLine, type Surroundings } from '../../operator/overview/cluster-details.ts';
 import { byUrgency } from '../../operator/overview/cluster-state.ts';
 import { type ClusterDetails, type ClusterRow, describeState } from '../../operator/overview/shown.ts';
@@ -18,7 +20,7 @@ import { fromNow } from '../../operator/overview/time-words.ts';
 import { isLasting } from '../../operator/resources/labels.ts';
 import { inUnits } from '../../operator/resources/units.ts';
 import { clusterLines, lastSnapshotWords } from './cluster-lines.ts';
-import { describeEmptyList, formatList, listSelected } from './lists.ts';
+import { type Column, describeEmptyList, formatList, listSelected } from './lists.ts';
 import type { PluginCommand } from './plugin-flags.ts';
 import { wrapped } from './screen.ts';
 import type { Session } from './session.ts';
@@ -75,16 +77,25 @@ export async function surroundings(session: Session): Promise<Surroundings> {
 type Row = ClusterRow & Pick<ClusterDetails, 'version' | 'revision'>;
 
 async function listed(session: Session): Promise<Row[]> {
-  const [clusters, snapshots] = await listSelected(session, (where) =>
+  const [clusters, snapshots, policies] = await listSelected(session, (where) =>
     // The labels are those of clusters.
-    Promise.all([session.clusters(where), session.visible(raftSnapshot, { namespace: where.namespace })]),
+    Promise.all([
+      session.clusters(where),
+      session.visible(raftSnapshot, { namespace: where.namespace }),
+      session.visible(raftSnapshotPolicy, { namespace: where.namespace }),
+    ]),
   );
   const taken = new Map(clusters.map((cluster) => [keyOf(cluster), [] as (typeof snapshots)[number][]]));
   for (const one of snapshots) taken.get(keyBeside(one, one.spec.clusterName))?.push(one);
+  const archiving = policies.filter(({ spec }) => spec.changes !== undefined && spec.clusterName !== undefined);
   return clusters
     .filter(isLasting)
     .map((cluster) => ({
       ...clusterLine(cluster, taken.get(keyOf(cluster))!, session.now),
+      changes: chooseChanges(
+        archiving.filter((one) => keyBeside(one, one.spec.clusterName) === keyOf(cluster)),
+        session.now,
+      ),
       version: cluster.status?.version,
       revision: cluster.status?.revision,
     }))
@@ -93,10 +104,16 @@ async function listed(session: Session): Promise<Row[]> {
 
 function formatRows(session: Session, rows: readonly Row[]): string[] {
   const { now } = session;
+  const ofChanges: Column<Row>[] = [
+    { head: 'AT RISK', cell: ({ changes }) => changes && formatRisk(changes) },
+    { head: 'ANY MOMENT SINCE', cell: ({ changes }) => changes?.anyMomentSince, isWide: true },
+    { head: 'GAPS', cell: ({ changes }) => changes?.gapCount, isWide: true },
+  ];
   return formatList(session, rows, [
     { head: 'STATE', cell: ({ state }) => describeState(state) },
     { head: 'MEMBERS', cell: ({ members }) => members },
     { head: 'LAST SNAPSHOT', cell: (row) => lastSnapshotWords(row, now) },
+    ...(rows.some(({ changes }) => changes) ? ofChanges : []),
     { head: 'NEXT SNAPSHOT', cell: ({ nextSnapshot }) => nextSnapshot && fromNow(nextSnapshot, now), isWide: true },
     { head: 'ENGINE', cell: ({ engine }) => engine, isWide: true },
     // The embedded engine reports the version of etcd's API that it speaks.

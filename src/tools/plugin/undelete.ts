@@ -14,7 +14,7 @@ import { listDeleted } from './deleted-list.ts';
 import { momentIn, type PastMoment } from './moment-words.ts';
 import type { PluginCommand } from './plugin-flags.ts';
 import { findWritableCluster, finishPutBack, type Offer, planPutBack, resumePutBack } from './put-back.ts';
-import { findSource, type Source } from './restore-source.ts';
+import { describeMoment, findSource, type Source } from './restore-source.ts';
 import { manifestOf, printManifest, storeFor } from './runs.ts';
 import { Failure, isForbidden, type Session } from './session.ts';
 import { parseUndeletion, type Undeletion } from './undelete-words.ts';
@@ -47,9 +47,9 @@ export async function undelete(
     snapshots.map(({ metadata }) => metadata.name),
   );
   if (wanted === undefined) return listDeleted(session, name);
-  await findWritableCluster(session, name);
+  const cluster = await findWritableCluster(session, name);
   const target = { objects: { clusterName: name, ...wanted.selection } };
-  const first = await findSource(session, name, wanted.moment);
+  const first = await findSource(session, name, wanted.moment, cluster);
   const manifest = manifestOf(session, raftRestore, name, { source: first.source, target });
   if (flags['dry-run']) return printManifest(session, manifest);
 
@@ -57,7 +57,7 @@ export async function undelete(
   let offer: Offer = first;
   if (!lacksObjects(run)) return finishPutBack(session, run, offer);
   const own = snapshotRows(snapshots.filter(({ spec }) => spec.clusterName === name));
-  for (const [at, attempt] of (await listOtherSources(session, name, wanted, own)).entries()) {
+  for (const [at, attempt] of (await listOtherSources(session, name, wanted, own, run)).entries()) {
     // The failure's own message would advise the user to do what the plugin does next.
     session.screen.tell(attempt.transition);
     await discard(session, run);
@@ -96,8 +96,9 @@ async function listOtherSources(
   name: string,
   { moment }: Undeletion,
   snapshots: readonly SnapshotRow[],
+  first: RaftRestore,
 ): Promise<Attempt[]> {
-  if ('snapshot' in moment || 'newest' in moment) return [];
+  if ('snapshot' in moment || 'newest' in moment || 'last' in moment) return [];
   const { store: given } = session.flags;
   const good = snapshots.filter(
     ({ outcome, verified, store }) =>
@@ -106,9 +107,10 @@ async function listOtherSources(
   const storeName = given ?? good[0]?.store ?? (await storeFor(session, name).catch(() => undefined));
   if (storeName === undefined) return [];
   const attempts: Attempt[] = [];
-  if (given === undefined) {
+  // The operator turns to a store with archived changes by itself.
+  if (first.spec.source.moment?.storeName === undefined && first.status?.notInMembers === undefined) {
     const transition = `Not found in the members' history, which Kubernetes compacts every five minutes. Looking in store ${storeName}.`;
-    attempts.push({ ...(await findSource(session, name, moment, storeName)), transition });
+    attempts.push({ ...describeMoment(session, name, moment, storeName), transition });
   }
   for (const snapshot of good.filter((one) => isBefore(one, moment)).slice(0, MOST_SNAPSHOTS)) {
     const age = fromNow(snapshot.time, session.now);

@@ -42,6 +42,12 @@ interface Scene extends RaftClusterStatus {
   readonly spec?: object;
 }
 
+const unarchived = (reason: string, minutes: number, spec: object = {}) => ({
+  policies: [
+    policyOf({ changes: {}, ...spec }, { conditions: since(minutes, condition('ChangesArchived', 'False', reason)) }),
+  ],
+});
+
 const never = { lastSnapshot: undefined };
 const logs = 'raftsman logs c';
 const takeOne = 'raftsman snapshot c';
@@ -65,6 +71,12 @@ const scenes: [state: string, summary: string | undefined, command: string | und
   ['Healthy', undefined, undefined, { runs: [snapshot('StoreNotFound', 0)] }],
   ['Warning', 'Snapshot n is stuck: job starting for over 10 minutes', 'describe raftsnapshot n', { runs: [snapshot('JobStarting', 11)] }],
   ['Warning', 'Policy p: copies fail', 'describe raftsnapshotpolicy p', { policies: [policyOf({}, { conditions: [condition('Copied', 'False', 'CopiesFail')] })] }],
+  ['Healthy', undefined, undefined, unarchived('StoreAway', 0)],
+  ['Warning', 'Changes are not archived: store away', logs, unarchived('StoreAway', 1)],
+  ['Warning', 'Changes are not archived: job refused', 'describe raftsnapshotpolicy p', unarchived('JobRefused', 1)],
+  ['Healthy', undefined, undefined, unarchived('NeedsSnapshot', 9)],
+  ['Warning', 'Changes are not archived: needs snapshot', 'raftsman snapshots c', unarchived('NeedsSnapshot', 11)],
+  ['Healthy', undefined, undefined, unarchived('StoreAway', 11, { suspend: true })],
 
   ['Changing', 'Scale up', undefined, { conditions: since(9, ...scales) }],
   ['Warning', 'It is stuck: scale up for over 10 minutes', logs, { conditions: since(11, ...scales) }],

@@ -26,7 +26,16 @@ export async function servePage(connection: Connection, namespaces: readonly str
   const views = createViews(manager, systemClock, namespaces.join(','));
   const clock = manualClock(Date.now());
   const files = pathToFileURL(`${folder}/`);
-  const page = openPage({ connection, files, manager, views, members: () => new Map(), clock, log });
+  const page = openPage({
+    connection,
+    files,
+    manager,
+    views,
+    members: () => new Map(),
+    archived: () => [],
+    clock,
+    log,
+  });
   const http = await serveHttp({
     address: `${host}:0`,
     metrics: manager.metrics,

@@ -128,6 +128,18 @@ groups:
           summary: The last {{ $value }} snapshots of RaftSnapshotPolicy {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.policy }} have failed
           description: The condition Degraded of the policy says why.
           runbook_url: docs/operations/alerts.md#raftsnapshotsfail
+      - alert: RaftChangesAtRisk
+        expr: |
+          max by (namespace, exported_namespace, policy, raftcluster) (raftsman_changes_at_risk_seconds)
+            > max by (namespace, exported_namespace, policy, raftcluster) (raftsman_changes_at_risk_limit_seconds)
+        for: 5m
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: RaftSnapshotPolicy {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.policy }} does not archive the changes of {{ $labels.raftcluster }}
+          description: A disaster now could lose the writes of the last {{ $value | humanizeDuration }}. The condition ChangesArchived of the policy says why.
+          runbook_url: docs/operations/alerts.md#raftchangesatrisk
       - alert: RaftCopiesFail
         expr: max by (namespace, exported_namespace, policy, raftcluster) (raftsman_snapshot_policy_copied) == 0
         for: 30m

@@ -1,6 +1,8 @@
 /** One cluster: first what is wrong and what is going on, then its members and its backups. */
 import { html, nothing } from 'lit-html';
+import { explainRisk, formatMissing } from '../../overview/changes-words.ts';
 import {
+  type ChangesRow,
   type ClusterDetails,
   describeKept,
   type KeptAsideRow,
@@ -9,7 +11,8 @@ import {
   type SnapshotRow,
   type Trouble,
 } from '../../overview/shown.ts';
-import { inUnits } from '../../resources/units.ts';
+import { formatUtc, fromNow } from '../../overview/time-words.ts';
+import { counted, inUnits } from '../../resources/units.ts';
 import type { Events, History } from '../answers.ts';
 import { historyCharts, timeline } from './charts.ts';
 import {
@@ -21,6 +24,7 @@ import {
   number,
   policyTable,
   remark,
+  risk,
   runCard,
   type Shown,
   section,
@@ -74,6 +78,7 @@ export function clusterView(
     </div>
     ${section('The last hours', history ? historyCharts(history) : empty('The numbers are being fetched.'))}
     ${section('Snapshots', snapshots(cluster, now))}
+    ${cluster.changes ? section('Archived changes', archivedChanges(cluster, cluster.changes, now)) : nothing}
     ${cluster.keptAside.length === 0 ? nothing : section('Kept aside', keptAside(cluster.keptAside, now))}
     ${section('Policies', policies.length === 0 ? empty('No policy takes snapshots of this cluster.') : policyTable(policies, now))}
     ${stores.length === 0 ? nothing : section('Stores', storeTable(stores, now))}
@@ -82,13 +87,24 @@ export function clusterView(
 }
 
 function facts(cluster: ClusterDetails, now: number): Shown {
-  const { engine, isExternal, release, members = '–', sizeBytes, quotaBytes, revision, lastSnapshot } = cluster;
+  const {
+    engine,
+    isExternal,
+    release,
+    members = '–',
+    sizeBytes,
+    quotaBytes,
+    revision,
+    lastSnapshot,
+    changes,
+  } = cluster;
   const fact = (term: string, value: Shown, more = '') =>
     html`<div><dt>${term}</dt><dd>${value} <span class="faint">${more}</span></dd></div>`;
   const about = [release, isExternal ? 'external' : undefined].filter(Boolean);
   return html`<dl class="facts">
     ${fact('Members serving', members)}
     ${fact('Last snapshot', lastSnapshot === undefined ? 'none' : when(lastSnapshot, now), cluster.lastSnapshotNote)}
+    ${changes ? fact('At risk', risk(changes), explainRisk(changes, now)) : nothing}
     ${fact('Size', bytes(sizeBytes), quotaBytes === undefined ? '' : `of ${inUnits(quotaBytes)}`)}
     ${revision === undefined ? nothing : fact('Revision', number(revision))}
     ${fact('Engine', engine, about.join(', '))}
@@ -139,6 +155,26 @@ function members(rows: readonly MemberRow[]): Shown {
   ]);
 }
 
+function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRow, now: number): Shown {
+  const { policy, store, anyMomentSince, safeUntil, archivedRevision, gapCount = 0, gaps } = changes;
+  if (anyMomentSince === undefined)
+    return empty(`Policy ${policy} has no moment in store ${store} yet: changes need a snapshot to build on.`);
+  const exact = (time: string | undefined) =>
+    time === undefined ? none : html`<time datetime=${time}>${formatUtc(time)}</time>`;
+  const rows = gaps.map((gap) => ({ ...gap, name: formatMissing(gap) }));
+  const gapTable = table('Gaps', rows, [
+    { title: 'Gap', is: 'prose', cell: (gap) => sentence(gap.name) },
+    { title: 'Last moment before', is: 'prose', cell: ({ from }) => exact(from) },
+    { title: 'First moment after', is: 'prose', cell: ({ until }) => exact(until) },
+  ]);
+  return html`<p>Store ${store} has every moment from ${exact(anyMomentSince)} (${fromNow(anyMomentSince, now)})${safeUntil ? html` to ${exact(safeUntil)} (revision ${number(archivedRevision)})` : nothing}${gapCount === 0 ? '' : html`, except in <strong>${counted(gapCount, 'gap')}</strong>`}.</p>
+    ${rows.length === 0 ? nothing : gapTable}
+    ${remark(gapCount > rows.length ? `Only the newest ${rows.length} are listed.` : undefined)}
+    ${remark('To find a mistake, and to put keys back as they were before it:')}
+    ${command(`kubectl raftsman changes ${name} -n ${namespace} --since 1h`)}
+    ${command(`kubectl raftsman restore ${name} -n ${namespace} MOMENT --prefix PREFIX`)}`;
+}
+
 function keptAside(rows: readonly KeptAsideRow[], now: number): Shown {
   return table('Kept aside', rows, [
     { title: 'Data', is: 'prose', cell: ({ what }) => `From ${what}` },
@@ -150,14 +186,14 @@ function keptAside(rows: readonly KeptAsideRow[], now: number): Shown {
 }
 
 function snapshots(
-  { snapshots: all, snapshotCount, nextSnapshot, name, namespace }: ClusterDetails,
+  { snapshots: all, snapshotCount, nextSnapshot, changes, name, namespace }: ClusterDetails,
   now: number,
 ): Shown {
   if (all.length === 0)
     return html`${empty('There is no snapshot of this cluster. To take one:')}${command(`kubectl raftsman snapshot ${name} -n ${namespace}`)}`;
   const older = all.slice(FIRST_SNAPSHOTS);
   const hidden = snapshotCount - all.length;
-  return html`${timeline(all, nextSnapshot, now)} ${snapshotTable('Snapshots', all.slice(0, FIRST_SNAPSHOTS), now)}
+  return html`${timeline(all, nextSnapshot, changes, now)} ${snapshotTable('Snapshots', all.slice(0, FIRST_SNAPSHOTS), now)}
   ${
     older.length === 0
       ? nothing

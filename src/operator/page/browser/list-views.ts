@@ -12,6 +12,7 @@ import {
   none,
   policyTable,
   remark,
+  risk,
   runCard,
   type Shown,
   section,
@@ -58,6 +59,7 @@ export function clustersView(clusters: Clusters, only: string | null, frame: Fra
     html`<a href=${href} aria-current=${isChosen ? 'true' : nothing}><strong>${count}</strong>${label}</a>`;
   const backup = ({ lastSnapshot, lastSnapshotNote }: ClusterRow) =>
     lastSnapshot ? html`${when(lastSnapshot, now)}${remark(lastSnapshotNote)}` : html`<span class="faint">none</span>`;
+  const atRisk = { title: 'At risk', is: 'wide', cell: ({ changes }: ClusterRow) => (changes ? risk(changes) : none) };
   return html`${heading('Clusters', frame)}
     <nav class="counts" aria-label="Clusters by their state">
       ${filter(address({ state: null }), only === null, all, 'All')}
@@ -72,6 +74,7 @@ export function clustersView(clusters: Clusters, only: string | null, frame: Fra
             { title: 'State', is: 'prose', cell: ({ state, summary }) => html`${stateBadge(state)}${remark(summary)}` },
             { title: 'Members', is: 'wide', cell: ({ members }) => members ?? none },
             { title: 'Last snapshot', cell: backup },
+            ...(rows.some(({ changes }) => changes) ? [atRisk] : []),
             { title: 'Next snapshot', is: 'wide', cell: ({ nextSnapshot }) => when(nextSnapshot, now) },
             {
               title: 'Engine',

@@ -1,8 +1,10 @@
 /** The pieces that several views have. lit-html writes every value as text, so a name or a message is never markup. */
 import { html, nothing, type TemplateResult } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
+import { formatRisk, isOverLimit } from '../../overview/changes-words.ts';
 import { formatContextFlag } from '../../overview/context-flag.ts';
 import {
+  type ChangesRow,
   describeState,
   type Named,
   type Outcome,
@@ -42,6 +44,9 @@ const tones: Readonly<Record<State | Outcome, string>> = {
 export const badge = (as: State | Outcome, text: string = as) => html`<span class="badge ${tones[as]}">${text}</span>`;
 
 export const stateBadge = (state: State) => badge(state, describeState(state));
+
+export const risk = (changes: ChangesRow): Shown =>
+  isOverLimit(changes) ? badge('Warning', formatRisk(changes)) : formatRisk(changes);
 
 export const clusterLink = ({ namespace, name }: Named) => html`<a href="#/cluster/${namespace}/${name}">${name}</a>`;
 

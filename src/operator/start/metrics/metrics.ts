@@ -11,10 +11,15 @@ import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { type MemberStatus, mostLag } from '../../../engines/engine.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { good } from '../../backups/policy/policy-failures.ts';
+import { changesRow } from '../../overview/changes-row.ts';
+import type { ChangesRow } from '../../overview/shown.ts';
+import type { Archived } from '../../resources/archived-changes.ts';
 import type { Views } from '../../resources/dependencies.ts';
 import { isLasting } from '../../resources/labels.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { Latest } from '../../runtime/latest.ts';
 import type { Cache } from '../../runtime/runtime-types.ts';
+import { changesMeasures } from './changes-metrics.ts';
 import {
   alarmMeasures,
   clusterInfo,
@@ -38,6 +43,9 @@ export interface MetricsSource {
   acts(namespace: string): boolean;
   /** The last answers of a cluster's members that still count, by name. */
   members(cluster: Key): ReadonlyMap<string, MemberStatus>;
+  /** The last reports on a cluster's archived changes. */
+  archived(cluster: Key): readonly Archived[];
+  readonly clock: Pick<Clock, 'now'>;
 }
 
 export function registerMetrics(registry: Registry, source: MetricsSource): void {
@@ -49,6 +57,7 @@ export function registerMetrics(registry: Registry, source: MetricsSource): void
   const snapshots = policiesOf(source, views.policies as unknown as Latest<ScheduledPolicy>, views.snapshots);
   register(registry, snapshots, [...policyMeasures('snapshot'), ...snapshotPolicyMeasures]);
   register(registry, provenPolicies(source), proofMeasures);
+  register(registry, archivingPolicies(source), changesMeasures);
   const compactionPolicies = views.compactionPolicies as unknown as Latest<ScheduledPolicy>;
   register(registry, policiesOf(source, compactionPolicies, views.compactions), policyMeasures('compaction'));
 }
@@ -181,6 +190,16 @@ function provenPolicies(source: MetricsSource): () => readonly Subject<MeasuredP
         { ...labelsOf(policy, policy.spec.clusterName), policy: policy.metadata.name },
         { policy, snapshots: snapshots.cache.byIndex('policy', keyOf(policy)) },
       ]);
+}
+
+/** Policies that archive changes. */
+function archivingPolicies(source: MetricsSource): () => readonly Subject<ChangesRow>[] {
+  return () =>
+    own(source, source.views.policies).flatMap((policy) => {
+      const { clusterName, changes } = policy.spec;
+      const row = changes && changesRow(policy, source.clock.now(), source.archived(keyBeside(policy, clusterName)));
+      return row ? [[{ ...labelsOf(policy, clusterName), policy: row.policy }, row] as const] : [];
+    });
 }
 
 /** Counts how often the leader of each cluster has changed, as the caches show it. */

@@ -16,6 +16,13 @@ export interface State {
   readonly answer?: object;
   /** The number of failing reconciles per minute, for each controller. */
   readonly errors?: number;
+  /** What the pod that archives changes reports in a minute. Absent: it does not answer. */
+  readonly risk?: (minute: number) => Report;
+}
+
+export interface Report {
+  readonly seconds: number;
+  readonly everySeconds?: number;
 }
 
 export interface Story {
@@ -104,6 +111,12 @@ function compactionPolicy(consecutiveFailures: number, ready: 'True' | 'False' =
   }) as Live<KubeObject>;
 }
 
+const archiving = (spec: object, archived = condition('ChangesArchived', 'True', 'Archiving')) =>
+  policyOf(
+    { changes: {}, ...spec },
+    { ...policy(100_000).status, conditions: [...inForce, { ...archived, lastTransitionTime: at(0) }] },
+  );
+
 const pod = 'raftsman-a';
 const well: State = { pod, objects: [cluster(), storeOf(), policy(100_000), compactionPolicy(0)] };
 const but = (...objects: readonly Live<KubeObject>[]): State => ({ pod, objects });
@@ -188,6 +201,41 @@ export const stories: Readonly<Record<string, Story>> = {
   'good snapshots that cannot be copied': {
     states: { 0: but(policy(0, 0, { conditions: [condition('Copied', 'False', 'CopiesFail')] })) },
     fires: { 29: [], 32: ['RaftCopiesFail'] },
+  },
+  'a quiet cluster has nothing at risk, until its pod stops answering': {
+    states: {
+      0: { ...but(archiving({})), risk: () => ({ seconds: 4 }) },
+      60: but(archiving({})),
+      80: { ...but(archiving({})), risk: () => ({ seconds: 4 }) },
+    },
+    fires: { 59: [], 64: [], 65: ['RaftChangesAtRisk'], 79: ['RaftChangesAtRisk'], 86: [] },
+  },
+  'a store that is away for three minutes raises nothing, and one that stays away does': {
+    states: {
+      0: { ...but(archiving({})), risk: (minute) => ({ seconds: 10 + minute * 60 }) },
+      4: { ...but(archiving({})), risk: () => ({ seconds: 60 }) },
+      20: { ...but(archiving({})), risk: (minute) => ({ seconds: 61 + (minute - 20) * 60 }) },
+    },
+    fires: { 6: [], 19: [], 24: [], 25: ['RaftChangesAtRisk'] },
+  },
+  'changes that are written every ten minutes may be at risk for twenty': {
+    states: {
+      0: {
+        ...but(archiving({ changes: { everySeconds: 600 } })),
+        risk: (minute) => ({ seconds: ((minute % 20) + 1) * 60, everySeconds: 600 }),
+      },
+      60: but(archiving({ changes: { everySeconds: 600 } })),
+    },
+    fires: { 19: [], 59: [], 64: [], 66: ['RaftChangesAtRisk'] },
+  },
+  'changes for which no pod ever started are at risk, but not while the policy is suspended': {
+    states: {
+      0: but(archiving({}, condition('ChangesArchived', 'False', 'JobRefused'))),
+      10: but(
+        archiving({ suspend: true }, { ...condition('ChangesArchived', 'False', 'Suspended'), status: 'Unknown' }),
+      ),
+    },
+    fires: { 6: [], 8: ['RaftChangesAtRisk'], 20: [] },
   },
   'a suspended policy, and one whose cluster hibernates, have no missing run': {
     states: {

@@ -9,7 +9,7 @@ import { join, resolve } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { tool } from '../../../../hack/kubernetes/go-build.ts';
-import { type State, type Story, stories } from './alert-stories.ts';
+import { type Report, type State, type Story, stories } from './alert-stories.ts';
 import { type Caches, filledCaches } from './caches.ts';
 import { type Promtool, promtool } from './promtool.ts';
 
@@ -51,11 +51,20 @@ async function scrape(caches: Caches, before: State | undefined, state: State, e
   ]);
 }
 
+/** Without a new report, the last one stays. */
+function recordRisk({ changes, clock }: Caches, report: Report | undefined): void {
+  if (report === undefined) return;
+  const riskSince = clock.monotonic() - report.seconds * 1000;
+  const recorded = { storeName: 's', policies: ['p'], everySeconds: report.everySeconds ?? 10, riskSince };
+  changes.record('default/s', new Map([['default/c', recorded]]));
+}
+
 async function seriesOf({ states }: Story, minutes: number) {
   const caches = filledCaches();
   const served: Map<string, number>[] = [];
   let state: State | undefined;
   let errors = 0;
+  caches.clock.setWall(0);
   for (let minute = 0; minute <= minutes; minute++) {
     const next = states[minute];
     const before = state;
@@ -63,7 +72,9 @@ async function seriesOf({ states }: Story, minutes: number) {
     errors += state.errors ?? 0;
     for (const { metadata, ...rest } of next?.objects ?? [])
       caches.put({ ...rest, metadata: { ...metadata, resourceVersion: `${minute + 1}` } });
+    recordRisk(caches, state.risk?.(minute));
     served.push(await scrape(caches, before, state, errors, minute));
+    caches.clock.freeze(60_000);
   }
   const names = new Set(served.flatMap((one) => [...one.keys()]));
   return [...names].map((series) => ({

@@ -5,6 +5,7 @@ import { createLog } from '../../../../src/base/log.ts';
 import type { KubeClient } from '../../../../src/kube/contract.ts';
 import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
 import { statusesIn } from '../../../../src/operator/clusters/cluster/members/cluster-members.ts';
+import { ArchivedChanges } from '../../../../src/operator/resources/archived-changes.ts';
 import { createViews } from '../../../../src/operator/resources/dependencies.ts';
 import type { FilledCache } from '../../../../src/operator/runtime/cache.ts';
 import { createManager } from '../../../../src/operator/runtime/manager.ts';
@@ -22,6 +23,8 @@ export interface Caches {
   /** The served values by series, as `name{label="value"}`. */
   scrape(): Promise<Map<string, number>>;
   readonly registry: Registry;
+  readonly changes: ArchivedChanges;
+  readonly clock: ReturnType<typeof manualClock>;
 }
 
 export function filledCaches(): Caches {
@@ -50,9 +53,17 @@ export function filledCaches(): Caches {
     answer: { sizeBytes: 20, sizeInUseBytes: 10, quotaBytes: 100 },
     scrape: async () => seriesOf(await registry.metrics()),
     registry,
+    changes: new ArchivedChanges(clock),
+    clock,
   };
   const members = (cluster: string) => statusesIn(viewsOf(cluster.split('/')[1]!, 0, 3, caches.answer));
-  registerMetrics(registry, { views, acts: () => caches.acts, members });
+  registerMetrics(registry, {
+    views,
+    acts: () => caches.acts,
+    members,
+    archived: (key) => caches.changes.inStores(key),
+    clock,
+  });
   return caches;
 }
 

@@ -246,3 +246,20 @@ test.each([
   expect(next.get('raftsman_member_database_size_bytes{namespace="default",raftcluster="c",member="c-0"}')).toBe(20);
   expect(next).toEqual(await caches.scrape());
 });
+
+test('archived changes are measured by the last report, only for policies that ask for them', async () => {
+  caches.put(policyOf());
+  expect(await said('raftsman_changes_')).toEqual({});
+  caches.put(policyOf({ changes: { everySeconds: 30 } }, {}, { resourceVersion: '101' }));
+  const anyMomentSince = '2026-11-20T00:00:00Z';
+  const report = { storeName: 's', policies: ['p'], everySeconds: 30, riskSince: 0, gaps: 2, anyMomentSince };
+  caches.changes.record('default/s', new Map([['default/c', report]]));
+  caches.clock.freeze(45_000);
+  const labels = '{namespace="default",raftcluster="c",policy="p"}';
+  expect(await said('raftsman_changes_')).toEqual({
+    [`at_risk_seconds${labels}`]: 45,
+    [`at_risk_limit_seconds${labels}`]: 100,
+    [`gaps${labels}`]: 2,
+    [`earliest_moment_timestamp_seconds${labels}`]: at(anyMomentSince),
+  });
+});

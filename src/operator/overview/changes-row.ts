@@ -1,0 +1,81 @@
+/** How far a policy has archived the changes of its cluster: the one answer for the web UI, the plugin and the metrics. Pure. */
+import { CHANGES_ARCHIVED, fillChangesDefaults, STATUS_EVERY_SECONDS } from '../../api/changes.ts';
+import { findCondition } from '../../api/conditions.ts';
+import type { AnySnapshotPolicy, RaftSnapshotPolicy } from '../../api/policy.ts';
+import type { Archived } from '../resources/archived-changes.ts';
+import type { ChangesRow } from './shown.ts';
+
+/** Reasons of the condition for which no changes are expected. */
+const PAUSES: Readonly<Record<string, string>> = {
+  Suspended: 'the policy is suspended',
+  ClusterHibernated: 'the cluster hibernates',
+  ClusterNotFound: 'the cluster does not exist',
+};
+
+/** After this time, a working operator would have written the status again. */
+const STALE_SECONDS = STATUS_EVERY_SECONDS.atRest + STATUS_EVERY_SECONDS.busy;
+
+/** Twice the interval is promised. The rest is for a slow store, and for the way of the pod's report to the operator. */
+const limitRisk = (everySeconds: number) => Math.max(60, 2 * everySeconds + 40);
+
+export const findPause = ({ spec, status }: AnySnapshotPolicy): string | undefined =>
+  PAUSES[spec.suspend ? 'Suspended' : (findCondition(status?.conditions, CHANGES_ARCHIVED)?.reason ?? '')];
+
+/**
+ * Undefined for a policy without `spec.changes`. `reported`: what the active operator knows of the cluster now. Without it, the status
+ * counts.
+ */
+export function changesRow(
+  policy: RaftSnapshotPolicy,
+  now: number,
+  reported: readonly Archived[] = [],
+): ChangesRow | undefined {
+  const { metadata, spec, status } = policy;
+  if (spec.changes === undefined) return undefined;
+  const pause = findPause(policy);
+  const live = pause === undefined ? reported.find(({ storeName }) => storeName === spec.storeName) : undefined;
+  const { archivedRevision, safeUntil, anyMomentSince, gaps, lastGaps = [] } = live ?? status?.changes ?? {};
+  return {
+    policy: metadata.name,
+    store: spec.storeName,
+    pause,
+    ...(pause === undefined && (live ? { atRiskSeconds: live.atRiskSeconds } : estimateRisk(policy, now))),
+    limitSeconds: limitRisk(live?.everySeconds ?? fillChangesDefaults(spec.changes).everySeconds),
+    archivedRevision,
+    safeUntil,
+    anyMomentSince,
+    gapCount: gaps,
+    gaps: lastGaps.toSorted((a, b) => b.afterRevision - a.afterRevision),
+  };
+}
+
+/**
+ * The status of a cluster at rest is written rarely, so its age alone is no risk. But its figure holds only while the condition is true
+ * and an operator keeps it up to date. Otherwise all the time since then counts.
+ */
+function estimateRisk(
+  { status }: RaftSnapshotPolicy,
+  now: number,
+): Pick<ChangesRow, 'atRiskSeconds' | 'reportedAt' | 'isStale'> {
+  const condition = findCondition(status?.conditions, CHANGES_ARCHIVED);
+  const { atRiskSeconds, updateTime } = status?.changes ?? {};
+  const countSince = (time: string) => Math.max(0, Math.round((now - Date.parse(time)) / 1000));
+  if (atRiskSeconds === undefined || updateTime === undefined)
+    return condition ? { atRiskSeconds: countSince(condition.lastTransitionTime) } : {};
+  const age = countSince(updateTime);
+  const isStale = age > STALE_SECONDS;
+  if (isStale || condition?.status !== 'True') return { atRiskSeconds: atRiskSeconds + age, isStale };
+  return { atRiskSeconds, reportedAt: updateTime };
+}
+
+/** Of a cluster's policies, the one that leaves the least at risk. */
+export function chooseChanges(
+  policies: readonly RaftSnapshotPolicy[],
+  now: number,
+  reported?: readonly Archived[],
+): ChangesRow | undefined {
+  const rank = ({ atRiskSeconds = Number.MAX_SAFE_INTEGER }: ChangesRow) => atRiskSeconds;
+  return policies
+    .flatMap((policy) => changesRow(policy, now, reported) ?? [])
+    .sort((a, b) => rank(a) - rank(b) || (b.safeUntil ?? '').localeCompare(a.safeUntil ?? ''))[0];
+}

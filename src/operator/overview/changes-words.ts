@@ -1,0 +1,28 @@
+/** What the web UI and the plugin say of archived changes. The browser runs this too. Pure. */
+import type { ChangesRow, GapRow } from './shown.ts';
+import { fromNow, spanWords } from './time-words.ts';
+
+export const isOverLimit = ({ atRiskSeconds = 0, limitSeconds }: ChangesRow): boolean => atRiskSeconds > limitSeconds;
+
+/** For a cell of a list: `6 seconds`. Changes without a snapshot to build on protect nothing yet. */
+export function formatRisk({ pause, atRiskSeconds, anyMomentSince }: ChangesRow): string {
+  if (pause !== undefined) return 'paused';
+  if (atRiskSeconds === undefined) return 'unknown';
+  return anyMomentSince === undefined ? 'no moment yet' : spanWords(atRiskSeconds * 1000);
+}
+
+/** What has to be said beside that, if anything. */
+export function explainRisk(changes: ChangesRow, now: number): string | undefined {
+  const { pause, atRiskSeconds, isStale, reportedAt, safeUntil } = changes;
+  if (pause !== undefined)
+    return `${pause}${safeUntil ? `. The last archived moment was ${fromNow(safeUntil, now)}` : ''}`;
+  if (atRiskSeconds === undefined) return 'the operator has not looked at the policy yet';
+  if (isStale) return 'or less: no operator has reported since then';
+  return reportedAt && `as of ${fromNow(reportedAt, now)}`;
+}
+
+/** `revisions 13 to 40`: those that cannot be restored. */
+export function formatMissing({ afterRevision, nextRevision }: GapRow): string {
+  const [first, last] = [afterRevision + 1, nextRevision - 1];
+  return first >= last ? `revision ${first}` : `revisions ${first} to ${last}`;
+}

@@ -1,0 +1,48 @@
+/** A quiet cluster must not look at risk, and a dead pod or operator must not look quiet. */
+import { expect, test } from '@jest/globals';
+import type { ChangesStatus } from '../../../src/api/changes.ts';
+import { timestamp } from '../../../src/api/conditions.ts';
+import { changesRow, chooseChanges } from '../../../src/operator/overview/changes-row.ts';
+import { explainRisk, formatRisk, isOverLimit } from '../../../src/operator/overview/changes-words.ts';
+import { condition, now, policyOf } from '../resources/objects.ts';
+
+const ago = (seconds: number) => timestamp(new Date(now.getTime() - seconds * 1000));
+const archiving = condition('ChangesArchived', 'True', 'Archiving');
+const away = { ...condition('ChangesArchived', 'False', 'StoreAway'), lastTransitionTime: ago(300) };
+const written = (secondsAgo: number, atRiskSeconds = 4): ChangesStatus => ({
+  atRiskSeconds,
+  updateTime: ago(secondsAgo),
+  safeUntil: ago(secondsAgo + atRiskSeconds),
+  anyMomentSince: ago(86_400),
+});
+const policy = (changes: ChangesStatus | undefined, archived = archiving, spec: object = {}) =>
+  policyOf({ changes: {}, ...spec }, { changes, conditions: [archived] });
+const reported = (atRiskSeconds: number, storeName = 's') => [
+  { storeName, policies: ['p'], everySeconds: 10, atRiskSeconds, anyMomentSince: ago(86_400) },
+];
+
+// biome-ignore format: a table
+test.each([
+  ['a busy cluster', policy(written(30)), [], '4 seconds, as of 30 seconds ago', false],
+  ['a cluster at rest', policy(written(590)), [], '4 seconds, as of 9 minutes ago', false],
+  ['a status that no operator updates', policy(written(3_000)), [], '50 minutes, or less: no operator has reported since then', true],
+  ['a store that is away', policy(written(50, 100), away), [], '2 minutes', true],
+  ['a pod that never reported', policy(undefined, away), [], 'no moment yet', true],
+  ['a long interval', policy(written(5, 1_100), archiving, { changes: { everySeconds: 600 } }), [], '18 minutes, as of 5 seconds ago', false],
+  ['a report that is newer than the status', policy(written(3_000)), reported(7), '7 seconds', false],
+  ['a silent pod, before the status says so', policy(written(30)), reported(90), '90 seconds', true],
+  ['a report about another store', policy(written(50, 100), away), reported(1, 'other'), '2 minutes', true],
+  ['a suspended policy', policy(written(7_200), away, { suspend: true }), [], 'paused, the policy is suspended. The last archived moment was 2 hours ago', false],
+  ['a policy without a status', policyOf({ changes: {} }), [], 'unknown, the operator has not looked at the policy yet', false],
+])('%s', (_, given, reports, words, isAlarming) => {
+  const row = changesRow(given, now.getTime(), reports)!;
+  expect([formatRisk(row), explainRisk(row, now.getTime())].filter(Boolean).join(', ')).toBe(words);
+  expect(isOverLimit(row)).toBe(isAlarming);
+});
+
+test('of several policies, the one with the least at risk counts, and one without changes never does', () => {
+  const others = [policyOf(), policy(written(1), archiving, { suspend: true }), policy(written(50, 100), away)];
+  const best = policy(written(30), archiving, { storeName: 'far' });
+  expect(chooseChanges([...others, best], now.getTime())?.store).toBe('far');
+  expect(chooseChanges([policyOf()], now.getTime())).toBeUndefined();
+});
