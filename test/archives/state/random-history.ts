@@ -1,4 +1,4 @@
-/** A seeded history, written by a client: puts, deletions of keys and ranges, transactions, leases that end, and compactions. */
+/** A seeded history, written by a client: puts, deletions of keys and ranges, transactions, puts that keep a value or a lease, leases that end, and compactions. */
 import fc from 'fast-check';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import type { PutRequest } from '../../../src/etcd/gen/rpc.ts';
@@ -16,6 +16,7 @@ const step = fc.oneof(
     weight: 2,
     arbitrary: fc.record({ kind: fc.constant('txn' as const), at: fc.integer({ min: 20, max: 100 }), value }),
   },
+  { weight: 3, arbitrary: fc.record({ kind: fc.constant('keep' as const), key, value, keepsValue: fc.boolean() }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('revoke' as const), lease: leaseId }) },
 );
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
@@ -23,15 +24,24 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 /** Leases of the history end after this time unless it revokes them. */
 export const leaseSeconds = 600;
 
-/** `compactAfter`: after so many steps the history until then is compacted, all but the last revisions. */
+interface HistoryOptions {
+  readonly seed: number;
+  readonly steps: number;
+  /** After so many steps the history until then is compacted, all but the last revisions. */
+  readonly compactAfter?: readonly number[];
+  /** Gets how many steps are done, and the revision after them. It runs before a compaction. */
+  readonly onStep?: (done: number, revision: number) => Promise<void>;
+}
+
 export async function writeHistory(
   client: EtcdClient,
-  { seed, steps, compactAfter = [] }: { seed: number; steps: number; compactAfter?: readonly number[] },
+  { seed, steps, compactAfter = [], onStep }: HistoryOptions,
 ): Promise<number> {
   let revision = 1;
   const leases = new Set<string>();
   for (const [at, one] of fc.sample(step, { seed, numRuns: steps }).entries()) {
     revision = (await write(client, one, leases)) ?? revision;
+    await onStep?.(at + 1, revision);
     if (compactAfter.includes(at + 1)) await client.compact(revision - 10, true);
   }
   return revision;
@@ -55,6 +65,12 @@ async function write(client: EtcdClient, one: Step, leases: Set<string>): Promis
       const [begin, rangeEnd] = [Buffer.from('/k/12'), Buffer.from('/k/13')];
       const deletion = { $case: 'requestDeleteRange', value: { key: begin, rangeEnd, prevKv: false } } as const;
       return (await client.txn({ success: [...puts, { request: deletion }] })).header?.revision;
+    }
+    case 'keep': {
+      // A member refuses both for a key that it does not have.
+      if ((await client.range({ key: one.key, countOnly: true })).count === 0) return undefined;
+      const rest = one.keepsValue ? { ignoreValue: true } : { ignoreLease: true, value: one.value };
+      return (await client.put({ key: one.key, ...rest })).header?.revision;
     }
     case 'revoke':
       if (!leases.delete(one.lease)) return undefined;

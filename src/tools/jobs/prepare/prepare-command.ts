@@ -27,6 +27,7 @@ const prepareFlags = {
   key: { type: 'string' },
   checksum: { type: 'string' },
   until: { type: 'string' },
+  changes: { type: 'string' },
   token: { type: 'string' },
 } as const;
 
@@ -46,11 +47,12 @@ export async function runPrepare(
   try {
     given = parseArgs({ args: [...argv], options: prepareFlags, strict: true }).values;
     if (!given['data-dir']) throw new Error('prepare needs --data-dir');
+    if (given.changes !== undefined && !(given.key && given.until)) throw new Error('--changes needs --key and --until');
   } catch (error) {
     say((error as Error).message);
     return exitStatus.usage;
   }
-  const { 'data-dir': dataFolder = '', adopt, remove, metrics, key, checksum, until, token = '' } = given;
+  const { 'data-dir': dataFolder = '', adopt, remove, metrics, key, checksum, until, changes, token = '' } = given;
   const name = env['POD_NAME'] ?? '';
   const joining = (env['RAFTSMAN_JOINING'] ?? '').split(',');
   const member = { name, token, initialCluster: env['RAFTSMAN_INITIAL_CLUSTER'] ?? '' };
@@ -58,7 +60,7 @@ export async function runPrepare(
   const folders = { root: dirname(dataFolder), data: basename(dataFolder), mark: join('member', 'lineage') };
   const { files } = machine;
   const restore = (into: string) => {
-    const order = { ...member, key: key!, checksum, until: until === undefined ? undefined : Number(until) };
+    const order = { ...member, key: key!, checksum, changes, until: until === undefined ? undefined : Number(until) };
     return files.makeFromArchive(into, order, env, log);
   };
   try {

@@ -1,4 +1,4 @@
-/** `raftsman job fetch`: writes an archive to a file, in the pod of a member. */
+/** `raftsman job fetch`: writes an archive, or the state of a moment behind it, to a file, in the pod of a member. */
 import { access, type FileHandle, readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type Expectation, expectArchive } from '../../../archives/format/check.ts';
@@ -6,12 +6,14 @@ import { partialSuffix, writeAside, writeKnown } from '../../../archives/format/
 import type { ArchiveProgress, ArchiveSummary } from '../../../archives/format/types.ts';
 import type { ArchiveResult, DeleteResult } from '../../../archives/job-result.ts';
 import { detectForm, verifyAnyForm } from '../../../archives/state/verify-any-form.ts';
+import { sealDatabase } from '../../../archives/state/rebuild/etcd-end.ts';
 import { writeAll } from '../../../base/durable-files.ts';
 import { realDisk } from '../../../member/storage/disk.ts';
 import { toArchiveResult } from '../archive-result.ts';
 import { extractState } from '../extract-state.ts';
 import { type Job, parseEngine, type RunVerb, type Work, withStore } from '../job.ts';
 import { fetchIfDue } from '../prepare/prepare-fetch.ts';
+import { type Rebuilding, rebuildState } from '../rebuild-state.ts';
 
 export const run: RunVerb = async (job) => {
   const { given, env, log } = job;
@@ -27,11 +29,12 @@ export const run: RunVerb = async (job) => {
 
 function fetchAsGiven(job: Job): Promise<ArchiveResult | DeleteResult> {
   const { given, env } = job;
-  const { output = '', extract, clear, 'unless-exists': unlessExists } = given;
+  const { output = '', extract, clear, changes, until, 'unless-exists': unlessExists } = given;
   const expected = { engine: parseEngine(given), checksum: given.checksum };
   // The members of a formed cluster have their data, or have lost them.
   const isNeedless = given['if-older'] === undefined && env['RAFTSMAN_INITIAL_CLUSTER_STATE'] === 'existing';
-  return withStore(job, (work) => fetch({ ...work, expected, output, extract, isNeedless, clear, unlessExists }));
+  const moment = changes === undefined ? undefined : { changes, until: Number(until) };
+  return withStore(job, (work) => fetch({ ...work, expected, output, extract, isNeedless, clear, unlessExists, moment }));
 }
 
 /** Writes the archive, or only its state, to `output`. The file is there whole and verified, or not at all. */
@@ -45,12 +48,17 @@ async function fetch(
     readonly unlessExists?: string;
     /** A path that is deleted first. */
     readonly clear?: string;
+    readonly moment?: Pick<Rebuilding, 'changes' | 'until'>;
   },
 ): Promise<ArchiveResult | DeleteResult> {
   const { store, key, keys, tracker, signal, output, extract = false, isNeedless = false, unlessExists, clear } = work;
   if (isNeedless || (unlessExists !== undefined && (await exists(unlessExists)))) return { key };
   await removePartials(output);
   if (clear !== undefined) await rm(clear, { recursive: true, force: true });
+  // No need to wait for the disk: a member verifies the file again, and this runs again if it finds no data.
+  const options = { sync: extract };
+  const { moment } = work;
+  if (moment) return writeAside(output, (file) => writeMoment({ ...work, ...moment }, file, dirname(output)), options);
   const taken = async (file: FileHandle): Promise<ArchiveSummary> => {
     if (extract) return extractState(work, file, dirname(output));
     const { sizeBytes, chunks } = await store.get(key, { signal });
@@ -70,8 +78,16 @@ async function fetch(
     expectArchive(verified, work.expected);
     return verified;
   };
-  // No need to wait for the disk: a member verifies the archive again, and this runs again if it finds no data.
-  return toArchiveResult(key, await writeAside(output, taken, { sync: extract }));
+  return toArchiveResult(key, await writeAside(output, taken, options));
+}
+
+/** The file is like one of `etcdctl snapshot save`, with a checksum of its own. */
+async function writeMoment(work: Rebuilding, file: FileHandle, folder: string): Promise<ArchiveResult> {
+  const { summary, changes, form } = await rebuildState(work, file, folder);
+  if (form === 'Etcd' && changes.count > 0) await sealDatabase(file);
+  // These are of the archive's own revision.
+  const { keys: _keys, hash: _hash, ...ofArchive } = toArchiveResult(work.key, summary);
+  return { ...ofArchive, revision: work.until, stateBytes: (await file.stat()).size, changes };
 }
 
 async function exists(path: string): Promise<boolean> {
