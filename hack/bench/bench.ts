@@ -21,6 +21,7 @@ import { benchPause } from './pause.ts';
 import { benchPutKeys } from './put-keys.ts';
 import { benchCpu, benchPuts, type PutOptions } from './puts.ts';
 import { benchRanges } from './ranges.ts';
+import { benchRebuild, benchWeek } from './rebuild.ts';
 import { benchRestore } from './restore.ts';
 import { benchSizes } from './sizes.ts';
 import { delayVariable, slowEtcd } from './slow-etcd.ts';
@@ -35,7 +36,7 @@ import { benchVault } from './vault.ts';
 
 const root = join(import.meta.dirname, '../..');
 const usage = `usage: bench.ts [puts] [cpu] [memory] [sizes] [ranges] [streams] [outage] [join] [pause] [convert] [archive] [vault] [undo] [startup] [life] [idle] [crowd]
-                [get] [keys] [foreign] [thousand] [restore] [undelete]
+                [get] [keys] [rebuild] [week] [foreign] [thousand] [restore] [undelete]
                 [--rounds N] [--engine Embedded|Etcd]      (all but cpu, 5 rounds, both engines)
                 [--measure NAME,NAME]                      (of life: ${measureNames.join(', ')})
 
@@ -59,6 +60,8 @@ Three embedded members beside three of etcd, in turn, with the same flags:
             beside etcdutl snapshot restore. How soon archive log has listed 100,000 changes
   get       archive get of one object in 1 GB, beside archive verify
   keys      100,000 keys are put back while a client writes
+  rebuild   a restore of 512 MB with 100,000 archived changes behind its snapshot, beside one without
+  week      a restore with an hour of archived changes, in a store with a week of them and in one without
 On a local Kubernetes of its own (root):
   startup   from apply to all members ready, beside a bare StatefulSet
   life      both engines, beside bare StatefulSets of the same images: start, scale, a deleted follower, write outages,
@@ -139,6 +142,8 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   undo: benchUndo,
   get: (rounds, engines) => benchArchiveGet(rounds, engines, startMembers),
   keys: benchPutKeys,
+  rebuild: (rounds, engines) => benchRebuild(rounds, engines),
+  week: (rounds, engines) => benchWeek(rounds, engines),
   startup: (rounds) => unlimited(startup(rounds)),
   life: benchLife,
   idle: (_rounds, engines) => benchIdle(engines),

@@ -281,6 +281,13 @@ export const archiveGet = eachEngine((engine) => ({
   memory: aim(`${engine}, memory of archive get, to that for a quarter of the data`, 1.2),
 }));
 
+const notWithTheWeek = 'a restore reads only the changes behind its snapshot';
+export const rebuild = eachEngine((engine) => ({
+  added: aim(`${engine}, 100,000 changes behind a snapshot of 512 MB, s more for its restore`, 1),
+  weekTime: promise(`${engine}, time of a restore beside a week of changes, to that without`, 'at most', 2, notWithTheWeek),
+  weekMemory: promise(`${engine}, memory of a restore beside a week of changes, to that without`, 'at most', 1.5, notWithTheWeek),
+}));
+
 export const putKeys = eachEngine((engine) => ({
   seconds: aim(`${engine}, 100,000 keys put back, s`, 15),
   refused: promise(`${engine}, writes refused while keys are put back`, 'at most', 0, 'the cluster goes on serving'),

@@ -14,6 +14,7 @@ ${verbs.join('\n')}
              --key KEY                  the archive to restore, if the disk is empty and the cluster is new
              --checksum                 as for verify
              --until REVISION           with --key: take the data back to this revision
+             --changes FOLDER           with --until: add the archived changes in FOLDER, up to that revision
              --token TOKEN              the --initial-cluster-token, for data that are made here
 
 environment:
