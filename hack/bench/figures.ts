@@ -284,8 +284,18 @@ export const archiveGet = eachEngine((engine) => ({
 const notWithTheWeek = 'a restore reads only the changes behind its snapshot';
 export const rebuild = eachEngine((engine) => ({
   added: aim(`${engine}, 100,000 changes behind a snapshot of 512 MB, s more for its restore`, 1),
-  weekTime: promise(`${engine}, time of a restore beside a week of changes, to that without`, 'at most', 2, notWithTheWeek),
-  weekMemory: promise(`${engine}, memory of a restore beside a week of changes, to that without`, 'at most', 1.5, notWithTheWeek),
+  weekTime: promise(
+    `${engine}, time of a restore beside a week of changes, to that without`,
+    'at most',
+    2,
+    notWithTheWeek,
+  ),
+  weekMemory: promise(
+    `${engine}, memory of a restore beside a week of changes, to that without`,
+    'at most',
+    1.5,
+    notWithTheWeek,
+  ),
 }));
 
 export const putKeys = eachEngine((engine) => ({

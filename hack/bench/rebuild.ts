@@ -37,7 +37,9 @@ export async function benchRebuild(
   { megabytes = 512, changes = 100_000 } = {},
 ): Promise<readonly Verdict[]> {
   const verdicts: Verdict[] = [];
-  title(`A restore of ${megabytes} MB, and with ${changes} changes of 1 KiB behind them: seconds, medians of ${rounds}`);
+  title(
+    `A restore of ${megabytes} MB, and with ${changes} changes of 1 KiB behind them: seconds, medians of ${rounds}`,
+  );
   printHead();
   for (const engine of engines)
     await withFolder(async (folder) => {
@@ -57,7 +59,9 @@ export async function benchRebuild(
 
 export async function benchWeek(rounds: number, engines: readonly EngineName[], hours = 168): Promise<Verdict[]> {
   const verdicts: Verdict[] = [];
-  title(`A restore of a snapshot and one hour of changes, in a store with ${hours} more: seconds, medians of ${rounds}`);
+  title(
+    `A restore of a snapshot and one hour of changes, in a store with ${hours} more: seconds, medians of ${rounds}`,
+  );
   printHead();
   for (const engine of engines)
     await withFolder(async (folder) => {

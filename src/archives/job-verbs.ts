@@ -150,7 +150,8 @@ const rows = {
     help: `verify the archive PREFIX????????.snap (eight hexadecimal digits). If there is none, the result has an empty key
              --prefix PREFIX
              --engine TYPE              fail if the data are of another engine (default: any engine)
-             --newest                   find the newest good archive below PREFIX instead
+             --newest                   find the newest good archive below PREFIX instead, and tell how far archived changes go
+                                        behind it
              --not-after TIME           ignore archives that were taken later (RFC 3339)
              --proven                   ignore archives that were never verified before
              --restores LIST            when the cluster was created (milliseconds since 1970), then NAME:RESTORED:REPLACED with

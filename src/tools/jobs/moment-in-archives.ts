@@ -1,4 +1,4 @@
-/** Finds the archive of a cluster whose history contains a moment, and verifies it. */
+/** Finds the archive of a cluster whose history contains a moment, or whose archived changes lead to it, and verifies them. */
 import { tmpdir } from 'node:os';
 import { piecesOf } from '../../archives/format/file.ts';
 import type { Moment } from '../../archives/format/moment.ts';
@@ -8,6 +8,8 @@ import { tryPlans } from '../../archives/moments/try-plans.ts';
 import { changeFor } from '../../archives/state/convert-state.ts';
 import { type OpenedHistory, openHistory } from '../../archives/state/open-history.ts';
 import type { MomentPlan } from '../../archives/state/plan-moment.ts';
+import type { Restores } from '../../base/given-up.ts';
+import { findApplied } from './applied-changes.ts';
 import { toArchiveResult } from './archive-result.ts';
 import { HeldState } from './held-state.ts';
 import type { Work } from './job.ts';
@@ -17,6 +19,8 @@ export interface MomentWork extends Omit<Work, 'key'> {
   readonly prefix: string;
   /** The engine that the data are restored to. */
   readonly engine: string;
+  /** What the cluster remembers, if it still exists. */
+  readonly restores?: Restores | undefined;
 }
 
 /** The result has revision, keys and hash of the moment, and not those of the whole archive. */
@@ -35,20 +39,27 @@ async function verifyPlan(work: MomentWork, plan: MomentPlan, moment: Moment): P
     const ofMoment = await findFacts(history, times, moment, { folder: tmpdir(), signal });
     const held = new HeldState();
     held.onMeta(summary.meta);
-    const stateBytes = await measureState(opened, work);
-    return { ...ofArchive, ...(await held.facts(signal, file)), ...ofMoment, stateBytes };
+    const changes = await findApplied(opened, ofMoment.revision, signal);
+    // Members get the archive alone if that has the moment.
+    const addedBytes = changes === undefined ? 0 : (await file.stat()).size - summary.meta.size;
+    const stateBytes = await measureState(opened, summary.meta.size + addedBytes, work);
+    const facts = { ...ofArchive, ...(await held.facts(signal, file)), ...ofMoment, stateBytes };
+    if (changes === undefined) return facts;
+    const { dbSizeInUse } = facts;
+    return { ...facts, changes, ...(dbSizeInUse !== undefined && { dbSizeInUse: dbSizeInUse + addedBytes }) };
   } finally {
     await opened.close();
   }
 }
 
-/** The size of the data as members will store them. */
+/** The size of the data as members will store them. `sizeBytes`: their size in the archive's own form. */
 async function measureState(
   { summary: { meta }, file }: OpenedHistory,
+  sizeBytes: number,
   { engine, signal }: MomentWork,
 ): Promise<number> {
   const change = changeFor(engine, meta);
-  if (change === undefined) return meta.size;
+  if (change === undefined) return sizeBytes;
   for await (const chunk of piecesOf(file)) {
     signal.throwIfAborted();
     await change.write(chunk);

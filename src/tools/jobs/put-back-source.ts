@@ -1,8 +1,9 @@
-/** Opens the history that `raftsman job put-back` reads: an archive, the archives of a cluster, or the members' own. */
+/** Opens the history that `raftsman job put-back` reads: an archive or the archives of a cluster, with the changes behind them, or the members' own. */
 import { expectArchive } from '../../archives/format/check.ts';
 import { expectRevision, type Moment, momentMissing } from '../../archives/format/moment.ts';
 import { joinTimes } from '../../archives/format/revision-times.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
+import type { AppliedChanges } from '../../archives/job-result.ts';
 import { findObject } from '../../archives/kubernetes/find-object.ts';
 import { classifyValue } from '../../archives/kubernetes/kubernetes-value.ts';
 import { findRevision } from '../../archives/moments/find-moment.ts';
@@ -12,8 +13,10 @@ import type { MomentPlan } from '../../archives/state/plan-moment.ts';
 import { readKeysAt } from '../../archives/state/records-at.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
 import { environmentOf, type StorePart } from '../../archives/stores/source-and-target.ts';
+import { parseRestores } from '../../base/given-up.ts';
 import type { LiveKeys } from '../../engines/live-keys.ts';
 import type { Selection } from '../put-back/selection.ts';
+import { findApplied } from './applied-changes.ts';
 import { type Job, type Work, withStore } from './job.ts';
 import { parseTimes } from './job-flags.ts';
 import { parseMoment } from './moment-flags.ts';
@@ -22,7 +25,7 @@ import { withNearKeys } from './suggest-keys.ts';
 
 export interface Source extends OpenedMoment {
   /** Absent for the members' history. */
-  readonly archive?: { readonly key: string; readonly checksum: string };
+  readonly archive?: { readonly key: string; readonly checksum: string; readonly changes?: AppliedChanges };
 }
 
 export interface SourceRequest {
@@ -33,8 +36,9 @@ export interface SourceRequest {
 
 export async function openSource(request: SourceRequest): Promise<Source> {
   const { job } = request;
-  const { key, prefix, before } = job.given;
-  if (key !== undefined) return inStore(job, 'source', (work) => openNamed(request, work, key));
+  const { key, changes: folder, revision, prefix, before } = job.given;
+  const changes = folder === undefined ? undefined : { folder, until: Number(revision) };
+  if (key !== undefined) return inStore(job, 'source', (work) => openNamed(request, work, { objects: [key], changes }));
   if (prefix !== undefined) return inStore(job, 'source', (work) => openAmongArchives(request, work, prefix));
   try {
     return await openMomentInMembers(job, async (history, times, moment, signal) =>
@@ -44,7 +48,9 @@ export async function openSource(request: SourceRequest): Promise<Source> {
     const isCompacted = error instanceof ArchiveError && error.code === 'ARCHIVE_MOMENT_MISSING';
     if (!isCompacted || before === undefined) throw error;
     // The safety snapshot has the history that the members had then.
-    const { archive: _, ...source } = await inStore(job, 'target', (work) => openNamed(request, work, before));
+    const { archive: _, ...source } = await inStore(job, 'target', (work) =>
+      openNamed(request, work, { objects: [before] }),
+    );
     return source;
   }
 }
@@ -61,9 +67,10 @@ function readArchive({ store, keys, signal, tracker }: Work, plan: MomentPlan): 
   return openHistory(store, plan, { keys, signal, checksumOnly: true, onProgress });
 }
 
-async function openNamed(request: SourceRequest, work: Work, key: string): Promise<Source> {
+async function openNamed(request: SourceRequest, work: Work, plan: MomentPlan): Promise<Source> {
+  const [key] = plan.objects;
   const moment = parseMoment(request.job.given);
-  const source = await openPlan(request, work, { objects: [key] }, moment).catch(async (error: unknown) => {
+  const source = await openPlan(request, work, plan, moment).catch(async (error: unknown) => {
     throw await withNearKeys(error, work.store, key, work.signal);
   });
   if (source instanceof Error) throw source;
@@ -71,7 +78,9 @@ async function openNamed(request: SourceRequest, work: Work, key: string): Promi
 }
 
 async function openAmongArchives(request: SourceRequest, work: Work, prefix: string): Promise<Source> {
-  const { found, refusals } = await tryPlans({ ...work, prefix }, parseMoment(request.job.given), (plan, moment) =>
+  const { given } = request.job;
+  const archives = { ...work, prefix, restores: parseRestores(given.restores ?? '') };
+  const { found, refusals } = await tryPlans(archives, parseMoment(given), (plan, moment) =>
     openPlan(request, work, plan, moment),
   );
   if (found instanceof Error) throw found;
@@ -95,12 +104,16 @@ async function openPlan(
     const moment = await resolveName(typed, history, request);
     if (moment.kind === 'beforeDeletion' && (await isDeletedSince(moment.key, history, live, signal)))
       return momentMissing(
-        `key ${JSON.stringify(moment.key)} was deleted after the archive "${key}" was taken, so no archive has that deletion. Name the last moment of that archive, revision ${history.newest}, or use the members' history`,
+        opened.changes
+          ? `key ${JSON.stringify(moment.key)} was deleted after revision ${history.newest}, where the archived changes behind "${key}" end. Name that revision, or use the members' history`
+          : `key ${JSON.stringify(moment.key)} was deleted after the archive "${key}" was taken, so no archive has that deletion. Name the last moment of that archive, revision ${history.newest}, or use the members' history`,
       );
     const times = joinTimes([...parseTimes(given), ...opened.times], history.newest);
     const found = await findRevision(history, times, moment, signal);
     expectRevision(found.revision, history);
-    source = { ...found, history, times, close, archive: { key, checksum: summary.checksum } };
+    const changes = await findApplied({ history, changes: opened.changes }, found.revision, signal);
+    const archive = { key, checksum: summary.checksum, ...(changes && { changes }) };
+    source = { ...found, history, times, close, archive };
     return source;
   } finally {
     if (source === undefined) await close();

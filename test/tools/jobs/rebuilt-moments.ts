@@ -130,7 +130,9 @@ export async function expectRestored({ version }: RealMember, followed: Followed
     const { leases } = await client.call(methods.leaseLeases, {});
     expect(new Set(leases.map(({ ID }) => ID))).toEqual(named);
     const granted = await Promise.all(
-      leases.map(async ({ ID }) => Number((await client.call(methods.leaseTimeToLive, { ID, keys: false })).grantedTTL)),
+      leases.map(async ({ ID }) =>
+        Number((await client.call(methods.leaseTimeToLive, { ID, keys: false })).grantedTTL),
+      ),
     );
     // A lease may have ended before the follower asked for its time.
     for (const seconds of granted) expect([leaseSeconds, 60]).toContain(seconds);

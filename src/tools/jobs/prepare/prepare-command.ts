@@ -47,7 +47,8 @@ export async function runPrepare(
   try {
     given = parseArgs({ args: [...argv], options: prepareFlags, strict: true }).values;
     if (!given['data-dir']) throw new Error('prepare needs --data-dir');
-    if (given.changes !== undefined && !(given.key && given.until)) throw new Error('--changes needs --key and --until');
+    if (given.changes !== undefined && !(given.key && given.until))
+      throw new Error('--changes needs --key and --until');
   } catch (error) {
     say((error as Error).message);
     return exitStatus.usage;

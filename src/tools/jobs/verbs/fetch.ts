@@ -5,8 +5,8 @@ import { type Expectation, expectArchive } from '../../../archives/format/check.
 import { partialSuffix, writeAside, writeKnown } from '../../../archives/format/file.ts';
 import type { ArchiveProgress, ArchiveSummary } from '../../../archives/format/types.ts';
 import type { ArchiveResult, DeleteResult } from '../../../archives/job-result.ts';
-import { detectForm, verifyAnyForm } from '../../../archives/state/verify-any-form.ts';
 import { sealDatabase } from '../../../archives/state/rebuild/etcd-end.ts';
+import { detectForm, verifyAnyForm } from '../../../archives/state/verify-any-form.ts';
 import { writeAll } from '../../../base/durable-files.ts';
 import { realDisk } from '../../../member/storage/disk.ts';
 import { toArchiveResult } from '../archive-result.ts';
@@ -34,7 +34,9 @@ function fetchAsGiven(job: Job): Promise<ArchiveResult | DeleteResult> {
   // The members of a formed cluster have their data, or have lost them.
   const isNeedless = given['if-older'] === undefined && env['RAFTSMAN_INITIAL_CLUSTER_STATE'] === 'existing';
   const moment = changes === undefined ? undefined : { changes, until: Number(until) };
-  return withStore(job, (work) => fetch({ ...work, expected, output, extract, isNeedless, clear, unlessExists, moment }));
+  return withStore(job, (work) =>
+    fetch({ ...work, expected, output, extract, isNeedless, clear, unlessExists, moment }),
+  );
 }
 
 /** Writes the archive, or only its state, to `output`. The file is there whole and verified, or not at all. */

@@ -1,5 +1,6 @@
 /** `raftsman job moment`: finds a moment in the past of a cluster, in its archives or with its members, and verifies the data as they were then. */
 
+import { parseRestores } from '../../../base/given-up.ts';
 import { parseEngine, type RunVerb, withStore } from '../job.ts';
 import { parseMoment } from '../moment-flags.ts';
 import { findMomentInArchives } from '../moment-in-archives.ts';
@@ -9,7 +10,8 @@ export const run: RunVerb = async (job) => {
   // Only this way needs the engines.
   if (given.endpoints !== undefined) return (await import('../moment-of-members.ts')).findMomentInMembers(job);
   const engine = parseEngine(given);
+  const restores = parseRestores(given.restores ?? '');
   return withStore(job, (work) =>
-    findMomentInArchives({ ...work, prefix: given.prefix ?? '', engine }, parseMoment(given)),
+    findMomentInArchives({ ...work, prefix: given.prefix ?? '', engine, restores }, parseMoment(given)),
   );
 };
