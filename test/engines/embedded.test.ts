@@ -127,6 +127,7 @@ describe('the embedded engine', () => {
       cluster: 'demo',
       ...fingerprint,
       createdAt: '2026-05-06T07:08:09.123Z',
+      compactedRevision: 1,
     });
     expect(meta.id).toBe(`${meta.term}-${meta.index}-${now.getTime()}`);
     expect(Buffer.concat(state).length).toBe(meta.size);

@@ -1,0 +1,127 @@
+/** Copies a cluster's changes to a further store as they are stored, and keeps them there by that store's own rules. */
+import type { StoredChanges } from '../../../archives/changes/list-changes.ts';
+import type { ReportedCopy } from '../../../archives/follow-report.ts';
+import { HOUR_MS, type KeptStore } from './kept-store.ts';
+import { planCopies, type Trouble } from './plan-keeping.ts';
+import { type Clock, Rounds } from './rounds.ts';
+import { type KeeperOptions, StoreKeeper } from './store-keeper.ts';
+
+/** `number`: the name of the store in the report. */
+export type CopyStore = KeptStore & { readonly number: number };
+
+/** If more objects wait, the lists of both stores tell which. */
+const MOST_WAITING = 100;
+
+const codes: Readonly<Record<Trouble, string>> = {
+  damaged: 'ARCHIVE_CHANGES_INVALID',
+  sealed: 'ARCHIVE_KEY_MISSING',
+  newer: 'ARCHIVE_VERSION_UNSUPPORTED',
+};
+
+export class CopyKeeper {
+  readonly #copy: CopyStore;
+  readonly #home: StoreKeeper;
+  readonly #keeper: StoreKeeper;
+  readonly #options: KeeperOptions;
+  readonly #copying: Rounds;
+  readonly #tidying: Rounds;
+  #waiting: StoredChanges[] = [];
+  /** When the lists of both stores were last compared. Undefined if objects may be missing that do not wait. */
+  #comparedAt: number | undefined;
+  /** The highest revision that the store has of each folder. */
+  #reached = new Map<string, number>();
+  #failure: string | undefined;
+  /** Why an object was left out. */
+  #skipped: string | undefined;
+
+  constructor(copy: CopyStore, home: KeptStore, homeKeeper: StoreKeeper, options: KeeperOptions, clock: Clock) {
+    // As for archives: changes that are encrypted stay so in a store without keys of its own.
+    const packing = async () => {
+      const own = await copy.packing();
+      return own.key === undefined ? { ...own, key: (await home.packing()).key } : own;
+    };
+    this.#copy = copy;
+    this.#home = homeKeeper;
+    this.#keeper = new StoreKeeper({ ...copy, keys: copy.keys ?? home.keys, packing }, options);
+    this.#options = options;
+    this.#copying = new Rounds(clock);
+    this.#tidying = new Rounds(clock);
+  }
+
+  noteStored(object: StoredChanges): void {
+    if (this.#waiting.push(object) > MOST_WAITING) this.#forgetWaiting();
+    this.#copying.wake();
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { log } = this.#options;
+    const store = this.#copy.store.location;
+    const onCopyError = (error: unknown) => {
+      this.#forgetWaiting();
+      this.#failure = (error as { readonly code?: string }).code ?? 'STORE_FAILED';
+      log.warn('changes cannot be copied', { store, error });
+    };
+    await Promise.all([
+      this.#copying.run(() => this.#copyMissing(signal), onCopyError, signal),
+      this.#tidying.run(
+        () => this.#tidy(signal),
+        (error) => log.warn('copies of changes cannot be listed', { store, error }),
+        signal,
+      ),
+    ]);
+  }
+
+  report(folder: string | undefined): ReportedCopy {
+    const archivedRevision = folder === undefined ? undefined : this.#reached.get(folder);
+    return { store: this.#copy.number, archivedRevision, code: this.#failure ?? this.#skipped };
+  }
+
+  #forgetWaiting(): void {
+    this.#waiting = [];
+    this.#comparedAt = undefined;
+  }
+
+  async #copyMissing(signal: AbortSignal): Promise<number> {
+    const { now } = this.#options;
+    // Comparing also finds what either store has merged or lost.
+    if (this.#comparedAt === undefined || Math.abs(now() - this.#comparedAt) >= HOUR_MS) await this.#compare(signal);
+    for (let next = this.#waiting.shift(); next; next = this.#waiting.shift()) await this.#copyOne(next, signal);
+    this.#failure = undefined;
+    return this.#comparedAt === undefined ? 0 : Math.min(HOUR_MS, this.#comparedAt + HOUR_MS - now());
+  }
+
+  async #compare(signal: AbortSignal): Promise<void> {
+    const { store, keepDays } = this.#copy;
+    const { now, prefix } = this.#options;
+    this.#waiting = [];
+    this.#comparedAt = now();
+    await store.check({ signal, first: true, within: prefix.slice(0, prefix.indexOf('/') + 1) });
+    const [home, copy] = [await this.#home.list(signal), await this.#keeper.list(signal)];
+    const missing = planCopies(home, { ...copy, keepDays, bases: await this.#keeper.bases.list(signal) }, now());
+    this.#reached = new Map();
+    for (const object of copy.objects) this.#noteReached(object);
+    this.#skipped = undefined;
+    for (const object of missing) await this.#copyOne(object, signal);
+    if (missing.length > 0 || copy.objects.length > 0) this.#tidying.wake();
+  }
+
+  async #copyOne(object: StoredChanges, signal: AbortSignal): Promise<void> {
+    const isNewer = this.#home.troubles.get(object.key) === 'newer';
+    if (!isNewer && (await this.#keeper.copyFrom(this.#home, object, signal))) return this.#noteReached(object);
+    const trouble = this.#home.troubles.get(object.key);
+    if (trouble !== undefined) this.#skipped = codes[trouble];
+  }
+
+  #noteReached({ folder, last }: StoredChanges): void {
+    this.#reached.set(folder, Math.max(last, this.#reached.get(folder) ?? 0));
+  }
+
+  /** Beside the copying, which a long merge would hold up. It follows each comparison, so that it need not merge what was just copied. */
+  async #tidy(signal: AbortSignal): Promise<number> {
+    if (this.#reached.size > 0) {
+      const { objects } = await this.#keeper.list(signal);
+      await this.#keeper.tidy(objects, await this.#keeper.bases.list(signal), signal);
+    }
+    return Number.POSITIVE_INFINITY;
+  }
+}

@@ -1,0 +1,72 @@
+/** Finds the snapshots of a cluster in a store that changes can build on. */
+import { isTaken } from '../../../archives/format/check.ts';
+import { readMeta } from '../../../archives/format/file.ts';
+import type { Keys } from '../../../archives/format/types.ts';
+import { isBadArchive } from '../../../archives/state/newest-first.ts';
+import { readFacts } from '../../../archives/stores/archive-facts.ts';
+import { timeOf } from '../../../archives/stores/parse-answers.ts';
+import type { Store } from '../../../archives/stores/store.ts';
+import { type Held, survey } from '../../../archives/stores/survey-archives.ts';
+import { isSealed } from './join-objects.ts';
+
+/** Times are in milliseconds. */
+export interface Base {
+  readonly clusterId: string;
+  readonly revision: number;
+  /** The snapshot's own history reaches back to this revision. */
+  readonly oldest: number;
+  /** By the clock of its Job. */
+  readonly takenAt: number;
+  /** By the store's clock. */
+  readonly writtenAt: number;
+}
+
+/** Reads the facts of each archive once, so that a further list is one request. */
+export class BaseList {
+  readonly #store: Store;
+  readonly #prefix: string;
+  readonly #keys: Keys | undefined;
+  /** By key and size. Undefined for a file that is no base. */
+  #known = new Map<string, Base | undefined>();
+
+  /** `prefix`: `namespace/cluster/`. */
+  constructor(store: Store, prefix: string, keys: Keys | undefined) {
+    this.#store = store;
+    this.#prefix = prefix;
+    this.#keys = keys;
+  }
+
+  async list(signal: AbortSignal): Promise<Base[]> {
+    const { newest } = await survey(this.#store, { prefix: this.#prefix, most: Number.MAX_SAFE_INTEGER, signal });
+    const found = new Map<string, Base | undefined>();
+    for (const held of newest) {
+      const id = `${held.key} ${held.sizeBytes}`;
+      const base = this.#known.has(id) ? this.#known.get(id) : await this.#read(held, signal);
+      this.#known.set(id, base);
+      found.set(id, base);
+    }
+    this.#known = found;
+    return [...found.values()].filter((base) => base !== undefined);
+  }
+
+  async #read(held: Held, signal: AbortSignal): Promise<Base | undefined> {
+    const noted = await readFacts(this.#store, held, { signal });
+    const facts = noted?.revision === undefined ? await this.#readOwnFacts(held.key, signal) : noted;
+    const { clusterId, revision, compactedRevision, createdAt } = facts ?? {};
+    if (clusterId === undefined || revision === undefined) return undefined;
+    const takenAt = (timeOf(createdAt) ?? held.takenAt).getTime();
+    const writtenAt = held.modifiedAt?.getTime() ?? takenAt;
+    return { clusterId, revision, oldest: Math.min(compactedRevision ?? revision, revision), takenAt, writtenAt };
+  }
+
+  /** The facts beside an archive are written after it, and only if the credentials allow that. */
+  async #readOwnFacts(key: string, signal: AbortSignal) {
+    try {
+      const facts = (await readMeta((await this.#store.get(key, { signal })).chunks, this.#keys))?.raftsman;
+      return facts && isTaken(facts) ? facts : undefined;
+    } catch (error) {
+      if (isBadArchive(error) || isSealed(error)) return undefined;
+      throw error;
+    }
+  }
+}
