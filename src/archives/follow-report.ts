@@ -30,6 +30,8 @@ export const followedClusterSchema = Type.Object({
   everySeconds: Type.Number({ exclusiveMinimum: 0 }),
   keepDays: days,
   lockDays: Type.Optional(days),
+  /** Objects from before this time are neither deleted nor merged. */
+  keepsBefore: Type.Optional(time),
   /** Folders that a restore is reading: nothing in them is deleted for its age. */
   heldFolders: Type.Optional(Type.Array(name)),
   /** `store`: the number of a further store, from 1. Its variables begin with `COPY1_`, and so on. */
@@ -39,6 +41,7 @@ export const followedClusterSchema = Type.Object({
         store: Type.Integer({ minimum: 1 }),
         keepDays: Type.Optional(days),
         lockDays: Type.Optional(days),
+        keepsBefore: Type.Optional(time),
       }),
     ),
   ),

@@ -76,6 +76,7 @@ async function loadVerb(verb: Verb): Promise<RunVerb> {
 }
 
 const pointless = new Set([
+  'JOB_USAGE',
   'VAULT_STAYS_SEALED',
   'SERVER_CANNOT_DECRYPT',
   'STORE_KEY_INVALID',

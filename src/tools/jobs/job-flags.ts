@@ -15,7 +15,7 @@ const times = ['not-after', 'earlier-than', 'time'] as const;
 
 const known = `use ${Object.keys(jobVerbs).join(', ')} or prepare`;
 
-class UsageError extends Error {
+export class UsageError extends Error {
   override readonly name = 'UsageError';
   readonly code = 'JOB_USAGE';
 }

@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
+import { type FollowReport, REPORT_PATH } from '../../archives/follow-report.ts';
 import {
   type DeleteResult,
   type JobFailure,
@@ -14,6 +15,8 @@ import type { Log } from '../../base/log.ts';
 /** The progress of a job, for its progress server. */
 export class Tracker {
   #progress: Progress = { phase: 'Starting', bytes: 0 };
+  /** Only `follow` sets it. */
+  reportChanges: (() => FollowReport) | undefined;
 
   get progress(): Progress {
     return this.#progress;
@@ -38,8 +41,10 @@ export class Tracker {
 /** Serves `GET /progress`. A job without it still does its work, so a port in use is a warning. */
 export async function serveProgress(tracker: Tracker, port: number, log: Log): Promise<Server | undefined> {
   const server = createServer((request, response) => {
-    const found = request.url === '/progress' && (request.method === 'GET' || request.method === 'HEAD');
-    const body = found ? JSON.stringify(tracker.progress) : '{"error":"only GET /progress is here"}';
+    const isChanges = request.url === REPORT_PATH;
+    const answer = request.url === '/progress' ? tracker.progress : isChanges && tracker.reportChanges?.();
+    const found = answer && (request.method === 'GET' || request.method === 'HEAD');
+    const body = found ? JSON.stringify(answer) : '{"error":"only GET /progress is here"}';
     response.writeHead(found ? 200 : 404, { 'content-type': 'application/json', connection: 'close' }).end(body);
   });
   return new Promise((resolve) => {

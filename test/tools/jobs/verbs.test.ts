@@ -50,6 +50,7 @@ test('only the verbs that always call members load the engines at their start', 
   expect(verbs.filter((verb) => listLoaded(`verbs/${verb}.ts`).includes('src/engines/register.ts'))).toEqual([
     'save',
     'put-back',
+    'follow',
   ]);
   expect(listLoaded('archive-command.ts')).not.toContain('src/engines/register.ts');
 });

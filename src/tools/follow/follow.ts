@@ -1,0 +1,79 @@
+/** Archives the changes of several clusters into one store. Each has a follower of its own, so that its trouble holds up no other. */
+import { setMaxListeners } from 'node:events';
+import { type FollowedCluster, type FollowReport, SPOOL_BYTES } from '../../archives/follow-report.ts';
+import type { Log } from '../../base/log.ts';
+import { Follower } from './follower.ts';
+import { Keeping, type KeptStore } from './keeping/keeping.ts';
+import type { Limits } from './session.ts';
+import { SpoolFolder } from './spool-folder.ts';
+import { StoreClock } from './store-clock.ts';
+
+export type OpenedStore = Pick<KeptStore, 'store' | 'keys' | 'packing'>;
+
+export interface FollowOptions {
+  readonly clusters: readonly FollowedCluster[];
+  readonly home: OpenedStore;
+  /** The stores that `copies` name, by their numbers. */
+  readonly further?: ReadonlyMap<number, OpenedStore>;
+  readonly spool: string;
+  readonly limits?: Partial<Limits>;
+  readonly stop: AbortSignal;
+  readonly log: Log;
+}
+
+export interface Following {
+  report(): FollowReport;
+  /** Resolves after `stop`, to the names of the clusters whose last changes could not be stored. */
+  readonly ended: Promise<readonly string[]>;
+}
+
+const usualLimits: Limits = {
+  markerMs: 300_000,
+  objectBytes: 8 * 1024 * 1024,
+  allBytes: 32 * 1024 * 1024,
+  spoolBytes: SPOOL_BYTES,
+  stallMs: 10_000,
+  // Kubernetes kills a pod 30 s after SIGTERM.
+  stopMs: 25_000,
+};
+
+const parseTime = (text: string | undefined) => (text === undefined ? undefined : Date.parse(text));
+
+export async function follow(options: FollowOptions): Promise<Following> {
+  const { clusters, further, stop } = options;
+  const limits = { ...usualLimits, ...options.limits };
+  const spool = await SpoolFolder.create(options.spool, limits.spoolBytes, options.log);
+  const clock = new StoreClock(options.home.store, options.log);
+  const shared = { limits, openBytes: 0 };
+  const giveUp = new AbortController();
+  setMaxListeners(0, stop, giveUp.signal);
+  let timer: NodeJS.Timeout | undefined;
+  stop.addEventListener('abort', () => {
+    timer = setTimeout(() => giveUp.abort(), limits.stopMs);
+  });
+  const running = clusters.map((cluster) => {
+    const { name, prefix, keepDays, lockDays, heldFolders } = cluster;
+    const log = options.log.with({ cluster: name });
+    const home = { ...options.home, keepDays, lockDays, keepsBefore: parseTime(cluster.keepsBefore) };
+    const copies = cluster.copies?.map((copy) => ({
+      ...further!.get(copy.store)!,
+      number: copy.store,
+      keepDays: copy.keepDays ?? keepDays,
+      lockDays: copy.lockDays,
+      keepsBefore: parseTime(copy.keepsBefore),
+    }));
+    const keeping = new Keeping({ prefix, home, copies, heldFolders, log });
+    const follower = new Follower({ cluster, home, keeping, spool, clock, shared, stop, giveUp: giveUp.signal, log });
+    const ended = Promise.all([follower.run(), keeping.run(stop)]).then(([isStored]) => (isStored ? [] : [name]));
+    return { follower, ended };
+  });
+  return {
+    report: () => ({ clusters: running.map(({ follower }) => follower.report()) }),
+    ended: Promise.all(running.map(({ ended }) => ended))
+      .then((names) => names.flat())
+      .finally(() => {
+        clearTimeout(timer);
+        return spool.close();
+      }),
+  };
+}

@@ -1,0 +1,272 @@
+/** Archives the changes of one cluster: chooses the member, finds where to go on, and says how far it is. */
+import type { ClusterReport, FollowedCluster } from '../../archives/follow-report.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import type { Log } from '../../base/log.ts';
+import type { ChangeFeed, Position } from '../../engines/change-feed.ts';
+import { readEndpoints } from '../../engines/endpoints.ts';
+import type { Endpoint } from '../../engines/engine.ts';
+import { whoIsRefused } from '../../engines/missing-rights.ts';
+import { openEngine } from '../../engines/register.ts';
+import { beginTail, findTail } from './find-tail.ts';
+import type { Keeping, KeptStore } from './keeping/keeping.ts';
+import { type Instant, Ledger, type Reading, type Tail } from './ledger.ts';
+import { type Delivered, Outbox } from './outbox.ts';
+import { Session, type Shared, StalledError } from './session.ts';
+import type { SpoolFolder } from './spool-folder.ts';
+import type { StoreClock } from './store-clock.ts';
+import { describeTrouble, type Trouble } from './trouble.ts';
+import { Bell, computePauseMs } from './waiting.ts';
+import { agreesWithWitnesses } from './witnesses.ts';
+
+export interface FollowerOptions {
+  readonly cluster: FollowedCluster;
+  readonly home: KeptStore;
+  readonly keeping: Pick<Keeping, 'noteStored' | 'report'>;
+  readonly spool: SpoolFolder;
+  readonly clock: StoreClock;
+  readonly shared: Shared;
+  /** The follower stores what it has, and ends. */
+  readonly stop: AbortSignal;
+  /** It ends without that. */
+  readonly giveUp: AbortSignal;
+  readonly log: Log;
+}
+
+/** How long a member may take to answer: short, so that another one is asked in time, and longer for a cluster that has been slow. */
+const callMs = { least: 3_000, most: 15_000 };
+const longestPauseMs = 5_000;
+/** After a session of this length, earlier failures do not count any more. */
+const steadyMs = 5_000;
+
+const now = (): Instant => ({ time: Date.now(), at: performance.now() });
+
+export class Follower {
+  readonly #options: FollowerOptions;
+  readonly #outbox: Outbox;
+  readonly #began = now();
+  #ledger: Ledger | undefined;
+  /** Of the ledger's folder. */
+  #archivedRevision: number | undefined;
+  #seenRevision: number | undefined;
+  #safe: Instant | undefined;
+  #hasStored = false;
+  #trouble: Trouble | undefined;
+  #callMs = callMs.least;
+  #stallMs: number;
+  #needsFragments = false;
+
+  constructor(options: FollowerOptions) {
+    const { cluster, home, spool, shared, giveUp, log } = options;
+    this.#options = options;
+    this.#stallMs = shared.limits.stallMs;
+    this.#outbox = new Outbox({
+      home,
+      spool,
+      longestPauseMs: Math.min(longestPauseMs, cluster.everySeconds * 1000),
+      signal: giveUp,
+      log,
+      onStored: (object, since) => this.#noteStored(object, since),
+    });
+  }
+
+  /** Resolves after `stop`, to whether all that was received is stored. */
+  async run(): Promise<boolean> {
+    const { cluster, stop, log } = this.#options;
+    const count = cluster.endpoints.length;
+    const stopped = new Bell();
+    stop.addEventListener('abort', () => stopped.ring());
+    // A leader has enough to do. But any member is better than none.
+    let avoidsLeader = count > 1;
+    for (let turn = 0, failures = 0; !stop.aborted; ) {
+      const began = performance.now();
+      try {
+        if ((await this.#visit(turn % count, avoidsLeader)) === 'leads') [turn, avoidsLeader] = [turn + 1, false];
+      } catch (error) {
+        if (stop.aborted) break;
+        if (this.#trouble === undefined && performance.now() - began > this.#callMs + steadyMs)
+          [failures, avoidsLeader] = [0, count > 1];
+        [turn, failures] = [turn + 1, failures + 1];
+        const trouble = describeTrouble(error);
+        if (this.#trouble === undefined) log.warn('a member tells no changes', { ...trouble });
+        if (failures >= count) this.#trouble = trouble;
+        if (failures % count === 0)
+          await stopped.until(() => stop.aborted, computePauseMs(failures / count, longestPauseMs));
+      }
+    }
+    await this.#outbox.emptied();
+    return this.#outbox.isEmpty;
+  }
+
+  report(): ClusterReport {
+    const { cluster, keeping, clock } = this.#options;
+    const kept = keeping.report();
+    const trouble = this.#outbox.trouble ?? this.#trouble;
+    const working = kept.needsSnapshotAfter === undefined ? 'Following' : 'NeedsSnapshot';
+    const away = this.#outbox.trouble ? 'StoreAway' : 'ClusterAway';
+    return {
+      name: cluster.name,
+      state: trouble ? away : this.#hasStored ? working : 'Starting',
+      ...trouble,
+      clusterId: this.#ledger?.clusterId,
+      folder: this.#ledger?.folder,
+      archivedRevision: this.#archivedRevision,
+      seenRevision: this.#seenRevision,
+      safeUntil: this.#safe && new Date(this.#safe.time).toISOString(),
+      atRiskSeconds: Math.round(performance.now() - (this.#safe ?? this.#began).at) / 1000,
+      waitingBytes: this.#outbox.waitingBytes + (this.#ledger?.bytes ?? 0),
+      clockAheadSeconds: clock.aheadSeconds,
+      ...kept,
+    };
+  }
+
+  /** Certificates and passwords are read for each visit: they may have been replaced. */
+  async #visit(at: number, avoidsLeader: boolean): Promise<'leads' | undefined> {
+    const { cluster, stop } = this.#options;
+    const [endpoint] = (await readEndpoints({
+      endpoints: cluster.endpoints[at],
+      'tls-dir': cluster.tlsDir,
+      'credentials-dir': cluster.credentialsDirs?.join(','),
+      'root-password-file': cluster.rootPasswordFile,
+      'server-name': cluster.serverName,
+    })) as [Endpoint];
+    const feed = openEngine(cluster.engine).openFeed?.(endpoint);
+    if (feed === undefined) throw new EngineError('ENGINE_REFUSED', `members of ${cluster.engine} tell no changes`);
+    const close = () => feed.close();
+    stop.addEventListener('abort', close);
+    try {
+      if (avoidsLeader && (await feed.isLeader(this.#callMs))) return 'leads';
+      const session = await this.#begin(feed, endpoint);
+      // A session ends by itself, after it has fetched the last changes.
+      stop.removeEventListener('abort', close);
+      await session();
+      return undefined;
+    } catch (error) {
+      if (error instanceof StalledError) this.#stallMs *= 2;
+      else if (error instanceof EngineError && error.reason === 'timeout')
+        this.#callMs = Math.min(callMs.most, 2 * this.#callMs);
+      if (error instanceof EngineError && error.code === 'ENGINE_TOO_LARGE' && !this.#needsFragments) {
+        this.#needsFragments = true;
+        return undefined;
+      }
+      // In Raftsman's own clusters, the operator takes care of the rights.
+      const isOurs = (cluster.tlsDir ?? cluster.rootPasswordFile) !== undefined;
+      throw isOurs ? error : whoIsRefused(error, 'watch all keys', endpoint);
+    } finally {
+      stop.removeEventListener('abort', close);
+      close();
+    }
+  }
+
+  /** Begins a watch. The returned function reads it. */
+  async #begin(feed: ChangeFeed, { url }: Endpoint): Promise<() => Promise<void>> {
+    const { cluster, shared, stop, log } = this.#options;
+    const ledger = await this.#chooseLedger(feed);
+    const read = () => this.#readSame(feed, ledger);
+    const first = await read();
+    if (first.revision - ledger.revision > feed.mostBehind) {
+      this.#noteGap(ledger.revision, first.revision, 'a snapshot costs the members less than catching up');
+      ledger.skipTo(first.revision - 1);
+    }
+    const [{ clusterId, folder }, inFragments] = [ledger, this.#needsFragments];
+    const watch = await feed.watch(ledger.revision, { clusterId, inFragments, timeoutMs: this.#callMs });
+    log.info('following', { endpoint: url, folder, afterRevision: ledger.revision, inFragments });
+    this.#trouble = undefined;
+    const session = new Session({
+      engine: cluster.engine,
+      everyMs: cluster.everySeconds * 1000,
+      feed,
+      watch,
+      ledger,
+      outbox: this.#outbox,
+      shared,
+      stallMs: this.#stallMs,
+      // The answer that was too large is behind it then.
+      untilRevision: inFragments ? first.revision : Number.POSITIVE_INFINITY,
+      stop,
+      read,
+      onSafe: () => this.#noteSafe(),
+      onGap: (after, next) => this.#noteGap(after, next, 'the members do not have them any more'),
+    });
+    return async () => {
+      await session.run(first);
+      if (ledger.revision > first.revision) this.#needsFragments = false;
+    };
+  }
+
+  /** The present ledger while the cluster has its history. Else one that goes on where the store ends, or begins a folder. */
+  async #chooseLedger(feed: ChangeFeed): Promise<Ledger> {
+    const { cluster, home, stop, log } = this.#options;
+    const { prefix } = cluster;
+    const known = this.#ledger;
+    const position = await this.#readPosition(feed);
+    if (known !== undefined && (await this.#hasHistory(feed, position, known))) return known;
+    await this.#outbox.emptied();
+    const { clusterId } = position;
+    const stored = await this.#outbox.persist(async () => {
+      await home.store.check({ signal: stop, first: true, within: prefix });
+      return findTail({ home, prefix, clusterId, signal: stop, log });
+    }, stop);
+    // Another pod may have stored later revisions meanwhile.
+    const present = await this.#readPosition(feed);
+    if (present.clusterId !== clusterId) throw otherHistoryError();
+    const isSame =
+      stored !== undefined && stored.folder !== known?.folder && (await this.#hasHistory(feed, present, stored));
+    const tail = isSame ? stored : beginTail(prefix, present, stored);
+    if (!isSame && (stored ?? known) !== undefined)
+      log.warn('the cluster has another history: a new folder begins', { folder: tail.folder });
+    this.#archivedRevision = isSame ? tail.revision : undefined;
+    if (known === undefined && tail.safeUntil > 0)
+      this.#safe = { time: tail.safeUntil, at: performance.now() - Math.max(0, Date.now() - tail.safeUntil) };
+    this.#hasStored = false;
+    this.#ledger = new Ledger(tail);
+    return this.#ledger;
+  }
+
+  async #hasHistory(feed: ChangeFeed, position: Position, tail: Omit<Tail, 'safeUntil'>): Promise<boolean> {
+    if (position.clusterId !== tail.clusterId || position.revision < tail.revision) return false;
+    return agreesWithWitnesses(feed, tail.witnesses, this.#callMs);
+  }
+
+  async #readSame(feed: ChangeFeed, ledger: Ledger): Promise<Reading> {
+    const [began, received] = [now(), ledger.revision];
+    const { clusterId, revision } = await this.#readPosition(feed);
+    if (clusterId !== ledger.clusterId || revision < received) throw otherHistoryError();
+    this.#seenRevision = Math.max(revision, ledger.revision);
+    return { ...began, revision };
+  }
+
+  async #readPosition(feed: ChangeFeed): Promise<Position> {
+    const began = performance.now();
+    const position = await feed.readPosition(this.#options.stop.aborted ? callMs.least : this.#callMs);
+    this.#callMs = Math.min(callMs.most, Math.max(callMs.least, 4 * (performance.now() - began)));
+    return position;
+  }
+
+  #noteStored({ key, sizeBytes, folder, last, safe }: Delivered, since: number): void {
+    const { keeping, clock, stop } = this.#options;
+    keeping.noteStored({ key, sizeBytes });
+    void clock.noteStored(key, since, Date.now(), stop);
+    if (folder !== this.#ledger?.folder) return;
+    [this.#archivedRevision, this.#hasStored] = [last, true];
+    if (safe !== undefined && safe.at > (this.#safe?.at ?? Number.NEGATIVE_INFINITY)) this.#safe = safe;
+    this.#noteSafe();
+  }
+
+  /** A cluster at rest is safe without a new object. */
+  #noteSafe(): void {
+    const { safe, revision } = this.#ledger!;
+    this.#seenRevision = Math.max(this.#seenRevision ?? 0, revision);
+    if (safe === undefined) return;
+    if (safe.revision === revision) this.#stallMs = this.#options.shared.limits.stallMs;
+    if (safe.revision <= (this.#archivedRevision ?? -1)) this.#safe = safe;
+  }
+
+  #noteGap(afterRevision: number, nextRevision: number, why: string): void {
+    // In an empty folder, the changes only begin later.
+    if (this.#archivedRevision === undefined && this.#outbox.isEmpty) return;
+    this.#options.log.warn('changes are left out: a snapshot is needed', { afterRevision, nextRevision, why });
+  }
+}
+
+const otherHistoryError = (): EngineError =>
+  new EngineError('ENGINE_UNAVAILABLE', 'the cluster has another history than a moment ago', { reason: 'interrupted' });
