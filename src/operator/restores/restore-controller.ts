@@ -1,8 +1,10 @@
 /** Reconciles RaftRestores: verify, create, compare. */
 
+import { fillChangesDefaults } from '../../api/changes.ts';
 import { isExternal, type RaftCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotStore } from '../../api/kinds.ts';
+import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import {
   isPutBack,
   type RaftRestore,
@@ -46,7 +48,6 @@ import { planRestore } from './restore-plan.ts';
 import { planEnd } from './restore-status.ts';
 import type { Archive, RestoreAction } from './restore-types.ts';
 import { observeSafety } from './source/safety-snapshot.ts';
-import { findChangesPolicy } from './source/store-of-changes.ts';
 
 export const RESTORE_CONTROLLER = 'restore';
 
@@ -321,4 +322,13 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
           findCondition(after.status?.conditions, 'Ready')?.message,
     }),
   ];
+}
+
+/** Undefined unless a policy archives the changes of this cluster. Of several, the one that keeps them longest counts. */
+export function findChangesPolicy({ policies }: Pick<Views, 'policies'>, cluster: Key) {
+  const keepDays = ({ spec }: RaftSnapshotPolicy) => fillChangesDefaults(spec.changes ?? {}).keepDays;
+  return policies
+    .byIndex('cluster', cluster)
+    .filter(({ spec }) => spec.changes !== undefined)
+    .sort((a, b) => keepDays(b) - keepDays(a) || a.metadata.name.localeCompare(b.metadata.name))[0];
 }

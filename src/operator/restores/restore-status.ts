@@ -1,10 +1,18 @@
 /** The status of a restore while it runs, waits and ends, and the event that goes with it. Pure. */
+
 import { productOf } from '../../api/cluster.ts';
 import { findCondition, type Observation, setCondition, setRun, timestamp } from '../../api/conditions.ts';
 import type { PutBack } from '../../api/put-back.ts';
-import type { RaftRestore, RaftRestoreStatus, Replacement, Sending } from '../../api/restore.ts';
+import {
+  baseKeyOf,
+  type RaftRestore,
+  type RaftRestoreStatus,
+  type Replacement,
+  type Sending,
+} from '../../api/restore.ts';
 import type { Live } from '../../kube/objects.ts';
 import { expiries } from '../resources/job-state.ts';
+import { counted } from '../resources/units.ts';
 import { note, warning } from '../runtime/event-words.ts';
 import { same } from '../runtime/manifests.ts';
 import type { Archive, RestoreAction, RestoreObserved, RestorePlan } from './restore-types.ts';
@@ -153,4 +161,27 @@ function incomplete(reason: string, message: string): Observation {
 /** All bytes of an archive that has been verified. */
 export function allBytesOf({ sizeBytes }: Archive): Pick<RestoreFacts, 'bytes' | 'totalBytes'> {
   return sizeBytes === undefined ? {} : { bytes: sizeBytes, totalBytes: sizeBytes };
+}
+
+/** The beginning of the message about a moment that was verified in a store. */
+export function describeFound(archive: Archive): string {
+  const { changes, revision } = archive;
+  const base = `archive "${baseKeyOf(archive)}"`;
+  return changes
+    ? `${base} and ${counted(changes.count, 'archived change')} after it are whole, and lead to revision ${revision}`
+    : `${base} is whole, and contains revision ${revision}`;
+}
+
+/** A sentence for the result of a restore of a whole cluster. Empty without changes. */
+export function describeChanges({ changes }: Archive = {}): string[] {
+  if (!changes) return [];
+  return [
+    `The data come from archive "${changes.baseKey}" and ${counted(changes.count, 'archived change')} after it. Users and roles are those of the archive`,
+  ];
+}
+
+/** The end of the message of a restore that has found its moment in neither place. Empty if it has not asked the members. */
+export function describeMembersRefusal({ restore }: RestoreObserved): string {
+  const { notInMembers } = restore.status ?? {};
+  return notInMembers === undefined ? '' : `. The members do not have it either: ${notInMembers}`;
 }

@@ -5,7 +5,7 @@ import { isTrue } from '../../../api/conditions.ts';
 import { CONFIRMED } from '../../resources/labels.ts';
 import { diskOf } from '../../resources/names.ts';
 import { notFound } from '../../resources/not-found.ts';
-import { toOrigin } from '../source/archived-changes.ts';
+import { toOrigin } from '../source/named-archive.ts';
 import type { Goal, InPlaceObserved, Obstacle, WithCluster } from './in-place-types.ts';
 /** Undefined: the source has to be read first. */
 export function goalOf(observed: WithCluster): Goal | Obstacle | undefined {

@@ -13,9 +13,8 @@ import { counted } from '../../resources/units.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { cureOfFull, isFull } from '../replacement/replaced-members.ts';
-import { planEnd, restoreStatus } from '../restore-status.ts';
+import { describeChanges, planEnd, restoreStatus } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
-import { describeChanges } from '../source/archived-changes.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
 import { rollBack } from './replacement-steps.ts';
 /**

@@ -14,8 +14,8 @@ import { counted } from '../../resources/units.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { planEnd, planProgress, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
+import { turnToStore } from '../source/named-archive.ts';
 import { membersJob } from '../source/source-jobs.ts';
-import { turnToStore } from '../source/store-of-changes.ts';
 import { keepersOf } from './goal.ts';
 import type { InPlaceObserved } from './in-place-types.ts';
 

@@ -16,6 +16,7 @@ import { counted, listedMember } from '../../resources/units.ts';
 import { note } from '../../runtime/event-words.ts';
 import {
   allBytesOf,
+  describeChanges,
   planEnd,
   planProgress,
   planWait,
@@ -25,8 +26,7 @@ import {
 } from '../restore-status.ts';
 import type { Archive, RestoreObserved, RestorePlan, TargetPhrases } from '../restore-types.ts';
 import { archivedVersion, restoredSpec } from '../source/archive-fits.ts';
-import { describeChanges, toOrigin } from '../source/archived-changes.ts';
-import { planWithoutArchive, sourceOf } from '../source/named-archive.ts';
+import { planWithoutArchive, sourceOf, toOrigin } from '../source/named-archive.ts';
 import { planVerification } from '../source/verifying-archive.ts';
 import { isOfRestore, takenTarget } from './cluster-name.ts';
 import type { MemberFingerprint, NewClusterObserved } from './new-cluster-types.ts';

@@ -9,11 +9,16 @@ import { formatRestoreQuestion, parseQuestionFacts } from '../../resources/quest
 import { hashOf } from '../../runtime/manifests.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { asideToRead } from '../in-place/moment-in-members.ts';
-import { planProgress, planWait, type RestoreFacts, VERIFIED_PERCENT } from '../restore-status.ts';
+import {
+  describeFound,
+  describeMembersRefusal,
+  planProgress,
+  planWait,
+  type RestoreFacts,
+  VERIFIED_PERCENT,
+} from '../restore-status.ts';
 import { type Archive, phrasesOfExisting, type RestorePlan } from '../restore-types.ts';
-import { describeFound, withSource } from '../source/archived-changes.ts';
-import { planWithoutArchive, sourceOf } from '../source/named-archive.ts';
-import { describeMembersRefusal, turnToStore } from '../source/store-of-changes.ts';
+import { planWithoutArchive, sourceOf, turnToStore, withSource } from '../source/named-archive.ts';
 import { findReadableStore, isRefusal, planSource, readCopy } from '../source/verifying-archive.ts';
 import { nameJob, putBackJob } from './put-back-job.ts';
 import { findClusterObstacle } from './put-back-obstacles.ts';

@@ -14,7 +14,7 @@ import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { Obstacle } from '../in-place/in-place-types.ts';
 import { planProgress, planWait, restoreStatus, SERVING_PERCENT, VERIFIED_PERCENT } from '../restore-status.ts';
 import { phrasesOfExisting, type RestorePlan } from '../restore-types.ts';
-import { turnToStore } from '../source/store-of-changes.ts';
+import { turnToStore } from '../source/named-archive.ts';
 import { findReadableStore } from '../source/verifying-archive.ts';
 import { ask, readsStore } from './asking.ts';
 import { nameJob, putBackJob } from './put-back-job.ts';

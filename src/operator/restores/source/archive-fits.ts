@@ -3,12 +3,15 @@
  * refused only if it is certain, since this restore may be the only way back. Likely ones are reported. Pure.
  */
 
-import type { NewClusterSpec } from '../../../api/cluster.ts';
+import type { AnyCluster, NewClusterSpec } from '../../../api/cluster.ts';
 import { quotaOf } from '../../../api/cluster.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
+import type { ArchiveResult, ChangesReach } from '../../../archives/job-result.ts';
 import { OPERATOR_USER } from '../../../engines/engine.ts';
 import { lettingIn } from '../../../engines/missing-rights.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { orderedVersion } from '../../../engines/versions.ts';
+import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { rootSecretName } from '../../resources/certificates.ts';
 import { inUnits } from '../../resources/units.ts';
@@ -125,4 +128,18 @@ function roomFor(bytes: number): number {
 
 function inMebibytes(bytes: number): string {
   return `${Math.ceil(bytes / 1024 ** 2)}Mi`;
+}
+
+/** A store also has the archives of deleted clusters with the same name. A user who has named no store does not mean these. */
+export function isOfEarlierCluster(
+  { metadata, status }: Live<AnyCluster>,
+  { clusterId, createdAt }: ArchiveResult,
+): boolean {
+  return clusterId !== status?.clusterId && Date.parse(createdAt ?? '') < Date.parse(metadata.creationTimestamp);
+}
+
+/** For a user who has asked for the newest archive, and could have more. */
+export function describeReach({ spec }: RaftRestore, { revision, safeUntil }: ChangesReach): string {
+  const { clusterName, storeName } = spec.source.newest!;
+  return `archived changes go on until revision ${revision} (${safeUntil}), and this restore leaves them out. To have them, create a RaftRestore with spec.source: {moment: {clusterName: ${clusterName}, storeName: ${storeName}, last: true}}`;
 }

@@ -1,9 +1,10 @@
 /** Which archive a restore reads. Pure. */
 
-import { findCondition } from '../../../api/conditions.ts';
-import { baseKeyOf, storeNameIn } from '../../../api/restore.ts';
+import { findCondition, upTo } from '../../../api/conditions.ts';
+import { baseKeyOf, type RaftRestore, storeNameIn } from '../../../api/restore.ts';
+import type { AppliedChanges } from '../../../archives/job-result.ts';
 import { notFound } from '../../resources/not-found.ts';
-import { planEnd, planWait } from '../restore-status.ts';
+import { planEnd, planWait, type RestoreFacts } from '../restore-status.ts';
 import type { Archive, RestoreObserved, RestorePlan } from '../restore-types.ts';
 
 export type Source =
@@ -59,4 +60,38 @@ export function planWithoutArchive(
   return source.kind === 'waits'
     ? planWait(observed, source.reason, source.message, now)
     : planEnd(observed, 'Rejected', source.message, now);
+}
+
+/** What a restore records to go on in that store. `why`: the refusal of the members. Undefined if there is no such store. */
+export function turnToStore({ restore, changesStoreName: storeName }: RestoreObserved, why: string) {
+  if (storeName === undefined || restore.spec.source.moment === undefined) return undefined;
+  const facts: RestoreFacts = { archive: { storeName }, notInMembers: upTo(2048, why) };
+  return {
+    message: `the members do not have the moment, so it is looked for in RaftSnapshotStore "${storeName}"`,
+    facts,
+  };
+}
+
+/** The record of an archive, with the key and the changes that a Job has read. Never both `key` and `changes`: see api/restore.ts. */
+export function withSource(
+  { key: _, changes: __, ...archive }: Archive,
+  { key, changes }: { readonly key: string; readonly changes?: AppliedChanges },
+): Archive {
+  return {
+    ...archive,
+    ...(changes ? { changes: { baseKey: key, folder: changes.folder, count: changes.count } } : { key }),
+  };
+}
+
+/** What members start from. Undefined if the data do not come from a store. */
+export function toOrigin({ spec }: RaftRestore, archive: Archive) {
+  const { storeName, checksum, revision, changes } = archive;
+  const key = baseKeyOf(archive);
+  if (storeName === undefined || key === undefined) return undefined;
+  const { moment } = spec.source;
+  const isWhole = !changes && (moment === undefined || moment.last);
+  return {
+    archive: { storeName, key, checksum, ...(changes && { changes: changes.folder }) },
+    ...(!isWhole && revision !== undefined && { until: revision }),
+  };
 }

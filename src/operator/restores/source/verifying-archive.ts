@@ -17,7 +17,16 @@ import { storeFor } from '../../resources/store-readiness.ts';
 import { counted, heldWords } from '../../resources/units.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
-import { planEnd, planProgress, planWait, refuseArchive, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
+import {
+  describeFound,
+  describeMembersRefusal,
+  planEnd,
+  planProgress,
+  planWait,
+  refuseArchive,
+  restoreStatus,
+  VERIFIED_PERCENT,
+} from '../restore-status.ts';
 import type {
   Archive,
   RestoreAction,
@@ -26,11 +35,9 @@ import type {
   RestoreTarget,
   TargetPhrases,
 } from '../restore-types.ts';
-import { listDoubts, misfit } from './archive-fits.ts';
-import { describeFound, describeReach, withSource } from './archived-changes.ts';
-import { planWithoutArchive, sourceOf } from './named-archive.ts';
+import { describeReach, isOfEarlierCluster, listDoubts, misfit } from './archive-fits.ts';
+import { planWithoutArchive, sourceOf, withSource } from './named-archive.ts';
 import { verifyJob } from './source-jobs.ts';
-import { describeMembersRefusal, isOfEarlierCluster } from './store-of-changes.ts';
 
 const RECHECK_MS = 1_000;
 /** Failures that are about the archive or the request, not about the moment: a later try would end in the same way. */

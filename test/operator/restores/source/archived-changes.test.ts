@@ -1,4 +1,5 @@
 /** What each kind of restore does with a moment that lies in archived changes. */
+
 import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import { findCondition, timestamp } from '../../../../src/api/conditions.ts';
@@ -9,8 +10,8 @@ import type { Live } from '../../../../src/kube/objects.ts';
 import { listHeldFolders } from '../../../../src/operator/resources/held-changes.ts';
 import { holderName } from '../../../../src/operator/resources/lock.ts';
 import { goalOf } from '../../../../src/operator/restores/in-place/goal.ts';
+import { findChangesPolicy } from '../../../../src/operator/restores/restore-controller.ts';
 import { type AnyRestoreObserved, planRestore } from '../../../../src/operator/restores/restore-plan.ts';
-import { findChangesPolicy } from '../../../../src/operator/restores/source/store-of-changes.ts';
 import {
   archiveResult,
   checksumHex,
