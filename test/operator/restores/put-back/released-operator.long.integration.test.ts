@@ -3,16 +3,12 @@
  *
  * @needs root conda history
  */
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { symlinkSync } from 'node:fs';
-import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { apiVersion } from '../../../../src/api/meta.ts';
 import { type RaftRestore, withStandIn } from '../../../../src/api/restore.ts';
 import { released } from '../../../e2e/released.ts';
-import { newFolder } from '../../../setup/folder.ts';
-import { type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
+import { kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
+import { startReleased } from '../released-operator.ts';
 import { afterMistake, answer, beforeDeletion, mistaken, question, succeeded, waitsFor } from './mistake.ts';
 
 let server: Plane;
@@ -22,26 +18,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await server?.stop();
 });
-
-/** Returns the function that stops it. */
-function startReleased({ namespace }: Ground): () => Promise<unknown> {
-  const root = resolve(import.meta.dirname, '../../../..');
-  const folder = newFolder();
-  const sources = join(folder, 'sources.tar');
-  execFileSync('git', ['archive', `--output=${sources}`, released.commit, 'src', 'package.json'], { cwd: root });
-  execFileSync('tar', ['-xf', sources, '-C', folder]);
-  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-  const flags = [`--watch-namespace=${namespace}`, '--leader-elect=false', '--http-address=', '--clusters-at-once=0'];
-  const child = spawn(process.execPath, [join(folder, 'src/main.ts'), 'operator', ...flags], {
-    env: { KUBECONFIG: server.kubeconfig, RAFTSMAN_IMAGE: 'raftsman:test', RAFTSMAN_IMAGE_PULL_POLICY: 'Never' },
-    stdio: 'ignore',
-  });
-  const ended = once(child, 'exit');
-  return () => {
-    child.kill();
-    return ended;
-  };
-}
 
 test(`${released.version} writes nothing for a put-back, creates no cluster and frees the lock, and the next upgrade goes on`, async () => {
   await server.on('downgrade', async (ground) => {
@@ -70,7 +46,7 @@ test(`${released.version} writes nothing for a put-back, creates no cluster and 
     // No operator has added the stand-in to this one. The release fails at it, and goes on with all others.
     await ground.create(kinds.restore, 'bare', { source, target: keys('c', '/shop/pears') });
 
-    const stop = startReleased(ground);
+    const stop = startReleased(server, ground);
     try {
       await ground.until(kinds.cluster, 'c', (one) => one?.status?.operation?.type !== 'PutBack');
       await ground.condition(kinds.restore, 'unseen', 'Complete', waitsFor('Rejected'));
