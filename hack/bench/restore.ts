@@ -148,7 +148,7 @@ function manifestOf(spec: Awaited<ReturnType<typeof storeOf>>): string {
     .join('\n---\n');
 }
 
-/** The manifest from docs/recover/only-the-bucket.md. */
+/** A restore of the newest archive, for a user who has only the bucket. */
 const restoreOf = (engine: EngineName, clusterName: string, name: string): string =>
   JSON.stringify({
     apiVersion,
