@@ -3,7 +3,7 @@ import * as Type from 'typebox';
 import { conditions } from './conditions.ts';
 import type { Resource } from './meta.ts';
 import { type PodTemplate, podTemplate } from './pod.ts';
-import { choice, count, exactlyOne, keyOfData, nameOf, time } from './schema.ts';
+import { choice, count, exactlyOne, keyOfData, listOf, nameOf, text, time } from './schema.ts';
 import { azure } from './store-azure.ts';
 import { path } from './store-fields.ts';
 import { gcs } from './store-gcs.ts';
@@ -65,7 +65,7 @@ type EncryptionSpec = NonNullable<Type.Static<typeof encryption>>;
 const earlierArchives = Type.Optional(
   choice(
     ['Kept', 'Owned', 'Ignored'],
-    'What to do with archives of this namespace that are older than this RaftSnapshotStore, for example after the loss of a Kubernetes cluster. Kept: the newest 30 of each cluster get a RaftSnapshot again. When it is deleted, the archive stays, because the old Kubernetes cluster may still need it. Owned: as Kept, but an archive can be deleted with its RaftSnapshot, by retention or by hand. Choose this if the old Kubernetes cluster is gone for good. Ignored: they get no RaftSnapshots. Default: Kept.',
+    'What to do with archives of this namespace that are older than this RaftSnapshotStore, for example after the loss of a Kubernetes cluster. Kept: the newest 30 of each cluster get a RaftSnapshot again. When it is deleted, the archive stays, because the old Kubernetes cluster may still need it. Archived changes from that time stay too. Owned: as Kept, but an archive can be deleted with its RaftSnapshot, by retention or by hand, and changes expire by keepDays. Choose this if the old Kubernetes cluster is gone for good. Ignored: they get no RaftSnapshots. Default: Kept.',
   ),
 );
 
@@ -97,6 +97,17 @@ export const storeSpec = Type.Unsafe<
   },
 });
 
+export const MOST_EARLIER_CHANGES = 1000;
+
+const earlierChanges = Type.Object(
+  {
+    clusterName: text('The name of the cluster.', 253),
+    revision: count('The newest revision that can be restored.'),
+    safeUntil: Type.Optional(time('All writes until this time are in the store.')),
+  },
+  { description: 'How far the archived changes of a cluster go.' },
+);
+
 export const storeStatus = Type.Object(
   {
     observedGeneration: Type.Optional(count('The metadata.generation that this status describes.')),
@@ -119,6 +130,14 @@ export const storeStatus = Type.Object(
         ['Awaited', 'Returned'],
         'Whether archives that are older than this RaftSnapshotStore got their RaftSnapshots back. Awaited: not yet. Returned: yes. Empty: they get none.',
       ),
+    ),
+    earlierChanges: Type.Optional(
+      listOf(earlierChanges, {
+        description:
+          'The clusters whose archived changes go on after their newest earlier archive, as found when this RaftSnapshotStore was new. A RaftRestore with spec.source.moment.last restores them.',
+        maxItems: MOST_EARLIER_CHANGES,
+        keys: ['clusterName'],
+      }),
     ),
   },
   { description: 'The last known state of the store.' },

@@ -7,6 +7,11 @@ import { type Held, type Known, type SurveyOptions, survey, withFacts } from './
 const mostOfEach = 30;
 const mostOfAll = 1000;
 
+export interface Earlier extends Known {
+  /** How far archived changes go on after it. `safeUntil`: in milliseconds; 0 if it is not known. */
+  readonly changes?: { readonly revision: number; readonly safeUntil: number } | undefined;
+}
+
 export interface Contents {
   readonly count: number;
   readonly bytes: number;
@@ -15,7 +20,7 @@ export interface Contents {
   /** Pages of the list: what another look costs. */
   readonly pages: number;
   /** The newest archives of each cluster from before `before`, in the order of their age, oldest first. Absent without `before`. */
-  readonly earlier?: readonly Known[];
+  readonly earlier?: readonly Earlier[];
 }
 
 /** `before`: also returns archives that were taken before this time. */

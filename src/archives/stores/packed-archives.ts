@@ -1,9 +1,9 @@
 /** Packs archives with their facts into the short message that a Job can leave at its end. */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { type ArchiveFacts, factsText, parseFacts } from './archive-facts.ts';
-import type { Contents } from './namespace-contents.ts';
+import type { Contents, Earlier } from './namespace-contents.ts';
 import { timeOf } from './parse-answers.ts';
-import { heldAs, type Known } from './survey-archives.ts';
+import { heldAs } from './survey-archives.ts';
 
 /** Characters for archives: the whole message can have 4096 bytes. */
 const room = 3000;
@@ -52,13 +52,14 @@ const mostBytes = 1024 * 1024;
  * Packs as many of the newest archives as fit into `room` characters. Of each it keeps what a list needs: the rest is in the archive
  * itself.
  */
-export function pack(archives: readonly Known[], room: number): string {
+export function pack(archives: readonly Earlier[], room: number): string {
   for (let kept = archives; ; kept = kept.slice(Math.ceil(kept.length / 10))) {
-    const rows = kept.map(({ held, facts }) => [
+    const rows = kept.map(({ held, facts, changes }) => [
       held.key,
       held.sizeBytes,
       Math.floor(held.takenAt.getTime() / 1000),
       ...(facts ? [factsText(shorten(facts)).trimEnd()] : []),
+      ...(facts && changes ? [changes.revision, changes.safeUntil] : []),
     ]);
     const text = deflateRawSync(JSON.stringify(rows), { level: 9 }).toString('base64');
     if (text.length <= room || kept.length === 0) return text;
@@ -70,7 +71,7 @@ function shorten({ sizeBytes, revision, keys, engine, engineVersion, clusterId, 
 }
 
 /** Leaves out anything that `pack` does not write. */
-export function unpack(text: string): readonly Known[] {
+export function unpack(text: string): readonly Earlier[] {
   let rows: unknown;
   try {
     rows = JSON.parse(inflateRawSync(Buffer.from(text, 'base64'), { maxOutputLength: mostBytes }).toString());
@@ -78,11 +79,13 @@ export function unpack(text: string): readonly Known[] {
     return [];
   }
   return (Array.isArray(rows) ? rows : []).flatMap((row: unknown) => {
-    const [key, sizeBytes, seconds, facts] = Array.isArray(row) ? (row as unknown[]) : [];
+    const [key, sizeBytes, seconds, facts, revision, safeUntil] = Array.isArray(row) ? (row as unknown[]) : [];
     if (typeof key !== 'string' || typeof sizeBytes !== 'number' || typeof seconds !== 'number') return [];
     const held = heldAs({ key, sizeBytes });
     const takenAt = new Date(seconds * 1000);
     if (held === undefined || Number.isNaN(takenAt.getTime())) return [];
-    return [{ held: { ...held, takenAt }, facts: typeof facts === 'string' ? parseFacts(facts) : undefined }];
+    const known = { held: { ...held, takenAt }, facts: typeof facts === 'string' ? parseFacts(facts) : undefined };
+    const isTime = isCount(safeUntil) && !Number.isNaN(new Date(safeUntil).getTime());
+    return [isCount(revision) && isTime ? { ...known, changes: { revision, safeUntil } } : known];
   });
 }

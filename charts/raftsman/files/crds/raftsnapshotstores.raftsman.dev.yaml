@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "459"
+    raftsman.dev/extent: "464"
 spec:
   group: raftsman.dev
   names:
@@ -490,9 +490,10 @@ spec:
                 earlierArchives:
                   description: "What to do with archives of this namespace that are older than this RaftSnapshotStore, for example after
                     the loss of a Kubernetes cluster. Kept: the newest 30 of each cluster get a RaftSnapshot again. When
-                    it is deleted, the archive stays, because the old Kubernetes cluster may still need it. Owned: as
-                    Kept, but an archive can be deleted with its RaftSnapshot, by retention or by hand. Choose this if
-                    the old Kubernetes cluster is gone for good. Ignored: they get no RaftSnapshots. Default: Kept."
+                    it is deleted, the archive stays, because the old Kubernetes cluster may still need it. Archived
+                    changes from that time stay too. Owned: as Kept, but an archive can be deleted with its
+                    RaftSnapshot, by retention or by hand, and changes expire by keepDays. Choose this if the old
+                    Kubernetes cluster is gone for good. Ignored: they get no RaftSnapshots. Default: Kept."
                   type: string
                   enum:
                     - Kept
@@ -2221,5 +2222,34 @@ spec:
                   enum:
                     - Awaited
                     - Returned
+                earlierChanges:
+                  description: The clusters whose archived changes go on after their newest earlier archive, as found when this
+                    RaftSnapshotStore was new. A RaftRestore with spec.source.moment.last restores them.
+                  type: array
+                  maxItems: 1000
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - clusterName
+                  items:
+                    description: How far the archived changes of a cluster go.
+                    type: object
+                    required:
+                      - clusterName
+                      - revision
+                    properties:
+                      clusterName:
+                        description: The name of the cluster.
+                        type: string
+                        maxLength: 253
+                      revision:
+                        description: The newest revision that can be restored.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      safeUntil:
+                        description: All writes until this time are in the store.
+                        type: string
+                        format: date-time
               default:
                 observedGeneration: 0

@@ -7,8 +7,9 @@ import { setRun, timestamp } from '../../../api/conditions.ts';
 import { raftSnapshot } from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
-import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { MOST_EARLIER_CHANGES, type RaftSnapshotStore } from '../../../api/store.ts';
 import type { ArchiveFacts } from '../../../archives/stores/archive-facts.ts';
+import type { Earlier } from '../../../archives/stores/namespace-contents.ts';
 import { dueAt, type Known } from '../../../archives/stores/survey-archives.ts';
 import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists, isInvalid } from '../../../kube/errors.ts';
@@ -29,6 +30,17 @@ export function isNew(status: RaftSnapshotStore['status']): boolean {
 export function awaitedSince({ metadata, spec, status }: Live<RaftSnapshotStore>): Date | undefined {
   const awaits = isNew(status) || status?.earlierArchives === 'Awaited';
   return awaits && spec.earlierArchives !== 'Ignored' ? new Date(metadata.creationTimestamp) : undefined;
+}
+
+/** For the status of the store. */
+export function listEarlierChanges(earlier: readonly Earlier[]) {
+  return earlier
+    .flatMap(({ held: { cluster: clusterName }, changes }) => {
+      if (!changes) return [];
+      const { revision, safeUntil } = changes;
+      return [{ clusterName, revision, ...(safeUntil > 0 && { safeUntil: timestamp(new Date(safeUntil)) }) }];
+    })
+    .slice(-MOST_EARLIER_CHANGES);
 }
 
 const atOnce = 8;

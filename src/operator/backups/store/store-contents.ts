@@ -3,6 +3,7 @@
  * the less often it is counted.
  */
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts';
 import { type Contents, contentsOf } from '../../../archives/stores/namespace-contents.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import { type Held as HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
@@ -77,7 +78,8 @@ export class ContentsPolls {
     try {
       const own = this.#held.own(key, store);
       const only = (archive: HeldArchive) => !this.#isUnsettled(archive, store, own);
-      const sums = await contentsOf(opened, store.metadata.namespace ?? '', { before, only, signal });
+      const archives = await contentsOf(opened, store.metadata.namespace ?? '', { before, only, signal });
+      const sums = await addEarlierChanges(opened, archives, { signal });
       const isEmpty = before !== undefined && sums.count === 0;
       const elsewhere = isEmpty ? await otherNamespaces(store, opened, signal) : [];
       return { contents: { ...sums, elsewhere }, sums, own };

@@ -22,7 +22,7 @@ import {
 } from '../../runtime/runtime-types.ts';
 import { writeStatus } from '../../runtime/writes.ts';
 import { keysReferences } from './encryption-keys.ts';
-import { awaitedSince, returnRecords } from './existing-archives.ts';
+import { awaitedSince, listEarlierChanges, returnRecords } from './existing-archives.ts';
 import { type Counted, Held } from './own-archives.ts';
 import { type Reference, References } from './secret-references.ts';
 import { checkedStore } from './store-check.ts';
@@ -172,7 +172,16 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       const text = `there are no archives of namespace "${store.metadata.namespace}", but there are some of ${elsewhere.join(', ')}: to get those back, create the store there`;
       deps.events.record(written, note('ArchivesElsewhere', 'ReturnRecords', text));
     }
-    const status: RaftSnapshotStoreStatus = { ...written.status, earlierArchives: 'Returned' };
+    const earlierChanges = listEarlierChanges(earlier);
+    if (earlierChanges.length > 0) {
+      const text = `found archived changes of ${counted(earlierChanges.length, 'cluster')} after the newest archive: status.earlierChanges says how far they go. A RaftRestore with spec.source.moment.last restores them`;
+      deps.events.record(written, note('ChangesFound', 'ReturnRecords', text));
+    }
+    const status: RaftSnapshotStoreStatus = {
+      ...written.status,
+      earlierArchives: 'Returned',
+      ...(earlierChanges.length > 0 && { earlierChanges }),
+    };
     await writeStatus(client, raftSnapshotStore, views.stores, written, status);
   }
 

@@ -1,4 +1,5 @@
 /** `raftsman job check`: tests whether the store exists, accepts the credentials and takes archives. */
+import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts';
 import type { DeleteResult } from '../../../archives/job-result.ts';
 import { contentsOf } from '../../../archives/stores/namespace-contents.ts';
 import { packContents } from '../../../archives/stores/packed-archives.ts';
@@ -25,9 +26,11 @@ async function check(
   tracker.at('Checking', 0);
   const notes = await store.check({ signal, within: prefix, first: true, write: true, thorough: true });
   const contents = prefix.endsWith('/')
-    ? await contentsOf(store, prefix.slice(0, -1), { before, signal }).catch((error: unknown) => {
-        log.warn('the store can be used, but its archives cannot be counted', { error });
-      })
+    ? await contentsOf(store, prefix.slice(0, -1), { before, signal })
+        .then((found) => addEarlierChanges(store, found, { signal }))
+        .catch((error: unknown) => {
+          log.warn('the store can be used, but its archives cannot be counted', { error });
+        })
     : undefined;
   return {
     key: '',
