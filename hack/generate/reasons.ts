@@ -243,7 +243,8 @@ export const reasons: Vocabulary['reasons'] = {
     ChecksumRight: 'The archive was read back, and is as it was written.',
     Restored: 'The archive has passed a restore test.',
     Proving: 'The [verification](../back-up/verification.md) is running.',
-    Waiting: 'The verification waits for its turn, or until the cluster of an earlier try is deleted.',
+    Waiting:
+      'The verification waits for its turn, for archived changes, or until the cluster of an earlier try is deleted.',
     NotLookedAt:
       'The archive could not be read, so there is no result yet. The operator tries again, less and less often, and at once when the store is ready again.',
     NotRestored:
@@ -260,6 +261,16 @@ export const reasons: Vocabulary['reasons'] = {
       "The archive is intact, but lacks keys of the policy's `spec.verification.expect`. Check the cluster's data, or correct the field.",
     StaysSealed:
       "Vault's archive is intact, but your [unseal keys](../external/vault.md) do not open it. After a rekey, keep the old keys as long as their archives.",
+  },
+  'RaftSnapshot: `ChangesVerified`': {
+    ChangesEqual: 'The snapshot before this one and the archived changes give exactly the data of this one.',
+    ChangesDiffer:
+      'The snapshot before this one and the archived changes give other data. Do not restore moments between the two: see [verification](../back-up/verification.md#archived-changes).',
+    ChangesDamaged:
+      'An object of changes is damaged, so later moments before this snapshot cannot be restored. Find out what writes to the store.',
+    ChangesMissing:
+      "The changes before this snapshot have a gap, or are not archived yet. See the policy's `status.changes`.",
+    ChangesNotCompared: 'There is no earlier snapshot to build on, or the Job has failed. The message says which.',
   },
   'RaftSnapshot: `Deleting`': {
     BeingCopied: 'The archive is deleted once a copy of it is complete.',

@@ -74,7 +74,8 @@ export const verificationSpec = Type.Object(
     ),
   },
   {
-    description: 'How and when to verify archives of this policy. They are verified one at a time. Default: never.',
+    description:
+      'How and when to verify archives of this policy. They are verified one at a time. With spec.changes, so are the changes that lead to them. Default: never.',
     ...rules(
       {
         rule: '!has(self.every) || !has(self.schedule)',
@@ -90,6 +91,9 @@ export const verificationSpec = Type.Object(
 
 const mode = choice(modes, `How the archive is verified. ${MODE}`);
 
+/** The type of a snapshot's condition: whether the snapshot before it and the archived changes give its data. */
+export const CHANGES_VERIFIED = 'ChangesVerified';
+
 /** `status.verification` of a RaftSnapshot. */
 export const snapshotProofs = Type.Object(
   {
@@ -102,6 +106,9 @@ export const snapshotProofs = Type.Object(
           since: time('The time when this verification became due.'),
           tried: Type.Optional(time('The time when the last attempt began.')),
           next: Type.Optional(time('The time of the next attempt.')),
+          changes: Type.Optional(
+            choice(['Running', 'Done'], 'How far the verification of archived changes is. It comes first.'),
+          ),
         },
         { description: 'The verification that has no result yet.' },
       ),

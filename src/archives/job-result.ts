@@ -66,6 +66,8 @@ export interface ArchiveResult extends HeldFacts, Partial<MomentFacts> {
   readonly seal?: Seal;
   /** For `compare` and `try`. */
   readonly comparison?: Comparison;
+  /** For `verify --rebuild`. */
+  readonly rebuilt?: Rebuilt;
   /** For `moment` and `fetch`, if the moment lies behind this archive. */
   readonly changes?: AppliedChanges;
   /** For `find --newest`, if archived changes go on behind this archive. */
@@ -86,6 +88,18 @@ export interface ChangesReach {
   readonly revision: number;
   /** The cluster had no later revision at this time. RFC 3339, UTC. */
   readonly safeUntil: string;
+}
+
+/** An archive beside the state that the snapshot before it and the archived changes give. */
+export interface Rebuilt {
+  /** `Missing`: the changes have a gap. `Damaged`: an object that has the missing ones cannot be used. */
+  readonly verdict: 'Equal' | 'Different' | 'Damaged' | 'Missing' | 'NoBase' | 'NoChanges';
+  /** The key of the snapshot before it. */
+  readonly base?: string;
+  /** Of the changes that were applied. */
+  readonly count?: number;
+  /** What differs, or what is missing. */
+  readonly detail?: string;
 }
 
 /** An archive beside the data that servers of Vault, Nomad or Consul have. Only entries that users have stored count. */
@@ -288,6 +302,7 @@ export function parseOutcome(message: string | undefined): Outcome | undefined {
     ...(typeof value['sealed'] === 'boolean' ? { sealed: value['sealed'] } : {}),
     ...(Array.isArray(value['kinds']) && { kinds: value['kinds'] as KindCount[] }),
     ...(value['seal'] !== undefined && { seal: value['seal'] as Seal }),
+    ...(value['rebuilt'] !== undefined && { rebuilt: value['rebuilt'] as Rebuilt }),
     ...(value['comparison'] !== undefined && { comparison: value['comparison'] as Comparison }),
   };
 }

@@ -34,6 +34,7 @@ export const jobFlags = {
   restores: { type: 'string' },
   'earlier-than': { type: 'string' },
   note: { type: 'string' },
+  rebuild: { type: 'boolean' },
   revision: { type: 'string' },
   time: { type: 'string' },
   'before-deletion-of': { type: 'string' },
@@ -133,13 +134,14 @@ const rows = {
     readsArchive: true,
     deadlineSeconds: HOUR,
     required: ['key'],
-    optional: ['checksum', 'engine', 'note'],
+    optional: ['checksum', 'engine', 'note', 'rebuild'],
     help: `read a whole archive from the store
              --key KEY                  the key of the archive
              --checksum SHA-256         fail if the checksum differs; in hex, or as sha-256= and Base64. If it is right, the
                                         archive is not unpacked
              --engine TYPE              fail if the data are of another engine
-             --note MODE                unpack the archive in any case, and record beside it that it was verified, and how`,
+             --note MODE                unpack the archive in any case, and record beside it that it was verified, and how
+             --rebuild                  also build its state from the snapshot before it and the archived changes, and compare them`,
   },
   find: {
     writesStore: false,

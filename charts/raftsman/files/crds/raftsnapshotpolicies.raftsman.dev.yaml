@@ -347,7 +347,8 @@ spec:
                     - Delete
                   default: Delete
                 verification:
-                  description: "How and when to verify archives of this policy. They are verified one at a time. Default: never."
+                  description: "How and when to verify archives of this policy. They are verified one at a time. With spec.changes, so are
+                    the changes that lead to them. Default: never."
                   type: object
                   x-kubernetes-validations:
                     - rule: "!has(self.every) || !has(self.schedule)"

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "60"
+    raftsman.dev/extent: "63"
 spec:
   group: raftsman.dev
   names:
@@ -423,6 +423,12 @@ spec:
                           description: The time of the next attempt.
                           type: string
                           format: date-time
+                        changes:
+                          description: How far the verification of archived changes is. It comes first.
+                          type: string
+                          enum:
+                            - Running
+                            - Done
                     request:
                       description: The last value of the annotation raftsman.dev/verify that was acted on.
                       type: string

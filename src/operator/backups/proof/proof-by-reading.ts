@@ -20,7 +20,7 @@ import { listDifferences, verdictOf } from './proof-outcome.ts';
 import type { Running } from './proof-status.ts';
 import type { ProofObserved, ProofPlan } from './proof-types.ts';
 
-const RECHECK_MS = 1_000;
+export const RECHECK_MS = 1_000;
 
 export function planReading(
   observed: ProofObserved,

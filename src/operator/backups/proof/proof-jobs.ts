@@ -57,6 +57,13 @@ export function readingJob(observed: ProofObserved, store: Live<RaftSnapshotStor
   ]);
 }
 
+/** Builds the archive's state from the snapshot before it and the archived changes. */
+export function rebuildingJob(observed: ProofObserved, store: Live<RaftSnapshotStore>): Manifest {
+  const { key = '', checksum, engine } = observed.snapshot.status ?? {};
+  const ofEngine = engine === undefined ? [] : [`--engine=${engine}`];
+  return job(observed, store, 'verify', [keyFlag(key), ...checksumFlag(checksum), ...ofEngine, '--rebuild']);
+}
+
 /** Records beside the archive that a cluster was started from it. */
 export function notingJob(observed: ProofObserved, store: Live<RaftSnapshotStore>, time: string): Manifest {
   const { key = '', sizeBytes = 0, givenUpBy: _, ...known } = observed.snapshot.status ?? {};

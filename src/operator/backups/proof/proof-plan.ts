@@ -11,6 +11,7 @@ import { warning } from '../../runtime/event-words.ts';
 import { planReading } from './proof-by-reading.ts';
 import { planRestoreTest } from './proof-by-restore.ts';
 import { withoutJobs, withoutRestore } from './proof-jobs.ts';
+import { planChangesProof } from './proof-of-changes.ts';
 import { hasArchive, markAbandoned, markWanted } from './proof-status.ts';
 import type { ProofAction, ProofObserved, ProofPlan } from './proof-types.ts';
 
@@ -31,6 +32,8 @@ export function planProof(observed: ProofObserved, now: Date): ProofPlan {
     const status = { kind: 'status', status: markAbandoned(snapshot, why, now) } as const;
     return { actions: [status, { kind: 'event', event }, ...planRemovals(observed)] };
   }
+  const ofChanges = planChangesProof(observed, found.store, running, now);
+  if (ofChanges) return ofChanges;
   // The Job itself starts a server of Vault, Nomad or Consul.
   const needsCluster = running.mode === 'Restore' && !isProduct(snapshot.status?.engine);
   return (needsCluster ? planRestoreTest : planReading)(observed, found.store, running, now);

@@ -56,7 +56,9 @@ export class BaseList {
     if (clusterId === undefined || revision === undefined) return undefined;
     const takenAt = (timeOf(createdAt) ?? held.takenAt).getTime();
     const writtenAt = held.modifiedAt?.getTime() ?? takenAt;
-    return { clusterId, revision, oldest: Math.min(compactedRevision ?? revision, revision), takenAt, writtenAt };
+    const oldest = compactedRevision ?? revision;
+    // An etcd's snapshot names its newest record, which a compaction may have removed.
+    return { clusterId, revision: Math.max(revision, oldest), oldest, takenAt, writtenAt };
   }
 
   /** The facts beside an archive are written after it, and only if the credentials allow that. */

@@ -17,6 +17,8 @@ export const run: RunVerb = (job) => {
     const result = await withNoted(work, verified);
     const proof = given.note && { verification: { mode: given.note, time: new Date().toISOString() } };
     if (proof) await noteFacts(work, result, log, proof);
-    return result;
+    if (given.rebuild !== true) return result;
+    const { rebuildSnapshot } = await import('../rebuild-snapshot.ts');
+    return { ...result, rebuilt: await rebuildSnapshot(work, result) };
   });
 };
