@@ -315,9 +315,10 @@ const sending = Type.Object(
   { description: 'The progress of a restore into Vault, Nomad or Consul.' },
 );
 
-/** `baseKey` is here and not in `key`: version 0.3 would restore that archive alone (docs/internals/restores.md). */
+/** Store and archive are named here, and not beside it: version 0.3 would restore that archive alone (docs/internals/restores.md). */
 const archivedChanges = Type.Object(
   {
+    storeName: nameOf('The RaftSnapshotStore with the archive and the changes.'),
     baseKey: archiveKey(
       'The key of the archive that the changes are added to. Users and roles are those of this archive.',
     ),
@@ -338,7 +339,9 @@ export const restoreStatus = Type.Object(
     archive: Type.Optional(
       Type.Object(
         {
-          storeName: Type.Optional(nameOf('The RaftSnapshotStore with the archive.')),
+          storeName: Type.Optional(
+            nameOf('The RaftSnapshotStore with the archive. With changes, it is in changes.storeName.'),
+          ),
           key: Type.Optional(
             archiveKey('The key of the archive in the store. With changes, it is in changes.baseKey.'),
           ),
@@ -349,7 +352,7 @@ export const restoreStatus = Type.Object(
         },
         {
           description:
-            'What is restored, as it was verified before anything was changed. Without storeName, it comes from the members of the cluster.',
+            'What is restored, as it was verified before anything was changed. Without storeName and changes, it comes from the members of the cluster.',
         },
       ),
     ),
@@ -430,6 +433,10 @@ export type RaftRestore = Resource<'RaftRestore', RaftRestoreSpec, RaftRestoreSt
 /** The store that the source names. Undefined if it names a snapshot, or no store. */
 export const storeNameIn = ({ archive, newest, moment: found }: RaftRestoreSpec['source']): string | undefined =>
   archive?.storeName ?? newest?.storeName ?? found?.storeName;
+
+/** The store that a restore reads, with or without changes. Undefined if it is not known yet, or the data come from the members. */
+export const storeNameOf = (archive: RaftRestoreStatus['archive']): string | undefined =>
+  archive?.changes?.storeName ?? archive?.storeName;
 
 /** The key of the archive that a restore reads, with or without changes behind it. */
 export const baseKeyOf = (archive: RaftRestoreStatus['archive']): string | undefined =>

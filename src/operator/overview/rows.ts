@@ -57,7 +57,7 @@ export function describeSource(run: RaftRestore): string {
   if (newest)
     return `the newest backup of ${newest.clusterName}${newest.notAfter ? ` before ${formatUtc(newest.notAfter)}` : ''}`;
   if (!moment) return `the data from before restore ${undoOf}`;
-  const where = status?.archive?.changes ? `, from archived changes in store ${status.archive.storeName}` : '';
+  const where = status?.archive?.changes ? `, from archived changes in store ${status.archive.changes.storeName}` : '';
   if (moment.revision !== undefined) return `revision ${moment.revision}${where}`;
   const asked = moment.before
     ? `the moment before ${isPutBack(run) ? 'a deletion' : `the deletion of ${moment.before.deletionOf}`}`

@@ -2,7 +2,7 @@
 import type { RaftCompaction } from '../../api/compaction.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
-import { isPutBack, type RaftRestore, storeNameIn, targetName } from '../../api/restore.ts';
+import { isPutBack, type RaftRestore, storeNameIn, storeNameOf, targetName } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { limitsMs, type Patience } from './patience.ts';
@@ -103,5 +103,5 @@ function chooseCommand(run: Run, reason: string): string {
 /** Undefined unless the run has exactly one store. */
 function storeOf(run: Run): string | undefined {
   if (run.kind === 'RaftSnapshot') return run.spec.copyOf === undefined ? run.spec.storeName : undefined;
-  return run.kind === 'RaftRestore' ? (run.status?.archive?.storeName ?? storeNameIn(run.spec.source)) : undefined;
+  return run.kind === 'RaftRestore' ? (storeNameOf(run.status?.archive) ?? storeNameIn(run.spec.source)) : undefined;
 }

@@ -25,7 +25,7 @@ import {
 } from '../../api/kinds.ts';
 import { type AnySnapshotPolicy, type FleetPolicy, isFleet, type RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
-import { type RaftRestore, storeNameIn, targetName } from '../../api/restore.ts';
+import { type RaftRestore, storeNameIn, storeNameOf, targetName } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { describeUnknownFields, known } from '../../api/unknown-fields.ts';
@@ -225,7 +225,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
     fleets: new Latest(partOf(policies, isFleet), clock, isFleet),
     restores: latest<RaftRestore>(raftRestore, own, {
       snapshot: byName(({ spec }) => spec.source.snapshotName),
-      store: byName(({ spec, status }) => status?.archive?.storeName ?? storeNameIn(spec.source)),
+      store: byName(({ spec, status }) => storeNameOf(status?.archive) ?? storeNameIn(spec.source)),
       target: byName(targetName),
     }),
     recoveries: latest<RaftRecovery>(

@@ -11,6 +11,7 @@ import {
   type RaftRestoreStatus,
   standInFor,
   storeNameIn,
+  storeNameOf,
   targetName,
 } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
@@ -175,7 +176,7 @@ async function observe(
   const { source } = restore.spec;
   const snapshot =
     source.snapshotName === undefined ? undefined : views.snapshots.get(keyBeside(restore, source.snapshotName));
-  const storeName = restore.status?.archive?.storeName ?? storeNameIn(source) ?? snapshot?.spec.storeName;
+  const storeName = storeNameOf(restore.status?.archive) ?? storeNameIn(source) ?? snapshot?.spec.storeName;
   const store = storeName === undefined ? undefined : views.stores.get(keyBeside(restore, storeName));
   const targetKey = keyBeside(restore, targetName(restore));
   const isNew = restore.spec.target.cluster === undefined && !isPutBack(restore);

@@ -133,7 +133,7 @@ async function tellPlan(session: Session, run: RaftRestore, data: string): Promi
     [
       'Found in',
       archive?.changes &&
-        `store ${archive.storeName}: a snapshot and ${counted(archive.changes.count, 'archived change')}`,
+        `store ${archive.changes.storeName}: a snapshot and ${counted(archive.changes.count, 'archived change')}`,
     ],
     // The moment of an undo is that of the restore that it takes back.
     ['Revision', moment && !isUndo ? `${moment.revision}${reached}` : undefined],

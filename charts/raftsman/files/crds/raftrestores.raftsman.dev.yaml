@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "679"
+    raftsman.dev/extent: "680"
 spec:
   group: raftsman.dev
   names:
@@ -2801,12 +2801,12 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                 archive:
-                  description: What is restored, as it was verified before anything was changed. Without storeName, it comes from the
-                    members of the cluster.
+                  description: What is restored, as it was verified before anything was changed. Without storeName and changes, it comes
+                    from the members of the cluster.
                   type: object
                   properties:
                     storeName:
-                      description: The RaftSnapshotStore with the archive.
+                      description: The RaftSnapshotStore with the archive. With changes, it is in changes.storeName.
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -2820,10 +2820,17 @@ spec:
                       description: The archived changes that lead from an archive to the revision that is restored.
                       type: object
                       required:
+                        - storeName
                         - baseKey
                         - folder
                         - count
                       properties:
+                        storeName:
+                          description: The RaftSnapshotStore with the archive and the changes.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                         baseKey:
                           description: The key of the archive that the changes are added to. Users and roles are those of this archive.
                           type: string

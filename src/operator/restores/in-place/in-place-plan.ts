@@ -4,7 +4,7 @@
  */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
-import { targetName } from '../../../api/restore.ts';
+import { storeNameOf, targetName } from '../../../api/restore.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { releaseLock } from '../../resources/lock.ts';
@@ -72,7 +72,7 @@ function stop(observed: InPlaceObserved, { reason, message, isFinal, acknowledge
 function readSource(observed: WithCluster, now: Date): RestorePlan {
   const { restore, target } = observed;
   const { moment } = restore.spec.source;
-  if (moment && (moment.storeName ?? restore.status?.archive?.storeName) === undefined)
+  if (moment && (moment.storeName ?? storeNameOf(restore.status?.archive)) === undefined)
     return findMomentInMembers(observed, moment, now);
   return planSource(
     observed,

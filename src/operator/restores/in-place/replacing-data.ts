@@ -6,8 +6,7 @@
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
-import type { RaftRestore } from '../../../api/restore.ts';
-import { targetName } from '../../../api/restore.ts';
+import { type RaftRestore, storeNameOf, targetName } from '../../../api/restore.ts';
 import { raisedAbove } from '../../../base/lineage.ts';
 import { quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -279,7 +278,7 @@ export function questionsOf(
   const { step, since, lineage, expectedHash } = replacement;
   const { lineage: present = 1 } = target.status ?? {};
   // Before members make an earlier state out of their present data, all must still have that one.
-  const isOfPresent = archive?.storeName === undefined && (moment?.lineage ?? present) === present;
+  const isOfPresent = storeNameOf(archive) === undefined && (moment?.lineage ?? present) === present;
   const ownRevision = isOfPresent ? archive?.revision : undefined;
   const revision = lineage ? lineage.revision : ownRevision;
   const moves =

@@ -2,7 +2,7 @@
 
 import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
-import { storeNameIn } from '../../../api/restore.ts';
+import { storeNameIn, storeNameOf } from '../../../api/restore.ts';
 import { isPutBackResult, type PutBackResult } from '../../../archives/job-result.ts';
 import { currentJob, expiries, remedy } from '../../resources/job-state.ts';
 import { formatRestoreQuestion, parseQuestionFacts } from '../../resources/question.ts';
@@ -102,7 +102,7 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
 
 /** Otherwise the source is the history of the members. */
 export function readsStore({ restore: { spec, status } }: Putting): boolean {
-  return (status?.archive?.storeName ?? storeNameIn(spec.source) ?? spec.source.snapshotName) !== undefined;
+  return (storeNameOf(status?.archive) ?? storeNameIn(spec.source) ?? spec.source.snapshotName) !== undefined;
 }
 
 /** The value stands for this restore, these data and this plan, so that no manifest has it in advance. */
@@ -136,17 +136,18 @@ export function ask(putting: Putting, before: PutBack, result: PutBackResult, no
     warnings: [...warnings],
   };
   const known = restore.status?.archive;
+  const storeName = storeNameOf(known);
   const archive: Archive =
-    known?.storeName === undefined
+    storeName === undefined
       ? { revision }
-      : { ...withSource(known, result), checksum: result.checksum, revision };
+      : { ...withSource({ ...known, storeName }, result), checksum: result.checksum, revision };
   const moment = {
     revision,
     ...(result.lineage !== undefined && { lineage: result.lineage }),
     ...(reachedAt !== undefined && { time: reachedAt }),
   };
   const verified =
-    archive.storeName === undefined
+    storeName === undefined
       ? { reason: 'MomentFound', message: `the members still have revision ${revision}` }
       : { reason: 'ArchiveWhole', message: describeFound(archive) };
   const facts: RestoreFacts = {

@@ -1,7 +1,7 @@
 /** Which archive a restore reads. Pure. */
 
 import { findCondition, upTo } from '../../../api/conditions.ts';
-import { baseKeyOf, type RaftRestore, storeNameIn } from '../../../api/restore.ts';
+import { baseKeyOf, type RaftRestore, storeNameIn, storeNameOf } from '../../../api/restore.ts';
 import type { AppliedChanges } from '../../../archives/job-result.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { planEnd, planWait, type RestoreFacts } from '../restore-status.ts';
@@ -15,7 +15,8 @@ export type Source =
 /** Once the archive is in the status it stays, whatever happens to the snapshot that named it. */
 export function sourceOf({ restore, snapshot, copies = [], others }: RestoreObserved): Source {
   const known = restore.status?.archive;
-  if (known?.storeName !== undefined && baseKeyOf(known) !== undefined) return { kind: 'archive', archive: known };
+  if (known && storeNameOf(known) !== undefined && baseKeyOf(known) !== undefined)
+    return { kind: 'archive', archive: known };
   const { source } = restore.spec;
   if (source.archive) return { kind: 'archive', archive: source.archive };
   // The Job that reads the archive finds out which one it is.
@@ -72,21 +73,19 @@ export function turnToStore({ restore, changesStoreName: storeName }: RestoreObs
   };
 }
 
-/** The record of an archive, with the key and the changes that a Job has read. Never both `key` and `changes`: see api/restore.ts. */
+/** The record of an archive in `storeName`, with the key and the changes that a Job has read. See `archivedChanges` in api/restore.ts. */
 export function withSource(
-  { key: _, changes: __, ...archive }: Archive,
+  { storeName = '', key: _, changes: __, ...facts }: Archive,
   { key, changes }: { readonly key: string; readonly changes?: AppliedChanges },
 ): Archive {
-  return {
-    ...archive,
-    ...(changes ? { changes: { baseKey: key, folder: changes.folder, count: changes.count } } : { key }),
-  };
+  if (!changes) return { ...facts, storeName, key };
+  return { ...facts, changes: { storeName, baseKey: key, folder: changes.folder, count: changes.count } };
 }
 
 /** What members start from. Undefined if the data do not come from a store. */
 export function toOrigin({ spec }: RaftRestore, archive: Archive) {
-  const { storeName, checksum, revision, changes } = archive;
-  const key = baseKeyOf(archive);
+  const { checksum, revision, changes } = archive;
+  const [storeName, key] = [storeNameOf(archive), baseKeyOf(archive)];
   if (storeName === undefined || key === undefined) return undefined;
   const { moment } = spec.source;
   const isWhole = !changes && (moment === undefined || moment.last);

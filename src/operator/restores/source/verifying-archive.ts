@@ -4,7 +4,7 @@
  */
 
 import { findCondition } from '../../../api/conditions.ts';
-import type { Moment, RaftRestoreStatus } from '../../../api/restore.ts';
+import { type Moment, type RaftRestoreStatus, storeNameOf } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { type ArchiveResult, isArchiveResult, type Progress } from '../../../archives/job-result.ts';
 import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
@@ -215,7 +215,7 @@ export function findReadableStore(
   now: Date,
 ): { readonly store: Live<RaftSnapshotStore> } | RestorePlan {
   const { restore } = observed;
-  const { storeName = '', key } = archive;
+  const [storeName = '', key] = [storeNameOf(archive), archive.key];
   const found = storeFor('read', observed.store, { ...restore.metadata, name: storeName }, observed.others);
   if (found.reason === 'StoreNotFound') {
     const copied = readCopy(observed, archive, found.message, now);

@@ -36,10 +36,9 @@ const folder = 'default.changes/c/cafe/';
 const { key } = archiveResult;
 const result = { ...archiveResult, revision: 41, recordsHash: 5, changes: { folder, count: 34 } };
 const recorded = {
-  storeName: 's',
   checksum: checksumHex,
   revision: 41,
-  changes: { baseKey: key, folder, count: 34 },
+  changes: { storeName: 's', baseKey: key, folder, count: 34 },
 };
 const verified = { conditions: [condition('Verified', 'True', 'ArchiveWhole')], archive: recorded };
 const last: Source = { moment: { clusterName: 'c', storeName: 's', last: true } };
@@ -89,7 +88,7 @@ describe('a new cluster', () => {
   test('the status has base and changes, and no key that an older operator would restore alone', () => {
     const { status, verified } = decide(restoreOf(last), ended('r-verify', result));
     expect(status?.archive).toMatchObject(recorded);
-    expect(status?.archive).not.toHaveProperty('key');
+    for (const field of ['storeName', 'key']) expect(status?.archive).not.toHaveProperty(field);
     expect(verified).toBe(
       `archive "${key}" and 34 archived changes after it are whole, and lead to revision 41, with 5 keys; users and roles are those of the archive`,
     );
@@ -105,7 +104,7 @@ describe('a new cluster', () => {
   });
 
   test('is not created once an older operator has dropped the changes from the status', () => {
-    const { created, complete } = decide(restoreOf(last, { ...verified, archive: { storeName: 's', revision: 41 } }));
+    const { created, complete } = decide(restoreOf(last, { ...verified, archive: { revision: 41 } }));
     expect(created).toBeUndefined();
     expect(complete).toMatchObject({ reason: 'Failed', message: expect.stringContaining('an older version') });
   });
