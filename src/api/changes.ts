@@ -3,6 +3,7 @@ import * as Type from 'typebox';
 import { count, integer, listOf, text, time } from './schema.ts';
 
 const defaults = { everySeconds: 10, keepDays: 7 };
+export const MOST_KEEP_DAYS = 3650;
 
 export const changesSpec = Type.Object(
   {
@@ -14,8 +15,8 @@ export const changesSpec = Type.Object(
     ),
     keepDays: Type.Optional(
       integer(
-        `The number of days for which changes are kept, with the snapshots that they build on. Default: ${defaults.keepDays}.`,
-        { minimum: 1, maximum: 3650 },
+        `The number of days for which changes are kept, with the snapshots that they build on. With spec.retention.dryRun, no changes are deleted. Default: ${defaults.keepDays}.`,
+        { minimum: 1, maximum: MOST_KEEP_DAYS },
       ),
     ),
   },
@@ -52,6 +53,7 @@ const gap = Type.Object(
 
 export const changesStatus = Type.Object(
   {
+    storeName: Type.Optional(text('The RaftSnapshotStore that these figures describe.', 63)),
     clusterId: Type.Optional(text('The ID of the cluster whose changes are being archived.', 64)),
     archivedRevision: Type.Optional(count('The newest revision in the store.')),
     safeUntil: Type.Optional(time('All writes until this time are in the store.')),
@@ -66,6 +68,9 @@ export const changesStatus = Type.Object(
     ),
     gaps: Type.Optional(count('The number of periods since then whose changes are missing.')),
     lastGaps: Type.Optional(listOf(gap, { description: `The newest gaps, up to ${MOST_GAPS}.`, maxItems: MOST_GAPS })),
+    needsSnapshotAfter: Type.Optional(
+ count('The policy is about to take a snapshot, because the changes need one of at least this revision to build on.'),
+),
     updateTime: Type.Optional(time('The time when these figures were written.')),
     job: Type.Optional(text('The Job that archives the changes.', 63)),
   },
@@ -76,3 +81,21 @@ export const changesStatus = Type.Object(
 );
 
 export type ChangesStatus = Type.Static<typeof changesStatus>;
+
+/** As kubectl prints ages: in the largest unit of which there are at least two. */
+export function describeRisk(atRiskSeconds: number): Pick<ChangesStatus, 'atRisk' | 'atRiskSeconds'> {
+  const units = [['d', 86_400], ['h', 3600], ['m', 60]] as const;
+  const [unit, size] = units.find(([, seconds]) => atRiskSeconds >= 2 * seconds) ?? ['s', 1];
+  return { atRiskSeconds, atRisk: `${Math.floor(atRiskSeconds / size)}${unit}` };
+}
+
+export const snapshotsForChanges = Type.Object(
+  {
+    firstTime: time('The time of the first snapshot in the present series.'),
+    lastTime: time('The time of the last one.'),
+  },
+  {
+    description:
+      'The extra snapshots that the policy took for spec.changes. While changes keep needing one, the pauses between them grow, up to an hour.',
+  },
+);

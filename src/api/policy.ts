@@ -1,6 +1,6 @@
 /** RaftSnapshotPolicy: when snapshots are taken and how long they are kept. */
 import * as Type from 'typebox';
-import { changesSpec, changesStatus } from './changes.ts';
+import { changesSpec, changesStatus, fillChangesDefaults, snapshotsForChanges } from './changes.ts';
 import { copies } from './copies.ts';
 import type { Resource } from './meta.ts';
 import { retention, retentionStatus } from './retention.ts';
@@ -9,6 +9,8 @@ import { count, integer, listOf, nameOf, rules, text } from './schema.ts';
 import { type LabelSelector, labelSelector } from './selector.ts';
 import { deletionPolicy, lockDays } from './snapshot.ts';
 import { policyProofs, verificationSpec } from './verification.ts';
+
+const defaultKeepDays = fillChangesDefaults({}).keepDays;
 
 export const policySpec = Type.Object(
   {
@@ -64,6 +66,11 @@ export const policySpec = Type.Object(
         message: 'spec.copies must name other stores than spec.storeName',
         fieldPath: '.copies',
       },
+      {
+        rule: `!has(self.changes) || !has(self.retention) || !has(self.retention.maxAgeDays) || self.retention.maxAgeDays > (has(self.changes.keepDays) ? self.changes.keepDays : ${defaultKeepDays})`,
+        message: `spec.retention.maxAgeDays must be greater than spec.changes.keepDays (default: ${defaultKeepDays}): changes cannot be restored without the snapshot before them`,
+        fieldPath: '.retention.maxAgeDays',
+      },
     ),
   },
 );
@@ -97,6 +104,7 @@ export const policyStatus = Type.Object(
     retention: Type.Optional(retentionStatus),
     clusters: Type.Optional(selectedClusters),
     changes: Type.Optional(changesStatus),
+    snapshotsForChanges: Type.Optional(snapshotsForChanges),
   },
   { description: 'The last and next runs of the policy.' },
 );

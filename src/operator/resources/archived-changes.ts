@@ -5,7 +5,7 @@ import type { Key } from '../../kube/objects.ts';
 import type { Clock } from '../runtime/clock.ts';
 
 /** The changes of one cluster in one store. Without a report, the figures are those of the policy's status. */
-export interface Archived extends Omit<ChangesStatus, 'atRisk' | 'atRiskSeconds' | 'updateTime'> {
+export interface Archived extends Omit<ChangesStatus, 'atRisk' | 'atRiskSeconds' | 'updateTime' | 'needsSnapshotAfter'> {
   readonly storeName: string;
   /** The names of the policies that ask for it, the oldest first. */
   readonly policies: readonly string[];
@@ -19,6 +19,11 @@ export interface Archived extends Omit<ChangesStatus, 'atRisk' | 'atRiskSeconds'
 export interface Recorded extends Omit<Archived, 'atRiskSeconds'> {
   /** Writes since then are at risk. In milliseconds on the operator's monotonic clock, since the pod's clock may differ. */
   readonly riskSince: number;
+}
+
+/** In whole seconds. */
+export function measureRisk({ riskSince }: Pick<Recorded, 'riskSince'>, monotonic: number): number {
+  return Math.max(0, Math.round((monotonic - riskSince) / 1000));
 }
 
 export class ArchivedChanges {
@@ -44,7 +49,7 @@ export class ArchivedChanges {
     const now = this.#clock.monotonic();
     return [...(this.#clusters.get(cluster)?.values() ?? [])].map(({ riskSince, ...known }) => ({
       ...known,
-      atRiskSeconds: Math.max(0, Math.round((now - riskSince) / 1000)),
+      atRiskSeconds: measureRisk({ riskSince }, now),
     }));
   }
 

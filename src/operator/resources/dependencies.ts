@@ -59,7 +59,7 @@ import type { Manager, Store } from '../runtime/runtime-types.ts';
 import { writeStatus } from '../runtime/writes.ts';
 import type { ArchivedChanges } from './archived-changes.ts';
 import type { ExternalPolls } from './external-members/external-polls.ts';
-import { CLUSTER, COPIED_BY, FLEET, MANAGED_SELECTOR, POLICY, PROOF, RESTORE, SNAPSHOT } from './labels.ts';
+import { CHANGES, CLUSTER, COPIED_BY, FLEET, MANAGED_SELECTOR, POLICY, PROOF, RESTORE, SNAPSHOT } from './labels.ts';
 import { briefly } from './pods.ts';
 import type { PodSettings } from './restricted.ts';
 import { asChecked } from './store-readiness.ts';
@@ -82,7 +82,7 @@ export interface Dependencies {
   engine(type: EngineType): Engine;
   openStore(spec: StoreSpec, environment: Environment, authorities?: OpenOptions['authorities']): Promise<ArchiveStore>;
   /** Reads a running Job's progress: one GET, whose body it returns. */
-  fetchProgress(url: string, signal: AbortSignal): Promise<string>;
+  fetchProgress(url: string, signal: AbortSignal, mostBytes?: number): Promise<string>;
   readonly workers: number;
   /** How many clusters replace members at the same time for an update of the operator. */
   readonly clustersAtOnce: number;
@@ -257,10 +257,11 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
       snapshot: byLabel(SNAPSHOT),
       restore: byLabel(RESTORE),
       proof: byLabel(PROOF),
+      changes: byLabel(CHANGES),
     }),
     pods: manager.cache<Pod>(pods, {
       ...managed,
-      indexes: { cluster, snapshot: byLabel(SNAPSHOT), restore: byLabel(RESTORE), proof: byLabel(PROOF) },
+      indexes: { cluster, snapshot: byLabel(SNAPSHOT), restore: byLabel(RESTORE), proof: byLabel(PROOF), changes: byLabel(CHANGES) },
       transform: briefly,
     }),
     disks: manager.cache<PersistentVolumeClaim>(persistentVolumeClaims, {

@@ -30,7 +30,7 @@ import { jobResources } from './pod-resources.ts';
 import { jobPods, memberPods } from './pod-template-merge.ts';
 import { containerSecurityContext, type PodSettings } from './restricted.ts';
 import { storeEnvironment, storeMounts, storeVolumes } from './store-access.ts';
-import { templateOfTwo, twoEnvironments, twoMounts, twoVolumes } from './two-stores.ts';
+import { listStoreMounts, listStoreVariables, listStoreVolumes, mergeStoreTemplates, type Stores } from './several-stores.ts';
 
 const FOLDER = '/tmp';
 const LOGIN_TOKEN = 'login-token';
@@ -57,6 +57,10 @@ export interface JobInput {
   readonly storeName?: string;
   /** Another store that the Job reads from. */
   readonly source?: RaftSnapshotStoreSpec;
+  /** Further stores that `follow` writes to. */
+  readonly copies?: readonly RaftSnapshotStoreSpec[];
+  /** Adds to the settings that the pod has from the operator, the cluster and the stores. */
+  readonly adapt?: (template: PodTemplate) => PodTemplate;
   /** The spec of the cluster that the Job works for, unless that is deleted. Its pod gets the same settings as the cluster's pods. */
   readonly worksFor?: Pick<NewClusterSpec, 'podTemplate'>;
   /** The cluster whose members the Job connects to, if it does. */
@@ -87,13 +91,10 @@ export interface JobServer {
 
 export function jobManifest(input: JobInput): Manifest {
   const { verb, store, storeName, source, worksFor, speaksWith, server, aside, settings } = input;
-  const two = source && store && { source, target: store };
-  const template = jobPods(
-    settings,
-    worksFor,
-    two ? { ...two.target, podTemplate: templateOfTwo(two) } : store,
-    source,
-  );
+  const { copies = [], adapt = (given) => given } = input;
+  const several = listSeveralStores(input);
+  const merged = store && several ? { ...store, podTemplate: mergeStoreTemplates(several) } : store;
+  const template = adapt(jobPods(settings, worksFor, merged, source, ...copies));
   const members = worksFor && (memberPods(settings, worksFor).resources ?? {});
   const {
     affinity,
@@ -106,7 +107,7 @@ export function jobManifest(input: JobInput): Manifest {
   const hasFolder = template.volumeMounts?.some(({ mountPath }) => mountPath === FOLDER) ?? false;
   const credentials = speaksWith && memberCredentials(speaksWith);
   const unseals = server?.unsealSecretName !== undefined;
-  const { runsOnce = false, deadlineSeconds } = jobVerbs[verb];
+  const { deadlineSeconds } = jobVerbs[verb];
   const isReadOnly = !writesStore(verb, input.args);
   const resources = jobResources(server?.resources ?? template.resources, members);
   const container = furnished(
@@ -115,7 +116,7 @@ export function jobManifest(input: JobInput): Manifest {
       image: settings.image,
       imagePullPolicy: settings.imagePullPolicy,
       args: [] as readonly string[],
-      env: two ? twoEnvironments(two) : store ? storeEnvironment(store) : [],
+      env: several ? listStoreVariables(several) : store ? storeEnvironment(store) : [],
       ports: [{ name: 'progress', containerPort: progressPort }],
       terminationMessagePolicy: 'File',
       resources: aside ? withMemoryOfMember(resources, members) : resources,
@@ -125,7 +126,7 @@ export function jobManifest(input: JobInput): Manifest {
         ...(credentials?.volume ? [certificatesMount] : []),
         ...(unseals ? [{ name: 'job-unseal', mountPath: UNSEAL, readOnly: true }] : []),
         ...(aside ? [{ name: 'job-aside', mountPath: ASIDE, readOnly: true }] : []),
-        ...(two ? twoMounts(two) : store ? storeMounts(store, isReadOnly) : []),
+        ...(several ? listStoreMounts(several) : store ? storeMounts(store, isReadOnly) : []),
       ],
     },
     template,
@@ -142,7 +143,8 @@ export function jobManifest(input: JobInput): Manifest {
       : { topologySpreadConstraints: spread.map((one) => ({ labelSelector: { matchLabels: ownLabels }, ...one })) }),
     // The scheduler is left out: it would refuse a cordoned node, on which the member still runs.
     ...(aside && { nodeName: aside.nodeName }),
-    restartPolicy: 'Never',
+    // The files of a container that has crashed stay for the next one.
+    restartPolicy: deadlineSeconds === undefined ? 'OnFailure' : 'Never',
     ...(server && { initContainers: [copyingProgram(server, container)] }),
     containers: [container],
     volumes: [
@@ -150,7 +152,7 @@ export function jobManifest(input: JobInput): Manifest {
       ...(credentials?.volume ? [credentials.volume] : []),
       ...(unseals ? [unsealVolume(server.unsealSecretName)] : []),
       ...(aside ? [{ name: 'job-aside', persistentVolumeClaim: { claimName: aside.claim, readOnly: true } }] : []),
-      ...(two ? twoVolumes(two) : store ? storeVolumes(store, isReadOnly) : []),
+      ...(several ? listStoreVolumes(several) : store ? storeVolumes(store, isReadOnly) : []),
       ...volumes,
     ],
   };
@@ -178,19 +180,34 @@ export function jobManifest(input: JobInput): Manifest {
       ownerReferences: [input.owner],
     },
     spec: {
-      backoffLimit: runsOnce ? 0 : 2,
-      activeDeadlineSeconds: deadlineSeconds,
-      podFailurePolicy: {
-        rules: [
-          {
-            action: 'FailJob',
-            onExitCodes: { containerName: JOB_CONTAINER, operator: 'In', values: POINTLESS },
-          },
-          // It is not the Job's failure if its node is drained.
-          ...(runsOnce ? [] : [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }]),
-        ],
-      },
+      ...limitTries(verb),
       template: { metadata, spec: { ...pod, containers: [{ ...container, args }] } },
+    },
+  };
+}
+
+/** Undefined if the Job has one store at most. */
+function listSeveralStores({ store, source, copies = [] }: JobInput): Stores | undefined {
+  const others: Stores = source ? [['source', source]] : copies.map((copy, at) => [`copy${at + 1}`, copy]);
+  return store && others.length > 0 ? [...others, ['target', store]] : undefined;
+}
+
+function limitTries(verb: Verb): Readonly<Record<string, unknown>> {
+  const { runsOnce = false, deadlineSeconds } = jobVerbs[verb];
+  // A Job that runs until it is stopped never gives up.
+  if (deadlineSeconds === undefined) return { backoffLimit: 2 ** 31 - 1 };
+  return {
+    backoffLimit: runsOnce ? 0 : 2,
+    activeDeadlineSeconds: deadlineSeconds,
+    podFailurePolicy: {
+      rules: [
+        {
+          action: 'FailJob',
+          onExitCodes: { containerName: JOB_CONTAINER, operator: 'In', values: POINTLESS },
+        },
+        // It is not the Job's failure if its node is drained.
+        ...(runsOnce ? [] : [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }]),
+      ],
     },
   };
 }

@@ -24,6 +24,13 @@ export const isLasting = ({ metadata }: KubeObject): boolean => metadata.labels?
 /** On Jobs: the RaftSnapshotStore that they work with. */
 export const STORE = 'raftsman.dev/store';
 
+/** On the Jobs that archive changes, their pods and their NetworkPolicy: the RaftSnapshotStore. */
+export const CHANGES = 'raftsman.dev/changes';
+/** On these pods, for each of their clusters. The cluster's NetworkPolicy lets them in by it. */
+export const followerLabels = (cluster: string): Labels => ({ [`changes.raftsman.dev/${cluster}`]: 'true' });
+/** On snapshots and their copies: archived changes may have no other snapshot to build on, so it is kept as long as they are. */
+export const BASE = 'raftsman.dev/base';
+
 /** On snapshots of a policy: the scheduled time (RFC 3339), however late the snapshot was created. */
 export const SCHEDULED_AT = 'raftsman.dev/scheduled-at';
 /** Set by users on a RaftSnapshot: whenever the value changes, the archive is proven. The first word says how. */
@@ -70,7 +77,7 @@ export const KEPT: Labels = { 'argocd.argoproj.io/sync-options': 'Prune=false,De
 
 export const MANAGED_SELECTOR = `${MANAGED_BY}=raftsman`;
 
-export type Component = 'member' | 'snapshot' | 'restore' | 'proof';
+export type Component = 'member' | 'snapshot' | 'restore' | 'proof' | 'changes';
 export type Labels = Readonly<Record<string, string>>;
 
 /** Selects the members of a cluster. */
@@ -88,6 +95,14 @@ export function memberSelector(cluster: string): Labels {
  */
 export function ownSelector(cluster: string): Labels {
   return { [CLUSTER]: cluster, [COMPONENT]: 'member' };
+}
+
+/** Selects the pods of the operator in a NetworkPolicy. */
+export function operatorPeer(namespace: string) {
+  return {
+    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
+    podSelector: { matchLabels: { 'app.kubernetes.io/name': 'raftsman', [COMPONENT]: 'operator' } },
+  };
 }
 
 /** The labels of objects without an owner. */

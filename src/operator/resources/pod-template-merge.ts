@@ -51,8 +51,8 @@ export function memberPods({ pods }: PodSettings, cluster: Pick<NewClusterSpec, 
 }
 
 /**
- * The pod settings of a Job that works with this store. `cluster`: the one that it works for, if that exists. `source`:
- * another store that it reads from.
+ * The pod settings of a Job that works with this store. `cluster`: the one that it works for, if that exists. `others`:
+ * further stores that it works with.
  *
  * A Job does not get the spreading rules and resources of members: it runs alone, and does other work. It does not get their
  * labels and annotations either, by which Services, network policies and meshes recognize members.
@@ -61,7 +61,7 @@ export function jobPods(
   { pods }: PodSettings,
   cluster: Pick<NewClusterSpec, 'podTemplate'> | undefined,
   store: RaftSnapshotStoreSpec | undefined,
-  source?: RaftSnapshotStoreSpec,
+  ...others: readonly (RaftSnapshotStoreSpec | undefined)[]
 ): PodTemplate {
   const {
     resources: _,
@@ -71,7 +71,7 @@ export function jobPods(
     affinity,
     ...inherited
   } = alone(cluster?.podTemplate) ?? {};
-  const stores = [store, source].filter((one) => one !== undefined);
+  const stores = [store, ...others].filter((one) => one !== undefined);
   const isVolume = (one: RaftSnapshotStoreSpec) => accessOf(one).claim !== undefined;
   // A volume may be on a node where no member can run.
   const nodes = stores.some(isVolume) ? {} : { nodeSelector, affinity };

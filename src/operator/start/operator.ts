@@ -23,6 +23,7 @@ import { proofController } from '../backups/proof/proof-controller.ts';
 import { snapshotController } from '../backups/snapshot/snapshot-controller.ts';
 import { storeController } from '../backups/store/store-controller.ts';
 import type { StoreSecrets } from '../backups/store/store-credentials.ts';
+import { changesController } from '../changes/changes-controller.ts';
 import { CLUSTER_CONTROLLER, clusterController } from '../clusters/cluster/cluster-controller.ts';
 import { SETTLE_MS } from '../clusters/cluster/updates/operator-update.ts';
 import { EXTERNAL_CONTROLLER, externalController, externalMembers } from '../clusters/external/external-controller.ts';
@@ -206,6 +207,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   const restores = restoreController(deps, revisions);
   const recoveries = recoveryController(deps, clusters);
   const proofs = proofController(deps);
+  const changes = changesController(deps);
   const reporter = new UnknownFieldsReporter(manager, events);
   const add = <T extends KubeObject>(definition: ControllerDefinition<T>): void => {
     const reporting = reporter.keep(definition);
@@ -219,6 +221,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   add(snapshots.definition);
   add(snapshotPolicyController(deps));
   add(fleetPolicyController(deps));
+  add(changes.definition);
   add(restores.definition);
   add(recoveries.definition);
   add(proofs.definition);
@@ -242,7 +245,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
       try {
         await Promise.all([manager.start(signal).finally(() => ended.abort()), page?.keepSamples(ended.signal)]);
       } finally {
-        for (const one of [clusters, deps.external, certificates, stores, snapshots, restores, recoveries, proofs])
+        for (const one of [clusters, deps.external, certificates, stores, snapshots, restores, recoveries, proofs, changes])
           one.close();
         for (const engine of engines.values()) engine.close();
         await events.flush();
@@ -338,16 +341,16 @@ const MOST_BYTES = 4096;
 
 /**
  * The body of one GET to a pod. Users may have created the pod, so its answer is not trusted: it has to be small, direct and soon. Rejects as
- * soon as the answer exceeds 4 KiB or redirects, or when `signal` aborts.
+ * soon as the answer exceeds `mostBytes` or redirects, or when `signal` aborts.
  */
-export async function readAnswer(url: string, signal: AbortSignal): Promise<string> {
+export async function readAnswer(url: string, signal: AbortSignal, mostBytes = MOST_BYTES): Promise<string> {
   const response = await fetch(url, { signal, redirect: 'error' });
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response.body ?? []) {
     bytes += chunk.length;
     // Leaving the loop cancels the stream, and with it the connection.
-    if (bytes > MOST_BYTES) throw new Error(`${url} answers more than ${MOST_BYTES} bytes`);
+    if (bytes > mostBytes) throw new Error(`${url} answers more than ${mostBytes} bytes`);
     chunks.push(chunk);
   }
   if (!response.ok) throw new Error(`${url} answers ${response.status}`);

@@ -203,10 +203,11 @@ function replaces<T extends RaftRestore | RaftRecovery>(before: T, after: T): bo
   );
 }
 
-/** The fields of a policy that a cluster's status depends on. */
+/** The fields of a policy that a cluster's status and NetworkPolicy depend on. */
 function protectionBy(policy: RaftSnapshotPolicy): unknown {
   const { spec, status } = policy;
-  return [spec.suspend, spec.storeName, status?.nextScheduleTime, status?.lastSuccessfulTime, troubleOf(policy)];
+  const isFollowed = spec.changes !== undefined;
+  return [spec.suspend, spec.storeName, isFollowed, status?.nextScheduleTime, status?.lastSuccessfulTime, troubleOf(policy)];
 }
 
 /** Carries out the actions. Returns what a postponed step waits for, if there is one. */

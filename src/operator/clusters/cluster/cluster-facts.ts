@@ -147,6 +147,7 @@ export function objectsInput(observed: ClusterObserved, facts: ClusterFacts): Cl
     before: beforeOf(cluster, children),
     lineage: facts.lineage,
     onlyApplies: observed.replacement?.step === 'Applying',
+    isFollowed: observed.policies.some(({ spec }) => spec.changes !== undefined),
   };
 }
 

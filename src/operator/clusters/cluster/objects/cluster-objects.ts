@@ -8,7 +8,8 @@ import { profileOf } from '../../../../engines/register.ts';
 import type { Manifest, OwnerReference } from '../../../../kube/objects.ts';
 import {
   CLUSTER,
-  COMPONENT,
+  followerLabels,
+  operatorPeer,
   KEPT,
   type Labels,
   memberSelector,
@@ -52,6 +53,8 @@ export interface ClusterInput extends TemplateInput {
   readonly born?: Born;
   /** The StatefulSet's present template, while members must not get the one that spec asks for. */
   readonly keptTemplate?: Json;
+  /** A policy archives its changes. */
+  readonly isFollowed?: boolean;
   /** All members run what spec asks for. */
   readonly isMet?: boolean;
   /** Which data of earlier lineages the members keep. */
@@ -170,6 +173,7 @@ function networkPolicy(input: ClusterInput): Manifest {
       spec.networkPolicy.clients,
       input.settings.operatorNamespace,
       portsOf(input.cluster),
+      input.isFollowed,
     ),
   };
 }
@@ -274,11 +278,8 @@ export function networkPolicySpec(
   clients: NetworkPolicySettings['clients'],
   operatorNamespace: string | undefined,
   ports: EngineProfile['ports'],
+  isFollowed = false,
 ): Json {
-  const operator = {
-    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': operatorNamespace } },
-    podSelector: { matchLabels: { 'app.kubernetes.io/name': 'raftsman', [COMPONENT]: 'operator' } },
-  };
   return {
     podSelector: { matchLabels: memberSelector(cluster) },
     policyTypes: ['Ingress'],
@@ -288,7 +289,8 @@ export function networkPolicySpec(
         from: [
           { podSelector: { matchLabels: { [CLUSTER]: cluster } } },
           // An operator outside of Kubernetes has no pod: spec.networkPolicy.clients has to name its address.
-          ...(operatorNamespace === undefined ? [] : [operator]),
+          ...(operatorNamespace === undefined ? [] : [operatorPeer(operatorNamespace)]),
+          ...(isFollowed ? [{ podSelector: { matchLabels: followerLabels(cluster) } }] : []),
           ...(clients ?? [{ podSelector: {} }]),
         ],
         ports: [tcp(ports.client)],

@@ -1,5 +1,5 @@
 /**
- * How one pod works with two stores: the variables and folders of each have names of their own (`archives/stores/source-and-target.ts` is the other
+ * How one pod works with several stores: the variables and folders of each have names of their own (`archives/stores/source-and-target.ts` is the other
  * side). Pure.
  */
 import { join } from 'node:path';
@@ -12,16 +12,14 @@ import { storeEnvironment, storeMounts, storeVolumes } from './store-access.ts';
 type Json = Readonly<Record<string, unknown>>;
 type Variable = Json & { readonly name: string; readonly value?: string };
 
-export interface TwoStores {
-  readonly source: RaftSnapshotStoreSpec;
-  readonly target: RaftSnapshotStoreSpec;
-}
+/** The store that the pod is for comes last. */
+export type Stores = readonly (readonly [StorePart, RaftSnapshotStoreSpec])[];
 
 /** Variables with credentials. Those in a store's podTemplate belong to that store alone, as its Secret does. */
 const credential = /^(AWS_(ACCESS|SECRET|SESSION)_|AZURE_STORAGE_|GOOGLE_.*CREDENTIALS$)/;
 
-export function twoEnvironments({ source, target }: TwoStores): Json[] {
-  return [...environmentFor(source, 'source'), ...environmentFor(target, 'target')];
+export function listStoreVariables(stores: Stores): Json[] {
+  return stores.flatMap(([part, store]) => environmentFor(store, part));
 }
 
 function environmentFor(store: RaftSnapshotStoreSpec, part: StorePart): Json[] {
@@ -31,7 +29,8 @@ function environmentFor(store: RaftSnapshotStoreSpec, part: StorePart): Json[] {
   const all = [
     { name: 'RAFTSMAN_STORE_ROOT', value: rootOf(part) },
     ...given.filter(({ name }) => !own.some((other) => other.name === name)),
-    ...own,
+    // A store for copies whose Secret is gone must not keep the pod from its other work.
+    ...(part.startsWith('copy') ? own.map(makeOptional) : own),
   ];
   // Kubernetes inserts variables that are defined before, by their names.
   const renamed = (value: string) =>
@@ -43,29 +42,37 @@ function environmentFor(store: RaftSnapshotStoreSpec, part: StorePart): Json[] {
   }));
 }
 
-export function twoMounts({ source, target }: TwoStores): Json[] {
-  const of = (store: RaftSnapshotStoreSpec, part: StorePart) =>
+function makeOptional(variable: Variable): Variable {
+  const { secretKeyRef } = (variable['valueFrom'] ?? {}) as { readonly secretKeyRef?: Json };
+  return secretKeyRef ? { ...variable, valueFrom: { secretKeyRef: { ...secretKeyRef, optional: true } } } : variable;
+}
+
+export function listStoreMounts(stores: Stores): Json[] {
+  return stores.flatMap(([part, store]) =>
     storeMounts(store, part === 'source').map(({ name, mountPath, ...rest }) => ({
       name: `${part}-${name}`,
       mountPath: join(rootOf(part), String(mountPath)),
       ...rest,
-    }));
-  return [...of(source, 'source'), ...of(target, 'target')];
+    })),
+  );
 }
 
-export function twoVolumes({ source, target }: TwoStores): Json[] {
-  const of = (store: RaftSnapshotStoreSpec, part: StorePart) =>
-    storeVolumes(store, part === 'source').map(({ name, ...rest }) => ({ name: `${part}-${name}`, ...rest }));
-  return [...of(source, 'source'), ...of(target, 'target')];
+export function listStoreVolumes(stores: Stores): Json[] {
+  return stores.flatMap(([part, store]) =>
+    storeVolumes(store, part === 'source').map(({ name, ...rest }) => ({ name: `${part}-${name}`, ...rest })),
+  );
 }
 
 function rootOf(part: StorePart): string {
   return `/${part}`;
 }
 
-/** The settings that both stores have for their pods, without credentials. If they differ, the store that is written to wins. */
-export function templateOfTwo({ source, target }: TwoStores): PodTemplate {
-  const [under = {}, over = {}] = [source.podTemplate, target.podTemplate];
+/** The settings that the stores have for their pods, without credentials. If they differ, the later store wins. */
+export function mergeStoreTemplates(stores: Stores): PodTemplate {
+  return stores.map(([, { podTemplate = {} }]) => podTemplate).reduce(mergeTwo);
+}
+
+function mergeTwo(under: PodTemplate, over: PodTemplate): PodTemplate {
   const lists = {
     env: joined('name', over.env, under.env).filter(({ name }) => !credential.test(name)),
     envFrom: [...(under.envFrom ?? []), ...(over.envFrom ?? [])],

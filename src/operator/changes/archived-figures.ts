@@ -1,0 +1,92 @@
+/** Finds how far the changes of a cluster are archived: from the reports of pods, or from what was known before. Pure. */
+import { type ChangesStatus, MOST_GAPS } from '../../api/changes.ts';
+import { timestamp, upTo } from '../../api/conditions.ts';
+import type { RaftSnapshotPolicy } from '../../api/policy.ts';
+import type { ClusterReport } from '../../archives/follow-report.ts';
+import { timeOf } from '../../archives/stores/parse-answers.ts';
+import { keyOf } from '../../kube/objects.ts';
+import type { Recorded } from '../resources/archived-changes.ts';
+import type { ChangesObserved } from './changes-types.ts';
+import type { Follower } from './followers.ts';
+import type { Wanted } from './wanted-changes.ts';
+
+/** What stays true of a store while no pod reports. */
+export type Figures = Pick<
+  ChangesStatus,
+  'clusterId' | 'archivedRevision' | 'safeUntil' | 'anyMomentSince' | 'gaps' | 'lastGaps'
+>;
+
+export function pickFigures({ clusterId, archivedRevision, safeUntil, anyMomentSince, gaps, lastGaps }: Figures = {}): Figures {
+  return { clusterId, archivedRevision, safeUntil, anyMomentSince, gaps, lastGaps };
+}
+
+/** Undefined if the policy had another store when it was written. */
+export function readOwnStatus({ spec, status }: RaftSnapshotPolicy): ChangesStatus | undefined {
+  return status?.changes?.storeName === spec.storeName ? status.changes : undefined;
+}
+
+/** The first of the pods that is in order or, if none is, the first that reports on the cluster. */
+export function chooseFollower(followers: readonly Follower[], cluster: string): Follower | undefined {
+  const reporting = followers.filter(({ reports }) => reports.has(cluster));
+  const hasStored = reporting.filter(({ reports }) => reports.get(cluster)!.safeUntil !== undefined);
+  const riskOf = ({ reports }: Follower) => reports.get(cluster)!.atRiskSeconds;
+  return hasStored.toSorted((a, b) => riskOf(a) - riskOf(b))[0] ?? reporting[0];
+}
+
+/** `job`: the name of the Job that is to archive the cluster's changes. */
+export function recordCluster(
+  observed: ChangesObserved,
+  { name, cluster, policies, everySeconds }: Wanted,
+  follower: Follower | undefined,
+  job: string | undefined,
+  now: Date,
+): Recorded {
+  const { storeName, monotonic } = observed;
+  const before = observed.recorded.get(keyOf(cluster)) ?? recallStatus(policies, monotonic, now);
+  const report = follower?.reports.get(name);
+  const known = { storeName, policies: policies.map(({ metadata }) => metadata.name), everySeconds, job, report };
+  // A pod that has just begun counts the risk from its own beginning, and knows no gaps yet.
+  if (follower === undefined || report?.safeUntil === undefined || report.state === 'Starting')
+    return { ...known, ...pickFigures(before), riskSince: before.riskSince };
+  const figures = readFigures(report);
+  // The store has a mark of a cluster at rest only every few minutes. The pod before knew better.
+  if (figures.clusterId === before.clusterId && (figures.safeUntil ?? '') < (before.safeUntil ?? '') && figures.archivedRevision === before.archivedRevision)
+    return { ...known, ...figures, safeUntil: before.safeUntil, riskSince: before.riskSince };
+  return { ...known, ...figures, riskSince: follower.reportedAt - report.atRiskSeconds * 1000 };
+}
+
+/** What an earlier operator knew, or this one before a pause. */
+function recallStatus(
+  policies: readonly RaftSnapshotPolicy[],
+  monotonic: number,
+  now: Date,
+): Figures & Pick<Recorded, 'riskSince'> {
+  const status = policies.map(readOwnStatus).find((one) => one !== undefined);
+  const { updateTime, atRiskSeconds } = status ?? {};
+  const since = atRiskSeconds === undefined ? undefined : Date.parse(updateTime ?? '') - atRiskSeconds * 1000;
+  return { ...pickFigures(status), riskSince: monotonic - (since ? Math.max(0, now.getTime() - since) : 0) };
+}
+
+/** In the form and within the bounds of the status. */
+function readFigures(report: ClusterReport): Figures {
+  const gaps = report.gaps.slice(-MOST_GAPS).map(({ afterRevision, nextRevision, from, until }) => ({
+    afterRevision,
+    nextRevision,
+    from: formatTime(from),
+    until: formatTime(until, Math.ceil),
+  }));
+  return {
+    clusterId: report.clusterId && upTo(64, report.clusterId),
+    archivedRevision: report.archivedRevision,
+    safeUntil: formatTime(report.safeUntil),
+    anyMomentSince: formatTime(report.anyMomentSince, Math.ceil),
+    gaps: report.gapCount,
+    lastGaps: gaps.length === 0 ? undefined : gaps,
+  };
+}
+
+/** A status has whole seconds. Each time is rounded to the side on which a restore succeeds. */
+function formatTime(text: string | undefined, round = Math.floor): string | undefined {
+  const time = timeOf(text);
+  return time && timestamp(new Date(round(time.getTime() / 1000) * 1000));
+}

@@ -1,0 +1,88 @@
+/** Plans the Jobs that archive changes into one store, and the status of the policies that ask for them. Pure. */
+import { findCondition } from '../../api/conditions.ts';
+import { type Key, keyOf, type Manifest } from '../../kube/objects.ts';
+import { measureRisk, type Recorded } from '../resources/archived-changes.ts';
+import { storeFor } from '../resources/store-readiness.ts';
+import { chooseFollower, pickFigures, readOwnStatus, recordCluster } from './archived-figures.ts';
+import { planRemoval, planStatus } from './changes-status.ts';
+import type { ChangesAction, ChangesObserved, ChangesPlan } from './changes-types.ts';
+import { judgeCluster } from './changes-verdict.ts';
+import { makeFollowJob, makeNetworkPolicy, readClusterNames } from './follow-job.ts';
+import { type Follower, listFollowers, planJobs } from './followers.ts';
+import { findReasonToRest, listWanted, type Wanted } from './wanted-changes.ts';
+
+/** No watch reports that a pod is still silent, or that a Job is old enough to be created again. */
+const LOOK_AGAIN_MS = 5_000;
+
+export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
+  const { namespace, storeName, stores } = observed;
+  const wanted = listWanted(observed);
+  const found = storeFor('write', stores.get(storeName), { namespace, name: storeName });
+  const possible = found.reason === 'StoreNotFound' ? [] : wanted.filter(({ obstacle }) => obstacle === undefined);
+  const job = found.reason === undefined && possible.length > 0 ? makeFollowJob(observed, found.store, possible) : undefined;
+  const followers = listFollowers(observed, job, now);
+  const clusters = wanted.map((one) => ({ key: keyOf(one.cluster), ...planCluster(observed, one, job, followers, now) }));
+  const isNameTaken = observed.jobs.some(({ metadata }) => metadata.name === job?.metadata.name && metadata.deletionTimestamp);
+  const network = 'store' in found ? makeNetworkPolicy(observed, found.store, possible) : undefined;
+  return {
+    // A status that says why Kubernetes refuses the Job comes before the next try.
+    actions: [
+      ...clusters.flatMap(({ actions }) => actions),
+      ...planResting(observed, now),
+      ...planJobs(followers, job, possible.map(({ name }) => name), now).filter(({ kind }) => kind !== 'createJob' || !isNameTaken),
+      ...planNetworkPolicy(observed, network, followers),
+    ],
+    recorded: new Map<Key, Recorded>(clusters.map(({ key, recorded }) => [key, recorded])),
+    requeueAfterMs: wanted.length + followers.length > 0 ? LOOK_AGAIN_MS : undefined,
+  };
+}
+
+function planCluster(
+  observed: ChangesObserved,
+  wanted: Wanted,
+  job: Manifest | undefined,
+  followers: readonly Follower[],
+  now: Date,
+): { readonly recorded: Recorded; readonly actions: readonly ChangesAction[] } {
+  const { name, policies } = wanted;
+  const own = followers.filter((one) => readClusterNames(one.job).includes(name));
+  const follower = chooseFollower(own, name);
+  // The newest that answers: while two run, each is ahead by turns.
+  const named = own.find(({ reports }) => reports.has(name)) ?? own[0];
+  const recorded = recordCluster(observed, wanted, follower, named?.job.metadata.name, now);
+  // The first answers come within a moment. Until then, an operator that has just begun knows less than the status.
+  if (follower === undefined && own.some(({ stage }) => stage === 'unasked')) return { recorded, actions: [] };
+  const atRiskSeconds = measureRisk(recorded, observed.monotonic);
+  const verdict = judgeCluster({ observed, wanted, job, followers, follower, atRiskSeconds });
+  // One snapshot serves all policies.
+  const taking = policies.find(({ status }) => findCondition(status?.conditions, 'Ready')?.status !== 'False');
+  const needed = verdict.reason === 'NeedsSnapshot' ? (recorded.report?.needsSnapshotAfter ?? 0) : undefined;
+  const facts = { ...pickFigures(recorded), job: recorded.job, atRiskSeconds };
+  const actions = policies.flatMap((policy) =>
+    planStatus(policy, verdict, { ...facts, needsSnapshotAfter: policy === taking ? needed : undefined }, now),
+  );
+  return { recorded, actions };
+}
+
+/** The status of policies that have nothing to archive now. Their last figures stay, since their changes do. */
+function planResting({ namespace, policies, clusters, recorded }: ChangesObserved, now: Date): readonly ChangesAction[] {
+  return policies.flatMap((policy) => {
+    const { metadata, spec } = policy;
+    if (metadata.deletionTimestamp !== undefined) return [];
+    if (spec.changes === undefined) return planRemoval(policy);
+    const verdict = findReasonToRest(policy, clusters.get(spec.clusterName));
+    const last = recorded.get(keyOf({ namespace, name: spec.clusterName })) ?? readOwnStatus(policy);
+    return verdict ? planStatus(policy, verdict, pickFigures(last), now) : [];
+  });
+}
+
+function planNetworkPolicy(
+  { networkPolicy: there }: ChangesObserved,
+  manifest: Manifest | undefined,
+  followers: readonly Follower[],
+): readonly ChangesAction[] {
+  if (manifest) return [{ kind: 'applyNetworkPolicy', manifest }];
+  // An outdated Job has to be heard until it is deleted.
+  const isNeeded = followers.length > 1;
+  return there && !isNeeded ? [{ kind: 'deleteNetworkPolicy', name: there.metadata.name, uid: there.metadata.uid }] : [];
+}

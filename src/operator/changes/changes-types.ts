@@ -1,0 +1,60 @@
+/** The input and the output of the plan for the changes that go into one store. */
+import type { AnyCluster } from '../../api/cluster.ts';
+import type { RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/policy.ts';
+import type { RaftRestore } from '../../api/restore.ts';
+import type { RaftSnapshotStore } from '../../api/store.ts';
+import type { FollowReport } from '../../archives/follow-report.ts';
+import type { EventInput } from '../../kube/contract.ts';
+import type { Key, Live, Manifest } from '../../kube/objects.ts';
+import type { Recorded } from '../resources/archived-changes.ts';
+import type { JobsObserved } from '../resources/job-state.ts';
+import type { Plan } from '../runtime/carry-out.ts';
+import type { Answer } from '../runtime/polls.ts';
+
+export interface ChangesObserved extends JobsObserved {
+  readonly namespace: string;
+  readonly storeName: string;
+  /** This store and the stores of copies, by their names, as far as they exist. */
+  readonly stores: ReadonlyMap<string, Live<RaftSnapshotStore>>;
+  /** The policies of this store that have `spec.changes`, or had it. */
+  readonly policies: readonly Live<RaftSnapshotPolicy>[];
+  /** The clusters of these policies, by their names, as far as they exist. */
+  readonly clusters: ReadonlyMap<string, ObservedCluster>;
+  /** The restores that read from these stores. */
+  readonly restores: readonly RaftRestore[];
+  readonly networkPolicy?: Live | undefined;
+  /** What the running pods have answered, by their names. */
+  readonly answers: ReadonlyMap<string, Answer<FollowReport>>;
+  /** What the last plan has recorded, by the keys of the clusters. */
+  readonly recorded: ReadonlyMap<Key, Recorded>;
+  /** The time on the clock of `answers` and `recorded`. */
+  readonly monotonic: number;
+}
+
+export interface ObservedCluster {
+  readonly cluster: Live<AnyCluster>;
+  /** Whether any member has a pod. */
+  readonly hasPods: boolean;
+  /** The Secrets of an external cluster that do not exist, or lack the label that allows their use. */
+  readonly missingSecrets: readonly string[];
+  /** All stores into which policies archive its changes. */
+  readonly storeNames: readonly string[];
+}
+
+export type ChangesAction =
+  | { readonly kind: 'createJob'; readonly job: Manifest }
+  | { readonly kind: 'deleteJob'; readonly name: string; readonly uid: string }
+  | { readonly kind: 'applyNetworkPolicy'; readonly manifest: Manifest }
+  | { readonly kind: 'deleteNetworkPolicy'; readonly name: string; readonly uid: string }
+  /** The events are recorded on the policy once its status is written. */
+  | {
+      readonly kind: 'status';
+      readonly policy: Live<RaftSnapshotPolicy>;
+      readonly status: RaftSnapshotPolicyStatus;
+      readonly events: readonly EventInput[];
+    };
+
+export interface ChangesPlan extends Plan<ChangesAction> {
+  /** For `ArchivedChanges`, by the keys of the clusters. */
+  readonly recorded: ReadonlyMap<Key, Recorded>;
+}

@@ -1,0 +1,240 @@
+/** The Job that archives the changes of a namespace's clusters into one store, and its NetworkPolicy. Pure. */
+import { type AnyCluster, engineOf, isExternal } from '../../api/cluster.ts';
+import type { PodTemplate } from '../../api/pod.ts';
+import type { RaftSnapshotStore } from '../../api/store.ts';
+import { changesPrefix } from '../../archives/changes/change-keys.ts';
+import type { FollowedCluster } from '../../archives/follow-report.ts';
+import { literal, progressPort } from '../../engines/member-containers.ts';
+import type { Job } from '../../kube/kinds.ts';
+import { type Live, type Manifest, ownedBy } from '../../kube/objects.ts';
+import { jobRoles } from '../resources/certificates.ts';
+import { clientUrl } from '../resources/client-urls.ts';
+import { addressesOf } from '../resources/external-members/external-members.ts';
+import { listHeldFolders } from '../resources/held-changes.ts';
+import { jobManifest, memberCredentials } from '../resources/job-manifest.ts';
+import { CHANGES, CLUSTER, COMPONENT, followerLabels, objectLabels, operatorPeer } from '../resources/labels.ts';
+import { memberHost, memberNames } from '../resources/names.ts';
+import { accessOf } from '../resources/store-access.ts';
+import { isUsable } from '../resources/store-readiness.ts';
+import { hashOf } from '../runtime/manifests.ts';
+import type { ChangesObserved } from './changes-types.ts';
+import type { Wanted } from './wanted-changes.ts';
+
+type Json = Readonly<Record<string, unknown>>;
+type Store = Live<RaftSnapshotStore>;
+
+/** On the Job: the names of its clusters, separated by commas. */
+const CLUSTERS = 'raftsman.dev/clusters';
+/** On the Job: its stores for copies as `name/generation`, separated by commas, in the order of their numbers. */
+const COPIES = 'raftsman.dev/copies';
+const SPOOL = '/spool';
+/** Linux starts no program with an argument of more than 128 KiB. */
+const MOST_ARGUMENT_BYTES = 120 * 1024;
+const MOST_NAME = 63;
+const HASH_LENGTH = 8;
+/** Kubernetes' default is five minutes, and all of them would be at risk. */
+const LOST_NODE_SECONDS = 20;
+
+const readList = ({ metadata }: Pick<Job, 'metadata'>, annotation: string): readonly string[] =>
+  metadata.annotations?.[annotation]?.split(',').filter((one) => one !== '') ?? [];
+
+export const readClusterNames = (job: Pick<Job, 'metadata'>): readonly string[] => readList(job, CLUSTERS);
+export const readCopyStoreNames = (job: Pick<Job, 'metadata'>): readonly string[] =>
+  readList(job, COPIES).map((one) => one.split('/')[0]!);
+
+const formatVersion = ({ metadata }: Store): string => `${metadata.name}/${metadata.generation}`;
+
+/** Its name has a hash of all the rest, so another Job has another name. If not all clusters fit into one Job, the newest are left out. */
+export function makeFollowJob(observed: ChangesObserved, store: Store, wanted: readonly Wanted[]): Manifest {
+  const { namespace, storeName, settings } = observed;
+  const copies = listCopyStores(observed, wanted);
+  let bytes = 0;
+  const entries = wanted
+    .map((one) => describeCluster(observed, one, store, copies))
+    .filter((entry) => {
+      bytes += Buffer.byteLength(JSON.stringify(entry)) + 1;
+      return bytes <= MOST_ARGUMENT_BYTES;
+    });
+  const clusters = wanted.slice(0, entries.length).map(({ cluster }) => cluster);
+  const names = clusters.map(({ metadata }) => metadata.name);
+  const credentials = clusters.flatMap(mountCredentials);
+  const hasClaim = [store, ...copies].some(({ spec }) => accessOf(spec).claim !== undefined);
+  const { metadata, spec, ...head } = jobManifest({
+    name: '',
+    namespace,
+    owner: ownedBy(store),
+    cluster: '',
+    component: 'changes',
+    labels: Object.assign({ [CHANGES]: storeName }, ...names.map(followerLabels)),
+    verb: 'follow',
+    args: [literal(`--clusters=${JSON.stringify(entries)}`), `--spool=${SPOOL}`],
+    store: store.spec,
+    storeName,
+    copies: copies.map(({ spec }) => spec),
+    // The oldest stays the same when clusters are added.
+    worksFor: clusters[0]?.spec,
+    adapt: (template) => ({
+      ...keepRunning(hasClaim ? attractJobs(template, storeName, names) : template),
+      volumes: [{ name: 'job-spool', emptyDir: {} }, ...credentials.map(({ volume }) => volume), ...(template.volumes ?? [])],
+      volumeMounts: [
+        { name: 'job-spool', mountPath: SPOOL },
+        ...credentials.map(({ mount }) => mount),
+        ...(template.volumeMounts ?? []),
+      ],
+    }),
+    settings,
+  });
+  const hash = hashOf([store.metadata.uid, spec]).slice(0, HASH_LENGTH);
+  const suffix = `-changes-${hash}`;
+  const name = `${storeName.slice(0, MOST_NAME - suffix.length).replace(/[-.]+$/, '')}${suffix}`;
+  const annotations = { ...metadata.annotations, [CLUSTERS]: names.join(), [COPIES]: copies.map(formatVersion).join() };
+  return { ...head, metadata: { ...metadata, name, annotations }, spec };
+}
+
+/** A store that was ready for a Job stays in the next one: that it is away for a while is no reason for another Job. */
+function listCopyStores({ stores, jobs }: ChangesObserved, wanted: readonly Wanted[]): readonly Store[] {
+  const known = jobs.flatMap((job) => readList(job, COPIES));
+  const names = new Set(wanted.flatMap(({ copies }) => copies.map(({ storeName }) => storeName)));
+  return [...names]
+    .sort()
+    .flatMap((name) => stores.get(name) ?? [])
+    .filter((store) => store.metadata.deletionTimestamp === undefined)
+    .filter((store) => isUsable(store) || known.includes(formatVersion(store)));
+}
+
+function describeCluster(
+  { namespace, restores }: ChangesObserved,
+  { name, cluster, everySeconds, keepDays, lockDays, copies: asked }: Wanted,
+  store: Store,
+  stores: readonly Store[],
+): FollowedCluster {
+  const prefix = changesPrefix(namespace, name);
+  const heldFolders = listHeldFolders(restores, prefix);
+  const copies = stores.flatMap((other, at) => {
+    const copy = asked.find(({ storeName }) => storeName === other.metadata.name);
+    return copy ? [{ store: at + 1, keepDays, lockDays: copy.lockDays, keepsBefore: readKeepsBefore(other) }] : [];
+  });
+  return {
+    name,
+    prefix,
+    engine: engineOf(cluster),
+    endpoints: listEndpoints(cluster),
+    ...describeAccess(cluster),
+    everySeconds,
+    keepDays,
+    lockDays,
+    keepsBefore: readKeepsBefore(store),
+    heldFolders: heldFolders.length === 0 ? undefined : heldFolders,
+    copies: copies.length === 0 ? undefined : copies,
+  };
+}
+
+/** Changes that are older than the store may belong to another Kubernetes cluster. */
+function readKeepsBefore({ metadata, spec }: Store): string | undefined {
+  return spec.earlierArchives === 'Owned' ? undefined : metadata.creationTimestamp;
+}
+
+/** From the spec, so that members that come and go cause one new Job at most. */
+function listEndpoints(cluster: AnyCluster): string[] {
+  if (isExternal(cluster)) return addressesOf(cluster.spec.external.endpoints, new Map());
+  const { name, namespace = 'default' } = cluster.metadata;
+  const members = memberNames(name, cluster.spec.replicas || cluster.status?.size || 1);
+  return members.map((member) => clientUrl(cluster, memberHost(name, namespace, member)));
+}
+
+const credentialsAt = ({ metadata }: AnyCluster): string => `/etc/raftsman/clusters/${metadata.name}/access`;
+
+/** The folders are those in the volume of `memberCredentials`. */
+function describeAccess(cluster: AnyCluster): Partial<FollowedCluster> {
+  const root = credentialsAt(cluster);
+  if (isExternal(cluster)) {
+    const { secretNames = [], serverName } = cluster.spec.external;
+    const credentialsDirs = secretNames.length === 0 ? undefined : secretNames.map((_, at) => `${root}/${at}`);
+    return { credentialsDirs, serverName };
+  }
+  if (cluster.spec.tls.mode === 'Disabled') return { rootPasswordFile: `${root}/0/password` };
+  return { tlsDir: jobRoles.map((role) => `${root}/${role}`).join() };
+}
+
+/** Every Secret is optional: one that is missing must not keep the pod from the other clusters. */
+function mountCredentials(cluster: AnyCluster, at: number) {
+  const { volume } = memberCredentials(cluster);
+  if (volume === undefined) return [];
+  const name = `job-cluster-${at}`;
+  const projected = volume['projected'] as { readonly sources: readonly { readonly secret: Json }[] };
+  const sources = projected.sources.map(({ secret }) => ({ secret: { ...secret, optional: true } }));
+  const mount = { name, mountPath: credentialsAt(cluster), readOnly: true };
+  return [{ volume: { name, projected: { ...projected, sources } }, mount }];
+}
+
+/** The pod leaves a lost node soon, and does not keep a node from being removed. Settings of users win. */
+function keepRunning(template: PodTemplate): PodTemplate {
+  const { tolerations = [], metadata } = template;
+  const lostNode = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']
+    .filter((key) => !tolerations.some((one) => one.key === key))
+    .map((key) => ({ key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: LOST_NODE_SECONDS }) as const);
+  const annotations = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true', ...metadata?.annotations };
+  return { ...template, tolerations: [...tolerations, ...lostNode], metadata: { ...metadata, annotations } };
+}
+
+/**
+ * A ReadWriteOnce volume is attached to the node of this pod for as long as it runs. The scheduler honours a preferred affinity in both
+ * directions, so it puts the pod's successor and the other Jobs of the store on that node too.
+ */
+function attractJobs(template: PodTemplate, storeName: string, clusters: readonly string[]): PodTemplate {
+  const selectors = [
+    { matchLabels: { [CHANGES]: storeName } },
+    {
+      matchExpressions: [
+        // The Job that checks a store has no cluster.
+        { key: CLUSTER, operator: 'In' as const, values: ['', ...clusters] },
+        { key: COMPONENT, operator: 'In' as const, values: ['snapshot', 'proof'] },
+      ],
+    },
+    { matchLabels: { [COMPONENT]: 'restore' } },
+  ];
+  const { podAffinity } = template.affinity ?? {};
+  const preferred = [
+    ...(podAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []),
+    ...selectors.map((labelSelector) => ({
+      weight: 100,
+      podAffinityTerm: { labelSelector, topologyKey: 'kubernetes.io/hostname' },
+    })),
+  ];
+  return {
+    ...template,
+    affinity: {
+      ...template.affinity,
+      podAffinity: { ...podAffinity, preferredDuringSchedulingIgnoredDuringExecution: preferred },
+    },
+  };
+}
+
+/** With a dot, which the name of a cluster's own NetworkPolicy never has. */
+export const nameNetworkPolicy = (storeName: string): string => `${storeName}.changes`;
+
+/** Lets the operator, and no other pod, read the reports. Only where a cluster has a NetworkPolicy too. */
+export function makeNetworkPolicy(
+  { namespace, storeName, settings }: ChangesObserved,
+  store: Store,
+  wanted: readonly Wanted[],
+): Manifest | undefined {
+  const { operatorNamespace } = settings;
+  const isAsked = wanted.some(({ cluster }) => !isExternal(cluster) && cluster.spec.networkPolicy.enabled);
+  if (!isAsked || operatorNamespace === undefined) return undefined;
+  return {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: {
+      name: nameNetworkPolicy(storeName),
+      namespace,
+      labels: { ...objectLabels('', 'changes'), [CHANGES]: storeName },
+      ownerReferences: [ownedBy(store)],
+    },
+    spec: {
+      podSelector: { matchLabels: { [CHANGES]: storeName } },
+      policyTypes: ['Ingress'],
+      ingress: [{ from: [operatorPeer(operatorNamespace)], ports: [{ protocol: 'TCP', port: progressPort }] }],
+    },
+  };
+}

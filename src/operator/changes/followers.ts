@@ -1,0 +1,136 @@
+/** The Jobs of a store with what their pods report, and which of these Jobs are still needed. Pure. */
+import type { ClusterReport } from '../../archives/follow-report.ts';
+import type { Job } from '../../kube/kinds.ts';
+import { controllerOf, type Live, type Manifest } from '../../kube/objects.ts';
+import { readJob, runningPods } from '../resources/job-state.ts';
+import { obstacleOf, podEnded } from '../resources/pods.ts';
+import { inShort, messageOf } from '../runtime/event-words.ts';
+import { SILENT_AFTER } from '../runtime/polls.ts';
+import { isAhead } from '../schedule/index.ts';
+import type { ChangesAction, ChangesObserved } from './changes-types.ts';
+import { readClusterNames } from './follow-job.ts';
+import { byAge } from './wanted-changes.ts';
+
+/** A Job that has ended is created again, but not faster than this. */
+const ENDED_JOB_AGE_MS = 15_000;
+/** A Job that loses its pod sooner than this has a fault, and is left to Kubernetes' back-off. */
+const HEALTHY_JOB_AGE_MS = 600_000;
+const CAUGHT_UP_SECONDS = 10;
+/** How long an outdated Job stays for changes that only its pod has, counted from the last time that they were safe. */
+const MOST_WAITING_SECONDS = 24 * 3600;
+
+export interface Follower {
+  readonly job: Live<Job>;
+  /** `unasked`: its pod runs, and the first polls have not ended. `podless`: it has no pod, not even one that is starting. */
+  readonly stage: 'podless' | 'starting' | 'unasked' | 'silent' | 'answering';
+  /** Why its pod does not run, if that is known. */
+  readonly obstacle?: string | undefined;
+  /** Why a silent pod's last poll failed. */
+  readonly silence?: string;
+  /** By the names of the clusters. Empty unless its pod answers. */
+  readonly reports: ReadonlyMap<string, ClusterReport>;
+  /** When the reports came, on the monotonic clock. */
+  readonly reportedAt: number;
+}
+
+/** The wanted Job comes first, and then the others from the newest to the oldest. */
+export function listFollowers(observed: ChangesObserved, wanted: Manifest | undefined, now: Date): readonly Follower[] {
+  const isWanted = (job: Live<Job>) => Number(job.metadata.name === wanted?.metadata.name);
+  return observed.jobs
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .sort((a, b) => isWanted(b) - isWanted(a) || byAge(b, a))
+    .map((job) => readFollower(observed, job, now));
+}
+
+function readFollower({ pods, answers, refusedPods }: ChangesObserved, job: Live<Job>, now: Date): Follower {
+  const without = { job, reports: new Map(), reportedAt: 0 };
+  const live = pods.filter(
+    (pod) => controllerOf(pod)?.uid === job.metadata.uid && !podEnded(pod) && pod.metadata.deletionTimestamp === undefined,
+  );
+  // A pod whose container fails again and again is in the phase Running all the same.
+  const blocked = live.map(obstacleOf).find((one) => one !== undefined);
+  const [pod] = runningPods({ jobs: [job], pods: live }, now);
+  if (pod === undefined || blocked !== undefined) {
+    const state = readJob(job, pods, now, refusedPods);
+    const told = state.kind === 'failed' ? state.message : refusedPods?.[job.metadata.uid];
+    return { ...without, stage: live.length === 0 ? 'podless' : 'starting', obstacle: blocked ? inShort(blocked) : told };
+  }
+  const { value, at = 0, failures = 0, error } = answers.get(pod.metadata.name) ?? {};
+  if (failures >= SILENT_AFTER) return { ...without, stage: 'silent', silence: messageOf(error) };
+  if (value === undefined) return { ...without, stage: 'unasked' };
+  return { job, stage: 'answering', reports: new Map(value.clusters.map((one) => [one.name, one])), reportedAt: at };
+}
+
+/**
+ * Creates the wanted Job beside the others, and deletes each of these once it does nothing that a newer one does not. `wanted`: undefined if no
+ * Job is needed, or none can be created now. `clusters`: the names of those whose changes are to be archived.
+ */
+export function planJobs(
+  followers: readonly Follower[],
+  wanted: Manifest | undefined,
+  clusters: readonly string[],
+  now: Date,
+): readonly ChangesAction[] {
+  const current = followers.find(({ job }) => job.metadata.name === wanted?.metadata.name);
+  const kept = current ? [current] : [];
+  const deleted = current && isSpent(current, now) ? [current] : [];
+  const isMissing = current === undefined || deleted.length > 0;
+  for (const follower of followers.filter((one) => one !== current)) {
+    const own = readClusterNames(follower.job).filter((name) => clusters.includes(name));
+    // Without a wanted Job, such as while the store is away, the last one has to do.
+    const isLast = wanted === undefined && kept.length === 0 && own.length > 0;
+    (isLast || isNeeded(follower, own, kept) ? kept : deleted).push(follower);
+  }
+  return [
+    ...deleted.map(({ job: { metadata } }) => ({ kind: 'deleteJob', name: metadata.name, uid: metadata.uid }) as const),
+    ...(wanted && isMissing ? [{ kind: 'createJob', job: wanted } as const] : []),
+  ];
+}
+
+/** Kubernetes gives a Job that has ended no further pod. And after each drain it waits twice as long as before, up to minutes. */
+function isSpent({ job: { metadata, status }, stage }: Follower, now: Date): boolean {
+  const created = new Date(metadata.creationTimestamp);
+  const isOlder = (ms: number) => now.getTime() - created.getTime() >= ms || isAhead(created, now);
+  const hasEnded = status?.conditions?.some((one) => one.status === 'True' && ['Complete', 'Failed'].includes(one.type));
+  if (hasEnded) return isOlder(ENDED_JOB_AGE_MS);
+  return stage === 'podless' && (status?.failed ?? 0) > 0 && isOlder(HEALTHY_JOB_AGE_MS);
+}
+
+/** `own`: its clusters that are still wanted. `newer`: the Jobs before it that stay. */
+function isNeeded({ stage, reports }: Follower, own: readonly string[], newer: readonly Follower[]): boolean {
+  const isTakenOver = (name: string) => newer.some((other) => hasCaughtUp(other.reports.get(name), reports.get(name)));
+  switch (stage) {
+    case 'podless':
+    case 'starting':
+      return false;
+    case 'unasked':
+      return true;
+    case 'silent':
+      // It may be at work. If the operator can reach no pod at all, a newer one that runs has to be enough.
+      return own.some((name) => !isTakenOver(name)) && !newer.some((other) => other.stage === 'silent');
+    case 'answering':
+      return [...reports.values()].some(
+        (report) => !isTakenOver(report.name) && (holdsChanges(report) || (own.includes(report.name) && isAtWork(report, newer))),
+      );
+  }
+}
+
+const isFollowing = ({ state }: ClusterReport): boolean => state === 'Following' || state === 'NeedsSnapshot';
+
+/** A successor that has yet to read what the older pod has stored could still lose it to a compaction. */
+function hasCaughtUp(successor: ClusterReport | undefined, older: ClusterReport | undefined): boolean {
+  if (successor === undefined || !isFollowing(successor) || successor.safeUntil === undefined) return false;
+  const isSameHistory = older !== undefined && older.folder === successor.folder;
+  // Each pod is ahead of the other by turns, so the times are compared with some room.
+  return !isSameHistory || successor.atRiskSeconds <= older.atRiskSeconds + CAUGHT_UP_SECONDS;
+}
+
+/** Its cluster may have lost these changes, or may be gone. */
+function holdsChanges({ state, waitingBytes, atRiskSeconds }: ClusterReport): boolean {
+  return state === 'StoreAway' && waitingBytes > 0 && atRiskSeconds < MOST_WAITING_SECONDS;
+}
+
+/** A pod that reaches neither cluster nor store still waits for them, until a newer pod does that. */
+function isAtWork(report: ClusterReport, newer: readonly Follower[]): boolean {
+  return isFollowing(report) || !newer.some((other) => other.reports.has(report.name));
+}
