@@ -69,8 +69,10 @@ export const changesStatus = Type.Object(
     gaps: Type.Optional(count('The number of periods since then whose changes are missing.')),
     lastGaps: Type.Optional(listOf(gap, { description: `The newest gaps, up to ${MOST_GAPS}.`, maxItems: MOST_GAPS })),
     needsSnapshotAfter: Type.Optional(
- count('The policy is about to take a snapshot, because the changes need one of at least this revision to build on.'),
-),
+      count(
+        'The policy is about to take a snapshot, because the changes need one of at least this revision to build on.',
+      ),
+    ),
     updateTime: Type.Optional(time('The time when these figures were written.')),
     job: Type.Optional(text('The Job that archives the changes.', 63)),
   },
@@ -84,7 +86,11 @@ export type ChangesStatus = Type.Static<typeof changesStatus>;
 
 /** As kubectl prints ages: in the largest unit of which there are at least two. */
 export function describeRisk(atRiskSeconds: number): Pick<ChangesStatus, 'atRisk' | 'atRiskSeconds'> {
-  const units = [['d', 86_400], ['h', 3600], ['m', 60]] as const;
+  const units = [
+    ['d', 86_400],
+    ['h', 3600],
+    ['m', 60],
+  ] as const;
   const [unit, size] = units.find(([, seconds]) => atRiskSeconds >= 2 * seconds) ?? ['s', 1];
   return { atRiskSeconds, atRisk: `${Math.floor(atRiskSeconds / size)}${unit}` };
 }

@@ -755,7 +755,10 @@ export const refused: readonly Refused[] = [
   refuse(snapshot({ clusterName: undefined }), 'spec.clusterName', 'Required value'),
   refuse(policy({ copies: [{ storeName: 'archives' }] }), 'spec.copies must name other stores than spec.storeName'),
   refuse(policy({ changes: { everySeconds: 0 } }), 'spec.changes.everySeconds', 'greater than or equal to 1'),
-  refuse(policy({ changes: {}, retention: { maxAgeDays: 7 } }), 'spec.retention.maxAgeDays must be greater than spec.changes.keepDays'),
+  refuse(
+    policy({ changes: {}, retention: { maxAgeDays: 7 } }),
+    'spec.retention.maxAgeDays must be greater than spec.changes.keepDays',
+  ),
   refuse(policy({ changes: { keepDays: 0 } }), 'spec.changes.keepDays', 'greater than or equal to 1'),
   refuse(snapshot({ clusterName: '' }), 'spec.clusterName', 'at least 1 chars long'),
   refuse(snapshot({ storeName: 'Upper' }), 'spec.storeName must be the name of an object'),

@@ -16,7 +16,14 @@ export type Figures = Pick<
   'clusterId' | 'archivedRevision' | 'safeUntil' | 'anyMomentSince' | 'gaps' | 'lastGaps'
 >;
 
-export function pickFigures({ clusterId, archivedRevision, safeUntil, anyMomentSince, gaps, lastGaps }: Figures = {}): Figures {
+export function pickFigures({
+  clusterId,
+  archivedRevision,
+  safeUntil,
+  anyMomentSince,
+  gaps,
+  lastGaps,
+}: Figures = {}): Figures {
   return { clusterId, archivedRevision, safeUntil, anyMomentSince, gaps, lastGaps };
 }
 
@@ -50,7 +57,11 @@ export function recordCluster(
     return { ...known, ...pickFigures(before), riskSince: before.riskSince };
   const figures = readFigures(report);
   // The store has a mark of a cluster at rest only every few minutes. The pod before knew better.
-  if (figures.clusterId === before.clusterId && (figures.safeUntil ?? '') < (before.safeUntil ?? '') && figures.archivedRevision === before.archivedRevision)
+  if (
+    figures.clusterId === before.clusterId &&
+    (figures.safeUntil ?? '') < (before.safeUntil ?? '') &&
+    figures.archivedRevision === before.archivedRevision
+  )
     return { ...known, ...figures, safeUntil: before.safeUntil, riskSince: before.riskSince };
   return { ...known, ...figures, riskSince: follower.reportedAt - report.atRiskSeconds * 1000 };
 }

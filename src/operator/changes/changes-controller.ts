@@ -17,7 +17,13 @@ import { PodRefusals, withoutPods } from '../resources/refused-pods.ts';
 import { carryOut } from '../runtime/carry-out.ts';
 import { Polls, type Question } from '../runtime/polls.ts';
 import { Refusals } from '../runtime/refusals.ts';
-import { type ControllerDefinition, type ReconcileContext, type ReconcileResult, type Watch, watch } from '../runtime/runtime-types.ts';
+import {
+  type ControllerDefinition,
+  type ReconcileContext,
+  type ReconcileResult,
+  type Watch,
+  watch,
+} from '../runtime/runtime-types.ts';
 import { createOnce, deleteCascading, writeStatus } from '../runtime/writes.ts';
 import { planChanges } from './changes-plan.ts';
 import type { ChangesAction, ChangesObserved, ObservedCluster } from './changes-types.ts';
@@ -68,7 +74,10 @@ export function changesController(deps: Dependencies): ChangesController {
       storeName,
       stores: collect(storeNames, (name) => views.stores.get(beside(name))),
       policies,
-      clusters: collect(policies.flatMap(({ spec }) => spec.clusterName ?? []), (name) => observeCluster(deps, beside(name))),
+      clusters: collect(
+        policies.flatMap(({ spec }) => spec.clusterName ?? []),
+        (name) => observeCluster(deps, beside(name)),
+      ),
       restores: storeNames.flatMap((name) => views.restores.byIndex('store', beside(name))),
       networkPolicy: views.networkPolicies.get(beside(nameNetworkPolicy(storeName))),
       jobs: own,
@@ -105,7 +114,12 @@ export function changesController(deps: Dependencies): ChangesController {
     return { requeueAfterMs };
   }
 
-  async function act(key: Key, observed: ChangesObserved, action: ChangesAction, { log, signal }: ReconcileContext): Promise<void> {
+  async function act(
+    key: Key,
+    observed: ChangesObserved,
+    action: ChangesAction,
+    { log, signal }: ReconcileContext,
+  ): Promise<void> {
     const { namespace, storeName } = observed;
     switch (action.kind) {
       case 'status':
@@ -133,7 +147,12 @@ export function changesController(deps: Dependencies): ChangesController {
   }
 
   /** Reports wake the controller every few seconds. A Job that Kubernetes refuses is tried less and less often all the same. */
-  async function createJob(key: Key, store: Live<RaftSnapshotStore>, job: Manifest, log: ReconcileContext['log']): Promise<void> {
+  async function createJob(
+    key: Key,
+    store: Live<RaftSnapshotStore>,
+    job: Manifest,
+    log: ReconcileContext['log'],
+  ): Promise<void> {
     const { name } = job.metadata;
     const retry = retries.get(key);
     if (retry?.name === name && clock.monotonic() < retry.at) return;
@@ -197,7 +216,8 @@ function listWatches({ namespace, views }: Dependencies): readonly Watch[] {
   const { own, managed } = selections(namespace);
   const ofPolicy = (policy: Live<RaftSnapshotPolicy>): readonly Key[] =>
     !isFleet(policy) && concernsChanges(policy) ? [keyBeside(policy, policy.spec.storeName)] : [];
-  const describeStage = ({ metadata, status }: Live<AnyCluster>) => [metadata.generation, metadata.deletionTimestamp, status?.formed].join();
+  const describeStage = ({ metadata, status }: Live<AnyCluster>) =>
+    [metadata.generation, metadata.deletionTimestamp, status?.formed].join();
   return [
     watch({
       kind: raftSnapshotPolicy,
@@ -215,8 +235,8 @@ function listWatches({ namespace, views }: Dependencies): readonly Watch[] {
       kind: raftRestore,
       selector: own,
       keys: (restore) => {
-        const archive = restore.status?.archive;
-        return archive?.changes ? [keyBeside(restore, archive.storeName)] : [];
+        const { changes, storeName } = restore.status?.archive ?? {};
+        return changes && storeName ? [keyBeside(restore, storeName)] : [];
       },
     }),
     watch({ kind: jobs, selector: managed, keys: byLabel(CHANGES) }),

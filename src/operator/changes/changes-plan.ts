@@ -19,17 +19,28 @@ export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
   const wanted = listWanted(observed);
   const found = storeFor('write', stores.get(storeName), { namespace, name: storeName });
   const possible = found.reason === 'StoreNotFound' ? [] : wanted.filter(({ obstacle }) => obstacle === undefined);
-  const job = found.reason === undefined && possible.length > 0 ? makeFollowJob(observed, found.store, possible) : undefined;
+  const job =
+    found.reason === undefined && possible.length > 0 ? makeFollowJob(observed, found.store, possible) : undefined;
   const followers = listFollowers(observed, job, now);
-  const clusters = wanted.map((one) => ({ key: keyOf(one.cluster), ...planCluster(observed, one, job, followers, now) }));
-  const isNameTaken = observed.jobs.some(({ metadata }) => metadata.name === job?.metadata.name && metadata.deletionTimestamp);
+  const clusters = wanted.map((one) => ({
+    key: keyOf(one.cluster),
+    ...planCluster(observed, one, job, followers, now),
+  }));
+  const isNameTaken = observed.jobs.some(
+    ({ metadata }) => metadata.name === job?.metadata.name && metadata.deletionTimestamp,
+  );
   const network = 'store' in found ? makeNetworkPolicy(observed, found.store, possible) : undefined;
   return {
     // A status that says why Kubernetes refuses the Job comes before the next try.
     actions: [
       ...clusters.flatMap(({ actions }) => actions),
       ...planResting(observed, now),
-      ...planJobs(followers, job, possible.map(({ name }) => name), now).filter(({ kind }) => kind !== 'createJob' || !isNameTaken),
+      ...planJobs(
+        followers,
+        job,
+        possible.map(({ name }) => name),
+        now,
+      ).filter(({ kind }) => kind !== 'createJob' || !isNameTaken),
       ...planNetworkPolicy(observed, network, followers),
     ],
     recorded: new Map<Key, Recorded>(clusters.map(({ key, recorded }) => [key, recorded])),
@@ -65,7 +76,10 @@ function planCluster(
 }
 
 /** The status of policies that have nothing to archive now. Their last figures stay, since their changes do. */
-function planResting({ namespace, policies, clusters, recorded }: ChangesObserved, now: Date): readonly ChangesAction[] {
+function planResting(
+  { namespace, policies, clusters, recorded }: ChangesObserved,
+  now: Date,
+): readonly ChangesAction[] {
   return policies.flatMap((policy) => {
     const { metadata, spec } = policy;
     if (metadata.deletionTimestamp !== undefined) return [];
@@ -84,5 +98,7 @@ function planNetworkPolicy(
   if (manifest) return [{ kind: 'applyNetworkPolicy', manifest }];
   // An outdated Job has to be heard until it is deleted.
   const isNeeded = followers.length > 1;
-  return there && !isNeeded ? [{ kind: 'deleteNetworkPolicy', name: there.metadata.name, uid: there.metadata.uid }] : [];
+  return there && !isNeeded
+    ? [{ kind: 'deleteNetworkPolicy', name: there.metadata.name, uid: there.metadata.uid }]
+    : [];
 }

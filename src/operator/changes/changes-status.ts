@@ -17,7 +17,12 @@ const harmless = new Set(['Archiving', 'NeedsSnapshot']);
 type Facts = Omit<ChangesStatus, 'atRisk' | 'updateTime' | 'storeName'>;
 
 /** News is written at once. Figures that move all the time wait for their turn. */
-export function planStatus(policy: Live<RaftSnapshotPolicy>, verdict: Verdict, facts: Facts, now: Date): readonly ChangesAction[] {
+export function planStatus(
+  policy: Live<RaftSnapshotPolicy>,
+  verdict: Verdict,
+  facts: Facts,
+  now: Date,
+): readonly ChangesAction[] {
   const { metadata, spec, status: old } = policy;
   const { atRiskSeconds } = facts;
   const changes: ChangesStatus = {
@@ -35,7 +40,9 @@ export function planStatus(policy: Live<RaftSnapshotPolicy>, verdict: Verdict, f
     const ageMs = Math.abs(now.getTime() - Date.parse(old?.changes?.updateTime ?? ''));
     if (ageMs < STATUS_EVERY_SECONDS[isAtRest ? 'atRest' : 'busy'] * 1000) return [];
   }
-  return [{ kind: 'status', policy, status, events: [...reportVerdict(old, verdict), ...reportGaps(old?.changes, changes)] }];
+  return [
+    { kind: 'status', policy, status, events: [...reportVerdict(old, verdict), ...reportGaps(old?.changes, changes)] },
+  ];
 }
 
 function pickNews({ conditions, changes = {} }: RaftSnapshotPolicyStatus = {}): unknown {

@@ -46,14 +46,18 @@ export function judgeCluster(situation: Situation): Verdict {
 }
 
 function describeNeed({ anyMomentSince }: ClusterReport): string {
-  const what = anyMomentSince === undefined ? 'the changes have no snapshot to build on yet' : 'some changes are missing';
+  const what =
+    anyMomentSince === undefined ? 'the changes have no snapshot to build on yet' : 'some changes are missing';
   return `${what}. The policy takes a snapshot: all later moments can be restored once it is complete`;
 }
 
 function judgeArchiving(situation: Situation, { job }: Follower, { copies = [] }: ClusterReport): Verdict {
   const { observed, wanted } = situation;
   const names = wanted.policies.map(({ metadata }) => metadata.name);
-  const shared = names.length > 1 ? `. The policies ${names.join(', ')} share them: the shortest everySeconds and the longest keepDays count` : '';
+  const shared =
+    names.length > 1
+      ? `. The policies ${names.join(', ')} share them: the shortest everySeconds and the longest keepDays count`
+      : '';
   const usual = `changes are archived in RaftSnapshotStore "${observed.storeName}" every ${wanted.everySeconds} s${shared}`;
   const outdated = situation.job?.metadata.name === job.metadata.name ? undefined : findJobObstacle(situation);
   if (outdated?.reason === 'JobNotStarting') {
@@ -67,7 +71,8 @@ function judgeArchiving(situation: Situation, { job }: Follower, { copies = [] }
     const found = storeFor('write', observed.stores.get(storeName), { namespace: observed.namespace, name: storeName });
     return found.reason && !stores.includes(storeName) ? [found.message] : [];
   });
-  if (trouble) return { status: 'True', reason: 'NotCopied', message: `${usual}. They are not copied: spec.copies: ${trouble}` };
+  if (trouble)
+    return { status: 'True', reason: 'NotCopied', message: `${usual}. They are not copied: spec.copies: ${trouble}` };
   return { status: 'True', reason: 'Archiving', message: usual };
 }
 
@@ -75,7 +80,8 @@ function judgeArchiving(situation: Situation, { job }: Follower, { copies = [] }
 function findJobObstacle({ observed, wanted, job, followers }: Situation): Verdict | undefined {
   const { namespace, storeName, stores, refused } = observed;
   if (job === undefined) {
-    if (followers.some(({ job: one, stage }) => stage === 'silent' && readClusterNames(one).includes(wanted.name))) return undefined;
+    if (followers.some(({ job: one, stage }) => stage === 'silent' && readClusterNames(one).includes(wanted.name)))
+      return undefined;
     const found = storeFor('write', stores.get(storeName), { namespace, name: storeName });
     return found.reason && no(found.reason, `spec.storeName: ${found.message}`);
   }
@@ -87,14 +93,19 @@ function findJobObstacle({ observed, wanted, job, followers }: Situation): Verdi
   const { name } = job.metadata;
   const current = followers.find((one) => one.job.metadata.name === name);
   const why = current ? current.obstacle : refused;
-  return why === undefined ? undefined : no('JobNotStarting', `Job "${name}" does not start: ${why}${cureOf(storeName)}`);
+  return why === undefined
+    ? undefined
+    : no('JobNotStarting', `Job "${name}" does not start: ${why}${cureOf(storeName)}`);
 }
 
 function describeSilence({ observed, followers, job }: Situation): Verdict {
   const silent = followers.find(({ stage }) => stage === 'silent');
   if (silent === undefined) {
     const name = job?.metadata.name;
-    return no('JobNotStarting', `Job "${name}" has no running pod. See why: kubectl -n ${observed.namespace} describe job ${name}`);
+    return no(
+      'JobNotStarting',
+      `Job "${name}" has no running pod. See why: kubectl -n ${observed.namespace} describe job ${name}`,
+    );
   }
   const message = `the pod of Job "${silent.job.metadata.name}" does not answer, so the operator cannot tell what is archived: ${silent.silence}. Read its log, and check that no NetworkPolicy keeps the operator from its port ${progressPort}`;
   return no('PodNotAnswering', message);
@@ -103,8 +114,15 @@ function describeSilence({ observed, followers, job }: Situation): Verdict {
 function describeDelay({ observed, wanted, follower }: Situation, { state, code, message }: ClusterReport): Verdict {
   const why = inShort(message ?? code ?? 'it gives no reason');
   if (state === 'StoreAway')
-    return no(state, `changes wait in the pod, because RaftSnapshotStore "${observed.storeName}" does not take them: ${why}`);
-  if (state === 'ClusterAway') return no(state, `the pod cannot read the changes of RaftCluster "${wanted.name}": ${why}`);
+    return no(
+      state,
+      `changes wait in the pod, because RaftSnapshotStore "${observed.storeName}" does not take them: ${why}`,
+    );
+  if (state === 'ClusterAway')
+    return no(state, `the pod cannot read the changes of RaftCluster "${wanted.name}": ${why}`);
   const log = `kubectl -n ${observed.namespace} logs job/${follower?.job.metadata.name}`;
-  return no('Behind', `changes reach the store later than spec.changes.everySeconds asks for. Read the log of the pod: ${log}`);
+  return no(
+    'Behind',
+    `changes reach the store later than spec.changes.everySeconds asks for. Read the log of the pod: ${log}`,
+  );
 }

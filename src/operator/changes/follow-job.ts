@@ -1,6 +1,7 @@
 /** The Job that archives the changes of a namespace's clusters into one store, and its NetworkPolicy. Pure. */
 import { type AnyCluster, engineOf, isExternal } from '../../api/cluster.ts';
 import type { PodTemplate } from '../../api/pod.ts';
+import type { LabelSelector } from '../../api/selector.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { changesPrefix } from '../../archives/changes/change-keys.ts';
 import type { FollowedCluster } from '../../archives/follow-report.ts';
@@ -20,7 +21,6 @@ import { hashOf } from '../runtime/manifests.ts';
 import type { ChangesObserved } from './changes-types.ts';
 import type { Wanted } from './wanted-changes.ts';
 
-type Json = Readonly<Record<string, unknown>>;
 type Store = Live<RaftSnapshotStore>;
 
 /** On the Job: the names of its clusters, separated by commas. */
@@ -75,7 +75,11 @@ export function makeFollowJob(observed: ChangesObserved, store: Store, wanted: r
     worksFor: clusters[0]?.spec,
     adapt: (template) => ({
       ...keepRunning(hasClaim ? attractJobs(template, storeName, names) : template),
-      volumes: [{ name: 'job-spool', emptyDir: {} }, ...credentials.map(({ volume }) => volume), ...(template.volumes ?? [])],
+      volumes: [
+        { name: 'job-spool', emptyDir: {} },
+        ...credentials.map(({ volume }) => volume),
+        ...(template.volumes ?? []),
+      ],
       volumeMounts: [
         { name: 'job-spool', mountPath: SPOOL },
         ...credentials.map(({ mount }) => mount),
@@ -161,7 +165,9 @@ function mountCredentials(cluster: AnyCluster, at: number) {
   const { volume } = memberCredentials(cluster);
   if (volume === undefined) return [];
   const name = `job-cluster-${at}`;
-  const projected = volume['projected'] as { readonly sources: readonly { readonly secret: Json }[] };
+  const projected = volume['projected'] as {
+    readonly sources: readonly { readonly secret: { readonly name: string } }[];
+  };
   const sources = projected.sources.map(({ secret }) => ({ secret: { ...secret, optional: true } }));
   const mount = { name, mountPath: credentialsAt(cluster), readOnly: true };
   return [{ volume: { name, projected: { ...projected, sources } }, mount }];
@@ -182,7 +188,7 @@ function keepRunning(template: PodTemplate): PodTemplate {
  * directions, so it puts the pod's successor and the other Jobs of the store on that node too.
  */
 function attractJobs(template: PodTemplate, storeName: string, clusters: readonly string[]): PodTemplate {
-  const selectors = [
+  const selectors: LabelSelector[] = [
     { matchLabels: { [CHANGES]: storeName } },
     {
       matchExpressions: [

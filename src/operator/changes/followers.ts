@@ -45,7 +45,8 @@ export function listFollowers(observed: ChangesObserved, wanted: Manifest | unde
 function readFollower({ pods, answers, refusedPods }: ChangesObserved, job: Live<Job>, now: Date): Follower {
   const without = { job, reports: new Map(), reportedAt: 0 };
   const live = pods.filter(
-    (pod) => controllerOf(pod)?.uid === job.metadata.uid && !podEnded(pod) && pod.metadata.deletionTimestamp === undefined,
+    (pod) =>
+      controllerOf(pod)?.uid === job.metadata.uid && !podEnded(pod) && pod.metadata.deletionTimestamp === undefined,
   );
   // A pod whose container fails again and again is in the phase Running all the same.
   const blocked = live.map(obstacleOf).find((one) => one !== undefined);
@@ -53,7 +54,11 @@ function readFollower({ pods, answers, refusedPods }: ChangesObserved, job: Live
   if (pod === undefined || blocked !== undefined) {
     const state = readJob(job, pods, now, refusedPods);
     const told = state.kind === 'failed' ? state.message : refusedPods?.[job.metadata.uid];
-    return { ...without, stage: live.length === 0 ? 'podless' : 'starting', obstacle: blocked ? inShort(blocked) : told };
+    return {
+      ...without,
+      stage: live.length === 0 ? 'podless' : 'starting',
+      obstacle: blocked ? inShort(blocked) : told,
+    };
   }
   const { value, at = 0, failures = 0, error } = answers.get(pod.metadata.name) ?? {};
   if (failures >= SILENT_AFTER) return { ...without, stage: 'silent', silence: messageOf(error) };
@@ -91,7 +96,9 @@ export function planJobs(
 function isSpent({ job: { metadata, status }, stage }: Follower, now: Date): boolean {
   const created = new Date(metadata.creationTimestamp);
   const isOlder = (ms: number) => now.getTime() - created.getTime() >= ms || isAhead(created, now);
-  const hasEnded = status?.conditions?.some((one) => one.status === 'True' && ['Complete', 'Failed'].includes(one.type));
+  const hasEnded = status?.conditions?.some(
+    (one) => one.status === 'True' && ['Complete', 'Failed'].includes(one.type),
+  );
   if (hasEnded) return isOlder(ENDED_JOB_AGE_MS);
   return stage === 'podless' && (status?.failed ?? 0) > 0 && isOlder(HEALTHY_JOB_AGE_MS);
 }
@@ -110,7 +117,8 @@ function isNeeded({ stage, reports }: Follower, own: readonly string[], newer: r
       return own.some((name) => !isTakenOver(name)) && !newer.some((other) => other.stage === 'silent');
     case 'answering':
       return [...reports.values()].some(
-        (report) => !isTakenOver(report.name) && (holdsChanges(report) || (own.includes(report.name) && isAtWork(report, newer))),
+        (report) =>
+          !isTakenOver(report.name) && (holdsChanges(report) || (own.includes(report.name) && isAtWork(report, newer))),
       );
   }
 }

@@ -35,7 +35,8 @@ export function findReasonToRest({ spec }: RaftSnapshotPolicy, seen: ObservedClu
     const message = `spec.changes: ${name} is a ${product} cluster, which does not send its changes. Snapshots continue. Remove spec.changes, and take snapshots more often instead`;
     return { status: 'False', reason: 'NotSupported', message };
   }
-  if (spec.suspend) return { status: 'Unknown', reason: 'Suspended', message: 'spec.suspend is true: no changes are archived' };
+  if (spec.suspend)
+    return { status: 'Unknown', reason: 'Suspended', message: 'spec.suspend is true: no changes are archived' };
   // Members that are about to be deleted may still take writes.
   if (!seen || (seen.cluster.metadata.deletionTimestamp !== undefined && !seen.hasPods)) {
     const message = `spec.clusterName: ${name} does not exist: changes are archived once it does. Archived changes stay in the store`;
@@ -58,7 +59,9 @@ export function listWanted({ policies, clusters }: ChangesObserved): readonly Wa
     const inForce = all.filter((policy) => findReasonToRest(policy, seen) === undefined).sort(byAge);
     if (!seen || inForce.length === 0) return [];
     // A store that gets the changes from a Job of its own needs no copies, and has its own keepDays.
-    const copies = inForce.flatMap(({ spec }) => spec.copies ?? []).filter((copy) => !seen.storeNames.includes(copy.storeName));
+    const copies = inForce
+      .flatMap(({ spec }) => spec.copies ?? [])
+      .filter((copy) => !seen.storeNames.includes(copy.storeName));
     return [
       {
         name,

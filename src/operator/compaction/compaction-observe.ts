@@ -14,7 +14,7 @@ import { anyCluster, type Dependencies } from '../resources/dependencies.ts';
 import { isReading } from '../resources/outcome.ts';
 import { describeEngineError, type RunMemory, refusalOf } from './compaction-memory.ts';
 import { type CompactionObserved, type Unable, wantsMembers } from './compaction-plan.ts';
-import { weighsFreeSpace } from './compaction-work.ts';
+import { type Archiving, weighsFreeSpace } from './compaction-work.ts';
 import { merge, past, type RevisionMemory, runSamples, type Samples } from './revision-history.ts';
 
 /** Includes the access to members that steps need. */
@@ -39,6 +39,7 @@ export async function observe(
     readers: readersOf(deps, clusterKey, cluster),
     quotaBounds: type ? profileOf(type).quotaBounds : 'sizeBytes',
     samples: samplesOf(deps, revisions, compaction, cluster),
+    archiving: listArchiving(deps, clusterKey),
     failure: memory.failure(clock.monotonic()),
   };
   if (!cluster || !wantsMembers(known)) return known;
@@ -57,6 +58,18 @@ function readersOf({ views, clock }: Dependencies, key: Key, cluster: AnyCluster
       ({ status }) => !status?.restored && (!status?.putBack || keepsHistory(status.putBack, cluster, clock.now())),
     );
   return [...snapshots, ...restores].filter(isReading).map(({ kind, metadata }) => `${kind} "${metadata.name}"`);
+}
+
+/** By the policies' specs: an operator that has just begun has no report yet. */
+function listArchiving({ views, changes }: Dependencies, key: Key): readonly Archiving[] {
+  return views.policies
+    .byIndex('cluster', key)
+    .filter(({ metadata, spec }) => spec.changes && !spec.suspend && metadata.deletionTimestamp === undefined)
+    .map(({ metadata, spec }) => {
+      const { clusterId, archivedRevision } =
+        changes.inStores(key).find(({ storeName }) => storeName === spec.storeName) ?? {};
+      return { policy: metadata.name, clusterId, archivedRevision };
+    });
 }
 
 /** A restore of keys or objects may wait for its answer for days. And a full cluster takes no writes until it is compacted. */

@@ -15,6 +15,7 @@ import { REQUEUE_NOW, retryDelay } from '../runtime/retry.ts';
 import { type Failure, isLast, type RefusalReason } from './compaction-memory.ts';
 import { compactionStatus, completed, started, whatWasDone, winnings, withMembers } from './compaction-status.ts';
 import {
+  type Archiving,
   type CompactionStep,
   foremost,
   type LiveView,
@@ -34,6 +35,7 @@ export interface CompactionObserved {
   readonly live?: LiveView | Unable;
   readonly quotaBounds: Quota['bounds'];
   readonly samples: Samples;
+  readonly archiving?: readonly Archiving[];
   readonly inUseBefore?: ReadonlyMap<string, number>;
   /** Why the last step failed, if it did. */
   readonly failure?: Failure;
@@ -191,6 +193,7 @@ function work(observed: CompactionObserved, live: LiveView, now: Date): Compacti
     live,
     samples,
     inUseBefore,
+    archiving: observed.archiving,
     quota: { bytes: quotaOf(cluster!), bounds: observed.quotaBounds, raise: raiseOf(cluster!) },
     now,
   };

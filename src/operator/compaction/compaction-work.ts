@@ -40,7 +40,15 @@ export interface WorkInput {
   /** Bytes in use by member at the previous look, if there was one. While they fall, space is still being freed. */
   readonly inUseBefore?: ReadonlyMap<string, number>;
   readonly quota: Quota;
+  readonly archiving?: readonly Archiving[] | undefined;
   readonly now: Date;
+}
+
+/** How far a policy has archived the cluster's changes. */
+export interface Archiving {
+  readonly policy: string;
+  readonly clusterId?: string | undefined;
+  readonly archivedRevision?: number | undefined;
 }
 
 export interface Quota {
@@ -67,17 +75,19 @@ export type Work =
 /** A change to the cluster. Its outcome is recorded in the run's status before anything else is done. */
 export type CompactionStep = Exclude<Work, { kind: 'skip' | 'wait' | 'done' }>;
 
-export type WaitReason = 'WaitingForHistory' | 'MembersNotReady' | 'Settling';
+export type WaitReason = 'WaitingForHistory' | 'WaitingForChanges' | 'MembersNotReady' | 'Settling';
 
 /** A revision that will be known this soon is worth waiting for. */
 const WAIT_FOR_HISTORY_MS = 60_000;
+/** After this long, a gap in the archived changes is the lesser harm: the history would fill the cluster. */
+const WAIT_FOR_CHANGES_MS = 3_600_000;
 const LOOK_AGAIN_MS = 1_000;
 /** If more than this share of the quota is used, a disarmed alarm would be back at once. */
 const DISARM_BELOW_PERCENT = 90;
 
 export function nextWork(input: WorkInput): Work {
   const { spec, status, live } = input;
-  if (wantsHistory(spec) && status.compactedAt === undefined) return compaction(input);
+  if (wantsHistory(spec) && status.compactedAt === undefined) return spareChanges(input, compaction(input));
   const falling = stillFalling(input);
   if (falling !== undefined) return settling(`space is still being freed in ${falling}`);
   if (spec.defragment) {
@@ -149,6 +159,40 @@ function compaction({ spec, samples, live, now }: WorkInput): Work {
       history: `the operator does not know which revision was current ${keepSeconds} s ago, so nothing was compacted: ${message}`,
     };
   return { kind: 'wait', reason: 'WaitingForHistory', message, waitMs };
+}
+
+/**
+ * Keeps the history that is not archived yet. The run waits only for the revision with which it began: on a busy cluster, the newest one is
+ * never archived. A full cluster takes no writes until it is compacted, so its compaction does not wait.
+ */
+function spareChanges({ archiving = [], live, status, now }: WorkInput, work: Work): Work {
+  if (work.kind !== 'compact' || work.revision === undefined) return work;
+  const { clusterId } = foremost(live).status;
+  const [slowest] = archiving
+    .map((one) => ({ policy: one.policy, archived: (one.clusterId === clusterId && one.archivedRevision) || 0 }))
+    .sort((a, b) => a.archived - b.archived);
+  if (slowest === undefined || slowest.archived >= work.revision) return work;
+  const { policy, archived } = slowest;
+  const name = `RaftSnapshotPolicy "${policy}"`;
+  if (archived >= (status.revision ?? work.revision))
+    return {
+      kind: 'compact',
+      revision: archived,
+      history: `${name} has archived the changes up to revision ${archived}: later ones are kept`,
+    };
+  const waitedMs = Math.abs(now.getTime() - Date.parse(status.startTime ?? timestamp(now)));
+  const isFull = noSpaceAlarms(live).length > 0;
+  if (isFull || waitedMs >= WAIT_FOR_CHANGES_MS) {
+    const why = isFull ? 'the cluster is full' : 'the compaction has waited for an hour';
+    return { ...work, history: `${work.history}. ${name} had not archived all earlier changes, but ${why}` };
+  }
+  const message = `${name} has not archived all changes that would be removed. The compaction waits for that, for an hour at most. If it takes long, read the policy's condition ChangesArchived`;
+  return {
+    kind: 'wait',
+    reason: 'WaitingForChanges',
+    message,
+    waitMs: waitedMs < 60_000 ? 2 * LOOK_AGAIN_MS : 15 * LOOK_AGAIN_MS,
+  };
 }
 
 /**

@@ -5,7 +5,8 @@ import type { Key } from '../../kube/objects.ts';
 import type { Clock } from '../runtime/clock.ts';
 
 /** The changes of one cluster in one store. Without a report, the figures are those of the policy's status. */
-export interface Archived extends Omit<ChangesStatus, 'atRisk' | 'atRiskSeconds' | 'updateTime' | 'needsSnapshotAfter'> {
+export interface Archived
+  extends Omit<ChangesStatus, 'atRisk' | 'atRiskSeconds' | 'updateTime' | 'needsSnapshotAfter'> {
   readonly storeName: string;
   /** The names of the policies that ask for it, the oldest first. */
   readonly policies: readonly string[];

@@ -261,7 +261,13 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
     }),
     pods: manager.cache<Pod>(pods, {
       ...managed,
-      indexes: { cluster, snapshot: byLabel(SNAPSHOT), restore: byLabel(RESTORE), proof: byLabel(PROOF), changes: byLabel(CHANGES) },
+      indexes: {
+        cluster,
+        snapshot: byLabel(SNAPSHOT),
+        restore: byLabel(RESTORE),
+        proof: byLabel(PROOF),
+        changes: byLabel(CHANGES),
+      },
       transform: briefly,
     }),
     disks: manager.cache<PersistentVolumeClaim>(persistentVolumeClaims, {

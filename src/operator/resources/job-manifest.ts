@@ -29,8 +29,14 @@ import { furnished, podFields } from './pod-fields.ts';
 import { jobResources } from './pod-resources.ts';
 import { jobPods, memberPods } from './pod-template-merge.ts';
 import { containerSecurityContext, type PodSettings } from './restricted.ts';
+import {
+  listStoreMounts,
+  listStoreVariables,
+  listStoreVolumes,
+  mergeStoreTemplates,
+  type Stores,
+} from './several-stores.ts';
 import { storeEnvironment, storeMounts, storeVolumes } from './store-access.ts';
-import { listStoreMounts, listStoreVariables, listStoreVolumes, mergeStoreTemplates, type Stores } from './several-stores.ts';
 
 const FOLDER = '/tmp';
 const LOGIN_TOKEN = 'login-token';

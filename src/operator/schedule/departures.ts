@@ -33,8 +33,12 @@ export function nextToGo<T extends Kept>(
 ): Departure<T> | undefined {
   const stay = [...judge(snapshots, retention, now)].flatMap(([one, reasons]) => (reasons.length > 0 ? [one] : []));
   const good = stay.filter(({ outcome }) => outcome === 'succeeded');
-  const { maxAgeDays } = retention;
-  const ages = maxAgeDays === undefined ? [] : good.map(({ at }) => new Date(at.getTime() + maxAgeDays * DAY_MS));
+  const { maxAgeDays, momentDays } = retention;
+  const limits = [
+    ...(maxAgeDays === undefined ? [] : [maxAgeDays]),
+    ...(momentDays === undefined ? [] : [momentDays, momentDays + 1]),
+  ];
+  const ages = limits.flatMap((days) => good.map(({ at }) => new Date(at.getTime() + days * DAY_MS)));
   const unlocked = good.flatMap(({ lockedUntil }) => lockedUntil ?? []);
   const moments = [...runs, ...ages, ...unlocked]
     .filter((at) => at > now)
@@ -51,7 +55,8 @@ export function nextToGo<T extends Kept>(
     );
     return gone[0];
   };
-  // Time and further snapshots only take reasons away: a snapshot without a reason at one moment has none later.
+  // Time and further snapshots only take reasons away: a snapshot without a reason at one moment has none later. The
+  // exception is one that becomes the newest before the window of moments: then the forecast may name a later time.
   let from = 0;
   let until = moments.length;
   while (from < until) {

@@ -21,6 +21,8 @@ export interface Kept {
   readonly of?: string | undefined;
   /** Whether a proof found everything in it that should be. */
   readonly proven?: boolean | undefined;
+  /** Whether archived changes may have no other snapshot to build on: it was the first of its data, or came after a gap. */
+  readonly isBase?: boolean | undefined;
   /** Whether it must not be deleted now, as when a restore reads it. */
   readonly inUse?: boolean | undefined;
   /** Until when its store lets no client delete it. */
@@ -35,17 +37,22 @@ export interface Retention {
   readonly failed: number;
   /** For how many hours, days and so on the newest good snapshot of each is kept, by the clocks and calendars of a zone. */
   readonly periods?: ({ readonly zone: Zone } & { readonly [Rule in PeriodRule]?: number | undefined }) | undefined;
+  /** For how many days any moment can be restored from archived changes. */
+  readonly momentDays?: number | undefined;
   readonly maxAgeDays?: number | undefined;
   readonly maxTotalBytes?: number | undefined;
 }
 
 /** The same rules without a limit on age, for when the clock is in doubt. */
 export function ageless(retention: Retention): Retention {
-  return { ...retention, maxAgeDays: undefined };
+  // The window of moments is a limit on age too.
+  const momentDays = retention.momentDays && Number.POSITIVE_INFINITY;
+  return { ...retention, maxAgeDays: undefined, ...(momentDays && { momentDays }) };
 }
 
 /**
- * Why a snapshot stays. `last`, and `hourly` to `yearly`: this rule keeps it. `proven`: it is the last proven one. `earlier`:
+ * Why a snapshot stays. `last`, and `hourly` to `yearly`: this rule keeps it. `moments`: archived changes build on it.
+ * `proven`: it is the last proven one. `earlier`:
  * it is the last good one of an earlier cluster of that name. `in-use`, `locked`: it cannot be deleted. `undated`: a clock
  * that was ahead has dated it, so its place in the order is unknown. `failed`: for people to look at. `running`: it has not
  * ended.
@@ -53,6 +60,7 @@ export function ageless(retention: Retention): Retention {
 export type Reason =
   | 'last'
   | PeriodRule
+  | 'moments'
   | 'proven'
   | 'earlier'
   | 'in-use'
@@ -147,6 +155,7 @@ function reasonsOf(
   const keep = (one: Kept, why: Reason) => reasons.set(one, [...(reasons.get(one) ?? []), why]);
   for (const one of good.slice(0, Math.max(1, wholeNumber(retention.last)))) keep(one, 'last');
   for (const rule of periodRules) for (const one of newestOfPeriods(good, rule, retention)) keep(one, rule);
+  for (const one of listBasesOfMoments(good, retention, now)) keep(one, 'moments');
 
   const [newest] = good;
   const isOld = ({ at }: Kept) => now.getTime() - at.getTime() >= maxAgeDays * DAY_MS;
@@ -161,6 +170,24 @@ function reasonsOf(
     total -= one.sizeBytes ?? 0;
   }
   return reasons;
+}
+
+/**
+ * The oldest moments build on the newest snapshot before the window. Within the window, the newest of each day keeps restores short. Bases
+ * stay for a day longer, as the changes do.
+ */
+function listBasesOfMoments(good: readonly Kept[], { momentDays }: Retention, now: Date): readonly Kept[] {
+  if (momentDays === undefined) return [];
+  const start = now.getTime() - momentDays * DAY_MS;
+  const before = good.find(({ at }) => at.getTime() <= start);
+  const days = new Set<string>();
+  return good.filter((one) => {
+    const at = one.at.getTime();
+    const day = `${Math.floor(at / DAY_MS)} ${one.of}`;
+    const isNewestOfDay = at > start && !days.has(day);
+    days.add(day);
+    return one === before || isNewestOfDay || (one.isBase === true && at > start - DAY_MS);
+  });
 }
 
 /** The newest snapshot of each of the last periods that have one. Periods without a snapshot do not count. */

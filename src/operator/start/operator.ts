@@ -245,7 +245,17 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
       try {
         await Promise.all([manager.start(signal).finally(() => ended.abort()), page?.keepSamples(ended.signal)]);
       } finally {
-        for (const one of [clusters, deps.external, certificates, stores, snapshots, restores, recoveries, proofs, changes])
+        for (const one of [
+          clusters,
+          deps.external,
+          certificates,
+          stores,
+          snapshots,
+          restores,
+          recoveries,
+          proofs,
+          changes,
+        ])
           one.close();
         for (const engine of engines.values()) engine.close();
         await events.flush();

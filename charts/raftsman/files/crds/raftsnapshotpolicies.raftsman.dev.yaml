@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "137"
+    raftsman.dev/extent: "142"
 spec:
   group: raftsman.dev
   names:
@@ -131,6 +131,11 @@ spec:
                 - rule: "!has(self.copies) || self.copies.all(copy, copy.storeName != self.storeName)"
                   message: spec.copies must name other stores than spec.storeName
                   fieldPath: .copies
+                - rule: "!has(self.changes) || !has(self.retention) || !has(self.retention.maxAgeDays) || self.retention.maxAgeDays >
+                    (has(self.changes.keepDays) ? self.changes.keepDays : 7)"
+                  message: "spec.retention.maxAgeDays must be greater than spec.changes.keepDays (default: 7): changes cannot be restored
+                    without the snapshot before them"
+                  fieldPath: .retention.maxAgeDays
               required:
                 - storeName
                 - schedule
@@ -613,7 +618,8 @@ spec:
                       minimum: 1
                       maximum: 3600
                     keepDays:
-                      description: "The number of days for which changes are kept, with the snapshots that they build on. Default: 7."
+                      description: "The number of days for which changes are kept, with the snapshots that they build on. With
+                        spec.retention.dryRun, no changes are deleted. Default: 7."
                       type: integer
                       format: int32
                       minimum: 1
@@ -829,6 +835,10 @@ spec:
                     minutes for a cluster at rest: the metrics and the web UI have newer ones."
                   type: object
                   properties:
+                    storeName:
+                      description: The RaftSnapshotStore that these figures describe.
+                      type: string
+                      maxLength: 63
                     clusterId:
                       description: The ID of the cluster whose changes are being archived.
                       type: string
@@ -896,6 +906,12 @@ spec:
                             description: The first moment after the gap.
                             type: string
                             format: date-time
+                    needsSnapshotAfter:
+                      description: The policy is about to take a snapshot, because the changes need one of at least this revision to build on.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                     updateTime:
                       description: The time when these figures were written.
                       type: string
@@ -904,5 +920,21 @@ spec:
                       description: The Job that archives the changes.
                       type: string
                       maxLength: 63
+                snapshotsForChanges:
+                  description: The extra snapshots that the policy took for spec.changes. While changes keep needing one, the pauses
+                    between them grow, up to an hour.
+                  type: object
+                  required:
+                    - firstTime
+                    - lastTime
+                  properties:
+                    firstTime:
+                      description: The time of the first snapshot in the present series.
+                      type: string
+                      format: date-time
+                    lastTime:
+                      description: The time of the last one.
+                      type: string
+                      format: date-time
               default:
                 observedGeneration: 0

@@ -7,7 +7,7 @@ import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import { maxRunName, type RaftSnapshot } from '../../../api/snapshot.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
-import { CLUSTER, COPIED_BY, MANAGED_BY, SCHEDULED_AT, TAKEN_AT } from '../../resources/labels.ts';
+import { BASE, CLUSTER, COPIED_BY, MANAGED_BY, SCHEDULED_AT, TAKEN_AT } from '../../resources/labels.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { ageless, goesOf, judge, type Kept, type Retention, ScheduleError } from '../../schedule/index.ts';
 import { keptOf, rulesOf } from './kept-runs.ts';
@@ -110,7 +110,7 @@ function planStore(
 
 function readRules({ spec }: Live<RaftSnapshotPolicy>, entry: CopiesEntry): Retention | ScheduleError {
   try {
-    return rulesOf(retentionOf(entry), spec.timeZone, spec.failedHistoryLimit);
+    return rulesOf(retentionOf(entry), spec);
   } catch (error) {
     if (error instanceof ScheduleError) return error;
     throw error;
@@ -149,8 +149,8 @@ function keptCopy(copy: Snapshot, needed?: ReadonlySet<string>): Kept {
 
 /** A copy that does not exist yet, as retention would see it. Only the rules would keep it. */
 function asCopied(first: Snapshot): Kept {
-  const { name, at, due, sizeBytes, of } = keptOf(first);
-  return { name, at, due, sizeBytes, of, outcome: 'succeeded', deleting: false };
+  const { name, at, due, sizeBytes, of, isBase } = keptOf(first);
+  return { name, at, due, sizeBytes, of, isBase, outcome: 'succeeded', deleting: false };
 }
 
 /** Reasons of a copy that makes progress, or waits for something that comes by itself. */
@@ -231,6 +231,7 @@ export function copyManifest(
       annotations: {
         [TAKEN_AT]: timestamp(keptOf(first).at),
         ...(scheduled === undefined ? {} : { [SCHEDULED_AT]: scheduled }),
+        ...(keptOf(first).isBase && { [BASE]: 'true' }),
       },
     },
     spec: {

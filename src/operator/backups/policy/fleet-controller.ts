@@ -110,8 +110,17 @@ function selectedBy({ metadata }: Live): unknown {
 
 /** The fields of a part that are summed up. The rest of its status changes several times with each snapshot. */
 function summedUp({ metadata, status }: Live<RaftSnapshotPolicy>): unknown {
-  const { conditions, nextScheduleTime, lastSuccessfulTime, consecutiveFailures } = status ?? {};
+  const { conditions, nextScheduleTime, lastSuccessfulTime, consecutiveFailures, changes } = status ?? {};
   const reasons = conditions?.map(({ type, status: holds, reason }) => [type, holds, reason]);
   const { generation, labels, deletionTimestamp } = metadata;
-  return [generation, labels, deletionTimestamp, reasons, nextScheduleTime, lastSuccessfulTime, consecutiveFailures];
+  return [
+    generation,
+    labels,
+    deletionTimestamp,
+    reasons,
+    nextScheduleTime,
+    lastSuccessfulTime,
+    consecutiveFailures,
+    changes,
+  ];
 }

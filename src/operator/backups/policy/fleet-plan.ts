@@ -11,6 +11,7 @@ import { troubleOf } from '../../clusters/cluster/cluster-backups.ts';
 import { CLUSTER, FLEET, MANAGED_BY, PROOF, SKIP_SNAPSHOTS } from '../../resources/labels.ts';
 import { counted } from '../../resources/units.ts';
 import { same } from '../../runtime/manifests.ts';
+import { sumUpChanges } from './fleet-changes.ts';
 import { hasSlept, no, policyStatus, type Trouble, type Verdict, yes } from './policy-status.ts';
 
 export interface FleetObserved {
@@ -120,7 +121,7 @@ function fleetStatus(
     troubled: troubled.slice(0, MOST_NAMED).map(({ name, reason }) => ({ name, reason })),
   };
   return policyStatus({
-    policy: policy as never,
+    policy: { ...policy, status: sumUpChanges(policy, parts, now) } as never,
     verdict: verdictOf(policy, matching, parts),
     next: next === undefined ? undefined : new Date(next),
     active: [],

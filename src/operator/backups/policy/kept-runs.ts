@@ -1,17 +1,20 @@
 /** Converts specs and runs for retention (operator/schedule/retention.ts). Pure. */
+import { fillChangesDefaults } from '../../../api/changes.ts';
 import { findCondition } from '../../../api/conditions.ts';
+import type { RaftSnapshotPolicySpec } from '../../../api/policy.ts';
 import type { RetentionSpec } from '../../../api/retention.ts';
 import type { ScheduledRun } from '../../../api/scheduled.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
-import { SCHEDULED_AT } from '../../resources/labels.ts';
+import { BASE, SCHEDULED_AT } from '../../resources/labels.ts';
 import { isAhead, type Kept, periodRules, type Retention, zoneOf } from '../../schedule/index.ts';
 import { good, hasEnded } from './policy-failures.ts';
 
-/** `failed`: how many failed runs to keep. Throws `ScheduleError` if there are periods and the time zone is unknown. */
-export function rulesOf(spec: RetentionSpec, timeZone: string, failed: number): Retention {
+/** `spec`: the policy's own retention, or that of its copies. Throws `ScheduleError` if there are periods and the time zone is unknown. */
+export function rulesOf(spec: RetentionSpec, policy: RaftSnapshotPolicySpec): Retention {
+  const { timeZone, failedHistoryLimit: failed, changes } = policy;
   const { last, hourly, daily, weekly, monthly, yearly, maxAgeDays, maxTotalSize } = spec;
   return {
     last,
@@ -19,6 +22,7 @@ export function rulesOf(spec: RetentionSpec, timeZone: string, failed: number): 
     periods: periodRules.some((rule) => (spec[rule] ?? 0) > 0)
       ? { zone: zoneOf(timeZone), hourly, daily, weekly, monthly, yearly }
       : undefined,
+    ...(changes && { momentDays: fillChangesDefaults(changes).keepDays }),
     maxAgeDays,
     maxTotalBytes: quantity(maxTotalSize),
   };
@@ -48,6 +52,7 @@ export function keptOf(snapshot: Live<RaftSnapshot>): Kept {
     due: due && isAhead(due, at) ? undefined : due,
     sizeBytes: status?.sizeBytes,
     of: status?.clusterId,
+    isBase: metadata.annotations?.[BASE] !== undefined,
     proven: proof === 'True',
     // The archive is being proven.
     inUse: proof === 'Unknown',

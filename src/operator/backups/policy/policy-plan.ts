@@ -91,9 +91,11 @@ function withExtraRun<P extends ScheduledPolicy, R extends ScheduledRun>(
 ): [PolicyView<P, R>, Decision] {
   const { kind, observed, now, last, steps } = view;
   const { policy, runs } = observed;
-  const extra = kind.extra?.(observed);
+  const extra = kind.extra?.(observed, now);
   if (extra === undefined) return [view, decision];
   if (!extra.isDue) return [{ ...view, steps: [...steps, { status: extra.status }] }, decision];
+  if (extra.notBefore && extra.notBefore > now)
+    return [{ ...view, steps: [...steps, { again: extra.notBefore }] }, decision];
   if ((decision.kind !== 'wait' && decision.kind !== 'late') || !runs.every(hasEnded)) return [view, decision];
   const delayMs = delayMsOf(policy);
   const scheduled = new Date(Math.floor((now.getTime() - delayMs) / MINUTE_MS) * MINUTE_MS);

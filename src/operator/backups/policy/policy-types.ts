@@ -23,7 +23,7 @@ export interface RunKind<P extends ScheduledPolicy, R extends ScheduledRun> {
   /** For runs that tell users why they are kept. */
   readonly shown?: ShownRetention<P, R>;
   /** A run that the schedule does not ask for. */
-  extra?(observed: PolicyObserved<P, R>): ExtraRun | undefined;
+  extra?(observed: PolicyObserved<P, R>, now: Date): ExtraRun | undefined;
   /** The steps of the plan that only this kind of policy has. `expired`: names of the runs that the plan deletes. */
   steps?(observed: PolicyObserved<P, R>, expired: ReadonlySet<string>, now: Date): readonly Step[];
 }
@@ -31,6 +31,7 @@ export interface RunKind<P extends ScheduledPolicy, R extends ScheduledRun> {
 export interface ExtraRun {
   /** False: it is not needed after all, and only `status` is written. */
   readonly isDue: boolean;
+  readonly notBefore?: Date | undefined;
   /** The cause, for the event. */
   readonly why: string;
   /** On the run, in case the status cannot be written. */

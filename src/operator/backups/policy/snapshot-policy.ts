@@ -1,4 +1,5 @@
 /** What a RaftSnapshotPolicy adds to a policy: it takes snapshots, copies them into other stores, and has archives verified. */
+import { CHANGES_ARCHIVED } from '../../../api/changes.ts';
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
@@ -9,7 +10,7 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { allClusters, anyCluster, byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
-import { CLUSTER, COPIED_BY, FLEET, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
+import { BASE, CLUSTER, COPIED_BY, FLEET, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { MADE_AT } from '../../resources/outcome.ts';
 import { isFull, readySince, storeFor } from '../../resources/store-readiness.ts';
 import { type ControllerDefinition, type Watch, watch } from '../../runtime/runtime-types.ts';
@@ -23,12 +24,13 @@ import { keptOf, rulesOf } from './kept-runs.ts';
 import { clusterObstacle, clusterWatch, policyController } from './policy-controller.ts';
 import { no, type Trouble, type Verdict } from './policy-status.ts';
 import type { ExtraRun, ObservedCopies, PolicyObserved, RunKind } from './policy-types.ts';
+import { planSnapshotForChanges } from './snapshot-for-changes.ts';
 
 export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   run: 'snapshot',
   scheduledReason: 'SnapshotScheduled',
   lastName: 'lastSnapshotName',
-  retention: ({ spec }) => rulesOf(spec.retention, spec.timeZone, spec.failedHistoryLimit),
+  retention: ({ spec }) => rulesOf(spec.retention, spec),
   /** The message of a rejected snapshot has the keys of archives with its name. No other object has them any more. */
   stays: ({ status }) => findCondition(status?.conditions, 'Complete')?.reason === 'Rejected',
   kept: keptOf,
@@ -37,15 +39,16 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
     isDryRun: ({ metadata, spec }) => spec.retention.dryRun === true || metadata.unknownFields !== undefined,
     keptFor: ({ status }) => status?.keptFor,
   },
-  extra: snapshotAfterRestore,
+  extra: (observed, now) => snapshotAfterRestore(observed) ?? planSnapshotForChanges(observed, now),
   steps: (observed, expired, now) => [
     planCopies(observed, expired, now),
     chooseArchive(observed, now),
     // The policy may have selected several clusters before.
     { status: { clusters: undefined } },
+    observed.policy.spec.changes ? {} : { status: { snapshotsForChanges: undefined } },
   ],
   /** Without an owner: a user who deletes a policy does not mean to delete its backups. */
-  make: ({ metadata, spec }, name, scheduled, now) => ({
+  make: ({ metadata, spec, status }, name, scheduled, now) => ({
     apiVersion,
     kind: 'RaftSnapshot',
     metadata: {
@@ -57,7 +60,12 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
         [CLUSTER]: spec.clusterName,
         ...(metadata.labels?.[FLEET] === undefined ? {} : { [FLEET]: metadata.labels[FLEET] }),
       },
-      annotations: { [SCHEDULED_AT]: timestamp(scheduled), [MADE_AT]: timestamp(now) },
+      annotations: {
+        [SCHEDULED_AT]: timestamp(scheduled),
+        [MADE_AT]: timestamp(now),
+        // It may be the first snapshot after a gap.
+        ...(spec.changes && !isTrue(status?.conditions, CHANGES_ARCHIVED) && { [BASE]: 'true' }),
+      },
     },
     spec: {
       clusterName: spec.clusterName,
@@ -96,7 +104,7 @@ function snapshotAfterRestore(observed: PolicyObserved<RaftSnapshotPolicy, RaftS
     // A new policy begins at its first scheduled time, as for any other cluster.
     isDue: policy.status !== undefined && !isTaken,
     why: 'a restore or a recovery has replaced the data of the cluster',
-    annotations: { [RESTORED_ID]: restoredClusterId },
+    annotations: { [RESTORED_ID]: restoredClusterId, ...(policy.spec.changes && { [BASE]: 'true' }) },
     status: { restoredClusterId },
   };
 }

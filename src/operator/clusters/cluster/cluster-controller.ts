@@ -207,7 +207,14 @@ function replaces<T extends RaftRestore | RaftRecovery>(before: T, after: T): bo
 function protectionBy(policy: RaftSnapshotPolicy): unknown {
   const { spec, status } = policy;
   const isFollowed = spec.changes !== undefined;
-  return [spec.suspend, spec.storeName, isFollowed, status?.nextScheduleTime, status?.lastSuccessfulTime, troubleOf(policy)];
+  return [
+    spec.suspend,
+    spec.storeName,
+    isFollowed,
+    status?.nextScheduleTime,
+    status?.lastSuccessfulTime,
+    troubleOf(policy),
+  ];
 }
 
 /** Carries out the actions. Returns what a postponed step waits for, if there is one. */

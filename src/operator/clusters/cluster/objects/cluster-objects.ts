@@ -9,11 +9,11 @@ import type { Manifest, OwnerReference } from '../../../../kube/objects.ts';
 import {
   CLUSTER,
   followerLabels,
-  operatorPeer,
   KEPT,
   type Labels,
   memberSelector,
   objectLabels,
+  operatorPeer,
   ownerlessLabels,
   ownSelector,
   PROOF,

@@ -1,0 +1,68 @@
+/** Sums up how far the changes of all clusters are archived, for a policy that selects them. Pure. */
+import { CHANGES_ARCHIVED, type ChangesStatus, describeRisk, STATUS_EVERY_SECONDS } from '../../../api/changes.ts';
+import { findCondition, setCondition, timestamp } from '../../../api/conditions.ts';
+import type { FleetPolicy, RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../../api/policy.ts';
+import { counted } from '../../resources/units.ts';
+import type { Verdict } from './policy-status.ts';
+
+const MOST_NAMED = 20;
+
+/** The policy's status with `changes` and the condition ChangesArchived. Each figure is that of the cluster with the worst. */
+export function sumUpChanges(
+  { metadata, spec, status: old }: FleetPolicy,
+  parts: readonly RaftSnapshotPolicy[],
+  now: Date,
+): RaftSnapshotPolicyStatus | undefined {
+  if (spec.changes === undefined)
+    return (
+      old && { ...old, changes: undefined, conditions: old.conditions?.filter(({ type }) => type !== CHANGES_ARCHIVED) }
+    );
+  const observation = { type: CHANGES_ARCHIVED, ...judgeParts(parts), observedGeneration: metadata.generation };
+  const conditions = setCondition(old?.conditions, observation, now);
+  const all = parts.flatMap(({ status }) => status?.changes ?? []);
+  const risks = all.flatMap(({ atRiskSeconds }) => atRiskSeconds ?? []);
+  const changes: ChangesStatus = {
+    storeName: spec.storeName,
+    ...(risks.length > 0 && describeRisk(Math.max(...risks))),
+    anyMomentSince: all
+      .flatMap(({ anyMomentSince }) => anyMomentSince ?? [])
+      .sort()
+      .at(-1),
+    gaps: all.reduce((sum, { gaps = 0 }) => sum + gaps, 0),
+    updateTime: timestamp(now),
+  };
+  // Each of hundreds of parts has new figures once a minute.
+  const { updateTime = '', gaps, anyMomentSince } = old?.changes ?? {};
+  const isRecent = Math.abs(now.getTime() - Date.parse(updateTime)) < STATUS_EVERY_SECONDS.busy * 1000;
+  const isNews = conditions !== old?.conditions || gaps !== changes.gaps || !anyMomentSince !== !changes.anyMomentSince;
+  return { ...old, conditions: [...conditions], changes: isRecent && !isNews ? old?.changes : changes };
+}
+
+/** Clusters without changes, such as those of Vault, do not count as long as there are others: a selector may well take in both. */
+function judgeParts(parts: readonly RaftSnapshotPolicy[]): Verdict {
+  const all = parts
+    .flatMap(({ spec, status }) => {
+      const condition = findCondition(status?.conditions, CHANGES_ARCHIVED);
+      return condition ? [{ name: spec.clusterName, ...condition }] : [];
+    })
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+  const archived = all.filter(({ status }) => status === 'True');
+  const failing = all.filter(({ status, reason }) => status === 'False' && reason !== 'NotSupported');
+  const [first] = failing;
+  if (first) {
+    const names = failing.slice(0, MOST_NAMED).map(({ name }) => name);
+    const more = failing.length > MOST_NAMED ? ` and ${failing.length - MOST_NAMED} more` : '';
+    const message = `changes of ${names.join(', ')}${more} are not archived. RaftCluster "${first.name}": ${first.message}`;
+    return { status: 'False', reason: first.reason, message };
+  }
+  if (archived.length > 0) {
+    const message = `changes of ${archived.length} of ${counted(parts.length, 'cluster')} are archived`;
+    return { status: 'True', reason: 'Archiving', message };
+  }
+  const {
+    status = 'Unknown',
+    reason = 'Starting',
+    message = 'no changes are archived yet',
+  } = all.find((one) => one.status === 'Unknown') ?? all[0] ?? {};
+  return { status, reason, message };
+}
