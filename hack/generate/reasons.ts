@@ -197,7 +197,7 @@ export const reasons: Vocabulary['reasons'] = {
   },
   'policy: `Ready`': {
     Scheduled: 'The policy is active. The message says when the next run is due.',
-    Suspended: '`spec.suspend` is true, so no new run starts.',
+    Suspended: '`spec.suspend` is true, so no new run starts, and no changes are archived.',
     InvalidSchedule: 'The schedule or time zone cannot be used, or the schedule never comes due. Correct it.',
     ClusterWakes: 'The cluster is waking. Runs continue once its members serve.',
     WaitingForRunning:
@@ -209,6 +209,23 @@ export const reasons: Vocabulary['reasons'] = {
     RetentionHeldUp: 'Expired runs cannot be deleted. The message names one, and the cause.',
   },
   'policy: `Degraded`; RaftCluster: `BackedUp`': { RunsFail: 'The last run has failed. The message says why.' },
+  'RaftSnapshotPolicy: `ChangesArchived`': {
+    Archiving: 'Changes reach the store as `spec.changes` asks.',
+    NotCopied:
+      'Changes are archived, but a store of `spec.copies` does not get them. Fix the store that the message names.',
+    JobOutdated:
+      'Changes are archived with earlier settings, because the new Job does not start. The message says why.',
+    Starting: 'The cluster or the Job that archives its changes is starting. Wait.',
+    NeedsSnapshot: 'The changes have no snapshot to build on, at their beginning or after a gap. The policy takes one.',
+    NotSupported: 'Vault, Nomad and Consul do not send their changes. Remove `spec.changes`. Snapshots continue.',
+    JobNotStarting: 'The Job that archives changes has no running pod. The message says why.',
+    PodNotAnswering:
+      'The operator cannot tell what is archived. Read the log of the pod, and let the operator reach its port 8082.',
+    ClusterAway: 'The pod cannot read from any member. The message says why.',
+    StoreAway: 'The store does not take changes. They wait in the pod, up to 1 GiB. The message says why.',
+    Behind: 'Changes reach the store late. Read the log of the pod, and check its CPU and the speed of the store.',
+    TooManyClusters: 'One Job takes about 250 clusters. Archive the others in another RaftSnapshotStore.',
+  },
   'RaftSnapshotPolicy: `Copied`': {
     AllCopied: 'The snapshots are in the other stores too.',
     Copying: 'Snapshots are being [copied](../back-up/copies.md).',
@@ -281,6 +298,8 @@ export const reasons: Vocabulary['reasons'] = {
   'RaftCompaction: `Complete`': {
     WaitingForSnapshot:
       'A snapshot of the cluster is running, or a restore is comparing its data. The compaction starts after that.',
+    WaitingForChanges:
+      'A policy has not archived all changes that would be removed. The compaction waits for an hour at most.',
     WaitingForHistory: 'The operator does not know the revision for `keepSeconds` yet. This takes at most a minute.',
     MembersNotReady:
       'No member is defragmented until all serve, vote and are up to date. After a minute the operator releases the cluster, so that it can repair the member. If it had just told a member to defragment or to hand over, it waits eleven minutes.',

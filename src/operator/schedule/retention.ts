@@ -178,6 +178,7 @@ function reasonsOf(
  */
 function listBasesOfMoments(good: readonly Kept[], { momentDays }: Retention, now: Date): readonly Kept[] {
   if (momentDays === undefined) return [];
+  if (momentDays === Number.POSITIVE_INFINITY) return good;
   const start = now.getTime() - momentDays * DAY_MS;
   const before = good.find(({ at }) => at.getTime() <= start);
   const days = new Set<string>();

@@ -145,6 +145,7 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     return (container.volumeMounts ?? []).flatMap(({ name, mountPath }): [string, string][] => {
       const claim = spec.volumes?.find((volume) => volume.name === name)?.persistentVolumeClaim?.claimName;
       if (claim !== undefined) return [[mountPath, disk(claim)]];
+      if (name === 'job-spool') return [[mountPath, disk(`spool-${pod.metadata.uid}`)]];
       const secret = certificates.folderOf(pod, name);
       return secret === undefined ? [] : [[mountPath, secret]];
     });
@@ -389,8 +390,8 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     kill: (member, signal = 'SIGKILL') => void running.get(member)?.child?.kill(signal),
     output: (pod) => outputs.get(pod) ?? '',
     async fetchProgress(url, signal) {
-      const ip = new URL(url).hostname;
-      const own = `http://127.0.0.1:${progressPorts.get(ip)}/progress`;
+      const { hostname: ip, pathname } = new URL(url);
+      const own = `http://127.0.0.1:${progressPorts.get(ip)}${pathname}`;
       const answer = await fetch(podNetwork === undefined ? own : url, { signal });
       return answer.text();
     },

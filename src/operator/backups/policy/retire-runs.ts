@@ -65,7 +65,10 @@ export function retire<P extends ScheduledPolicy, R extends ScheduledRun>(
   return {
     actions: [...deletions, ...marksOf(kind.shown, stay, inForce, now)],
     status: { retention: shown },
-    again: clockInDoubt && retention.maxAgeDays !== undefined ? new Date(now.getTime() + LOOK_AGAIN_MS) : next?.at,
+    again:
+      clockInDoubt && (retention.maxAgeDays ?? retention.momentDays) !== undefined
+        ? new Date(now.getTime() + LOOK_AGAIN_MS)
+        : next?.at,
   };
 }
 

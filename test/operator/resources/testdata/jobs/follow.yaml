@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/version: VERSION
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: bd5a665d1879bd3f
+    raftsman.dev/runs: ec0b5bea92075efc
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -22,20 +22,7 @@ metadata:
       controller: true
       blockOwnerDeletion: true
 spec:
-  backoffLimit: 2
-  podFailurePolicy:
-    rules:
-      - action: FailJob
-        onExitCodes:
-          containerName: job
-          operator: In
-          values:
-            - 2
-            - 3
-      - action: Ignore
-        onPodConditions:
-          - type: DisruptionTarget
-            status: "True"
+  backoffLimit: 2147483647
   template:
     metadata:
       labels:
@@ -56,7 +43,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      restartPolicy: Never
+      restartPolicy: OnFailure
       containers:
         - name: job
           image: raftsman:test
