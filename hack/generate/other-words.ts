@@ -6,9 +6,10 @@ const groups = {
   'our kinds, and values of their fields': `RaftCluster RaftCompaction RaftRestore RaftSnapshot RaftSnapshotPolicy RaftSnapshotStore Allow
     Awaited Candidate CannotStart CertManager Checksum Consul Dead Defragmented Delete Done Embedded Etcd Follower Hung Ignored Leader
     Learner Learning Lost Managed Missing OwnNamespace Owned PodRefused Proven PutBack Retain Returned Secrets Serving Skipped Slow
-    Starting Stuck Unproven Unseen Update Vault`,
+    Stuck Unproven Unseen Update Vault`,
   'states and causes that reach no status': `Any Assigned Beginning ClusterDeleted ClusterRecovered Labelled MomentGone MomentInFuture
-    NothingToUndo Rechecking Reviving TargetExists Uninitialized Unusable Usable`,
+    NothingToUndo Rechecking Reviving TargetExists Uninitialized Unusable Usable
+    Following`,
   'reasons of events': `AddingMember AlarmEnded AlarmStands ArchiveLeft ArchiveProven ArchivesElsewhere ArchivesFound CertificateAuthority ChangesFound
     CertificatesRenewed Compacted CompactionCompleted CompactionReturned CompactionScheduled CompactionStarted Created DowngradeCancelled
     DowngradeEnabled EngineWarning EvenReplicas FactsNotWritten Formed GrowingDisk LeaderChanged LeaderMoved LettingClientsIn
@@ -16,15 +17,18 @@ const groups = {
     ProofFailed RecoveryReturned RemovingMember RenewingDisk RenewingStatefulSet ReplacingMember RestoreCompleted RestoreFailed
     RestoreMayNeedYou RestoreRejected RestoreReturned RestoreStarted RestoreTakesCopy RestoreVerified RootPasswordSet SnapshotCompleted
     SnapshotFound SnapshotRejected SnapshotReturned SnapshotScheduled SnapshotStarted StoreReady StoreUnavailable TakesWrites
-    TakingSnapshot UnknownProof UserAdded UsersDisabled UsersEnabled`,
+    TakingSnapshot UnknownProof UserAdded UsersDisabled UsersEnabled
+    ChangesGap ChangesStopped`,
   'actions of events': `AddMember CheckStore Compact CompareData CreateMembers Defragment DeleteArchive Disarm Downgrade FormCluster KeepOff
     LetIn MoveLeader NoteArchive Open PromoteMember Prove ReadSpec Recover RemoveMember RenewCertificates RenewDisk ReturnRecords RotateCA
-    Scale Schedule SetRootPassword TakeSnapshot TurnUsersOff TurnUsersOn VerifyArchive WatchCertificates WatchMembers WatchUsers`,
+    Scale Schedule SetRootPassword TakeSnapshot TurnUsersOff TurnUsersOn VerifyArchive WatchCertificates WatchMembers WatchUsers
+    ArchiveChanges`,
   'words of Kubernetes and cert-manager': `Always AlwaysAllow Background Certificate ClusterIP ConfigMap ContainerCreating CrashLoopBackOff
     DisruptionTarget FailJob FailedCreate FailureTarget FallbackToLogsOnError File FileSystemResizePending Honor Ignore In Infeasible
     Ingress Job Lease NetworkPolicy Never None Normal OnDelete OnRootMismatch Opaque Orphan Parallel Pending PersistentVolumeClaim
     PodDisruptionBudget PodInitializing PodScheduled ReadWriteOnce RuntimeDefault ScheduleAnyway Secret Service StatefulSet
-    SuccessfulCreate Unschedulable Warning`,
+    SuccessfulCreate Unschedulable Warning
+    Exists NoExecute OnFailure`,
   'other names': 'KiB MiB GiB TiB OpenBao ManagedElsewhereError NameTakenError TimeoutError',
   'environment variables, or their ends': `RAFTSMAN_* AWS_* AZURE_* GOOGLE_* ETCDCTL_* HTTP_* POD_* AGENT_ADDR CACERT_BYTES CLIENT_CERT
     CLIENT_KEY CONFIG_PATH DISABLE_REDIRECTS ETCD_CONFIG_FILE ETCD_INITIAL_CLUSTER ETCD_INITIAL_CLUSTER_STATE GCE_METADATA_HOST HTTPS_PROXY

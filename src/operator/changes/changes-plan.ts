@@ -8,7 +8,7 @@ import { planRemoval, planStatus } from './changes-status.ts';
 import type { ChangesAction, ChangesObserved, ChangesPlan } from './changes-types.ts';
 import { judgeCluster } from './changes-verdict.ts';
 import { makeFollowJob, makeNetworkPolicy, readClusterNames } from './follow-job.ts';
-import { type Follower, listFollowers, planJobs } from './followers.ts';
+import { type Follower, listFollowers, needsNewCredentials, planJobs } from './followers.ts';
 import { findReasonToRest, listWanted, type Wanted } from './wanted-changes.ts';
 
 /** No watch reports that a pod is still silent, or that a Job is old enough to be created again. */
@@ -19,9 +19,14 @@ export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
   const wanted = listWanted(observed);
   const found = storeFor('write', stores.get(storeName), { namespace, name: storeName });
   const possible = found.reason === 'StoreNotFound' ? [] : wanted.filter(({ obstacle }) => obstacle === undefined);
+  const all = listFollowers(observed, now);
+  const denied = all.filter((one) => needsNewCredentials(observed, one, now)).map((one) => one.job);
   const job =
-    found.reason === undefined && possible.length > 0 ? makeFollowJob(observed, found.store, possible) : undefined;
-  const followers = listFollowers(observed, job, now);
+    found.reason === undefined && possible.length > 0
+      ? makeFollowJob(observed, found.store, possible, denied)
+      : undefined;
+  const isWanted = (one: Follower) => Number(one.job.metadata.name === job?.metadata.name);
+  const followers = all.toSorted((a, b) => isWanted(b) - isWanted(a));
   const clusters = wanted.map((one) => ({
     key: keyOf(one.cluster),
     ...planCluster(observed, one, job, followers, now),

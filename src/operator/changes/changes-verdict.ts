@@ -51,14 +51,22 @@ function describeNeed({ anyMomentSince }: ClusterReport): string {
   return `${what}. The policy takes a snapshot: all later moments can be restored once it is complete`;
 }
 
-function judgeArchiving(situation: Situation, { job }: Follower, { copies = [] }: ClusterReport): Verdict {
+function judgeArchiving(
+  situation: Situation,
+  { job }: Follower,
+  { copies = [], clockAheadSeconds }: ClusterReport,
+): Verdict {
   const { observed, wanted } = situation;
   const names = wanted.policies.map(({ metadata }) => metadata.name);
   const shared =
     names.length > 1
       ? `. The policies ${names.join(', ')} share them: the shortest everySeconds and the longest keepDays count`
       : '';
-  const usual = `changes are archived in RaftSnapshotStore "${observed.storeName}" every ${wanted.everySeconds} s${shared}`;
+  const clock =
+    clockAheadSeconds === undefined
+      ? ''
+      : ". The clock of the pod's node differs from the store's by 30 s or more, so moments by time may be wrong: set that clock";
+  const usual = `changes are archived in RaftSnapshotStore "${observed.storeName}" every ${wanted.everySeconds} s${shared}${clock}`;
   const outdated = situation.job?.metadata.name === job.metadata.name ? undefined : findJobObstacle(situation);
   if (outdated?.reason === 'JobNotStarting') {
     const message = `Job "${job.metadata.name}" archives changes with earlier settings, because ${outdated.message}. If there is room for only one pod, delete Job "${job.metadata.name}"`;

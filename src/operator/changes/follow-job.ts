@@ -27,6 +27,8 @@ type Store = Live<RaftSnapshotStore>;
 const CLUSTERS = 'raftsman.dev/clusters';
 /** On the Job: its stores for copies as `name/generation`, separated by commas, in the order of their numbers. */
 const COPIES = 'raftsman.dev/copies';
+/** On the Job: how many Jobs like it were replaced, because a store had refused their credentials. */
+const ATTEMPT = 'raftsman.dev/attempt';
 const SPOOL = '/spool';
 /** Linux starts no program with an argument of more than 128 KiB. */
 const MOST_ARGUMENT_BYTES = 120 * 1024;
@@ -42,10 +44,21 @@ export const readClusterNames = (job: Pick<Job, 'metadata'>): readonly string[] 
 export const readCopyStoreNames = (job: Pick<Job, 'metadata'>): readonly string[] =>
   readList(job, COPIES).map((one) => one.split('/')[0]!);
 
+export const readAttempt = ({ metadata }: Pick<Job, 'metadata'>): number =>
+  Number(metadata.annotations?.[ATTEMPT]) || 0;
+
 const formatVersion = ({ metadata }: Store): string => `${metadata.name}/${metadata.generation}`;
 
-/** Its name has a hash of all the rest, so another Job has another name. If not all clusters fit into one Job, the newest are left out. */
-export function makeFollowJob(observed: ChangesObserved, store: Store, wanted: readonly Wanted[]): Manifest {
+/**
+ * Its name has a hash of all the rest, so another Job has another name. If not all clusters fit into one Job, the newest are left out.
+ * `denied`: Jobs that are to be followed by one that is just like them.
+ */
+export function makeFollowJob(
+  observed: ChangesObserved,
+  store: Store,
+  wanted: readonly Wanted[],
+  denied: readonly Live<Job>[],
+): Manifest {
   const { namespace, storeName, settings } = observed;
   const copies = listCopyStores(observed, wanted);
   let bytes = 0;
@@ -88,11 +101,23 @@ export function makeFollowJob(observed: ChangesObserved, store: Store, wanted: r
     }),
     settings,
   });
-  const hash = hashOf([store.metadata.uid, spec]).slice(0, HASH_LENGTH);
-  const suffix = `-changes-${hash}`;
-  const name = `${storeName.slice(0, MOST_NAME - suffix.length).replace(/[-.]+$/, '')}${suffix}`;
-  const annotations = { ...metadata.annotations, [CLUSTERS]: names.join(), [COPIES]: copies.map(formatVersion).join() };
-  return { ...head, metadata: { ...metadata, name, annotations }, spec };
+  const hash = hashOf([store.metadata.uid, spec]);
+  const attempts = observed.jobs
+    .filter((job) => job.metadata.name === nameJob(storeName, hash, readAttempt(job)))
+    .map((job) => readAttempt(job) + Number(denied.includes(job)));
+  const attempt = Math.max(0, ...attempts);
+  const annotations = {
+    ...metadata.annotations,
+    [CLUSTERS]: names.join(),
+    [COPIES]: copies.map(formatVersion).join(),
+    [ATTEMPT]: String(attempt),
+  };
+  return { ...head, metadata: { ...metadata, name: nameJob(storeName, hash, attempt), annotations }, spec };
+}
+
+function nameJob(storeName: string, hash: string, attempt: number): string {
+  const suffix = `-changes-${hashOf([hash, attempt]).slice(0, HASH_LENGTH)}`;
+  return `${storeName.slice(0, MOST_NAME - suffix.length).replace(/[-.]+$/, '')}${suffix}`;
 }
 
 /** A store that was ready for a Job stays in the next one: that it is away for a while is no reason for another Job. */

@@ -4,17 +4,21 @@ import type { Job } from '../../kube/kinds.ts';
 import { controllerOf, type Live, type Manifest } from '../../kube/objects.ts';
 import { readJob, runningPods } from '../resources/job-state.ts';
 import { obstacleOf, podEnded } from '../resources/pods.ts';
+import { isUsable } from '../resources/store-readiness.ts';
 import { inShort, messageOf } from '../runtime/event-words.ts';
 import { SILENT_AFTER } from '../runtime/polls.ts';
+import { MOST_MS } from '../runtime/retry.ts';
 import { isAhead } from '../schedule/index.ts';
 import type { ChangesAction, ChangesObserved } from './changes-types.ts';
-import { readClusterNames } from './follow-job.ts';
+import { readAttempt, readClusterNames, readCopyStoreNames } from './follow-job.ts';
 import { byAge } from './wanted-changes.ts';
 
 /** A Job that has ended is created again, but not faster than this. */
 const ENDED_JOB_AGE_MS = 15_000;
 /** A Job that loses its pod sooner than this has a fault, and is left to Kubernetes' back-off. */
 const HEALTHY_JOB_AGE_MS = 600_000;
+const DENIED = 'STORE_ACCESS_DENIED';
+const FIRST_RENEWAL_MS = 60_000;
 const CAUGHT_UP_SECONDS = 10;
 /** How long an outdated Job stays for changes that only its pod has, counted from the last time that they were safe. */
 const MOST_WAITING_SECONDS = 24 * 3600;
@@ -33,13 +37,35 @@ export interface Follower {
   readonly reportedAt: number;
 }
 
-/** The wanted Job comes first, and then the others from the newest to the oldest. */
-export function listFollowers(observed: ChangesObserved, wanted: Manifest | undefined, now: Date): readonly Follower[] {
-  const isWanted = (job: Live<Job>) => Number(job.metadata.name === wanted?.metadata.name);
+/** The newest comes first. */
+export function listFollowers(observed: ChangesObserved, now: Date): readonly Follower[] {
   return observed.jobs
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .sort((a, b) => isWanted(b) - isWanted(a) || byAge(b, a))
+    .sort((a, b) => byAge(b, a))
     .map((job) => readFollower(observed, job, now));
+}
+
+/**
+ * A pod reads the credentials of its stores only when it starts. If a store that the operator finds ready refuses them, its Secret may have
+ * newer ones. If it has not, the pauses between new Jobs double.
+ */
+export function needsNewCredentials(
+  { stores, storeName }: ChangesObserved,
+  { job, reports }: Follower,
+  now: Date,
+): boolean {
+  const copies = readCopyStoreNames(job);
+  const refusing = [...reports.values()].flatMap((report) => [
+    ...(report.code === DENIED ? [storeName] : []),
+    ...(report.copies ?? []).flatMap(({ store, code }) => (code === DENIED && copies[store - 1]) || []),
+  ]);
+  const pauseMs = Math.min(MOST_MS, FIRST_RENEWAL_MS * 2 ** readAttempt(job));
+  return refusing.flatMap((name) => stores.get(name) ?? []).some(isUsable) && isOlder(job, pauseMs, now);
+}
+
+function isOlder({ metadata }: Live<Job>, ms: number, now: Date): boolean {
+  const created = new Date(metadata.creationTimestamp);
+  return now.getTime() - created.getTime() >= ms || isAhead(created, now);
 }
 
 function readFollower({ pods, answers, refusedPods }: ChangesObserved, job: Live<Job>, now: Date): Follower {
@@ -80,11 +106,12 @@ export function planJobs(
   const kept = current ? [current] : [];
   const deleted = current && isSpent(current, now) ? [current] : [];
   const isMissing = current === undefined || deleted.length > 0;
-  for (const follower of followers.filter((one) => one !== current)) {
+  const outdated = followers.filter((one) => one !== current);
+  for (const [at, follower] of outdated.entries()) {
     const own = readClusterNames(follower.job).filter((name) => clusters.includes(name));
     // Without a wanted Job, such as while the store is away, the last one has to do.
     const isLast = wanted === undefined && kept.length === 0 && own.length > 0;
-    (isLast || isNeeded(follower, own, kept) ? kept : deleted).push(follower);
+    (isLast || isNeeded(follower, own, kept, outdated.slice(at + 1)) ? kept : deleted).push(follower);
   }
   return [
     ...deleted.map(({ job: { metadata } }) => ({ kind: 'deleteJob', name: metadata.name, uid: metadata.uid }) as const),
@@ -93,18 +120,25 @@ export function planJobs(
 }
 
 /** Kubernetes gives a Job that has ended no further pod. And after each drain it waits twice as long as before, up to minutes. */
-function isSpent({ job: { metadata, status }, stage }: Follower, now: Date): boolean {
-  const created = new Date(metadata.creationTimestamp);
-  const isOlder = (ms: number) => now.getTime() - created.getTime() >= ms || isAhead(created, now);
+function isSpent({ job, stage }: Follower, now: Date): boolean {
+  const { status } = job;
   const hasEnded = status?.conditions?.some(
     (one) => one.status === 'True' && ['Complete', 'Failed'].includes(one.type),
   );
-  if (hasEnded) return isOlder(ENDED_JOB_AGE_MS);
-  return stage === 'podless' && (status?.failed ?? 0) > 0 && isOlder(HEALTHY_JOB_AGE_MS);
+  if (hasEnded) return isOlder(job, ENDED_JOB_AGE_MS, now);
+  return stage === 'podless' && (status?.failed ?? 0) > 0 && isOlder(job, HEALTHY_JOB_AGE_MS, now);
 }
 
 /** `own`: its clusters that are still wanted. `newer`: the Jobs before it that stay. */
-function isNeeded({ stage, reports }: Follower, own: readonly string[], newer: readonly Follower[]): boolean {
+function isNeeded(
+  { stage, reports }: Follower,
+  own: readonly string[],
+  newer: readonly Follower[],
+  older: readonly Follower[],
+): boolean {
+  // The oldest pod with waiting changes also has those of the newer ones.
+  const holdsAlone = (report: ClusterReport) =>
+    holdsChanges(report) && !older.some((other) => holdsChanges(other.reports.get(report.name)));
   const isTakenOver = (name: string) => newer.some((other) => hasCaughtUp(other.reports.get(name), reports.get(name)));
   switch (stage) {
     case 'podless':
@@ -118,7 +152,7 @@ function isNeeded({ stage, reports }: Follower, own: readonly string[], newer: r
     case 'answering':
       return [...reports.values()].some(
         (report) =>
-          !isTakenOver(report.name) && (holdsChanges(report) || (own.includes(report.name) && isAtWork(report, newer))),
+          !isTakenOver(report.name) && (holdsAlone(report) || (own.includes(report.name) && isAtWork(report, newer))),
       );
   }
 }
@@ -134,8 +168,8 @@ function hasCaughtUp(successor: ClusterReport | undefined, older: ClusterReport 
 }
 
 /** Its cluster may have lost these changes, or may be gone. */
-function holdsChanges({ state, waitingBytes, atRiskSeconds }: ClusterReport): boolean {
-  return state === 'StoreAway' && waitingBytes > 0 && atRiskSeconds < MOST_WAITING_SECONDS;
+function holdsChanges(report: ClusterReport | undefined): boolean {
+  return report?.state === 'StoreAway' && report.waitingBytes > 0 && report.atRiskSeconds < MOST_WAITING_SECONDS;
 }
 
 /** A pod that reaches neither cluster nor store still waits for them, until a newer pod does that. */

@@ -7,11 +7,11 @@ import type { FleetPolicy, RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '
 import { maxPolicyName } from '../../../api/scheduled.ts';
 import { selects } from '../../../api/selector.ts';
 import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
+import { sumUpChanges } from '../../changes/fleet-changes.ts';
 import { troubleOf } from '../../clusters/cluster/cluster-backups.ts';
 import { CLUSTER, FLEET, MANAGED_BY, PROOF, SKIP_SNAPSHOTS } from '../../resources/labels.ts';
 import { counted } from '../../resources/units.ts';
 import { same } from '../../runtime/manifests.ts';
-import { sumUpChanges } from './fleet-changes.ts';
 import { hasSlept, no, policyStatus, type Trouble, type Verdict, yes } from './policy-status.ts';
 
 export interface FleetObserved {

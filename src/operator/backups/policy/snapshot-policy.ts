@@ -9,6 +9,7 @@ import { storeNameIn } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
+import { planSnapshotForChanges } from '../../changes/snapshot-for-changes.ts';
 import { allClusters, anyCluster, byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { BASE, CLUSTER, COPIED_BY, FLEET, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { MADE_AT } from '../../resources/outcome.ts';
@@ -24,7 +25,6 @@ import { keptOf, rulesOf } from './kept-runs.ts';
 import { clusterObstacle, clusterWatch, policyController } from './policy-controller.ts';
 import { no, type Trouble, type Verdict } from './policy-status.ts';
 import type { ExtraRun, ObservedCopies, PolicyObserved, RunKind } from './policy-types.ts';
-import { planSnapshotForChanges } from './snapshot-for-changes.ts';
 
 export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   run: 'snapshot',
@@ -39,7 +39,7 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
     isDryRun: ({ metadata, spec }) => spec.retention.dryRun === true || metadata.unknownFields !== undefined,
     keptFor: ({ status }) => status?.keptFor,
   },
-  extra: (observed, now) => snapshotAfterRestore(observed) ?? planSnapshotForChanges(observed, now),
+  extra: (observed, now) => snapshotAfterRestore(observed) ?? snapshotForChanges(observed, now),
   steps: (observed, expired, now) => [
     planCopies(observed, expired, now),
     chooseArchive(observed, now),
@@ -107,6 +107,15 @@ function snapshotAfterRestore(observed: PolicyObserved<RaftSnapshotPolicy, RaftS
     annotations: { [RESTORED_ID]: restoredClusterId, ...(policy.spec.changes && { [BASE]: 'true' }) },
     status: { restoredClusterId },
   };
+}
+
+function snapshotForChanges(
+  { policy, runs }: PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>,
+  now: Date,
+): ExtraRun | undefined {
+  const due = planSnapshotForChanges(policy, runs, now);
+  const why = 'the archived changes need a snapshot to build on';
+  return due && { ...due, isDue: true, why, annotations: { [BASE]: 'true' } };
 }
 
 function restoredIdOf(cluster: Live<AnyCluster> | undefined): string | undefined {
