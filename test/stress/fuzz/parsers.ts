@@ -43,4 +43,5 @@ export const parsers: Readonly<Record<string, readonly string[]>> = {
     'src/member/serve/users/simple-tokens.ts',
   ],
   wal: ['src/member/storage/record.ts', 'src/member/storage/segment.ts', 'src/member/storage/payload.ts'],
+  watch: ['src/etcd/watch-call.ts', 'src/engines/whole-revisions.ts'],
 };

@@ -139,6 +139,7 @@ export async function placeFor(members: Pick<FollowedCluster, 'engine' | 'endpoi
     cluster,
     store,
     front,
+    fronted,
     folders,
     objects: () => listChanges(store, prefix),
     /** As `[first, last]`. */
@@ -202,7 +203,7 @@ export async function placeFor(members: Pick<FollowedCluster, 'engine' | 'endpoi
       return { ...reporting, ...waitFor(reporting), end };
     },
     /** The changes after `after`, applied to the member's keys at that revision, give its present keys with all their fields. */
-    async expectWhole(client: EtcdClient, { after = 1, folder = prefix, keys }: Comparison = {}) {
+    async expectWhole(client: EtcdClient, { after = 1, folder = prefix, keys, store: from = store }: Comparison = {}) {
       const hex = (key: Uint8Array) => Buffer.from(key).toString('hex');
       const stateAt = async (revision: number) => {
         const state = new Map<string, string>();
@@ -215,11 +216,11 @@ export async function placeFor(members: Pick<FollowedCluster, 'engine' | 'endpoi
       };
       const { revision: last } = (await client.readHeader()).header!;
       const state = after === 1 ? new Map<string, string>() : await stateAt(after);
-      const cover = coverRevisions(await listChanges(store, folder), after, last);
+      const cover = coverRevisions(await listChanges(from, folder), after, last);
       expect(cover).toBeDefined();
       let reached = after;
       for (const { key } of cover!) {
-        const object = await readChanges((await store.get(key)).chunks, { keys });
+        const object = await readChanges((await from.get(key)).chunks, { keys });
         for await (const changes of object.changes())
           for (const { revision, isDeletion, record } of changes) {
             if (revision <= reached) continue;
@@ -243,4 +244,5 @@ interface Comparison {
   readonly after?: number;
   readonly folder?: string;
   readonly keys?: Keys;
+  readonly store?: Store;
 }
