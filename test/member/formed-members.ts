@@ -11,7 +11,7 @@ import type { TestCluster, TestMember } from './members.ts';
 async function fetchFor(
   member: TestMember,
   output: string,
-  { key, env }: MemberArchive,
+  { key, env, changes, until }: MemberArchive,
   lineage: Lineage | undefined,
 ): Promise<void> {
   const given = Object.fromEntries(env.map(({ name, value }) => [name, value])) as Record<string, string>;
@@ -22,6 +22,7 @@ async function fetchFor(
     RAFTSMAN_PROGRESS_PORT: '0',
   };
   const flags = [`--key=${key}`, `--output=${output}`, `--if-older=${member.dataDir}`, '--engine=Embedded'];
+  if (changes !== undefined) flags.push(`--changes=${changes}`, `--until=${until}`);
   const silent = { stdout: () => {}, stderr: () => {} };
   expect(await runJob(['fetch', ...flags], { ...given, ...own }, silent)).toBe(0);
 }

@@ -52,7 +52,7 @@ export async function startMember(kind: 'Embedded' | EtcdVersion, ...more: strin
 const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
 /** In pages, so that an answer is never too large. */
-async function readKeys(client: EtcdClient, revision = 0) {
+export async function readKeys(client: EtcdClient, revision = 0) {
   const all = [];
   for (let { key } = everything; ; ) {
     const { kvs, more } = await client.range({ ...everything, key, revision, limit: 20_000 });

@@ -49,6 +49,8 @@ export async function runPrepare(
     if (!given['data-dir']) throw new Error('prepare needs --data-dir');
     if (given.changes !== undefined && !(given.key && given.until))
       throw new Error('--changes needs --key and --until');
+    if (given.until !== undefined && !/^[1-9]\d{0,15}$/.test(given.until))
+      throw new Error(`--until must be a revision, not "${given.until}"`);
   } catch (error) {
     say((error as Error).message);
     return exitStatus.usage;
