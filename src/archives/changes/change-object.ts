@@ -23,7 +23,7 @@ import {
   invalidChangesError,
   type Leases,
 } from './change-entries.ts';
-import type { ChangeName } from './change-keys.ts';
+import { type ChangeName, parseFolder } from './change-keys.ts';
 import { Spool } from './spool.ts';
 
 export type { Change, Leases };
@@ -107,6 +107,8 @@ export interface ReadChangesOptions {
   /** For objects that are encrypted. */
   readonly keys?: Keys | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** What its key says, which it must say as well. */
+  readonly name?: Pick<ChangeName, 'folder' | 'first' | 'last'> | undefined;
   /** For the temporary file of a large object. Default: the system's folder for them. */
   readonly folder?: string | undefined;
 }
@@ -114,12 +116,17 @@ export interface ReadChangesOptions {
 /** Throws an ArchiveError unless all of the object is good: `ARCHIVE_VERSION_UNSUPPORTED` if a later release has written it. */
 export async function readChanges(
   chunks: AsyncIterable<Uint8Array>,
-  { keys, signal, folder }: ReadChangesOptions = {},
+  { keys, signal, name, folder }: ReadChangesOptions = {},
 ): Promise<OpenedChanges> {
   const spool = new Spool(folder);
   try {
     const summary = await verifyArchive(chunks, { keys, signal, onState: (chunk) => spool.add(chunk) });
     const head = readHead(summary.meta);
+    const { first, last, clusterId } = head;
+    if (name && (name.first !== first || name.last !== last || parseFolder(name.folder)?.clusterId !== clusterId))
+      throw invalidChangesError(
+        `it has revisions ${first} to ${last} of the cluster ${clusterId}, and its key says otherwise`,
+      );
     const whole = new EntryReader(head.first - 1);
     for await (const piece of spool.pieces()) whole.read(piece);
     whole.end();
@@ -145,6 +152,16 @@ export async function readChanges(
     await spool.close();
     throw error;
   }
+}
+
+/** For people. */
+export function describeChanges(meta: ArchiveMeta): string {
+  const { first, last, count, safeUntil } = readHead(meta);
+  const changes =
+    count === 0
+      ? `no change after revision ${last}`
+      : `${count} ${count === 1 ? 'change' : 'changes'} of revisions ${first} to ${last}`;
+  return `${changes}${safeUntil > 0 ? `, safe until ${new Date(safeUntil).toISOString()}` : ''}`;
 }
 
 function readHead({ raftsman: facts }: ArchiveMeta): ChangesHead & { readonly count: number } {

@@ -7,17 +7,25 @@ export interface StoredChanges extends StoredObject, ChangeName {}
 
 export type ListingStore = Pick<Store, 'list' | 'location'>;
 
+/** The names of the folders right below a prefix, sorted. */
+export async function listNames(store: ListingStore, prefix: string, options: StoreCallOptions): Promise<string[]> {
+  const names = new Set<string>();
+  for await (const { key } of listOnce(store, prefix, { ...options, isShallow: true })) {
+    const end = key.indexOf('/', prefix.length);
+    if (end > prefix.length) names.add(key.slice(prefix.length, end));
+  }
+  return [...names].sort();
+}
+
 /** `prefix`: a `changesPrefix`. The folders of one cluster ID come in the order of their beginnings. */
 export async function listFolders(
   store: ListingStore,
   prefix: string,
   options: StoreCallOptions = {},
 ): Promise<(ChangeFolder & { readonly folder: string })[]> {
-  const folders = new Set<string>();
-  for await (const { key } of listOnce(store, prefix, { ...options, isShallow: true }))
-    folders.add(key.slice(0, key.indexOf('/', prefix.length) + 1));
-  return [...folders]
-    .flatMap((folder) => {
+  return (await listNames(store, prefix, options))
+    .flatMap((name) => {
+      const folder = `${prefix}${name}/`;
       const parsed = parseFolder(folder);
       return parsed === undefined ? [] : [{ ...parsed, folder }];
     })

@@ -3,8 +3,7 @@ import type { RevisionTime } from '../format/revision-times.ts';
 import { ArchiveError } from '../format/types.ts';
 import { type Store, StoreError } from '../stores/store.ts';
 import { coverRevisions, findRunFrom, findRuns } from './change-chain.ts';
-import { invalidChangesError } from './change-entries.ts';
-import { isMarker, parseFolder } from './change-keys.ts';
+import { isMarker } from './change-keys.ts';
 import { type Change, type OpenedChanges, type ReadChangesOptions, readChanges } from './change-object.ts';
 import { findReach } from './find-reach.ts';
 import type { ListingStore, StoredChanges } from './list-changes.ts';
@@ -12,7 +11,7 @@ import { MissingChanges } from './nearest-moments.ts';
 
 export type ReadingStore = ListingStore & Pick<Store, 'get'>;
 
-export interface RangeOptions extends Omit<ReadChangesOptions, 'folder'> {
+export interface RangeOptions extends Pick<ReadChangesOptions, 'keys' | 'signal'> {
   readonly after: number;
   readonly until: number;
   /** What a list of the folder gave. Without them, or if they fall short, the folder is listed. */
@@ -25,16 +24,10 @@ const atOnce = 8;
 /** Verifies an object, also against its name. */
 export async function openChanges(
   store: Pick<Store, 'get'>,
-  { key, folder, first, last }: Pick<StoredChanges, 'key' | 'folder' | 'first' | 'last'>,
+  name: Pick<StoredChanges, 'key' | 'folder' | 'first' | 'last'>,
   options: ReadChangesOptions,
 ): Promise<OpenedChanges> {
-  const opened = await readChanges((await store.get(key, { signal: options.signal })).chunks, options);
-  if (opened.first === first && opened.last === last && opened.clusterId === parseFolder(folder)?.clusterId)
-    return opened;
-  await opened.close();
-  throw invalidChangesError(
-    `it has revisions ${opened.first} to ${opened.last} of the cluster ${opened.clusterId}, and its key says otherwise`,
-  );
+  return readChanges((await store.get(name.key, { signal: options.signal })).chunks, { ...options, name });
 }
 
 /** What the names of markers tell. */

@@ -21,21 +21,10 @@ export const momentMissing = (message: string): ArchiveError => new ArchiveError
 /** A key whose lease is unknown gets one of this many seconds. Without a lease, it would never expire. */
 export const unknownLeaseSeconds = 60;
 
-/** A history begins after the revision that is wanted. */
-export class CompactedRevision extends ArchiveError {
-  readonly oldest: number;
-
-  constructor(message: string, oldest: number) {
-    super('ARCHIVE_MOMENT_MISSING', message);
-    this.oldest = oldest;
-  }
-}
-
 export function expectRevision(revision: number, { oldest, newest }: History): void {
   if (revision < oldest)
-    throw new CompactedRevision(
+    throw momentMissing(
       `revision ${revision} is not in this archive: it was compacted before the archive was taken. The oldest revision here is ${oldest}. An older archive may have revision ${revision}`,
-      oldest,
     );
   if (revision > newest)
     throw momentMissing(

@@ -1,6 +1,6 @@
 /** Goes through the archives of a cluster that may have a moment, until one of them has it. */
 import { describeNearest, MissingChanges } from '../changes/nearest-moments.ts';
-import { CompactedRevision, type Moment, momentMissing } from '../format/moment.ts';
+import { type Moment, momentMissing } from '../format/moment.ts';
 import type { Shortfall } from '../state/moment-plan.ts';
 import { isBadArchive, mostRead } from '../state/newest-first.ts';
 import { type MomentPlan, type PlanOptions, planMoment } from '../state/plan-moment.ts';
@@ -27,8 +27,6 @@ export async function tryPlans<T>(
   const plans = planMoment(archives.store, archives.prefix, moment, archives);
   let wanted = moment;
   let missing: MissingChanges | undefined;
-  /** The first revision after the moment that a snapshot's own history has. */
-  let oldest = Number.POSITIVE_INFINITY;
   let next = await plans.next();
   for (; next.done !== true; next = await plans.next()) {
     const plan = next.value;
@@ -41,7 +39,6 @@ export async function tryPlans<T>(
       // Any other plan would end earlier, or find an earlier deletion.
       if (error instanceof MissingChanges && (moment.kind === 'last' || moment.kind === 'beforeDeletion')) throw error;
       if (error instanceof MissingChanges) missing = error;
-      if (error instanceof CompactedRevision) oldest = Math.min(oldest, error.oldest);
       wanted = narrowMoment(wanted, error);
       // The result of a Job has little room, so the last one takes the place of the one before it.
       refusals[Math.min(refusals.length, mostRead - 1)] =
@@ -54,7 +51,6 @@ export async function tryPlans<T>(
       `${refusals.join('; ')}. kubectl raftsman snapshots lists the backups, and raftsman archive log (in the npm package) the changes in one`,
     );
   const { reason = missing?.reason, before = missing?.before, after }: Shortfall = shortfall ?? {};
-  const nearest = { before, after: after && oldest < after.revision ? { revision: oldest, time: after.time } : after };
   const others = refusals.filter((one) => one !== reason);
-  throw momentMissing([`${reason}. ${describeNearest(nearest)}`, ...others].join('; '));
+  throw momentMissing([`${reason}. ${describeNearest({ before, after })}`, ...others].join('; '));
 }

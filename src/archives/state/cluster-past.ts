@@ -18,6 +18,8 @@ export interface Sample extends RevisionTime {
 /** An archive, and the newest revision in it. */
 export interface Candidate extends Sample {
   readonly key: string;
+  /** The first revision of its own history, if the facts beside it tell that. */
+  readonly oldest?: number | undefined;
   /** As the facts beside it say. */
   readonly givenUpBy?: string | undefined;
 }
@@ -34,6 +36,8 @@ export interface Folder {
 export interface PastOptions {
   /** For archives that are encrypted. */
   readonly keys?: Keys | undefined;
+  /** Leaves out archives without facts whose key is missing, in place of throwing. */
+  readonly skipsEncrypted?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -130,27 +134,39 @@ async function readFolders(store: Store, prefix: string, signal: AbortSignal): P
       if (safeUntil > 0) break;
     }
     if (start === undefined) continue;
-    // Under one ID, the numbers tell the order, whatever the clocks say.
     const before = folders.at(-1);
-    const time = before?.clusterId === clusterId ? Math.max(start.time, before.start.time + 1) : start.time;
+    const time = before?.clusterId === clusterId ? await findHandOver(store, before, start, signal) : start.time;
     folders.push({ folder, clusterId, beginning, start: { ...start, time } });
   }
   return folders.sort((a, b) => b.start.time - a.start.time);
+}
+
+/**
+ * From when on snapshots are of the next history under the same ID. Its first object may be that of a whole hour, so the end of the history
+ * before it tells more. The result keeps the order of the folders' numbers, whatever the clocks say.
+ */
+async function findHandOver(store: Store, before: Folder, next: RevisionTime, signal: AbortSignal): Promise<number> {
+  let end = 0;
+  for await (const { safeUntil } of eachChangeObject(store, before.folder, { reaching: next.revision, signal }))
+    end = Math.max(end, safeUntil);
+  return Math.max(end || next.time, before.start.time) + 1;
 }
 
 /** Undefined for a file that is no archive. */
 async function readCandidate(
   store: Store,
   { held, facts, stranger }: Known,
-  { keys, signal }: PastOptions,
+  { keys, skipsEncrypted, signal }: PastOptions,
 ): Promise<Candidate | undefined> {
   if (stranger !== undefined) return undefined;
   const { key, takenAt } = held;
-  const { revision, clusterId, givenUpBy } = facts ?? {};
-  if (revision !== undefined) return { key, clusterId, time: takenAt.getTime(), revision, givenUpBy };
+  const { revision, clusterId, givenUpBy, compactedRevision: oldest } = facts ?? {};
+  // The revision of an etcd's snapshot is that of its newest record, and a compaction may have removed later deletions.
+  if (revision !== undefined) return { key, clusterId, time: takenAt.getTime(), revision: Math.max(revision, oldest ?? 0), oldest, givenUpBy };
   // Archives have no facts beside them if the credentials may not write or read those.
   const meta = await readMeta((await store.get(key, { signal })).chunks, keys).catch((error: unknown) => {
-    if (error instanceof ArchiveError && isBadArchive(error)) return undefined;
+    if (!(error instanceof ArchiveError)) throw error;
+    if ((skipsEncrypted && error.code === 'ARCHIVE_KEY_MISSING') || isBadArchive(error)) return undefined;
     throw error;
   });
   const last = meta && timesIn(meta).at(-1);

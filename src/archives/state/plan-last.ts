@@ -34,7 +34,7 @@ export async function* planLast(past: ClusterPast, restores: Restores | undefine
   const end = await findNewestEnd(past, kept);
   const until = end ? findLastKept(end, restores, givenUp) : newest.revision;
   const before = end && until === end.reach.last ? findEnd(end.base, end.reach) : end ? { revision: until } : newest;
-  const orphan = await findOrphan(past, end?.folder, Math.max(newest.time, end?.folder.start.time ?? 0), restores);
+  const orphan = await findOrphan(past, newest, end?.folder, restores);
   if (orphan !== undefined) return { reason: `no snapshot leads to the newest changes, in ${orphan.folder}`, before };
   if (end === undefined) {
     yield* alone;
@@ -99,12 +99,13 @@ function findLastKept({ base, reach }: End, restores: Restores | undefined, give
 /** A history that began after the chosen one, and whose data cannot be had. */
 async function findOrphan(
   past: ClusterPast,
+  newest: Candidate,
   chosen: Folder | undefined,
-  since: number,
   restores: Restores | undefined,
 ): Promise<Folder | undefined> {
   const [folder] = past.folders;
-  if (folder === undefined || folder === chosen || folder.start.time <= since) return undefined;
+  if (folder === undefined || folder === chosen || folder === past.findHome(newest)) return undefined;
+  if (folder.start.time <= Math.max(newest.time, chosen?.start.time ?? 0)) return undefined;
   if (restores === undefined) return folder;
   const { objects, beyond } = await past.reach(folder, folder.start);
   const isGivenUp = givenUpBy(restores, { ...folder.start, createdAt: new Date(folder.start.time).toISOString() });

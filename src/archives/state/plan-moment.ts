@@ -64,7 +64,9 @@ async function* planRevision(past: ClusterPast, revision: number): Plans {
     yield* planAlone(known.filter(contains).toReversed(), known);
     const reason = `revision ${revision} is before the archived changes begin`;
     const before = contains(known.at(-1)!) ? undefined : known.at(-1);
-    return past.folders.length === 0 ? undefined : { reason, before, after: known.findLast(contains) };
+    return past.folders.length === 0
+      ? undefined
+      : { reason, before, after: findBeginning(known.findLast(contains), revision) };
   }
   const isBase = (one: Candidate) => !contains(one) && past.fits(one, folder);
   const known = await past.readUntil((some) => some.filter(isBase).length === mostBases);
@@ -78,22 +80,26 @@ async function* planRevision(past: ClusterPast, revision: number): Plans {
     yield* planAlone(later.toReversed(), known);
     return undefined;
   }
-  const [exact, others] = [true, false].map((is) => containing.filter((one) => (one.revision === revision) === is));
-  yield* planAlone(exact!.slice(0, 1), known);
+  const uncompacted = containing.filter(({ oldest = 0 }) => oldest <= revision).toReversed();
+  const exact = uncompacted.filter((one) => one.revision === revision).slice(-1);
+  yield* planAlone(exact, known);
   let before: NearMoment | undefined;
   let isReached = false;
   for (const base of known.filter(isBase)) {
     const reach = await past.reach(folder, base, ({ last }) => last >= revision);
     if (reach.last < revision) {
       // An older snapshot would need the same revisions.
-      before ??= findEnd(base, reach);
+      before = findEnd(base, reach);
       break;
     }
     isReached = true;
     yield planBehind(base, reach, revision);
   }
-  yield* planAlone([...exact!.slice(1), ...others!.toReversed()], known);
-  const after = containing.at(-1);
+  yield* planAlone(
+    uncompacted.filter((one) => one !== exact[0]),
+    known,
+  );
+  const after = findBeginning(containing.at(-1), revision);
   return isReached ? { after } : describeShortfall(`revision ${revision}`, before, after);
 }
 
@@ -129,7 +135,7 @@ async function* planTime(past: ClusterPast, time: number): Plans {
           end = { revision, time: safeUntil, clusterId: folder.clusterId };
         continue;
       }
-      isReached = true;
+      isReached ||= past.findHome(base) === folder;
       const until = safe.reduce((least, { last }) => Math.min(least, last), reach.last);
       // Nothing has changed from the snapshot until then.
       const samples = [{ ...base, time: safe.find(({ last }) => last === until)!.safeUntil }];
@@ -144,7 +150,8 @@ async function* planTime(past: ClusterPast, time: number): Plans {
   }
   // Where the archived changes fall short, only the own history of a later snapshot has the moment. The end of the changes must not stand in for it.
   yield* planAlone(later, []);
-  return isReached ? { after: later[0] } : describeShortfall(what, end, later[0]);
+  const after = findBeginning(later[0], end?.revision ?? Number.POSITIVE_INFINITY);
+  return isReached ? { after } : describeShortfall(what, end, after);
 }
 
 /** The newest deletion counts. So each snapshot is read with the changes up to the next one, from the newest on. */
@@ -167,6 +174,12 @@ async function* planDeletion(past: ClusterPast): Plans {
     else if (base.time < (past.folders.at(-1)?.start.time ?? Number.POSITIVE_INFINITY)) break;
   }
   return undefined;
+}
+
+/** The first moment of a snapshot after a revision. Its own history goes back to its compaction, whose time is not known here. */
+function findBeginning(snapshot: Candidate | undefined, revision: number): NearMoment | undefined {
+  const { oldest = 0, revision: newest = 0 } = snapshot ?? {};
+  return oldest > revision && oldest < newest ? { revision: oldest } : snapshot;
 }
 
 function describeShortfall(what: string, before: NearMoment | undefined, after: NearMoment | undefined): Shortfall {

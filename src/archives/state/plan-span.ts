@@ -67,6 +67,10 @@ async function planWithChanges(past: ClusterPast, { since, until }: Span): Promi
       [base, reach] = [candidate, its];
       break;
     }
+    if (!isBefore(base, since) && all.at(-1) !== base)
+      notes.push(
+        `these changes are unbroken from ${formatMoment(base)} on. To see earlier ones, add --until with an earlier time`,
+      );
   }
   return { ...planBehind(base, reach, last), notes };
 }

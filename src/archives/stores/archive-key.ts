@@ -7,6 +7,9 @@ const limit = 1024;
 /** What the keys of a namespace's changes begin with. No namespace has a dot in its name, so no archive's key begins like this. */
 export const changesRoot = (namespace: string): string => `${namespace}.changes/`;
 
+/** Whether a key, or its last name, looks like that of an object of changes. `archives/changes` has the exact form. */
+export const isKeyOfChanges = (key: string): boolean => /(^|\/)\d{16}-from-[^/]+-[0-9a-f]{8}\.log$/.test(key);
+
 export function checkKey(key: string): string {
   if (key.length <= limit && pattern.test(key)) return key;
   throw new StoreError(

@@ -1,11 +1,12 @@
 import type { Dirent } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isKeyOfChanges } from './archive-key.ts';
 
 /** Names that file systems and storage servers create in every volume. Names that begin with a dot are ignored as well. */
 const furniture = new Set(['lost+found', '@eaDir', '#recycle', '#snapshot', 'System Volume Information']);
-/** The names of archives: ours, and those that users bring. Facts count as well, since they may outlive their archive, and so do changes. */
-const archive = /\.(snap|tgz|tar\.gz)$|-[0-9a-f]{8}\.json$|^\d{16}-from-.*-[0-9a-f]{8}\.log$/;
+/** The names of archives: ours, and those that users bring. Facts count as well, since they may outlive their archive. */
+const archive = /\.(snap|tgz|tar\.gz)$|-[0-9a-f]{8}\.json$/;
 /** How many folders are searched for an archive. Beyond that, the files count as another program's. */
 const most = 2000;
 
@@ -28,7 +29,7 @@ async function contentOf(folder: string): Promise<'nothing' | 'archives' | 'othe
   const take = (at: string, entries: readonly Dirent[]): boolean => {
     for (const entry of entries) {
       if (entry.isDirectory()) folders.push(join(at, entry.name));
-      else if (archive.test(entry.name)) return true;
+      else if (archive.test(entry.name) || isKeyOfChanges(entry.name)) return true;
       else files = true;
     }
     return false;

@@ -1,5 +1,6 @@
 /** Finds out what a store holds by the names of its keys, without opening an archive. The memory for it does not grow with their number. */
 import { type ArchiveFacts, isKeyOfFacts, readFacts } from './archive-facts.ts';
+import { isKeyOfChanges } from './archive-key.ts';
 import { describeForeignObject } from './foreign-archives.ts';
 import { timeOf } from './parse-answers.ts';
 import { type ListOptions, type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
@@ -16,7 +17,7 @@ export interface Held extends StoredObject {
 export interface Holdings {
   readonly count: number;
   readonly bytes: number;
-  /** Files that no RaftSnapshot has written. */
+  /** Files that Raftsman has not written. */
   readonly others: number;
   /** Pages of a thousand keys: what another look costs. */
   readonly pages: number;
@@ -46,7 +47,7 @@ export async function survey(
   let [objects, count, bytes, others] = [0, 0, 0, 0];
   for await (const object of listOnce(store, prefix, { signal })) {
     objects += 1;
-    if (isKeyOfFacts(object.key)) continue;
+    if (isKeyOfFacts(object.key) || isKeyOfChanges(object.key)) continue;
     const held = heldAs(object);
     if (held === undefined) others += 1;
     if (held === undefined || !only(held)) continue;

@@ -1,5 +1,7 @@
 import { createReadStream } from 'node:fs';
-import { isTaken } from '../../archives/format/check.ts';
+import { parseChangeKey } from '../../archives/changes/change-keys.ts';
+import { describeChanges, readChanges } from '../../archives/changes/change-object.ts';
+import { changesEngine, isTaken } from '../../archives/format/check.ts';
 import { inHex } from '../../archives/format/checksum.ts';
 import { type ConvertOptions, convertSource, convertToFile, verifyWritten } from '../../archives/format/convert.ts';
 import { describeArchive } from '../../archives/format/describe.ts';
@@ -8,7 +10,7 @@ import { keysNamed } from '../../archives/format/keys.ts';
 import { entriesIn } from '../../archives/format/products/contents.ts';
 import { openSource } from '../../archives/format/sources/open.ts';
 import type { Source } from '../../archives/format/sources/source.ts';
-import { ArchiveError, type ArchiveSummary } from '../../archives/format/types.ts';
+import { ArchiveError, type ArchiveSummary, type VerifyOptions } from '../../archives/format/types.ts';
 import { openForeignFile } from '../../archives/state/foreign/foreign-file.ts';
 import { openEtcdSource, unsealed } from '../../archives/state/foreign/foreign-source.ts';
 import { verifyAnyForm } from '../../archives/state/verify-any-form.ts';
@@ -174,17 +176,30 @@ async function verifyAtPlace(
     await found?.close();
     if (found !== undefined) return found.summary;
     await refuseFolder(place);
-    return verifyAnyForm(createReadStream(place.path, { highWaterMark: readBytes }), { signal, keys: own }).catch(
-      rethrowWithName(place),
-    );
+    const open = async () => createReadStream(place.path, { highWaterMark: readBytes });
+    return verifyWhole(open, place, { signal, keys: own });
   }
   const { store, keys } = await openStoreAt(place, io);
   try {
-    const { chunks } = await store.get(place.key, { signal });
-    return await verifyAnyForm(chunks, { signal, keys: own ?? keys }).catch(rethrowWithName(place));
+    const open = async () => (await store.get(place.key, { signal })).chunks;
+    return await verifyWhole(open, place, { signal, keys: own ?? keys });
   } finally {
     store.close();
   }
+}
+
+/** Reads an object of changes a second time, for its records: only its metadata tell what it is. */
+async function verifyWhole(
+  open: () => Promise<AsyncIterable<Uint8Array>>,
+  place: Place,
+  options: Pick<VerifyOptions, 'keys' | 'signal'>,
+): Promise<ArchiveSummary> {
+  const summary = await verifyAnyForm(await open(), options).catch(rethrowWithName(place));
+  if (summary.meta.raftsman?.engine !== changesEngine) return summary;
+  const name = place.kind === 'store' ? parseChangeKey(place.key) : undefined;
+  const changes = await readChanges(await open(), { ...options, name }).catch(rethrowWithName(place));
+  await changes.close();
+  return changes.summary;
 }
 
 /** Adds the name of the archive to an error that only says what is wrong. */
@@ -197,6 +212,8 @@ function rethrowWithName(place: Place): (error: unknown) => never {
 
 function formatSummary({ meta, sizeBytes, checksum, foreign, contents }: ArchiveSummary): string {
   const facts = meta.raftsman;
+  const file = `${sizeBytes} bytes, sha-256=${inHex(checksum)}`;
+  if (facts?.engine === changesEngine) return `${describeChanges(meta)}, ${file}`;
   const entries = contents?.kinds ? ` with ${entriesIn(contents.kinds)} entries` : '';
   const data =
     facts === undefined
@@ -206,7 +223,7 @@ function formatSummary({ meta, sizeBytes, checksum, foreign, contents }: Archive
       : isTaken(facts)
         ? `${facts.keys} ${facts.keys === 1 ? 'key' : 'keys'} at revision ${facts.revision}`
         : `${facts.engine} state of ${meta.size} bytes`;
-  return `${foreign === undefined ? '' : `${foreign.form}, `}${data}, index ${meta.index}, term ${meta.term}, ${sizeBytes} bytes, sha-256=${inHex(checksum)}`;
+  return `${foreign === undefined ? '' : `${foreign.form}, `}${data}, index ${meta.index}, term ${meta.term}, ${file}`;
 }
 
 /** Messages about a file for errors of the system, whose own messages name the call that failed. */

@@ -1,6 +1,7 @@
-/** `raftsman archive list`: lists the archives in a store, and says what to type to restore one. */
+/** `raftsman archive list`: lists the archives and the archived changes in a store, and says what to type to restore one. */
 
-import type { Environment, Store } from '../../archives/stores/store.ts';
+import { type SurveyedFolder, surveyChanges } from '../../archives/state/survey-changes.ts';
+import { type Environment, type Store, StoreError } from '../../archives/stores/store.ts';
 import { type Holdings, type Known, survey, withFacts } from '../../archives/stores/survey-archives.ts';
 import { openStoreFile } from './store-file.ts';
 
@@ -35,17 +36,37 @@ export async function list(
       signal,
     });
     const archives = withFacts(store, holdings.newest, { signal });
-    if (command.json) await writeJson(store, holdings, archives, write);
-    else await writeTable(store, holdings, archives, command, write);
+    const folders = await findChanges(store, command, note, signal);
+    if (command.json) return await writeJson(store, holdings, archives, folders, write);
+    await writeTable(store, holdings, archives, command, write);
+    writeChanges(folders, write);
   } finally {
     store.close();
   }
+}
+
+async function findChanges(
+  store: Store,
+  command: ListCommand,
+  note: ListOutput['note'],
+  signal: AbortSignal,
+): Promise<SurveyedFolder[]> {
+  const folders: SurveyedFolder[] = [];
+  try {
+    for await (const folder of surveyChanges(store, command, { signal, skipsEncrypted: true })) folders.push(folder);
+  } catch (error) {
+    // A user who archives no changes may have granted only the namespace's own prefix.
+    if (!(error instanceof StoreError) || error.code !== 'STORE_ACCESS_DENIED') throw error;
+    note('the credentials may not list NAMESPACE.changes/, so archived changes are left out');
+  }
+  return folders;
 }
 
 async function writeJson(
   { location }: Store,
   { count, bytes, others }: Holdings,
   archives: AsyncIterable<Known>,
+  folders: readonly SurveyedFolder[],
   write: (text: string) => void,
 ): Promise<void> {
   write(`${JSON.stringify({ location, count, bytes, others }).slice(0, -1)},"archives":[`);
@@ -55,7 +76,10 @@ async function writeJson(
     write(`${comma}${JSON.stringify({ ...facts, stranger, key, namespace, cluster, snapshot, sizeBytes, takenAt })}`);
     comma = ',\n';
   }
-  write('\n]}\n');
+  const times = ['safeUntil', 'time', 'from', 'until'];
+  const formatTimes = (name: string, value: unknown) =>
+    times.includes(name) ? (value ? new Date(value as number).toISOString() : undefined) : value;
+  write(`\n]${folders.length === 0 ? '' : `,"changes":${JSON.stringify(folders, formatTimes)}`}}\n`);
 }
 
 /** Wide enough for usual values. A longer one only shifts its own line. */
@@ -92,6 +116,42 @@ async function writeTable(
   write(
     `\nTo restore one, name its key in a RaftRestore, beside the name of its RaftSnapshotStore:\n  spec: {source: {archive: {storeName: NAME, key: ${last.held.key}}}, target: …}\n`,
   );
+}
+
+function writeChanges(folders: readonly SurveyedFolder[], write: (text: string) => void): void {
+  if (folders.length === 0) return;
+  const formatTime = (time: number) => (time > 0 ? toSeconds(new Date(time)) : '-');
+  const row = (since: string, until: string, revisions: string, size: string, rest: string) =>
+    write(`${since.padEnd(20)}  ${until.padEnd(20)}  ${revisions.padEnd(21)}  ${size.padEnd(10)}  ${rest}\n`);
+  write('\nArchived changes:\n');
+  row('ANY-MOMENT-SINCE', 'UNTIL', 'REVISIONS', 'SIZE', 'FOLDER');
+  let advice = '';
+  for (const { folder, cluster, runs } of folders)
+    for (const { first, last, safeUntil, bytes, earliest, gapBefore: gap } of runs) {
+      if (gap !== undefined) {
+        const revisions = `${gap.afterRevision + 1}-${gap.nextRevision - 1}`;
+        row(
+          'gap',
+          '-',
+          revisions,
+          '-',
+          gap.isClosed ? "closed by a snapshot's own history" : `not archived after ${formatTime(gap.from)}`,
+        );
+      }
+      const revisions = `${earliest?.revision ?? Math.min(first, last)}-${last}`;
+      row(
+        earliest ? formatTime(earliest.time) : 'no snapshot',
+        formatTime(safeUntil),
+        revisions,
+        formatBytes(bytes),
+        folder,
+      );
+      if (earliest) advice = `clusterName: ${cluster}, revision: ${last}`;
+    }
+  if (advice !== '')
+    write(
+      `\nTo restore a moment, name its revision or time:\n  spec: {source: {moment: {storeName: NAME, ${advice}}}, target: …}\n`,
+    );
 }
 
 function toSeconds(time: Date): string {

@@ -1,5 +1,5 @@
 /** Opens the history that `log`, `get`, `diff` and `put-back` read: of an archive, or of a snapshot that a running cluster sends. */
-import { createReadStream } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { readBytes } from '../../archives/format/file.ts';
 import { keysNamed } from '../../archives/format/keys.ts';
 import { expectRevision, type Moment, momentMissing } from '../../archives/format/moment.ts';
@@ -123,8 +123,10 @@ export class OpenedSource {
       case 'file':
         return this.#openOnce('', async () => {
           await refuseFolder(source);
-          const bytes = createReadStream(source.path, { highWaterMark: readBytes });
-          return unpackHistory(bytes, { keys: this.#keys, signal });
+          // Opened here: a stream that fails to open its file before it is read ends the process.
+          const file = await open(source.path);
+          const bytes = file.createReadStream({ highWaterMark: readBytes, autoClose: false });
+          return unpackHistory(bytes, { keys: this.#keys, signal }).finally(() => file.close());
         });
       case 'store':
         return this.#openPlan({ objects: [source.key] });

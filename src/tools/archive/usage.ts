@@ -14,7 +14,8 @@ export const usage = `usage: raftsman archive save    --endpoints URL[,URL...] F
        raftsman archive put-back FILE WHAT [--at WHEN] [--mode MODE] --into URL[,URL...] [--yes]
 
 To read or write an archive in a store, use --store store.yaml --key KEY instead of FILE. log, get, diff and put-back also read
---store store.yaml --cluster NAMESPACE/NAME (the archive that has the moment), and --endpoints URL[,URL...] (a running cluster).
+--store store.yaml --cluster NAMESPACE/NAME (its snapshots and archived changes), and
+--endpoints URL[,URL...] (a running cluster).
 
 WHAT is KEY..., or --prefix KEY. For objects of Kubernetes, it is KIND[,KIND] or KIND/NAME..., or --in NAMESPACE, or both.
 WHEN is a revision, a time such as 2026-12-21T18:00:00Z, or 30m, 2h or 1d for a time ago. get, diff and put-back also take
@@ -23,9 +24,11 @@ before-deletion: the moment before the last deletion of the one KEY, KIND/NAME o
   save      take a snapshot of a cluster, and write it to a new archive
   inspect   verify an archive, and describe it as JSON
   verify    verify an archive. The exit status is the result
-  list      list the archives in a store, the newest last, and show how to restore one. Archives are not verified
+  list      list the archives in a store, the newest last, and show how to restore one. Then the archived changes:
+            their moments and gaps. Nothing is verified
   log       list the changes in an archive since the last compaction, the newest last: when keys were put and deleted. With
-            --cluster, this is the newest archive of that cluster; with --endpoints, a snapshot that a running cluster sends.
+            --cluster, these are the newest archive of that cluster and the archived changes behind it, and --since goes further
+            back. With --endpoints, it is a snapshot that a running cluster sends.
             Each change was made by the TIME beside it. With < it may have been made much earlier
   get       list the keys or objects of a moment, or print them. Lists hide the values of Secrets
   diff      list what was added, changed and deleted between two moments. -o yaml shows it line by line, and hides Secrets
@@ -41,7 +44,8 @@ before-deletion: the moment before the last deletion of the one KEY, KIND/NAME o
             Index, term, configuration and state do not change. Archives from the last three kinds can be verified and
             stored, and HashiCorp's programs can read them, but no cluster of etcd can be restored from them.
 
-inspect, verify, log, get, diff and put-back also accept snapshots of etcd that were not converted.
+inspect, verify, log, get, diff and put-back also accept snapshots of etcd that were not converted. inspect and verify also
+accept an object of archived changes.
 
   --endpoints URL[,URL...]   the URLs of the members for clients. The first one that sends a whole snapshot is used
   --cluster NAME             save: the name of the cluster, which is stored in the archive. list: only archives of this cluster

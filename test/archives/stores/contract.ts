@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { type Store, StoreError } from '../../../src/archives/stores/store.ts';
+import { type ListOptions, type Store, StoreError } from '../../../src/archives/stores/store.ts';
 import { collect, sampleState, stream, verdict } from '../format/samples.ts';
 
 const mebibyte = 1024 * 1024;
@@ -19,9 +19,9 @@ export function everyStore(
   write: (name: string, text: string) => Promise<unknown>,
 ): void {
   const text = async (store: Store, key: string) => (await collect((await store.get(key)).chunks)).toString();
-  const keys = async (store: Store, prefix = '') => {
+  const keys = async (store: Store, prefix = '', options?: ListOptions) => {
     const found: string[] = [];
-    for await (const { key } of store.list(prefix)) found.push(key);
+    for await (const { key } of store.list(prefix, options)) found.push(key);
     return found;
   };
 
@@ -104,6 +104,15 @@ export function everyStore(
       expect(await keys(store, 'a')).toEqual(['a-b', 'a/b', 'a/c/d']);
       expect(await keys(store, 'none')).toEqual([]);
       expect(await keys(open({ prefix: 'list' }))).toEqual([]);
+    });
+
+    test('lists the names of folders without their content, and all keys after a given one', async () => {
+      const store = open({ prefix: 'skipping' });
+      for (const key of ['c/a/1', 'c/a/2', 'c/a/3', 'c/b/1', 'c/x']) await store.put(key, stream(Buffer.from(key)));
+      expect((await keys(store, 'c/', { isShallow: true })).sort()).toEqual(['c/a/', 'c/b/', 'c/x']);
+      // Azure lists the earlier ones too.
+      const later = await keys(store, 'c/a/', { after: 'c/a/10' });
+      expect(later).toEqual([...(/azure/i.test(name) ? ['c/a/1'] : []), 'c/a/2', 'c/a/3']);
     });
 
     test('never replaces an archive by one that must be new, even if the first one appeared during the upload', async () => {

@@ -13,6 +13,7 @@ export const parsers: Readonly<Record<string, readonly string[]>> = {
     'src/archives/format/blocks.ts',
   ],
   bolt: ['src/archives/format/etcd/', 'src/archives/state/etcd/snapshot-file.ts', 'src/archives/state/digest/'],
+  changes: ['src/archives/changes/'],
   'etcd-log': ['src/tools/jobs/prepare/etcd-log.ts'],
   found: ['src/archives/state/verify-any-form.ts', 'src/archives/state/foreign/'],
   gateway: ['src/etcd/json.ts', 'src/etcd/json-values.ts'],
