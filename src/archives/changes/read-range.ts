@@ -31,7 +31,7 @@ export async function openChanges(
 }
 
 /** What the names of markers tell. */
-export const toSamples = (objects: readonly StoredChanges[]): RevisionTime[] =>
+const toSamples = (objects: readonly StoredChanges[]): RevisionTime[] =>
   objects
     .filter((one) => isMarker(one) && one.safeUntil > 0)
     .map(({ safeUntil, last }) => ({ time: safeUntil, revision: last }));
@@ -42,8 +42,6 @@ export class ChangeRange implements AsyncIterable<readonly Change[]> {
   readonly leases = new Map<bigint, number>();
   /** Of the objects that were read so far, and in the end of the markers. In no order, and also of revisions outside of the range. */
   readonly times: RevisionTime[] = [];
-  /** The engine of the cluster, once an object was read. */
-  engine: string | undefined;
   readonly #store: ReadingStore;
   readonly #folder: string;
   readonly #options: RangeOptions;
@@ -108,7 +106,6 @@ export class ChangeRange implements AsyncIterable<readonly Change[]> {
   async *#readObject(opened: OpenedChanges): AsyncGenerator<readonly Change[], void, undefined> {
     const [after, until] = [this.#reached, this.#options.until];
     try {
-      this.engine = opened.engine;
       for (const [id, seconds] of opened.leases) this.leases.set(id, seconds);
       for (const sample of opened.times) this.times.push(sample);
       const newest = opened.times.at(-1);
@@ -139,6 +136,6 @@ export class ChangeRange implements AsyncIterable<readonly Change[]> {
     const time = run?.safeUntil || this.times.findLast((one) => one.revision === revision)?.time;
     const cause = [...this.#bad.values()].at(-1);
     const reason = `the archived changes in ${this.#folder} lack revision ${revision + 1}${cause ? `: ${cause}` : ''}`;
-    return new MissingChanges(this.#folder, reason, { revision, time }, [...this.#bad.keys()]);
+    return new MissingChanges(this.#folder, reason, { revision, time });
   }
 }

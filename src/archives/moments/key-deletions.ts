@@ -5,7 +5,7 @@
 import { classifyValue } from '../kubernetes/kubernetes-value.ts';
 import { inTurns } from '../state/digest/digest-file.ts';
 import type { IsWanted } from '../state/records-at.ts';
-import type { OnChange, StateHistory } from '../state/state-history.ts';
+import type { ChangeHistory, OnChange } from '../state/state-history.ts';
 
 export interface Deletion {
   /** The revision of its first change. The moment before the deletion is one less. If that is compacted, it may have begun earlier. */
@@ -74,7 +74,7 @@ export class KeyDeletions {
  * have begun by then, and the last may not have ended.
  */
 export async function findDeletions(
-  history: StateHistory,
+  history: ChangeHistory,
   after: number,
   isWanted: IsWanted,
   signal?: AbortSignal,

@@ -162,7 +162,8 @@ async function readCandidate(
   const { key, takenAt } = held;
   const { revision, clusterId, givenUpBy, compactedRevision: oldest } = facts ?? {};
   // The revision of an etcd's snapshot is that of its newest record, and a compaction may have removed later deletions.
-  if (revision !== undefined) return { key, clusterId, time: takenAt.getTime(), revision: Math.max(revision, oldest ?? 0), oldest, givenUpBy };
+  if (revision !== undefined)
+    return { key, clusterId, time: takenAt.getTime(), revision: Math.max(revision, oldest ?? 0), oldest, givenUpBy };
   // Archives have no facts beside them if the credentials may not write or read those.
   const meta = await readMeta((await store.get(key, { signal })).chunks, keys).catch((error: unknown) => {
     if (!(error instanceof ArchiveError)) throw error;

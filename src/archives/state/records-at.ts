@@ -1,7 +1,7 @@
 /** Reads the keys that a history had at one revision. Only the wanted keys are kept in memory. */
 import { expectRevision } from '../format/moment.ts';
 import { inTurns } from './digest/digest-file.ts';
-import type { StateHistory } from './state-history.ts';
+import type { ChangeHistory } from './state-history.ts';
 
 export interface StoredKey {
   /** Its bytes, as latin1. */
@@ -24,7 +24,7 @@ export type IsWanted = (key: string) => boolean;
 
 /** In no certain order. Throws `ARCHIVE_MOMENT_MISSING` if the history does not have the revision. */
 export const readKeysAt = (
-  history: StateHistory,
+  history: ChangeHistory,
   revision: number,
   isWanted: IsWanted,
   signal?: AbortSignal,
@@ -39,7 +39,7 @@ export const readKeysAt = (
 
 /** The same without values. */
 export const listKeysAt = (
-  history: StateHistory,
+  history: ChangeHistory,
   revision: number,
   isWanted: IsWanted,
   signal?: AbortSignal,
@@ -50,7 +50,7 @@ export const listKeysAt = (
  * it returns. A key for which it returns undefined is left out. `kept`: how many keys are held so far.
  */
 export async function mapKeysAt<T>(
-  history: StateHistory,
+  history: ChangeHistory,
   revision: number,
   isWanted: IsWanted,
   take: (listed: ListedKey, readValue: () => Buffer, kept: number) => T | undefined,

@@ -30,3 +30,6 @@ export interface StateHistory extends History {
    */
   recordsHash(revision: number, live: Positions, signal?: AbortSignal): Promise<number>;
 }
+
+/** Enough to list changes. It can be made of several states. */
+export type ChangeHistory = Pick<StateHistory, 'oldest' | 'newest' | 'changes'>;

@@ -5,7 +5,7 @@ import { matchesSelector, type ObjectSelector, parseObjectKey } from '../../arch
 import { decodeObject } from '../../archives/kubernetes/stored-object.ts';
 import { findDeletions } from '../../archives/moments/key-deletions.ts';
 import { inTurns } from '../../archives/state/digest/digest-file.ts';
-import type { StateHistory } from '../../archives/state/state-history.ts';
+import type { ChangeHistory } from '../../archives/state/state-history.ts';
 import type { ChangeTime } from './change-lines.ts';
 import { makeTimeLookup } from './list-changes.ts';
 import { compareObjectNames, nameObject, type ObjectName } from './shown-value.ts';
@@ -37,7 +37,7 @@ export interface DeletedOptions {
 
 /** In the order in which their deletions began. Reads the history twice. */
 export async function listDeletedObjects(
-  { history, times }: { readonly history: StateHistory; readonly times: RevisionTimes },
+  { history, times }: { readonly history: ChangeHistory; readonly times: RevisionTimes },
   { kubernetes, after = 0, selector = {}, signal }: DeletedOptions,
 ): Promise<DeletedObject[]> {
   const isWanted = (key: string) => {

@@ -4,14 +4,14 @@ import { type RevisionTimes, reachedAt } from '../../archives/format/revision-ti
 import { findEtcdPrefixes, isLandmarkKey, kindOfKey, parseObjectKey } from '../../archives/kubernetes/object-keys.ts';
 import { type Deletion, describeUnreadable, KeyDeletions } from '../../archives/moments/key-deletions.ts';
 import { type DigestedRecord, inTurns } from '../../archives/state/digest/digest-file.ts';
-import type { OnChange, StateHistory } from '../../archives/state/state-history.ts';
+import type { ChangeHistory, OnChange } from '../../archives/state/state-history.ts';
 import { type ChangedObject, type ChangeLayout, keyText, type ListedChange } from './change-lines.ts';
 import type { Bound, LogCommand } from './history-flags.ts';
 
 export type WantedChanges = Pick<LogCommand, 'prefix' | 'since' | 'until' | 'what'>;
 
 export interface Listing {
-  readonly history: StateHistory;
+  readonly history: ChangeHistory;
   readonly times: RevisionTimes;
   /** `longestKey`: in bytes, of the changes that are listed. `findObject` tells which object of Kubernetes a key is. */
   chooseLayout(longestKey: number, findObject: (key: Buffer) => ChangedObject | undefined): ChangeLayout;
@@ -107,7 +107,7 @@ function makeObjectLookup(prefixes: readonly string[]): (key: Buffer) => Changed
 
 /** If the last change, at revision `last`, is a step of a deletion by Kubernetes, the way leads before its first step. */
 function adviseWayBack(
-  { oldest }: StateHistory,
+  { oldest }: ChangeHistory,
   key: string,
   last: number,
   deletion: Deletion | undefined,
@@ -134,7 +134,7 @@ interface Span {
 }
 
 /** A time that lies between two known ones takes the changes between these as well. */
-export function spanOf({ since, until }: WantedChanges, { oldest, newest }: StateHistory, times: RevisionTimes): Span {
+export function spanOf({ since, until }: WantedChanges, { oldest, newest }: ChangeHistory, times: RevisionTimes): Span {
   const first = (bound: Bound) =>
     'revision' in bound ? bound.revision : (reachedAt(times, bound.time)?.revision ?? 0) + 1;
   const last = (bound: Bound) =>

@@ -45,7 +45,7 @@ test('0.3.0 finds the snapshot as the newest archive, and counts no other for re
 
 test('0.3.0 refuses to restore an object of changes that a user names', () => {
   const refused = runJob('verify', `--key=${changes}`, '--engine=Embedded');
-  expect(refused).toMatchObject({ status: 1, out: expect.stringContaining('ARCHIVE_FOREIGN') });
+  expect(refused).toMatchObject({ status: 3, out: expect.stringContaining('ARCHIVE_FOREIGN') });
 });
 
 test('the retention of 0.3.0 deletes a snapshot with its facts, and leaves the changes', () => {
