@@ -10,6 +10,7 @@ const groups = {
   'states and causes that reach no status': `Any Assigned Beginning ClusterDeleted ClusterRecovered Labelled MomentGone MomentInFuture
     NothingToUndo Rechecking Reviving TargetExists Uninitialized Unusable Usable
     Following`,
+  'verdicts on archived changes': 'Damaged Different Equal NoBase NoChanges',
   'reasons of events': `AddingMember AlarmEnded AlarmStands ArchiveLeft ArchiveProven ArchivesElsewhere ArchivesFound CertificateAuthority ChangesFound
     CertificatesRenewed Compacted CompactionCompleted CompactionReturned CompactionScheduled CompactionStarted Created DowngradeCancelled
     DowngradeEnabled EngineWarning EvenReplicas FactsNotWritten Formed GrowingDisk LeaderChanged LeaderMoved LettingClientsIn
