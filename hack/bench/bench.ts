@@ -8,6 +8,7 @@ import { benchArchive } from './archive.ts';
 import { benchArchiveGet } from './archive-get.ts';
 import type { EngineName } from './bare.ts';
 import { benchConvert } from './convert.ts';
+import { benchFollow, benchFollowAtRest } from './follow.ts';
 import { benchForeign } from './foreign.ts';
 import { withGround } from './ground.ts';
 import { benchJoin } from './join.ts';
@@ -36,7 +37,7 @@ import { benchVault } from './vault.ts';
 
 const root = join(import.meta.dirname, '../..');
 const usage = `usage: bench.ts [puts] [cpu] [memory] [sizes] [ranges] [streams] [outage] [join] [pause] [convert] [archive] [vault] [undo] [startup] [life] [idle] [crowd]
-                [get] [keys] [rebuild] [week] [foreign] [thousand] [restore] [undelete]
+                [get] [keys] [follow] [follow-idle] [rebuild] [week] [foreign] [thousand] [restore] [undelete]
                 [--rounds N] [--engine Embedded|Etcd]      (all but cpu, 5 rounds, both engines)
                 [--measure NAME,NAME]                      (of life: ${measureNames.join(', ')})
 
@@ -60,6 +61,8 @@ Three embedded members beside three of etcd, in turn, with the same flags:
             beside etcdutl snapshot restore. How soon archive log has listed 100,000 changes
   get       archive get of one object in 1 GB, beside archive verify
   keys      100,000 keys are put back while a client writes
+  follow    while changes are archived: how long a write is at risk, and puts/s beside those without
+  follow-idle  memory and processor time of the pod that archives the changes of a hundred clusters at rest; once
   rebuild   a restore of 512 MB with 100,000 archived changes behind its snapshot, beside one without
   week      a restore with an hour of archived changes, in a store with a week of them and in one without
 On a local Kubernetes of its own (root):
@@ -142,6 +145,8 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   undo: benchUndo,
   get: (rounds, engines) => benchArchiveGet(rounds, engines, startMembers),
   keys: benchPutKeys,
+  follow: benchFollow,
+  'follow-idle': benchFollowAtRest,
   rebuild: (rounds, engines) => benchRebuild(rounds, engines),
   week: (rounds, engines) => benchWeek(rounds, engines),
   startup: (rounds) => unlimited(startup(rounds)),

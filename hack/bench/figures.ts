@@ -298,6 +298,21 @@ export const rebuild = eachEngine((engine) => ({
   ),
 }));
 
+export const follow = eachEngine((engine) => ({
+  atRisk: promise(
+    `${engine}, time for which a write is at risk, to everySeconds`,
+    'at most',
+    2,
+    'users choose everySeconds by what they can afford to lose',
+  ),
+  writes: aim(`${engine}, writes while changes are archived, to those without`, 0.95, 'at least'),
+}));
+
+export const followingAtRest = {
+  memory: aim('a pod that archives the changes of 100 clusters at rest, MiB', 100),
+  processor: aim('a pod that archives the changes of 100 clusters at rest, % of a core', 1),
+};
+
 export const putKeys = eachEngine((engine) => ({
   seconds: aim(`${engine}, 100,000 keys put back, s`, 15),
   refused: promise(`${engine}, writes refused while keys are put back`, 'at most', 0, 'the cluster goes on serving'),

@@ -26,7 +26,11 @@ const maxConnections = 16;
 const puts = ['put', '--key-size=16', '--key-space-size=100000', '--val-size=256'];
 
 /** Runs `benchmark` once, with a time limit. */
-async function run(benchmark: string, members: Members, { clients, total, what = puts }: Load): Promise<LoadFigures> {
+export async function runLoad(
+  benchmark: string,
+  members: Members,
+  { clients, total, what = puts }: Load,
+): Promise<LoadFigures> {
   const leader = await members.leader();
   const before = members.cpuMicroseconds();
   const printed = await output(
@@ -70,11 +74,11 @@ export async function pairs(
   const found: Pair<LoadFigures>[] = [];
   for (let round = 0; round < rounds; round++) {
     if (round % 2 === 0) {
-      const first = await run(benchmark, ours, load);
-      found.push({ ours: first, theirs: await run(benchmark, theirs, load) });
+      const first = await runLoad(benchmark, ours, load);
+      found.push({ ours: first, theirs: await runLoad(benchmark, theirs, load) });
     } else {
-      const first = await run(benchmark, theirs, load);
-      found.push({ ours: await run(benchmark, ours, load), theirs: first });
+      const first = await runLoad(benchmark, theirs, load);
+      found.push({ ours: await runLoad(benchmark, ours, load), theirs: first });
     }
   }
   return found;

@@ -7,7 +7,7 @@ import { CreateBucketCommand, GetObjectRetentionCommand, S3Client } from '@aws-s
 import { describe, expect, test } from '@jest/globals';
 import { keyForNew, keysAt } from '../../../src/archives/format/keys.ts';
 import { openStore } from '../../../src/archives/stores/open-store.ts';
-import { stream } from '../../archives/format/samples.ts';
+import { collect, stream } from '../../archives/format/samples.ts';
 import { losesTheAnswer, type Mood, says, saysNothing } from '../../archives/stores/moody-front.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
@@ -144,7 +144,7 @@ test('objects are locked and encrypted, also in the spool, and wait for their ke
   await place.expectWhole(client, { keys: keysAt(folder) });
   await expect(place.expectWhole(client)).rejects.toMatchObject({ code: 'ARCHIVE_KEY_MISSING' });
   const { key } = (await place.objects()).at(-1)!;
-  expect(Buffer.concat(await Array.fromAsync((await place.store.get(key)).chunks)).subarray(0, 8)).toEqual(head);
+  expect((await collect((await place.store.get(key)).chunks)).subarray(0, 8)).toEqual(head);
   const { Retention } = await s3.send(new GetObjectRetentionCommand({ Bucket: 'locked', Key: key }));
   expect((Retention!.RetainUntilDate!.getTime() - Date.now()) / 86_400_000).toBeCloseTo(2, 1);
 });

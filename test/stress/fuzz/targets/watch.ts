@@ -1,13 +1,13 @@
 /** The answers of a watch, as the follower of changes reads them. Any error ends that watch, so only a wrong result is a finding. */
 import { WholeRevisions } from '../../../../src/engines/whole-revisions.ts';
-import { KeyValue } from '../../../../src/etcd/gen/kv.ts';
+import { Event_EventType, KeyValue } from '../../../../src/etcd/gen/kv.ts';
 import { WatchResponse } from '../../../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../../../src/etcd/requests.ts';
 import { decodeWatchResponse } from '../../../../src/etcd/watch-call.ts';
 import { refusedBy, type Target } from '../target.ts';
 
 const events = [2, 3, 3, 5].map((modRevision, at) => ({
-  type: at % 2,
+  type: at % 2 === 0 ? Event_EventType.PUT : Event_EventType.DELETE,
   kv: withDefaults(KeyValue, { key: Buffer.from('key'), value: Buffer.from('value'), modRevision, lease: `${at}` }),
   prevKv: undefined,
 }));
