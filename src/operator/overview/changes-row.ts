@@ -22,7 +22,7 @@ export const findPause = ({ spec, status }: AnySnapshotPolicy): string | undefin
   PAUSES[spec.suspend ? 'Suspended' : (findCondition(status?.conditions, CHANGES_ARCHIVED)?.reason ?? '')];
 
 /**
- * Undefined for a policy without `spec.changes`. `reported`: what the active operator knows of the cluster now. Without it, the status
+ * Undefined for a policy without `spec.changes`, and for Vault, Nomad and Consul. `reported`: what the active operator knows of the cluster now. Without it, the status
  * counts.
  */
 export function changesRow(
@@ -31,11 +31,13 @@ export function changesRow(
   reported: readonly Archived[] = [],
 ): ChangesRow | undefined {
   const { metadata, spec, status } = policy;
-  if (spec.changes === undefined) return undefined;
+  const condition = findCondition(status?.conditions, CHANGES_ARCHIVED);
+  if (spec.changes === undefined || condition?.reason === 'NotSupported') return undefined;
   const pause = findPause(policy);
   const live = pause === undefined ? reported.find(({ storeName }) => storeName === spec.storeName) : undefined;
-  const { archivedRevision, safeUntil, anyMomentSince, gaps, lastGaps = [] } = live ?? status?.changes ?? {};
-  return {
+  const { archivedRevision, safeUntil, anyMomentSince, gaps: gapCount, lastGaps = [] } = live ?? status?.changes ?? {};
+  const gaps = lastGaps.toSorted((a, b) => b.afterRevision - a.afterRevision);
+  const row: ChangesRow = {
     policy: metadata.name,
     store: spec.storeName,
     pause,
@@ -44,10 +46,16 @@ export function changesRow(
     archivedRevision,
     safeUntil,
     anyMomentSince,
-    gapCount: gaps,
-    gaps: lastGaps.toSorted((a, b) => b.afterRevision - a.afterRevision),
+    gapCount,
+    gaps,
   };
+  if (pause !== undefined || condition?.reason !== 'NeedsSnapshot') return row;
+  // Changes behind a gap are in the store, but no restore reaches them before the next snapshot.
+  const since = (anyMomentSince && gaps[0]?.from) || condition.lastTransitionTime;
+  return { ...row, needsSnapshot: true, atRiskSeconds: Math.max(row.atRiskSeconds ?? 0, countSeconds(since, now)) };
 }
+
+const countSeconds = (since: string, now: number) => Math.max(0, Math.round((now - Date.parse(since)) / 1000));
 
 /**
  * The status of a cluster at rest is written rarely, so its age alone is no risk. But its figure holds only while the condition is true
@@ -59,10 +67,9 @@ function estimateRisk(
 ): Pick<ChangesRow, 'atRiskSeconds' | 'reportedAt' | 'isStale'> {
   const condition = findCondition(status?.conditions, CHANGES_ARCHIVED);
   const { atRiskSeconds, updateTime } = status?.changes ?? {};
-  const countSince = (time: string) => Math.max(0, Math.round((now - Date.parse(time)) / 1000));
   if (atRiskSeconds === undefined || updateTime === undefined)
-    return condition ? { atRiskSeconds: countSince(condition.lastTransitionTime) } : {};
-  const age = countSince(updateTime);
+    return condition?.status === 'False' ? { atRiskSeconds: countSeconds(condition.lastTransitionTime, now) } : {};
+  const age = countSeconds(updateTime, now);
   const isStale = age > STALE_SECONDS;
   if (isStale || condition?.status !== 'True') return { atRiskSeconds: atRiskSeconds + age, isStale };
   return { atRiskSeconds, reportedAt: updateTime };

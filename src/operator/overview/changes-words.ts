@@ -16,7 +16,8 @@ export function explainRisk(changes: ChangesRow, now: number): string | undefine
   const { pause, atRiskSeconds, isStale, reportedAt, safeUntil } = changes;
   if (pause !== undefined)
     return `${pause}${safeUntil ? `. The last archived moment was ${fromNow(safeUntil, now)}` : ''}`;
-  if (atRiskSeconds === undefined) return 'the operator has not looked at the policy yet';
+  if (atRiskSeconds === undefined) return 'archiving has not begun';
+  if (changes.needsSnapshot) return 'until the next snapshot';
   if (isStale) return 'or less: no operator has reported since then';
   return reportedAt && `as of ${fromNow(reportedAt, now)}`;
 }

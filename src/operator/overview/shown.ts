@@ -40,12 +40,14 @@ export interface ChangesRow {
   readonly store: string;
   /** Why no changes are archived, if that is intended. */
   readonly pause?: string;
-  /** The writes of this last time may not be in the store. Absent during a pause, and until the operator has seen the policy. */
+  /** The writes of this last time may not be in the store. Absent during a pause, and until archiving has begun. */
   readonly atRiskSeconds?: number;
   /** The time of that figure, if it is not of now. */
   readonly reportedAt?: string;
   /** No operator keeps the figures up to date. */
   readonly isStale?: boolean;
+  /** The newest changes are in the store, but have no snapshot to build on. They count as at risk. */
+  readonly needsSnapshot?: boolean;
   /** More at risk than this needs a person. */
   readonly limitSeconds: number;
   readonly archivedRevision?: number;

@@ -1,22 +1,22 @@
-/** `changes`: which keys were put and deleted since the last compaction, from a snapshot that a member sends. It prints no values. */
+/** `changes`: which keys were put and deleted, from a snapshot that a member sends and from the archived changes. It prints no values. */
 import { type AnyCluster, isExternal } from '../../api/cluster.ts';
-import { namedAs, pluginCommand } from '../../operator/overview/cluster-state.ts';
+import { pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { quoteWord } from '../../operator/overview/context-flag.ts';
 import { isText } from '../archive/change-lines.ts';
 import { listChanges, spanOf, type WantedChanges, type WayBack } from '../archive/list-changes.ts';
 import { chooseLayout } from './change-layouts.ts';
-import { fetchHistory } from './member-history.ts';
 import { parseBound } from './moment-words.ts';
 import { formatUndelete } from './object-words.ts';
 import type { Flags, PluginCommand } from './plugin-flags.ts';
 import type { Session } from './session.ts';
 import { UsageError } from './usage.ts';
+import { adviseArchiving, openWholeHistory, type WholeHistory } from './whole-history.ts';
 
 export async function changes(session: Session, { words: [name = ''], flags }: PluginCommand): Promise<void> {
   const { screen, signal } = session;
   const wanted = parseWanted(flags, session.now);
-  const cluster = await session.cluster(name);
-  const { history, times, close } = await fetchHistory(session, cluster, 'changes');
+  const whole = await openWholeHistory(session, name, 'changes', wanted);
+  const { history, times, close } = whole;
   try {
     const { from, to, isShort } = spanOf(wanted, history, times);
     const room = screen.isTerminal ? screen.columns : Number.POSITIVE_INFINITY;
@@ -28,7 +28,7 @@ export async function changes(session: Session, { words: [name = ''], flags }: P
       signal,
     });
     if (isShort || (way === undefined && wanted.since === undefined && history.oldest > 1))
-      screen.tell(`Changes until revision ${history.oldest} are compacted. An older snapshot may have them.`);
+      await explainBeginning(session, name, whole, isShort);
     if (flags.output) return;
     if (way === undefined)
       return screen.tell(
@@ -37,17 +37,44 @@ export async function changes(session: Session, { words: [name = ''], flags }: P
           : `There is no such change. The newest revision is ${history.newest}.`,
       );
     if (way.doubt) screen.tell(way.doubt);
-    adviseWayBack(session, cluster, way, wanted);
+    adviseWayBack(session, name, whole.cluster, way, wanted);
   } finally {
     await close();
   }
 }
 
+/** Says why the list does not go further back. `isAsked`: the user wanted it to. */
+async function explainBeginning(
+  session: Session,
+  name: string,
+  { history, store, changesStore }: WholeHistory,
+  isAsked: boolean,
+): Promise<void> {
+  const { screen } = session;
+  const compacted = `Changes until revision ${history.oldest} are compacted.`;
+  if (changesStore === undefined) {
+    screen.tell(`${compacted} An older snapshot may have them.`);
+    return adviseArchiving(session, name);
+  }
+  if (!isAsked) screen.tell(`${compacted} With --since, the list also has the archived ones.`);
+  else if (store === undefined) screen.tell(compacted);
+  else
+    screen.tell(
+      `The list begins after revision ${history.oldest}. If store ${store} has older changes, a gap or a restore is between them: add --until ${history.oldest - 1} to list those.`,
+    );
+}
+
 /** The way that changes least comes first. */
-function adviseWayBack({ screen }: Session, cluster: AnyCluster, way: WayBack, { prefix }: WantedChanges): void {
+function adviseWayBack(
+  { screen, namespace }: Session,
+  name: string,
+  cluster: AnyCluster | undefined,
+  way: WayBack,
+  { prefix }: WantedChanges,
+): void {
   const { revision, what, key, object, words } = way;
-  const named = namedAs(cluster);
-  if (object && what === 'deleted')
+  const named = { namespace, name };
+  if (cluster && object && what === 'deleted')
     screen.tell(
       'To bring back only the last of these objects, and to list all deleted ones:',
       formatUndelete(named, object),
@@ -58,6 +85,10 @@ function adviseWayBack({ screen }: Session, cluster: AnyCluster, way: WayBack, {
     return;
   }
   const restore = (flags = '') => pluginCommand('restore', named, `revision ${revision}${flags}`);
+  if (!cluster) {
+    screen.tell(words, restore(' --size 10Gi'));
+    return;
+  }
   const text = key.toString();
   if (!object && isText(key, text) && !/\p{C}/u.test(text)) {
     const mode = { deleted: '', changed: ' --mode Overwrite', created: ' --mode Exact' }[what];

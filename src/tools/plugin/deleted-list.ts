@@ -1,15 +1,16 @@
-/** `undelete` without an object: lists what Kubernetes has deleted since the last compaction, with the command for each. */
+/** `undelete` without an object: lists what Kubernetes has deleted since the last compaction, or with archived changes in the last day, with the command for each. */
 import { ArchiveError } from '../../archives/format/types.ts';
 import { findKubernetes } from '../../archives/kubernetes/find-object.ts';
 import { crdKeyOf, crdResource, namespaceResource } from '../../archives/kubernetes/object-keys.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { timeText } from '../archive/change-lines.ts';
 import { type DeletedObject, listDeletedObjects } from '../archive/deleted-objects.ts';
-import { fetchHistory } from './member-history.ts';
 import { formatUndelete } from './object-words.ts';
 import { tabled } from './screen.ts';
 import { Failure, type Session } from './session.ts';
+import { DAY_MS } from './time-zones.ts';
 import { UsageError } from './usage.ts';
+import { adviseArchiving, openWholeHistory } from './whole-history.ts';
 
 /** Kubernetes deletes these all day, and none of them comes back. */
 const PASSING =
@@ -17,13 +18,13 @@ const PASSING =
 
 export async function listDeleted(session: Session, name: string): Promise<void> {
   const { screen, flags, signal } = session;
-  const { in: namespace, 'etcd-prefix': etcdPrefix, store, yes, output } = flags;
-  if (store !== undefined || yes || flags['dry-run'])
+  const { in: namespace, 'etcd-prefix': etcdPrefix, yes, output } = flags;
+  if (yes || flags['dry-run'])
     throw new UsageError(
       'name an object, such as namespace/shop, or add --since. With CLUSTER alone, undelete lists what was deleted',
     );
   const ref = session.ref(name);
-  const opened = await fetchHistory(session, await session.cluster(name), 'undelete');
+  const opened = await openWholeHistory(session, name, 'undelete', { since: { time: session.now - DAY_MS } });
   let all: DeletedObject[];
   try {
     const kubernetes = await findKubernetes(opened.history, { etcdPrefix, signal });
@@ -54,13 +55,17 @@ export async function listDeleted(session: Session, name: string): Promise<void>
     [['TIME', 'KIND', 'NAMESPACE', 'NAME', 'STATE'], ...cells],
     Number.POSITIVE_INFINITY,
   );
-  if (rows.length === 0) screen.tell("The members' history has no deleted object.");
+  if (rows.length === 0)
+    screen.tell(`${opened.store === undefined ? "The members' history" : 'The history'} has no deleted object.`);
   else screen.print([head, ...lines.flatMap((line, at) => [line, `  ${screen.toned('cyan', rows[at]!.command)}`])]);
-  if (opened.history.oldest > 1)
-    screen.tell(
-      `Deletions until revision ${opened.history.oldest} are compacted. If you name such an object, undelete looks in the snapshots:`,
-      pluginCommand('undelete', ref, 'KIND/NAME --in NAMESPACE'),
-    );
+  const { oldest } = opened.history;
+  if (oldest <= 1) return;
+  const where = opened.changesStore === undefined ? 'the snapshots' : 'the archived changes';
+  screen.tell(
+    `Deletions until revision ${oldest} are ${opened.store === undefined ? 'compacted' : 'not listed'}. If you name such an object, undelete looks in ${where}:`,
+    pluginCommand('undelete', ref, 'KIND/NAME --in NAMESPACE'),
+  );
+  if (opened.changesStore === undefined) await adviseArchiving(session, name);
 }
 
 /** Leaves out what comes back with its owner, its CRD or its namespace. `--in` lists what was in a deleted namespace too. */

@@ -114,10 +114,14 @@ export const verbs = {
     words: [1, 1],
     help: 'list when keys were put and deleted',
     more: 'Each change was made by its TIME. With < it may have been made much earlier. Values are not shown.',
-    flags: ['prefix', 'what', 'since', 'until', 'member'],
+    flags: ['prefix', 'what', 'since', 'until', 'member', 'store'],
     wide: 'keys of objects, versions, sizes and leases',
     ownFlags: {
       since: { value: 'WHEN', help: 'only changes from this revision or time on, such as 812344, 10m or 14:03' },
+      store: {
+        value: 'NAME',
+        help: 'look only in this RaftSnapshotStore (default: the members, and with --since the archived changes)',
+      },
     },
   },
   undelete: {

@@ -54,6 +54,15 @@ async function askForValue(session: Session, recovery: Live<RaftRecovery>, answe
   const heading = 'This goes on with the data of one member. It cannot be undone.';
   tellFacts(session, heading, spec.clusterName, describeLoss(session, status));
   screen.tell(describeQuestion(recovery));
+  if (status.archivedChanges)
+    screen.tell(
+      'To restore the archived changes into a new cluster instead:',
+      pluginCommand(
+        'restore',
+        session.ref(spec.clusterName),
+        `revision ${status.archivedChanges.revision} --store ${status.archivedChanges.storeName} --into NAME`,
+      ),
+    );
   const given = flags.acknowledge ?? (screen.canAsk ? await screen.ask(`To accept this, type ${value}:`) : '');
   if (given === value) return value;
   if (flags.output) screen.data(recovery, flags.output);

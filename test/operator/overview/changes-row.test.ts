@@ -21,6 +21,12 @@ const reported = (atRiskSeconds: number, storeName = 's') => [
   { storeName, policies: ['p'], everySeconds: 10, atRiskSeconds, anyMomentSince: ago(86_400) },
 ];
 
+const lastGaps = [9_000, 1_200].map((seconds, at) => ({
+  afterRevision: 10 * at,
+  nextRevision: 10 * at + 5,
+  from: ago(seconds),
+}));
+
 // biome-ignore format: a table
 test.each([
   ['a busy cluster', policy(written(30)), [], '4 seconds, as of 30 seconds ago', false],
@@ -33,7 +39,9 @@ test.each([
   ['a silent pod, before the status says so', policy(written(30)), reported(90), '90 seconds', true],
   ['a report about another store', policy(written(50, 100), away), reported(1, 'other'), '2 minutes', true],
   ['a suspended policy', policy(written(7_200), away, { suspend: true }), [], 'paused, the policy is suspended. The last archived moment was 2 hours ago', false],
-  ['a policy without a status', policyOf({ changes: {} }), [], 'unknown, the operator has not looked at the policy yet', false],
+  ['a policy without a status', policyOf({ changes: {} }), [], 'unknown, archiving has not begun', false],
+  ['a cluster that has never served', policy({}, { ...away, status: 'Unknown', reason: 'Starting' }), [], 'unknown, archiving has not begun', false],
+  ['changes behind a gap that is still open', policy({ ...written(1), lastGaps }, { ...away, reason: 'NeedsSnapshot' }), [], '20 minutes, until the next snapshot', true],
 ])('%s', (_, given, reports, words, isAlarming) => {
   const row = changesRow(given, now.getTime(), reports)!;
   expect([formatRisk(row), explainRisk(row, now.getTime())].filter(Boolean).join(', ')).toBe(words);

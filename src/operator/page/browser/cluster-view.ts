@@ -157,6 +157,8 @@ function members(rows: readonly MemberRow[]): Shown {
 
 function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRow, now: number): Shown {
   const { policy, store, anyMomentSince, safeUntil, archivedRevision, gapCount = 0, gaps } = changes;
+  const [open] = changes.needsSnapshot ? gaps : [];
+  const [end, last] = open ? [open.from, open.afterRevision] : [safeUntil, archivedRevision];
   if (anyMomentSince === undefined)
     return empty(`Policy ${policy} has no moment in store ${store} yet: changes need a snapshot to build on.`);
   const exact = (time: string | undefined) =>
@@ -165,9 +167,14 @@ function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRo
   const gapTable = table('Gaps', rows, [
     { title: 'Gap', is: 'prose', cell: (gap) => sentence(gap.name) },
     { title: 'Last moment before', is: 'prose', cell: ({ from }) => exact(from) },
-    { title: 'First moment after', is: 'prose', cell: ({ until }) => exact(until) },
+    {
+      title: 'First moment after',
+      is: 'prose',
+      cell: ({ until, afterRevision }) =>
+        afterRevision === open?.afterRevision ? 'after the next snapshot' : exact(until),
+    },
   ]);
-  return html`<p>Store ${store} has every moment from ${exact(anyMomentSince)} (${fromNow(anyMomentSince, now)})${safeUntil ? html` to ${exact(safeUntil)} (revision ${number(archivedRevision)})` : nothing}${gapCount === 0 ? '' : html`, except in <strong>${counted(gapCount, 'gap')}</strong>`}.</p>
+  return html`<p>Store ${store} has every moment from ${exact(anyMomentSince)} (${fromNow(anyMomentSince, now)})${end ? html` to ${exact(end)} (revision ${number(last)})` : nothing}${gapCount === 0 ? '' : html`, except in <strong>${counted(gapCount, 'gap')}</strong>`}.</p>
     ${rows.length === 0 ? nothing : gapTable}
     ${remark(gapCount > rows.length ? `Only the newest ${rows.length} are listed.` : undefined)}
     ${remark('To find a mistake, and to put keys back as they were before it:')}
