@@ -38,8 +38,11 @@ export function judgeCluster(situation: Situation): Verdict {
   if (follower && report?.state === 'Following' && report.safeUntil !== undefined && !isLate)
     return judgeArchiving(situation, follower, report);
   const obstacle = report === undefined ? findJobObstacle(situation) : undefined;
-  const before = findCondition(wanted.policies[0]?.status?.conditions, CHANGES_ARCHIVED);
-  if (!isLate && before?.status === 'True') return { status: 'True', reason: before.reason, message: before.message };
+  const { metadata, status } = wanted.policies[0]!;
+  const before = findCondition(status?.conditions, CHANGES_ARCHIVED);
+  // A short trouble changes nothing. An earlier spec may have named another store or cluster.
+  if (!isLate && before?.status === 'True' && before.observedGeneration === metadata.generation)
+    return { status: 'True', reason: before.reason, message: before.message };
   if (obstacle) return obstacle;
   if (isLate) return report ? describeDelay(situation, report) : describeSilence(situation);
   return { status: 'Unknown', reason: 'Starting', message: 'the Job that archives changes is starting' };

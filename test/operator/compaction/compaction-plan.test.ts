@@ -617,3 +617,41 @@ describe('a run that has begun', () => {
     });
   });
 });
+
+describe('changes that are not archived yet', () => {
+  const upTo = (archivedRevision?: number, clusterId = 'cafe') => [{ policy: 'p', clusterId, archivedRevision }];
+  const runWith = (archiving: CompactionObserved['archiving'], alarms: MemberStatus['alarms'] = []) =>
+    Object.assign(new Run({ keepRevisions: 100 }, {}, alarms), { more: { archiving } });
+
+  test.each([
+    ['the policy is behind', upTo(799)],
+    ['the pod has not reported', upTo()],
+    ['the report is of other data', upTo(5000, 'beef')],
+    ['one of two stores is behind', [...upTo(900), ...upTo(799)]],
+  ])('the run waits without the lock if %s, and goes on once they are archived', (_, archiving) => {
+    const run = runWith(archiving).toEnd();
+    expect([run.complete?.reason, run.trail]).toEqual(['WaitingForChanges', []]);
+    run.more = { archiving: upTo(800) };
+    expect(run.toEnd().steps).toMatchObject([{ kind: 'compact', revision: 800 }]);
+  });
+
+  test('on a busy cluster it waits only for the revision with which it began, and removes no more than is archived', () => {
+    const run = runWith(upTo(700)).toEnd();
+    run.more = { archiving: upTo(950), live: liveOf('c-0', {}, { revision: 2000 }) };
+    expect(run.toEnd().steps).toMatchObject([{ kind: 'compact', revision: 950 }]);
+  });
+
+  test('it waits for an hour at most, and says what it gave up', () => {
+    const run = runWith(upTo(700)).toEnd();
+    run.now = new Date(start.getTime() + 3_599_000);
+    expect(run.toEnd().steps).toEqual([]);
+    expect(run.toEnd().steps).toMatchObject([
+      { revision: 800, history: expect.stringContaining('waited for an hour') },
+    ]);
+  });
+
+  test('a full cluster does not wait', () => {
+    const [step] = runWith(upTo(700), [{ memberId: 'a0', type: 'NoSpace' }]).toEnd().steps;
+    expect(step).toMatchObject({ revision: 800, history: expect.stringContaining('the cluster is full') });
+  });
+});

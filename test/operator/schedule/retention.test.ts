@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import {
+  ageless,
   expired,
   expiredForRoom,
   judge,
@@ -308,4 +309,75 @@ test('three years of nightly snapshots leave the expected ones, however often th
     '2024-12-31T01:30:00.000Z',
     '2025-12-31T01:30:00.000Z',
   ]);
+});
+
+describe('snapshots that archived changes build on', () => {
+  const [HOUR, DAY] = [3_600_000, 86_400_000];
+  const twoDays = rules({}, { momentDays: 2 });
+
+  test('the newest of each day stays, and the newest before the window', () => {
+    const all = ['18T06', '19T06', '19T11', '19T13', '19T18', '20T06', '20T18', '21T06'].map((time) =>
+      snapshot(`2026-12-${time}:00Z`),
+    );
+    expect(stay(all, twoDays)).toEqual([
+      '2026-12-21T06:00Z last,moments',
+      '2026-12-20T18:00Z moments',
+      '2026-12-19T18:00Z moments',
+      '2026-12-19T11:00Z moments',
+    ]);
+  });
+
+  test('the last one before a restore stays, and the first one after it', () => {
+    const all = [
+      snapshot('2026-12-20T01:00Z', { of: 'a' }),
+      snapshot('2026-12-20T02:00Z', { of: 'b', isBase: true }),
+      snapshot('2026-12-20T03:00Z', { of: 'b' }),
+      snapshot('2026-12-20T04:00Z', { of: 'b' }),
+    ];
+    expect(stay(all, twoDays)).toEqual([
+      '2026-12-20T04:00Z last,moments',
+      '2026-12-20T02:00Z moments',
+      '2026-12-20T01:00Z moments,earlier',
+    ]);
+  });
+
+  test('a limit on size removes them too, and a clock in doubt removes none', () => {
+    const all = ['2026-12-01', '2026-12-02', '2026-12-20', '2026-12-21'].map((time) =>
+      snapshot(time, { sizeBytes: 10 }),
+    );
+    expect(names(expired(all, { ...twoDays, maxTotalBytes: 20 }, now))).toEqual(['2026-12-01', '2026-12-02']);
+    expect(expired(all, ageless(twoDays), now)).toEqual([]);
+  });
+
+  test('the forecast names the base that the next one replaces', () => {
+    const all = ['2026-12-19', '2026-12-20', '2026-12-21'].map((time) => snapshot(time));
+    expect(nextToGo(all, twoDays, now, [])).toEqual({ snapshot: all[0], at: new Date('2026-12-22T02:30:00Z') });
+  });
+
+  test('as time passes, every moment of the window keeps a snapshot since the gap before it, and few others stay', () => {
+    const steps = fc.array(
+      fc.record({ hours: fc.integer({ min: 1, max: 30 }), isBase: fc.constantFrom(false, false, false, true) }),
+      { maxLength: 60, size: 'max' },
+    );
+    const property = fc.property(steps, fc.integer({ min: 1, max: 5 }), (all, momentDays) => {
+      let [time, kept] = [now.getTime(), [] as Kept[]];
+      /** When each unbroken run of changes began. */
+      const beginnings: number[] = [];
+      for (const [at, step] of all.entries()) {
+        time += step.hours * HOUR;
+        const isBase = at === 0 || step.isBase;
+        if (isBase) beginnings.push(time);
+        kept.push(snapshot(new Date(time).toISOString(), { isBase }));
+        const gone = expired(kept, rules({}, { momentDays }), new Date(time));
+        kept = kept.filter((one) => !gone.includes(one));
+        for (let moment = time - momentDays * DAY; moment <= time; moment += HOUR) {
+          const since = beginnings.findLast((one) => one <= moment);
+          if (since !== undefined)
+            expect(kept.some(({ at }) => at.getTime() >= since && at.getTime() <= moment)).toBe(true);
+        }
+        expect(kept.filter((one) => !one.isBase).length).toBeLessThanOrEqual(momentDays + 2);
+      }
+    });
+    fc.assert(property, { seed: 48, numRuns: 20 });
+  });
 });

@@ -1,0 +1,104 @@
+/** What a policy's own plan does for its changes: extra snapshots, and bases. */
+import { expect, test } from '@jest/globals';
+import { timestamp } from '../../../src/api/conditions.ts';
+import type { RaftSnapshotPolicyStatus } from '../../../src/api/policy.ts';
+import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
+import type { Live } from '../../../src/kube/objects.ts';
+import { copyManifest } from '../../../src/operator/backups/policy/copies-plan.ts';
+import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts';
+import { snapshotRuns } from '../../../src/operator/backups/policy/snapshot-policy.ts';
+import { BASE } from '../../../src/operator/resources/labels.ts';
+import { condition, now, policyOf, snapshotOf } from '../resources/objects.ts';
+import { ago } from './observed.ts';
+
+const says = (status: 'True' | 'False', reason: string) => ({
+  conditions: [condition('ChangesArchived', status, reason)],
+});
+const needs = { ...says('False', 'NeedsSnapshot'), changes: { clusterId: 'cafe', needsSnapshotAfter: 40 } };
+const longAgo = { snapshotsForChanges: { firstTime: ago(7200), lastTime: ago(7200) } };
+const taken = (seconds: number, more: object = {}, annotations = {}) =>
+  snapshotOf(
+    'n',
+    {},
+    {
+      completionTime: ago(seconds),
+      clusterId: 'cafe',
+      revision: 40,
+      conditions: [condition('Complete', 'True', 'Succeeded')],
+      ...more,
+    },
+    { annotations },
+  );
+
+function plan(
+  status: RaftSnapshotPolicyStatus,
+  spec: object = {},
+  runs: readonly Live<RaftSnapshot>[] = [],
+  at = now,
+  restoredClusterId?: string,
+) {
+  const policy = policyOf({ schedule: '@yearly', changes: {}, ...spec }, status);
+  const { actions, requeueAfterMs } = planPolicy(snapshotRuns, { policy, runs, restoredClusterId }, at);
+  const run = actions.find((action) => action.kind === 'create')?.run;
+  const written = actions.find((action) => action.kind === 'status')?.status;
+  return {
+    made: run && (run.metadata.annotations?.[BASE] ? 'base' : 'plain'),
+    status: written ?? status,
+    requeueAfterMs,
+  };
+}
+
+test.each<[string, RaftSnapshotPolicyStatus, object, Live<RaftSnapshot>[], string | undefined]>([
+  ['the pod needs one', { ...needs, ...longAgo }, {}, [], 'base'],
+  ['changes have just begun', says('True', 'Archiving'), {}, [taken(3600)], 'base'],
+  ['a new pod cannot be asked', says('False', 'PodNotAnswering'), {}, [], 'base'],
+  ['the pod has not started yet', says('False', 'JobNotStarting'), {}, [], undefined],
+  ['all is in order', { ...says('True', 'Archiving'), ...longAgo }, {}, [], undefined],
+  ['the policy is suspended', needs, { suspend: true }, [], undefined],
+  ['the policy has no changes any more', needs, { changes: undefined }, [], undefined],
+  ['another snapshot is running', needs, {}, [snapshotOf('n', {}, { startTime: ago(5) })], undefined],
+  ['the pod has yet to find the last one', needs, {}, [taken(100)], undefined],
+  ['the pod has had time to find it', needs, {}, [taken(180)], 'base'],
+  ['the last one is too early', needs, {}, [taken(5, { revision: 39 })], 'base'],
+  ['the last one is of other data', needs, {}, [taken(5, { clusterId: 'beef' })], 'base'],
+  [
+    'one is scheduled while changes are archived',
+    { ...says('True', 'Archiving'), ...longAgo },
+    { schedule: '@hourly' },
+    [],
+    'plain',
+  ],
+  [
+    'one is scheduled while they are not',
+    { ...says('False', 'StoreAway'), ...longAgo },
+    { schedule: '@hourly' },
+    [],
+    'base',
+  ],
+  ['one is scheduled without changes', {}, { schedule: '@hourly', changes: undefined }, [], 'plain'],
+])('the snapshot if %s', (_, status, spec, runs, made) => {
+  expect(plan(status, spec, runs).made).toBe(made);
+});
+
+test('the snapshot after a restore is a base', () => {
+  expect(plan({ ...says('True', 'Archiving'), ...longAgo }, {}, [], now, 'beef').made).toBe('base');
+});
+
+test('a need that never ends causes pauses that double up to an hour, and a later need is met at once', () => {
+  let status: RaftSnapshotPolicyStatus = needs;
+  const minutes: number[] = [];
+  for (let ms = 0; ms < 200 * 60_000; ) {
+    const next = plan(status, {}, [], new Date(now.getTime() + ms));
+    if (next.made) minutes.push(ms / 60_000);
+    else ms += next.requeueAfterMs!;
+    status = next.status;
+  }
+  expect(minutes).toEqual([0, 1, 2, 4, 8, 16, 32, 64, 124, 184]);
+  const later = new Date(now.getTime() + 300 * 60_000);
+  expect(plan(status, {}, [], later).status).toMatchObject({ snapshotsForChanges: { firstTime: timestamp(later) } });
+});
+
+test('the copy of a base is a base', () => {
+  const copy = copyManifest(policyOf(), taken(5, {}, { [BASE]: 'true' }), { storeName: 'away' });
+  expect(copy.metadata.annotations).toHaveProperty([BASE]);
+});
