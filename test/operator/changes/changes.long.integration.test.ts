@@ -95,8 +95,8 @@ test('an operator with an image that cannot be pulled leaves the Job at work, an
       await on.stopOperator();
       settings.image = 'raftsman:good';
       await on.startOperator();
+      await until(async () => (await listJobs(on)).every(({ metadata }) => metadata.uid !== old?.metadata.uid));
       const [job] = await waitForJobs(on, 'c');
-      expect(job?.metadata.uid).not.toBe(old?.metadata.uid);
       expect(job?.spec['template']).toMatchObject({ spec: { containers: [{ image: 'raftsman:good' }] } });
       await waitForReason(on, 'p', 'Archiving');
     },
