@@ -28,11 +28,14 @@ export class MissingChanges extends ArchiveError {
   readonly folder: string;
   readonly reason: string;
   readonly before: NearMoment;
+  /** The objects that were found to be gone or bad. */
+  readonly badKeys: readonly string[];
 
-  constructor(folder: string, reason: string, before: NearMoment) {
+  constructor(folder: string, reason: string, before: NearMoment, badKeys: readonly string[]) {
     super('ARCHIVE_MOMENT_MISSING', `${reason}. The nearest moment before that is ${formatMoment(before)}`);
     this.folder = folder;
     this.reason = reason;
     this.before = before;
+    this.badKeys = badKeys;
   }
 }

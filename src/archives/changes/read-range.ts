@@ -136,6 +136,6 @@ export class ChangeRange implements AsyncIterable<readonly Change[]> {
     const time = run?.safeUntil || this.times.findLast((one) => one.revision === revision)?.time;
     const cause = [...this.#bad.values()].at(-1);
     const reason = `the archived changes in ${this.#folder} lack revision ${revision + 1}${cause ? `: ${cause}` : ''}`;
-    return new MissingChanges(this.#folder, reason, { revision, time });
+    return new MissingChanges(this.#folder, reason, { revision, time }, [...this.#bad.keys()]);
   }
 }
