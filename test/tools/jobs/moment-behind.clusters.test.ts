@@ -5,11 +5,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { formatChangeKey } from '../../../src/archives/changes/change-keys.ts';
 import { listChanges } from '../../../src/archives/changes/list-changes.ts';
-import { mergeChanges } from '../../../src/archives/changes/merge-changes.ts';
+import { openChanges } from '../../../src/archives/changes/read-range.ts';
 import type { ArchiveResult, JobFailure, PutBackResult } from '../../../src/archives/job-result.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { authMethods } from '../../../src/etcd/methods.ts';
 import { restoreStore } from '../../../src/member/mvcc/restore.ts';
+import { joinObjects } from '../../../src/tools/follow/keeping/join-objects.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { formatTerminationMessage } from '../../../src/tools/jobs/job-report.ts';
 import { storeFrom } from '../../../src/tools/jobs/store-from-env.ts';
@@ -183,9 +184,12 @@ describe('fetch', () => {
     const before = readFileSync((await fetch(job)).output);
     const store = storeFrom(env);
     const objects = await listChanges(store, folder);
-    const merged = await mergeChanges(store, objects, { packing: {} });
-    await writeFile(join(copy, formatChangeKey({ ...merged, folder, random: '00000000' })), merged.write().chunks);
-    await merged.close();
+    await joinObjects(objects, {
+      open: (object) => openChanges(store, object, {}),
+      packing: {},
+      write: (joined) =>
+        writeFile(join(copy, formatChangeKey({ ...joined, folder, random: '00000000' })), joined.chunks),
+    });
     for (const { key } of objects) rmSync(join(copy, key));
     expect(readFileSync((await fetch(job)).output)).toEqual(before);
   });
