@@ -1,0 +1,199 @@
+/** Hours and days beside a follower, in volumes: what the report says, what is copied, and how many requests it takes. */
+import { afterEach, expect, test } from '@jest/globals';
+import { StoreError } from '../../../../src/archives/stores/store.ts';
+import { createLog } from '../../../../src/base/log.ts';
+import { Keeping } from '../../../../src/tools/follow/keeping/keeping.ts';
+import { DAY_MS, HOUR_MS, type KeptStore, MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
+import { prefix, start } from './names.ts';
+import { TestClock, TestStore } from './stores.ts';
+
+let stop = async () => {};
+afterEach(() => stop());
+
+const keep = (one: TestStore, more: Partial<KeptStore> = {}): KeptStore => ({
+  store: one.store,
+  keepDays: 7,
+  packing: async () => one.packing,
+  ...more,
+});
+
+function begin() {
+  const clock = new TestClock();
+  const [home, copy] = [new TestStore(clock), new TestStore(clock)];
+  let keeping: Keeping;
+  return {
+    clock,
+    home,
+    copy,
+    report: () => keeping.report(),
+    /** Replaces the pod. */
+    async pod(rules: Partial<KeptStore> = {}, copyRules?: Partial<KeptStore>) {
+      await stop();
+      const copies = copyRules ? [{ ...keep(copy, copyRules), number: 1 }] : [];
+      keeping = new Keeping({ prefix, home: keep(home, rules), copies, clock, log: createLog({ write: () => {} }) });
+      const stopping = new AbortController();
+      const running = keeping.run(stopping.signal);
+      stop = () => {
+        stopping.abort();
+        return running;
+      };
+      clock.loops = 2 + 2 * copies.length;
+      await clock.pass();
+    },
+    /** The follower stores an object, and then some time passes. */
+    async store(first: number, last: number, ms = MINUTE_MS, into?: string) {
+      const stored = await home.write(first, last, { into });
+      keeping.noteStored(stored);
+      await clock.pass(ms);
+      return stored.key;
+    },
+  };
+}
+
+const minute = (count: number) => new Date(start + count * MINUTE_MS).toISOString();
+
+test('a snapshot is asked for at first, after a gap and in a new folder, and is seen within seconds', async () => {
+  const { clock, home, pod, store, report } = begin();
+  await pod();
+  expect(report()).toEqual({ gapCount: 0, gaps: [] });
+  await store(6, 5, 0);
+  expect(report()).toEqual({ gapCount: 0, gaps: [], needsSnapshotAfter: 5 });
+  await home.snapshot(5);
+  await clock.pass(2000);
+  expect(report()).toEqual({ gapCount: 0, gaps: [], anyMomentSince: minute(0) });
+  await clock.pass(58_000);
+  await store(6, 9);
+  await store(20, 22);
+  const gap = { afterRevision: 9, nextRevision: 20, from: minute(1), until: minute(2) };
+  expect(report()).toEqual({ gapCount: 1, gaps: [gap], anyMomentSince: minute(0), needsSnapshotAfter: 19 });
+  await home.snapshot(22, 8);
+  await clock.pass(20_000);
+  expect(report()).toEqual({ gapCount: 0, gaps: [], anyMomentSince: minute(0) });
+  await store(1001, 1000, 0, `${prefix}c2/`);
+  expect(report()).toEqual({ gapCount: 0, gaps: [], needsSnapshotAfter: 1000 });
+});
+
+test('no snapshot is asked for that exists already, or while the store does not answer', async () => {
+  const { clock, home, pod, store, report } = begin();
+  await pod();
+  await home.snapshot(5);
+  home.onCall = () => {
+    throw new StoreError('STORE_UNREACHABLE', 'away');
+  };
+  await store(6, 5, HOUR_MS);
+  expect(report()).toEqual({ gapCount: 0, gaps: [] });
+  expect(home.calls.length).toBeLessThan(20);
+  home.onCall = () => {};
+  await clock.pass(15 * MINUTE_MS);
+  expect(report()).toEqual({ gapCount: 0, gaps: [], anyMomentSince: minute(0) });
+});
+
+test.each([
+  ['first', 0, '1|5', 4],
+  ['middle', 1, '4|8', 7],
+  ['last', 2, '7|9', 9],
+])('the loss of the %s object is a gap', async (_, lost, gap, needed) => {
+  const { clock, home, pod, store, report } = begin();
+  await home.snapshot(1);
+  await pod();
+  const keys = [await store(2, 4), await store(5, 7), await store(8, 9)];
+  await home.real.delete(keys[lost]!);
+  await clock.pass(23 * MINUTE_MS);
+  const { gaps, needsSnapshotAfter } = report();
+  expect([gaps.map((one) => `${one.afterRevision}|${one.nextRevision}`), needsSnapshotAfter]).toEqual([[gap], needed]);
+});
+
+test('a damaged object is a gap once its hour is merged, also for the next pod', async () => {
+  const { clock, home, pod, store, report } = begin();
+  await home.snapshot(1);
+  await pod();
+  await store(2, 4);
+  await home.damage(await store(5, 7));
+  await store(8, 9, 3 * HOUR_MS);
+  expect(report()).toMatchObject({ gaps: [{ afterRevision: 4, nextRevision: 8 }], needsSnapshotAfter: 7 });
+  await pod();
+  await store(10, 9);
+  await clock.pass();
+  expect(report()).toMatchObject({ gaps: [{ afterRevision: 4, nextRevision: 8 }], needsSnapshotAfter: 7 });
+});
+
+test('a cluster at rest takes 29 requests an hour', async () => {
+  const { home, pod, store } = begin();
+  await home.snapshot(1);
+  await pod();
+  for (let markers = 0; markers < 48; markers++) {
+    if (markers === 36) home.calls = [];
+    await store(2, 1, 5 * MINUTE_MS);
+  }
+  const counts = Object.entries(Object.groupBy(home.calls, (verb) => verb)).map(([verb, all]) => [verb, all.length]);
+  expect(Object.fromEntries(counts)).toEqual({ list: 2, get: 14, put: 1, delete: 12 });
+});
+
+test('over days, each store keeps its own days with their base, and no gap is told', async () => {
+  const { home, copy, pod, store, report } = begin();
+  await pod({ keepDays: 2 }, { keepDays: 1 });
+  for (let half = 0; half < 10; half++) {
+    await Promise.all([home, copy].map((one) => one.snapshot(half + 1)));
+    await store(half + 2, half + 2, DAY_MS / 2);
+    expect(report()).toMatchObject({
+      gapCount: 0,
+      copies: [{ store: 1, archivedRevision: half + 2, code: undefined }],
+    });
+  }
+  expect(await home.describe()).toBe('[5-5] [6-6] [7-7] [8-8] [9-9] [10-10] [11-11]');
+  expect(await copy.describe()).toBe('[7-7] [8-8] [9-9] [10-10] [11-11]');
+  expect(report().anyMomentSince).toBe(minute(36 * 60));
+  await home.expectWhole(4, 11);
+  await copy.expectWhole(6, 11);
+});
+
+test('a copy follows at once, catches up after an outage, and gets again what its store has lost', async () => {
+  const { clock, home, copy, pod, store, report } = begin();
+  await home.write(2, 3);
+  await pod({}, {});
+  await clock.pass(MINUTE_MS);
+  await store(4, 5, 0);
+  expect(await copy.describe()).toBe('2-3 4-5');
+  await clock.pass(MINUTE_MS);
+  copy.onCall = () => {
+    throw new StoreError('STORE_ACCESS_DENIED', 'no right');
+  };
+  await store(6, 7);
+  await store(8, 9, 3 * HOUR_MS);
+  expect(report().copies).toEqual([{ store: 1, archivedRevision: 5, code: 'STORE_ACCESS_DENIED' }]);
+  expect(await home.describe()).toBe('[2-9]');
+  copy.onCall = () => {};
+  await clock.pass(2 * HOUR_MS);
+  expect(report().copies).toEqual([{ store: 1, archivedRevision: 9, code: undefined }]);
+  expect(await copy.describe()).toBe('[2-9]');
+  await copy.real.delete((await copy.objects())[0]!.key);
+  await clock.pass(HOUR_MS);
+  await copy.expectWhole(1, 9);
+});
+
+test('a damaged object and one of a newer format are not copied, and the report says so', async () => {
+  const { home, copy, pod, store, report } = begin();
+  await home.renew((await home.write(2, 3)).key);
+  await pod({}, {});
+  await store(4, 5);
+  expect(report().copies).toEqual([{ store: 1, archivedRevision: 5, code: 'ARCHIVE_VERSION_UNSUPPORTED' }]);
+  await home.damage((await home.write(6, 7)).key);
+  await pod({}, {});
+  expect(report().copies).toMatchObject([{ code: 'ARCHIVE_CHANGES_INVALID' }]);
+  expect(await copy.describe()).toBe('4-5');
+});
+
+test.each([true, false])('a copy of encrypted changes is encrypted (its store has a key: %s)', async (hasKey) => {
+  const { home, copy, pod, store } = begin();
+  const [first, second] = [home, copy].map((one, at) => {
+    const key = Buffer.alloc(32, at);
+    if (one === home || hasKey) one.packing = { key: { id: 'k', key } };
+    return { place: 'a Secret', held: async () => new Map([['k', key]]) };
+  });
+  await pod({ keys: first }, hasKey ? { keys: second } : {});
+  await store(2, 3);
+  await store(4, 5, 4 * HOUR_MS);
+  expect(await copy.describe()).toBe('[2-5]');
+  await copy.expectWhole(1, 5, hasKey ? second : first);
+  await expect(copy.expectWhole(1, 5)).rejects.toMatchObject({ code: 'ARCHIVE_KEY_MISSING' });
+});
