@@ -30,7 +30,7 @@ const riskSeconds = 2;
 const load = { clients: 64, total: 40_000 };
 const restingClusters = 100;
 /** A process returns memory only after it has rested. */
-const [settleMs, restMs] = [40_000, 60_000];
+const [settleMs, restMs] = [60_000, 60_000];
 
 let count = 0;
 
@@ -66,9 +66,10 @@ async function withPod<T>(s3: S3Server, clusters: readonly FollowedCluster[], wo
       ...compiled,
       ...environment,
       PATH: process.env['PATH'],
-      // As in the image.
+      // As in the pod.
       MALLOC_ARENA_MAX: '2',
-      MALLOC_MMAP_THRESHOLD_: '131072',
+      MALLOC_MMAP_THRESHOLD_: '16384',
+      MALLOC_TOP_PAD_: '0',
       RAFTSMAN_CLUSTERS: JSON.stringify(clusters),
       RAFTSMAN_STORE: JSON.stringify(spec),
       RAFTSMAN_PROGRESS_PORT: `${port}`,

@@ -106,3 +106,11 @@ export function spareMemoryAtRest({
 export function collectLess(): void {
   setFlagsFromString('--external-memory-accounted-in-global-limit');
 }
+
+/**
+ * V8's last and largest compiler takes 5 MiB as soon as it has work. It pays where one function runs millions of times, and not in
+ * processes that mostly wait, such as the operator.
+ */
+export function doWithoutLastCompiler(): void {
+  setFlagsFromString('--no-turbofan');
+}

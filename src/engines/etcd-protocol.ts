@@ -41,6 +41,8 @@ const callTimeoutMs = 5_000;
 const idleMs = 30_000;
 /** How long clients wait for a member that may not tell its leases. */
 const listMs = 1_000;
+/** A follower reads the revision every few seconds, so pings only keep load balancers from dropping an idle watch. */
+const feedQuietMs = 50_000;
 
 const codes: Partial<Record<EtcdErrorCode, EngineErrorCode>> = {
   ETCD_COMPACTED: 'ENGINE_REVISION_UNAVAILABLE',
@@ -300,7 +302,11 @@ export abstract class EtcdProtocol implements Engine {
 
   openFeed({ url, tls, user }: Endpoint): ChangeFeed {
     try {
-      return new EtcdFeed(new EtcdClient({ endpoints: [url], tls, user }), translate, this.mostBehind);
+      return new EtcdFeed(
+        new EtcdClient({ endpoints: [url], tls, user, quietMs: feedQuietMs }),
+        translate,
+        this.mostBehind,
+      );
     } catch (error) {
       throw translate(error);
     }

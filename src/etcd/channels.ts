@@ -46,15 +46,17 @@ export class Channels {
   readonly #address: EtcdAddress;
   readonly #context: () => SecureContext | undefined;
   readonly #serverName: string | undefined;
+  readonly #quietMs: number | undefined;
   readonly #open = new Map<Kind, { readonly client: Client; readonly giveUp: AbortController }>();
 
-  /** `context` is called for each new channel, and gives one for https endpoints. */
+  /** `context` is called for each new channel, and gives one for https endpoints. `quietMs` replaces that of each kind. */
   constructor(
     endpoint: string,
     address: EtcdAddress,
     context: () => SecureContext | undefined,
-    serverName: string | undefined,
+    { serverName, quietMs }: { readonly serverName?: string | undefined; readonly quietMs?: number | undefined },
   ) {
+    this.#quietMs = quietMs;
     this.endpoint = endpoint;
     this.#address = address;
     this.#context = context;
@@ -73,7 +75,7 @@ export class Channels {
       ...commonOptions,
       'grpc.max_receive_message_length': bytes,
       'grpc-node.flow_control_window': window,
-      'grpc.keepalive_time_ms': keepaliveMs,
+      'grpc.keepalive_time_ms': this.#quietMs ?? keepaliveMs,
       ...security.options,
       ...options,
     });

@@ -52,6 +52,8 @@ export interface EtcdClientOptions {
   readonly user?: PasswordUser;
   /** For each call, over all endpoints, in milliseconds. Default: 5000. The stream of a snapshot has no deadline. */
   readonly deadlineMs?: number;
+  /** After how long a silence an open call is checked by a ping. For callers that notice a dead member by themselves. */
+  readonly quietMs?: number;
 }
 
 export interface PasswordUser {
@@ -131,7 +133,9 @@ export class EtcdClient {
       if (isSecure) forData ??= secureContextOf(tls, 'data');
       return forData;
     };
-    this.#channels = addresses.map((address, at) => new Channels(endpoints[at]!, address, context, serverName));
+    this.#channels = addresses.map(
+      (address, at) => new Channels(endpoints[at]!, address, context, { serverName, quietMs: options.quietMs }),
+    );
   }
 
   range(request: Partial<RangeRequest>, options?: CallOptions): Promise<RangeResponse> {

@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 import { Gauge } from 'prom-client';
 import type { EngineType } from '../../api/cluster.ts';
 import { createLog, type Log } from '../../base/log.ts';
-import { spareMemoryAtRest } from '../../base/release-memory.ts';
+import { doWithoutLastCompiler, spareMemoryAtRest } from '../../base/release-memory.ts';
 import { version } from '../../base/version.ts';
 import type { Engine } from '../../engines/engine.ts';
 import { openEngine } from '../../engines/register.ts';
@@ -271,14 +271,6 @@ export const leaseLabels = { [MANAGED_BY]: 'raftsman', 'app.kubernetes.io/versio
 const largestHeapBytes = 64 << 20;
 /** The operator asks all members at the same moment. For a thousand of them, that is a quarter of a second of work. */
 const lookEveryMs = 10_000;
-
-/**
- * V8's last and largest compiler takes 5 MiB as soon as it has work. It pays where one function runs millions of times. An operator's
- * reconciles take the same processor time without it.
- */
-function doWithoutLastCompiler(): void {
-  setFlagsFromString('--no-turbofan');
-}
 
 /** Runs until SIGTERM or SIGINT. Exit status: 0 stopped, 1 failed or no longer leading, 2 wrong usage. */
 export async function runOperator(argv: readonly string[], env: Environment = process.env): Promise<number> {

@@ -238,7 +238,8 @@ export class Follower {
   async #readPosition(feed: ChangeFeed): Promise<Position> {
     const began = performance.now();
     const position = await feed.readPosition(this.#options.stop.aborted ? callMs.least : this.#callMs);
-    this.#callMs = Math.min(callMs.most, Math.max(callMs.least, 4 * (performance.now() - began)));
+    // It shrinks slowly: on a busy node, new connections after each late answer would make the next ones later still.
+    this.#callMs = Math.min(callMs.most, Math.max(callMs.least, 4 * (performance.now() - began), 0.9 * this.#callMs));
     return position;
   }
 

@@ -5,7 +5,7 @@ import { engineTypes } from '../../../api/engine.ts';
 import { parseFolder } from '../../../archives/changes/change-keys.ts';
 import { CLUSTERS_VARIABLE, type FollowedCluster, followedClusterSchema } from '../../../archives/follow-report.ts';
 import { environmentOf, type StorePart, variablePrefix } from '../../../archives/stores/source-and-target.ts';
-import { spareMemoryAtRest } from '../../../base/release-memory.ts';
+import { doWithoutLastCompiler, spareMemoryAtRest } from '../../../base/release-memory.ts';
 import { unknownEngine } from '../../../engines/engine.ts';
 import { follow, type OpenedStore } from '../../follow/follow.ts';
 import type { Job, RunVerb } from '../job.ts';
@@ -19,6 +19,7 @@ export const run: RunVerb = async (job) => {
   const home = openPart(job, 'target');
   const further = new Map([...numbers].map((number) => [number, openPart(job, `copy${number}`)]));
   try {
+    doWithoutLastCompiler();
     spareMemoryAtRest({ largestHeapBytes: 64 << 20, lookEveryMs: 10_000 });
     const following = await follow({ clusters, home, further, spool: given.spool!, stop, log });
     tracker.reportChanges = following.report;
