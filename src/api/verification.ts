@@ -1,5 +1,6 @@
 /** Verification of archives: `spec.verification` of a policy, and the results in the status of policies and snapshots. */
 import * as Type from 'typebox';
+import { type Condition, findCondition } from './conditions.ts';
 import { resources } from './pod.ts';
 import { cronFields } from './scheduled.ts';
 import { choice, integer, listOf, nameOf, quantity, rules, text, time } from './schema.ts';
@@ -93,6 +94,13 @@ const mode = choice(modes, `How the archive is verified. ${MODE}`);
 
 /** The type of a snapshot's condition: whether the snapshot before it and the archived changes give its data. */
 export const CHANGES_VERIFIED = 'ChangesVerified';
+
+/** The condition of a snapshot that says that its archive, or else the changes before it, have failed verification. */
+export function findFailedProof(conditions: readonly Condition[] | undefined): Condition | undefined {
+  return ['Verified', CHANGES_VERIFIED]
+    .map((type) => findCondition(conditions, type))
+    .find((one) => one?.status === 'False');
+}
 
 /** `status.verification` of a RaftSnapshot. */
 export const snapshotProofs = Type.Object(

@@ -1,7 +1,9 @@
 /** Is a cluster all right? The one answer for the page, the plugin and `status.health`, which `kubectl get` prints. Pure. */
+
 import { type AnyCluster, hibernates, type RaftClusterStatus } from '../../api/cluster.ts';
 import { type Condition, findCondition, upTo } from '../../api/conditions.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { findFailedProof } from '../../api/verification.ts';
 import { isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { findMemberTrouble } from './member-troubles.ts';
@@ -218,16 +220,16 @@ function judgeBackups(
 
 /** The status of a cluster does not say that one of its archives has failed verification. */
 function findBadArchive(runs: readonly Run[]): Trouble | undefined {
-  const verified = ({ status }: Run) => findCondition(status?.conditions, 'Verified');
+  const findFailure = ({ status }: Run) => findFailedProof(status?.conditions);
   const ended = ({ status }: RaftSnapshot) => status?.completionTime ?? '';
   const [newest] = runs
-    .filter((run): run is RaftSnapshot => run.kind === 'RaftSnapshot' && verified(run)?.status === 'False')
+    .filter((run): run is RaftSnapshot => run.kind === 'RaftSnapshot' && findFailure(run) !== undefined)
     .sort((a, b) => ended(b).localeCompare(ended(a)) || byWeight(a, b));
   return (
     newest && {
       isOutage: false,
       title: 'A backup is bad',
-      message: `RaftSnapshot "${newest.metadata.name}": ${verified(newest)!.message}`,
+      message: `RaftSnapshot "${newest.metadata.name}": ${findFailure(newest)!.message}`,
       command: kubectlCommand('describe', newest.kind, namedAs(newest)),
       about: nameWithKind(newest),
     }

@@ -6,6 +6,22 @@ import { fromNow } from '../../../src/operator/overview/time-words.ts';
 import { clusterLines } from '../../../src/tools/plugin/cluster-lines.ts';
 import { clusterOf, condition, formedStatus, now, policyOf, restoreOf, snapshotOf } from '../resources/objects.ts';
 
+test('changes that have failed verification are a trouble', () => {
+  const conditions = [
+    condition('Complete', 'True', 'Succeeded'),
+    condition('ChangesVerified', 'False', 'R', 'they differ'),
+  ];
+  const lastSnapshot = { name: 'new', time: '2026-11-22T01:00:00Z' };
+  const runs = [snapshotOf('new', {}, { completionTime: lastSnapshot.time, conditions })];
+  expect(
+    clusterDetails(
+      clusterOf('c', {}, { ...formedStatus, lastSnapshot }),
+      { runs, policies: [], stores: [] },
+      now.getTime(),
+    ).troubles,
+  ).toContainEqual(expect.objectContaining({ title: 'A backup is bad', message: 'RaftSnapshot "new": they differ' }));
+});
+
 test('a copy stands with its original, or alone once that is gone, and a bad archive is a trouble', () => {
   const complete = condition('Complete', 'True', 'Succeeded');
   const ended = (hour: number, ...more: (typeof complete)[]) => ({

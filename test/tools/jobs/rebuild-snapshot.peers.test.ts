@@ -50,6 +50,7 @@ describe.each(engines)('%s', (engine) => {
     await put(client, 'early');
     const early = await save();
     expect(await rebuild(early)).toEqual({ verdict: 'NoChanges' });
+    await put(client, 'not archived');
     const begun = await put(client, 'before the follower');
     const follower = await place.follow();
     await follower.is('NeedsSnapshot');

@@ -158,7 +158,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} archives of RaftSnapshotPolicy {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.policy }} have failed verification"
-          description: They were complete when they were written. The condition Verified of their RaftSnapshots says what differs.
+          description: They were complete when they were written. The condition Verified or ChangesVerified of their RaftSnapshots says what differs.
           runbook_url: docs/operations/alerts.md#raftarchivedamaged
       - alert: RaftProofOverdue
         expr: time() - max by (namespace, exported_namespace, policy, raftcluster) (raftsman_snapshot_policy_proof_due_timestamp_seconds) > 21600

@@ -1,12 +1,14 @@
 /** Metrics of policies: the same for both kinds, and some more for snapshots and for proofs of their archives. */
+
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { ScheduledPolicy, ScheduledRun } from '../../../api/scheduled.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { findFailedProof } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { dueByNumber } from '../../backups/policy/choose-archive.ts';
 import { delayMsOf } from '../../backups/policy/delay.ts';
-import { hasArchive, VERIFIED } from '../../backups/proof/proof-status.ts';
+import { hasArchive } from '../../backups/proof/proof-status.ts';
 import { nextAfter, parseSchedule, readSchedule, ScheduleError } from '../../schedule/index.ts';
 import { between, holds, type Measure, secondsOf } from './measures.ts';
 
@@ -123,9 +125,8 @@ export const proofMeasures: readonly Measure<MeasuredProofs>[] = [
   },
   {
     name: 'raftsman_snapshot_policy_failed_proofs',
-    help: 'How many archives of the policy do not hold what they should, as their last proof found.',
-    of: ({ snapshots }) =>
-      snapshots.filter(({ status }) => findCondition(status?.conditions, VERIFIED)?.status === 'False').length,
+    help: 'How many archives of the policy have failed their last verification, or that of the changes before them.',
+    of: ({ snapshots }) => snapshots.filter(({ status }) => findFailedProof(status?.conditions) !== undefined).length,
   },
   {
     name: 'raftsman_snapshot_policy_proof_due_timestamp_seconds',

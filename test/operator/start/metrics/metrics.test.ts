@@ -162,6 +162,12 @@ describe('a policy', () => {
     });
   });
 
+  test('counts a good archive as failed if the changes before it have failed verification', async () => {
+    const conditions = [...succeeded, condition('Verified', 'True', 'R'), condition('ChangesVerified', 'False', 'R')];
+    caches.put(policyOf({ verification: {} }, status), snapshotOf('n', {}, { ...taken, conditions }, made));
+    expect(await said('raftsman_snapshot_policy_failed_proofs')).toEqual({ [labels]: 1 });
+  });
+
   test('has metrics for its last proof, the number of bad archives, and since when a proof is missing', async () => {
     const ended = (completionTime: string, verified: 'True' | 'False') => ({
       ...taken,

@@ -54,7 +54,7 @@ test('an hour becomes one object with all changes, leases and times, which is re
   expect(await home.describe()).toBe('[2-9]');
   expect(home.calls.join(' ')).toBe(`list list ${'get '.repeat(5)}put get list list get${' delete'.repeat(5)}`);
   await home.expectWhole(1, 9);
-  const [{ key }] = (await home.objects()) as [{ key: string }];
+  const { key } = (await home.objects())[0]!;
   const { times, safeUntil } = await readChanges((await home.real.get(key)).chunks);
   const minute = (count: number) => start + count * MINUTE_MS;
   expect(safeUntil).toBe(minute(50));
