@@ -271,6 +271,7 @@ function findChangesTrouble(cluster: AnyCluster, policy: Policy, patience: Patie
 
 function adviseOnChanges(reason: string, cluster: AnyCluster, policy: Policy): string {
   if (reason === 'NeedsSnapshot') return pluginCommand('snapshots', namedAs(cluster));
-  if (reason === 'StoreAway' || reason === 'ClusterAway') return pluginCommand('logs', namedAs(cluster));
+  if (['StoreAway', 'ClusterAway', 'Behind', 'PodNotAnswering'].includes(reason))
+    return pluginCommand('logs', namedAs(cluster));
   return kubectlCommand('describe', policy.kind, namedAs(policy));
 }

@@ -5,7 +5,7 @@ import { pathOf } from '../../kube/client.ts';
 import { type Event, events, type Pod, pods } from '../../kube/kinds.ts';
 import type { KubeObject, Live } from '../../kube/objects.ts';
 import { clusterOf } from '../../operator/overview/rows.ts';
-import { CLUSTER } from '../../operator/resources/labels.ts';
+import { CLUSTER, followerLabels } from '../../operator/resources/labels.ts';
 import { operatorOf, patiently, type Session } from './session.ts';
 import { surroundings } from './status.ts';
 
@@ -34,6 +34,8 @@ export interface Concerned {
   /** Raftsman's objects, the cluster first. */
   readonly objects: readonly KubeObject[];
   readonly pods: readonly Live<Pod>[];
+  /** The pods that archive its changes, and those of other clusters. */
+  readonly followers: readonly Live<Pod>[];
   readonly operators: readonly Live<Pod>[];
   readonly logs: readonly ContainerLog[];
   readonly events: readonly LogLine[];
@@ -42,9 +44,10 @@ export interface Concerned {
 export async function concerned(session: Session, cluster: AnyCluster): Promise<Concerned> {
   const { name } = cluster.metadata;
   const operator = operatorOf(cluster);
-  const [around, own, operators, listedEvents] = await Promise.all([
+  const [around, own, followers, operators, listedEvents] = await Promise.all([
     surroundings(session),
     session.visible(pods, { labelSelector: `${CLUSTER}=${name}` }),
+    session.visible(pods, { labelSelector: Object.keys(followerLabels(name)).join() }),
     operator
       ? session.visible(pods, {
           namespace: operator.namespace,
@@ -60,13 +63,21 @@ export async function concerned(session: Session, cluster: AnyCluster): Promise<
   const names = objects.map(({ metadata }) => metadata.name);
   // Names have no character that means something in a pattern.
   const only = new RegExp(`(?<![\\w-])${session.namespace}/(${names.join('|')})(?![\\w-])`);
-  const regarded = new Set([...names, ...own.map(({ metadata }) => metadata.name)]);
+  // The pod that archives changes works for other clusters too.
+  const notOfOthers = new RegExp(`^(?!.*"cluster":"(?!${name}"))`);
+  const followJobs = policies.flatMap(({ status }) => (status && 'changes' in status && status.changes?.job) || []);
+  const regarded = new Set([...names, ...followJobs, ...[...own, ...followers].map(({ metadata }) => metadata.name)]);
   const ofMember = new RegExp(`^(data-)?${name}-\\d+$`);
   return {
     objects,
     pods: own,
+    followers,
     operators,
-    logs: [...own.flatMap((pod) => logsOf(pod)), ...operators.flatMap((pod) => logsOf(pod, only))],
+    logs: [
+      ...own.flatMap((pod) => logsOf(pod)),
+      ...followers.flatMap((pod) => logsOf(pod, notOfOthers)),
+      ...operators.flatMap((pod) => logsOf(pod, only)),
+    ],
     events: listedEvents
       .filter(({ regarding: { name: about = '' } = {} }) => regarded.has(about) || ofMember.test(about))
       .map(eventLine),

@@ -8,7 +8,7 @@ import {
   type RaftCluster,
 } from '../../api/cluster.ts';
 import { joinTimes, type RevisionTimes } from '../../archives/format/revision-times.ts';
-import type { StateHistory } from '../../archives/state/state-history.ts';
+import type { ChangeHistory } from '../../archives/state/state-history.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { type Access, textOf } from '../../engines/connection-credentials.ts';
 import { type MemberState, openMemberState } from '../../engines/member-state.ts';
@@ -28,7 +28,7 @@ import { UsageError } from './usage.ts';
 const PROGRESS_MS = 250;
 
 export interface MemberHistory {
-  readonly history: StateHistory;
+  readonly history: ChangeHistory;
   readonly times: RevisionTimes;
   close(): Promise<void>;
 }

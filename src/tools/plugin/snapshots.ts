@@ -10,11 +10,13 @@ import { snapshotRows } from '../../operator/overview/rows.ts';
 import { describeKept, type SnapshotRow } from '../../operator/overview/shown.ts';
 import { fromNow } from '../../operator/overview/time-words.ts';
 import { isLasting } from '../../operator/resources/labels.ts';
-import { inUnits } from '../../operator/resources/units.ts';
+import { counted, inUnits } from '../../operator/resources/units.ts';
+import { findArchivedChanges } from './changes-policy.ts';
 import { describeOutcome } from './cluster-lines.ts';
 import { type Column, describeEmptyList, formatList, listSelected } from './lists.ts';
 import type { PluginCommand } from './plugin-flags.ts';
 import type { Session } from './session.ts';
+import { formatTime } from './time-zones.ts';
 
 type Row = SnapshotRow & { readonly cluster: string };
 
@@ -39,6 +41,13 @@ export async function snapshots(session: Session, { words: [name], flags }: Plug
   if (!screen.isTerminal) return;
   screen.tell('To put back only some keys or objects of one:', ...formatPutBacks(example, 'NAME'));
   screen.tell('To replace all data with it:', pluginCommand('restore', example, 'snapshot NAME'));
+  const changes = name === undefined || flags['all-namespaces'] ? undefined : await findArchivedChanges(session, name);
+  if (changes?.anyMomentSince === undefined) return;
+  const gaps = changes.gapCount ? `, with ${counted(changes.gapCount, 'gap')}` : '';
+  screen.tell(
+    `Store ${changes.store} also has the changes since ${formatTime(Date.parse(changes.anyMomentSince))}${gaps}. Name a time, or for the newest data:`,
+    pluginCommand('restore', example, 'last moment'),
+  );
 }
 
 function listRows(all: readonly RaftSnapshot[]): Row[] {

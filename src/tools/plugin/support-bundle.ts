@@ -60,6 +60,13 @@ export async function supportBundle(session: Session, { words: [name = ''], flag
     path: '/version',
     ...patiently,
   })) as { gitVersion: string };
+  // Their labels and specs name other clusters.
+  const followers = found.followers.map(({ apiVersion, kind, metadata: { name }, status }) => ({
+    apiVersion,
+    kind,
+    metadata: { name },
+    status,
+  }));
   const parts: Part[] = [
     {
       file: 'raftsman.yaml',
@@ -69,7 +76,7 @@ export async function supportBundle(session: Session, { words: [name = ''], flag
     {
       file: 'kubernetes.yaml',
       what: 'its pods, volumes, Services, configuration and Jobs, and the pods of the operator',
-      text: yamlOf([...found.pods, ...made, ...found.operators]),
+      text: yamlOf([...found.pods, ...followers, ...made, ...found.operators]),
     },
     { file: 'events.txt', what: counted(found.events.length, 'event'), text: textOf(found.events.toSorted(byTime)) },
   ];
@@ -83,7 +90,7 @@ export async function supportBundle(session: Session, { words: [name = ''], flag
     if (lines.length > 0)
       parts.push({
         file,
-        what: `${counted(lines.length, 'line')}${log.only ? ' of the operator about this cluster' : ''}`,
+        what: `${counted(lines.length, 'line')}${log.only ? ' about this cluster' : ''}`,
         text: textOf(lines),
       });
   }

@@ -3,7 +3,7 @@ import type { AnyCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { raftSnapshotPolicy } from '../../api/kinds.ts';
 import { joinTimes } from '../../archives/format/revision-times.ts';
-import type { StateHistory } from '../../archives/state/state-history.ts';
+import type { ChangeHistory } from '../../archives/state/state-history.ts';
 import type { Live } from '../../kube/objects.ts';
 import { kubectlCommand, namedAs } from '../../operator/overview/cluster-state.ts';
 import { FLEET } from '../../operator/resources/labels.ts';
@@ -83,7 +83,7 @@ export async function openWholeHistory(
 function joinHistories(older: MemberHistory, newer: MemberHistory): MemberHistory {
   const { oldest, newest: seam } = older.history;
   const newest = Math.max(seam, newer.history.newest);
-  const history: Pick<StateHistory, 'oldest' | 'newest' | 'changes'> = {
+  const history: ChangeHistory = {
     oldest,
     newest,
     *changes(onChange) {
@@ -94,8 +94,7 @@ function joinHistories(older: MemberHistory, newer: MemberHistory): MemberHistor
     },
   };
   return {
-    // Lists need no more of it.
-    history: history as StateHistory,
+    history,
     times: joinTimes([...older.times, ...newer.times.filter(({ revision }) => revision > seam)], newest),
     close: async () => void (await Promise.all([older.close(), newer.close()])),
   };

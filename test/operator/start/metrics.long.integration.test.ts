@@ -41,6 +41,7 @@ async function life(ground: Ground): Promise<void> {
     verification: { schedule: due.schedule },
     copies: [{ storeName: 'second' }],
   });
+  await ground.create(kinds.policy, 'followed', { ...due, clusterName: 't', storeName: 'second', changes: {} });
   await ground.create(kinds.compactionPolicy, 'p', { ...due, keepRevisions: 1 });
   const labels = { [POLICY]: 'p' };
   await ground.create(kinds.snapshot, 'good', { clusterName: 'c', storeName: 'archives' }, { labels });
@@ -95,6 +96,7 @@ test('alerts and dashboard use only metrics that an operator serves, under names
         expect(series.get(`raftsman_cluster_certificates_ready${of('raftcluster="t"')}`)).toBe(1);
         expect(series.get(`raftsman_snapshot_policy_copied${policy}`)).toBe(1);
         expect(series.get(`raftsman_spec_not_known${of('kind="RaftCompactionPolicy",name="p"')}`)).toBe(1);
+        expect(series.get(`raftsman_changes_gaps${of('raftcluster="t",policy="followed"')}`)).toBe(0);
         return true;
       });
       const text = await scrape();
@@ -110,7 +112,7 @@ test('alerts and dashboard use only metrics that an operator serves, under names
       expect(check({}, ['check', 'metrics'], `${ours.join('\n')}\n`)).toEqual({ ok: true, said: '' });
 
       await ground.client.delete(kinds.policy, { namespace: ground.namespace, name: 'p' });
-      await until(async () => !(await scrape()).includes('raftsman_snapshot_policy_ready{'));
+      await until(async () => !(await scrape()).includes(`raftsman_snapshot_policy_ready${policy}`));
     },
     { operator: { httpAddress: '127.0.0.1:0', listening } },
   );

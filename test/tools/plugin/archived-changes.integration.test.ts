@@ -3,10 +3,12 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { timestamp } from '../../../src/api/conditions.ts';
 import { restore } from '../../../src/tools/plugin/restore.ts';
+import { snapshots } from '../../../src/tools/plugin/snapshots.ts';
 import { status } from '../../../src/tools/plugin/status.ts';
 import { undelete } from '../../../src/tools/plugin/undelete.ts';
 import { condition, Place, small } from '../../operator/page/world.ts';
 import { kinds, type Plane, plane } from '../../operator/resources/plane.ts';
+import { until } from '../../setup/until.ts';
 import { start } from './typing.ts';
 
 let server: Plane;
@@ -87,4 +89,23 @@ test('restore says before it asks that the data may come from the store, with ot
   const told = screen.told.join('\n');
   expect(told).toContain("from the members' history, or else from the archived changes in store far");
   expect(told).toContain('those of the snapshot before the moment replace the present ones');
+});
+
+test('snapshots points from the last snapshot of a deleted cluster to its changes', async () => {
+  await here.put(kinds.snapshot, 'nightly', { clusterName: 'gone', storeName: 'far' });
+  const { told } = await start(here, snapshots, 'snapshots gone', { columns: 100 }).ended;
+  expect(told).toMatch(/Store far also has the changes since .*, with 3 gaps\..*\n.* restore gone -n \S+ last moment$/);
+});
+
+test('undelete does not look in the store again after the operator has', async () => {
+  const { screen, ended } = start(here, undelete, 'undelete demo ns/shop --name lost');
+  await until(() => server.client.find(kinds.restore, here.ref('lost')));
+  await here.setStatus(kinds.restore, 'lost', {
+    completionTime: ago(0),
+    failureCode: 'ARCHIVE_MOMENT_MISSING',
+    notInMembers: 'it is compacted',
+    conditions: [condition('Complete', 'False', 'Rejected', 'the moment lies in a gap')],
+  });
+  await expect(ended).rejects.toThrow('RaftRestore lost has failed: the moment lies in a gap');
+  expect(screen.told).toEqual([]);
 });

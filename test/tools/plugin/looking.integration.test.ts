@@ -7,7 +7,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parse, parseAllDocuments } from 'yaml';
 import { configMaps, events, pods, secrets, services } from '../../../src/kube/kinds.ts';
-import { CLUSTER, PROOF } from '../../../src/operator/resources/labels.ts';
+import { CLUSTER, followerLabels, PROOF } from '../../../src/operator/resources/labels.ts';
 import { complete } from '../../../src/tools/plugin/completion.ts';
 import { type Concerned, concerned } from '../../../src/tools/plugin/log-sources.ts';
 import { logs } from '../../../src/tools/plugin/logs.ts';
@@ -77,6 +77,8 @@ beforeAll(async () => {
     }),
     pod('orders-1', labels, { containerStatuses: [container('main', { waiting: {} }, 4)] }),
     pod('orders-b-0', { [CLUSTER]: 'orders-b' }, running),
+    pod('near-changes', { ...followerLabels('orders'), ...followerLabels('orders-b') }, running),
+    pod('far-changes', followerLabels('orders-b'), running),
     pod('boss-pod', { 'raftsman.dev/operator': 'boss' }, running),
     here.create(secrets, 'orders-keys', { metadata: { labels }, stringData: { key: 'value-of-a-secret' } }),
     here.create(configMaps, 'orders-flags', {
@@ -221,8 +223,14 @@ describe('what concerns a cluster', () => {
       ['orders-0', '1', true],
       ['orders-0', '2', false],
       ['orders-1', '4', true],
+      ['near-changes', '0', false],
       ['boss-pod', '0', false],
     ]);
+  });
+
+  test('are not the lines about other clusters of the pod that archives its changes', () => {
+    const lines = ['{"cluster":"orders"}', '{"message":"the store is away"}', '{"cluster":"orders-b"}'];
+    expect(lines.map((line) => found.logs.at(-2)!.only!.test(line))).toEqual([true, true, false]);
   });
 
   test.each([
@@ -289,6 +297,7 @@ describe('support-bundle', () => {
       'name: TOKEN',
       'proxy.invalid',
       'Ancient',
+      'name: near-changes',
     ])
       expect(text).toContain(part);
     expect(text.match(/value-(of|as)-[a-z-]+|orders-keys|managedFields|orders-b/g)).toBeNull();

@@ -26,10 +26,11 @@ export function historyCharts({ from, to, samples, source, problem }: History): 
   const first = samples.find(({ sizeBytes, leader }) => (sizeBytes ?? leader) !== undefined)?.time ?? to;
   // An operator that has just started knows only some minutes.
   const begin = Math.max(from, Math.min(first, to - 10 * MINUTE));
-  const share = (time: number) => Math.min(1, Math.max(0, (time - begin) / (to - begin)));
+  // The last hundredth is for the present value.
+  const share = (time: number) => Math.min(0.99, Math.max(0, (time - begin) / (to - begin)));
   const stretches = samples.map((sample, at): Stretch => {
     const isLast = at === samples.length - 1;
-    return { ...sample, left: Math.min(share(sample.time), 0.99), right: isLast ? 1 : share(samples[at + 1]!.time) };
+    return { ...sample, left: share(sample.time), right: isLast ? 1 : share(samples[at + 1]!.time) };
   });
   const span = spanWords(to - begin);
   const axis = html`<div class="axis" aria-hidden="true"><span>${span} ago</span><span>now</span></div>`;

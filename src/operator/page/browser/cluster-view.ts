@@ -176,8 +176,8 @@ function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRo
   ]);
   return html`<p>Store ${store} has every moment from ${exact(anyMomentSince)} (${fromNow(anyMomentSince, now)})${end ? html` to ${exact(end)} (revision ${number(last)})` : nothing}${gapCount === 0 ? '' : html`, except in <strong>${counted(gapCount, 'gap')}</strong>`}.</p>
     ${rows.length === 0 ? nothing : gapTable}
-    ${remark(gapCount > rows.length ? `Only the newest ${rows.length} are listed.` : undefined)}
-    ${remark('To find a mistake, and to put keys back as they were before it:')}
+    ${remark(gapCount > rows.length ? `Only the newest ${rows.length} are listed and drawn.` : undefined)}
+    <p>To find a mistake, and to put keys back as they were before it:</p>
     ${command(`kubectl raftsman changes ${name} -n ${namespace} --since 1h`)}
     ${command(`kubectl raftsman restore ${name} -n ${namespace} MOMENT --prefix PREFIX`)}`;
 }
