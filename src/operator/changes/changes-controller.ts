@@ -235,8 +235,8 @@ function listWatches({ namespace, views }: Dependencies): readonly Watch[] {
       kind: raftRestore,
       selector: own,
       keys: (restore) => {
-        const { changes, storeName } = restore.status?.archive ?? {};
-        return changes && storeName ? [keyBeside(restore, storeName)] : [];
+        const storeName = restore.status?.archive?.changes?.storeName;
+        return storeName === undefined ? [] : [keyBeside(restore, storeName)];
       },
     }),
     watch({ kind: jobs, selector: managed, keys: byLabel(CHANGES) }),

@@ -1,9 +1,17 @@
 /** What users do, at any moment. */
-import { raftCluster, raftCompaction, raftRecovery, raftRestore, raftSnapshot } from '../../../src/api/kinds.ts';
+import {
+  raftCluster,
+  raftCompaction,
+  raftRecovery,
+  raftRestore,
+  raftSnapshot,
+  raftSnapshotPolicy,
+} from '../../../src/api/kinds.ts';
 import { isPutBack } from '../../../src/api/restore.ts';
 import { jobs, persistentVolumeClaims } from '../../../src/kube/kinds.ts';
 import { CONFIRMED, RESTART } from '../../../src/operator/resources/labels.ts';
 import type { Chance } from '../soak/random.ts';
+import { listFollowJobs, POLICY_NAME } from './checks/changes.ts';
 import { hasEnded, recordKinds } from './records.ts';
 import { type Scene, SMALL_QUOTA_BYTES } from './scene.ts';
 import { DAY, HOUR, MINUTE, SECOND } from './time.ts';
@@ -214,5 +222,33 @@ export const putBackDeeds = {
       api.all(jobs).filter(({ metadata }) => metadata.name.includes('-put-')),
     );
     if (job) api.delete(jobs, job.metadata.name);
+  },
+} satisfies Record<string, Deed>;
+
+function editPolicy({ world: { api } }: Scene, spec: object): void {
+  if (api.find(raftSnapshotPolicy, POLICY_NAME)) api.patch(raftSnapshotPolicy, POLICY_NAME, { spec });
+}
+
+/** What happens to a policy that archives changes, and to its Job. */
+export const changesDeeds = {
+  editChanges: (scene, chance) => editPolicy(scene, { changes: { keepDays: 1 + chance.below(3) } }),
+  suspendPolicy(scene, chance) {
+    editPolicy(scene, { suspend: true });
+    scene.endAfter(pickDuration(chance), 'suspendPolicy', () => editPolicy(scene, { suspend: false }));
+  },
+  compactHistory: (scene) => scene.createRecord(raftCompaction, { clusterName: CLUSTER, keepRevisions: 0 }),
+  deleteFollowJob({ world, changes }, chance) {
+    const job = pickAny(chance, listFollowJobs(world));
+    if (!job || !changes) return;
+    changes.isUserDeleting = true;
+    world.api.delete(jobs, job.metadata.name);
+    changes.isUserDeleting = false;
+  },
+  cutReports(scene, chance) {
+    const { followers } = scene.world;
+    followers.isCut = true;
+    scene.endAfter(pickDuration(chance), 'cutReports', () => {
+      followers.isCut = false;
+    });
   },
 } satisfies Record<string, Deed>;

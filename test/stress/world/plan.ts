@@ -1,12 +1,12 @@
 /** The plan of a run: a cluster, and deeds and faults with the times between them. It follows from the seed alone. */
 import { Chance } from '../soak/random.ts';
-import { disturbingDeeds, harmlessDeeds, putBackDeeds } from './deeds.ts';
+import { changesDeeds, disturbingDeeds, harmlessDeeds, putBackDeeds } from './deeds.ts';
 import { faults } from './faults.ts';
 import type { Setting } from './scene.ts';
 import { MINUTE, SECOND } from './time.ts';
 
 const commonDeeds = { ...harmlessDeeds, ...disturbingDeeds, ...faults };
-export const deeds = { ...commonDeeds, ...putBackDeeds };
+export const deeds = { ...commonDeeds, ...putBackDeeds, ...changesDeeds };
 export type DeedName = keyof typeof deeds;
 
 export interface Step {
@@ -44,7 +44,9 @@ export function planOf(seed: number, { only, without = [], engine }: Choice = {}
   const theme = chance.pick([restore, restore, 'loseMajority', 'undo'] as const);
   // One seed in five. No chance is drawn for this, so the other seeds still find the rare faults that they have found.
   const parts = seed % 5 === 2 ? ([...Object.keys(putBackDeeds), 'deleteRecord'] as DeedName[]) : [];
-  const kinds = (only ?? [restore, theme, ...some, ...parts]).filter((name) => !without.includes(name));
+  // And one in ten.
+  const changes = seed % 10 === 9 ? ([...Object.keys(changesDeeds), 'loseStore'] as DeedName[]) : [];
+  const kinds = (only ?? [restore, theme, ...some, ...parts, ...changes]).filter((name) => !without.includes(name));
   const drawn = chance.pick(['Etcd', 'Embedded'] as const);
   const setting = {
     engine: engine ?? drawn,
@@ -52,6 +54,7 @@ export function planOf(seed: number, { only, without = [], engine }: Choice = {}
     hasTls: happens(kinds.includes('addRoles') || kinds.includes('enableUsers') ? 0.8 : 0),
     hasSmallQuota: happens(kinds.includes('writeMuch') ? 0.7 : 0),
     hasWindow: happens(kinds.includes('updateOperator') ? 0.7 : 0),
+    hasChanges: kinds.some((name) => name in changesDeeds),
   };
   const steps = Array.from({ length: 4 + chance.below(10) }, () => ({
     deed: chance.pick(kinds),

@@ -1,8 +1,9 @@
 /** One world with its checks, and what its users remember. Deeds act on it. */
 import type { EngineType } from '../../../src/api/engine.ts';
-import { raftCluster, raftSnapshotStore } from '../../../src/api/kinds.ts';
+import { raftCluster, raftSnapshotPolicy, raftSnapshotStore } from '../../../src/api/kinds.ts';
 import type { ResourceType } from '../../../src/kube/objects.ts';
 import { Acknowledged } from './checks/acknowledged.ts';
+import { ChangesCheck, POLICY_NAME } from './checks/changes.ts';
 import { checkLock } from './checks/lock.ts';
 import { Orders } from './checks/orders.ts';
 import { Promises } from './checks/promises.ts';
@@ -21,6 +22,8 @@ export interface Setting {
   readonly hasSmallQuota: boolean;
   /** It has a maintenance window that never opens during a run. */
   readonly hasWindow: boolean;
+  /** A policy archives its changes. */
+  readonly hasChanges: boolean;
 }
 
 export const SMALL_QUOTA_BYTES = 64 << 20;
@@ -31,6 +34,8 @@ export class Scene {
   readonly acknowledged: Acknowledged;
   readonly promises: Promises;
   readonly clients: Clients;
+  /** Absent without a policy. */
+  readonly changes: ChangesCheck | undefined;
   /** What the user wants now. The cluster has this size unless it hibernates. */
   setting: Setting;
   /** The user has deleted the cluster, and creates it again once it is gone. */
@@ -51,6 +56,10 @@ export class Scene {
     this.clients = new Clients(world, this.acknowledged);
     world.writePlan = checkPutBacks(world, () => this.clients.writeAsJob());
     world.api.create(raftSnapshotStore, { metadata: { name: STORE }, spec: { s3: { bucket: 'archives' } } });
+    if (!setting.hasChanges) return;
+    this.changes = new ChangesCheck(world);
+    const spec = { clusterName: CLUSTER, storeName: STORE, schedule: '0 0 29 2 *', changes: {} };
+    world.api.create(raftSnapshotPolicy, { metadata: { name: POLICY_NAME }, spec });
   }
 
   createCluster(): void {

@@ -13,6 +13,7 @@ export const failureKinds = {
   'other-history': 'a restore began on other data than it was made for',
   'unasked-write': 'a put-back wrote a plan that no user had acknowledged',
   'two-operations': 'a record acted without the lock, or took it from another',
+  'changes-unarchived': 'a policy asks for changes, and the operator does not see to them',
   'never-serves': 'the cluster does not take writes again',
   'lock-kept': 'the lock is never freed',
   'never-whole': 'a member that could run does not vote',

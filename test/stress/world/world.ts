@@ -1,6 +1,7 @@
 /** The model put together, with the whole real operator in it. */
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { raftCluster } from '../../../src/api/kinds.ts';
+import { REPORT_PATH } from '../../../src/archives/follow-report.ts';
 import { createLog } from '../../../src/base/log.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { createOperator } from '../../../src/operator/start/operator.ts';
@@ -12,6 +13,7 @@ import { Kubelets } from './kubernetes/kubelets.ts';
 import type { Machine } from './kubernetes/machine.ts';
 import { StatefulSets } from './kubernetes/stateful-sets.ts';
 import { MemberLink, openModelEngine } from './members/engine.ts';
+import { Followers } from './members/follow-program.ts';
 import { Bucket, jobPrograms, type PlanWriter } from './members/job-programs.ts';
 import { MemberData } from './members/member-data.ts';
 import { Members } from './members/members.ts';
@@ -27,6 +29,7 @@ export class World extends Ground {
   readonly sets = new StatefulSets(this, this.api);
   readonly members = new Members(this);
   readonly bucket = new Bucket();
+  readonly followers = new Followers(this, this.members, this.bucket);
   readonly kubelets = new Kubelets(this, this.api, this.sets, podPrograms(this, this.members, this.bucket));
   readonly memberLink = new MemberLink((ip) => this.kubelets.machineAt(ip));
   /** The tag of the operator's image. An update raises it. */
@@ -38,7 +41,9 @@ export class World extends Ground {
   constructor(seed: number) {
     super(seed);
     const writePlan: PlanWriter = (restore, plan) => this.writePlan(restore, plan);
-    runJobs(this, this.api, this.sets, jobPrograms(this, this.members, this.bucket, writePlan));
+    runJobs(this, this.api, this.sets, jobPrograms(this, this.members, this.bucket, writePlan), (life) =>
+      this.followers.start(life),
+    );
     this.members.listeners.push(() => this.kubelets.probe());
   }
 
@@ -67,7 +72,12 @@ export class World extends Ground {
       engine: (type) => openModelEngine(type, this, this.members, this.memberLink, life),
       log: createLog({ level: 'warn', write }),
       settings: { image: `raftsman:${this.release}`, imagePullPolicy: 'IfNotPresent' },
-      fetchProgress: async () => JSON.stringify({ phase: 'Saving', bytes: 1 }),
+      fetchProgress: async (url) => {
+        const { hostname, pathname } = new URL(url);
+        return JSON.stringify(
+          pathname === REPORT_PATH ? this.followers.report(hostname, CLUSTER) : { phase: 'Saving', bytes: 1 },
+        );
+      },
       openStore: () => Promise.reject(this.story.lack('a store with credentials')),
     })
       .then((operator) => operator.start(new AbortController().signal))

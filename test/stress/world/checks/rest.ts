@@ -1,5 +1,6 @@
 /** Whether all has come to rest after the faults, and whether the cluster's status is true then. */
 import { findCondition } from '../../../../src/api/conditions.ts';
+import { raftSnapshotPolicy } from '../../../../src/api/kinds.ts';
 import { persistentVolumeClaims } from '../../../../src/kube/kinds.ts';
 import { holderName } from '../../../../src/operator/resources/lock.ts';
 import { claimOf } from '../kubernetes/stateful-sets.ts';
@@ -8,6 +9,7 @@ import { completeOf, hasEnded, recordKinds, stateOf } from '../records.ts';
 import type { Failure, FailureKind } from '../story.ts';
 import { SECOND } from '../time.ts';
 import { dataOn, type World } from '../world.ts';
+import { findUnarchived } from './changes.ts';
 import type { Promises } from './promises.ts';
 
 /** States of a record that waits for something which only a person can provide. */
@@ -53,8 +55,14 @@ export function findUnrest(world: World, { isSpecRefused, isMachineGone }: Handi
   const mayWait = (state = '') => waitsForPerson.test(state) || (isHistoryKept && state === 'WaitingForSnapshot');
   const stuck = open.find((record) => !mayWait(stateOf(record)));
   if (stuck) return unrest('never-ends', `${stuck.kind} ${stateOf(stuck)}`);
+  const unarchived = findUnarchived(world);
+  if (unarchived) return unarchived;
   const writes = apiLink.writes.filter(({ at }) => at > time.monotonic() - REST_MS);
-  return writes.length > MOST_WRITES_AT_REST ? unrest('never-rests', writes.at(-1)!.what) : undefined;
+  // The figures of archived changes have their own turn, once a minute.
+  const ofPolicy = writes.find(({ what }) => what.endsWith(raftSnapshotPolicy.kind));
+  const others = writes.filter((write) => write !== ofPolicy);
+  const isRestless = others.length > MOST_WRITES_AT_REST || others.some(({ what }) => what === ofPolicy?.what);
+  return isRestless ? unrest('never-rests', others.at(-1)!.what) : undefined;
 }
 
 /** The codes with which containers end again and again. */

@@ -13,7 +13,14 @@ import type { StatefulSets } from './stateful-sets.ts';
 /** `machine`: the one that the pod is bound to, for its volume. `owner`: the UID of the object that the Job belongs to. */
 export type JobProgram = (command: Command, machine: Machine | undefined, owner: string) => Exit;
 
-export function runJobs(ground: Ground, api: ApiServer, sets: StatefulSets, program: JobProgram): void {
+/** `follow` starts the program of a Job that never ends, and returns the address of its pod. */
+export function runJobs(
+  ground: Ground,
+  api: ApiServer,
+  sets: StatefulSets,
+  program: JobProgram,
+  follow: (life: Life) => string,
+): void {
   const { time } = ground;
   const lives = new Map<string, Life>();
 
@@ -21,7 +28,8 @@ export function runJobs(ground: Ground, api: ApiServer, sets: StatefulSets, prog
     const { name, uid } = job.metadata;
     if (type === 'ADDED') lives.set(uid, new Life(time));
     const life = lives.get(uid)!;
-    if (type === 'ADDED') void run(job, life);
+    if (type === 'ADDED')
+      void (job.spec['activeDeadlineSeconds'] === undefined ? runForGood(job, life) : run(job, life));
     if (type === 'DELETED') life.hasEnded = true;
     const keptSeconds = expiryOf(job);
     if (keptSeconds !== undefined && keptSeconds !== expiryOf(before))
@@ -52,6 +60,16 @@ export function runJobs(ground: Ground, api: ApiServer, sets: StatefulSets, prog
       const conditions = [{ type: code === 0 ? 'Complete' : 'Failed', status: 'True' }];
       return api.setStatus(jobs, job, { conditions, completionTime: code === 0 ? time.stamp() : undefined });
     }
+  }
+
+  async function runForGood(job: Live<Job>, life: Life): Promise<void> {
+    const { metadata, spec } = job.spec['template'] as PodTemplate;
+    const name = `${job.metadata.name}-${job.metadata.uid.slice(1, 5)}`;
+    await life.pass(SECOND);
+    const pod = api.create(wholePods, { metadata: { ...metadata, name, ownerReferences: [ownedBy(job)] }, spec });
+    await life.pass(ground.between(500, 20_000));
+    const containerStatuses = [{ name: JOB_CONTAINER, state: { running: { startedAt: time.stamp() } } }];
+    api.setStatus(wholePods, pod, { phase: 'Running', podIP: follow(life), containerStatuses });
   }
 
   async function runPod(job: Live<Job>, life: Life, tries: number): Promise<number> {
