@@ -64,7 +64,9 @@ export const changesStatus = Type.Object(
     ),
     atRisk: Type.Optional(text('The same period for people, such as 6s or 12m.', 32)),
     anyMomentSince: Type.Optional(
-      time('The earliest moment that can be restored. Every later one can be too, unless it lies in a gap.'),
+      time(
+        'The earliest moment that can be restored. Every later one can be too, unless it lies in a gap. It counts from the last restore or recovery: earlier moments stay in the store for spec.changes.keepDays.',
+      ),
     ),
     gaps: Type.Optional(count('The number of periods since then whose changes are missing.')),
     lastGaps: Type.Optional(listOf(gap, { description: `The newest gaps, up to ${MOST_GAPS}.`, maxItems: MOST_GAPS })),

@@ -13,6 +13,8 @@ import { findReasonToRest, listWanted, type Wanted } from './wanted-changes.ts';
 
 /** No watch reports that a pod is still silent, or that a Job is old enough to be created again. */
 const LOOK_AGAIN_MS = 5_000;
+/** Answers wake the controller too, unless they stay the same. */
+const LOOK_AGAIN_WITH_ANSWERS_MS = 30_000;
 
 export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
   const { namespace, storeName, stores } = observed;
@@ -35,8 +37,10 @@ export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
     ({ metadata }) => metadata.name === job?.metadata.name && metadata.deletionTimestamp,
   );
   const network = 'store' in found ? makeNetworkPolicy(observed, found.store, possible) : undefined;
+  const isAnswered = followers.length > 0 && followers.every(({ stage }) => stage === 'answering');
+  const lookAgainMs = isAnswered ? LOOK_AGAIN_WITH_ANSWERS_MS : LOOK_AGAIN_MS;
   return {
-    // A status that says why Kubernetes refuses the Job comes before the next try.
+    // The status comes first, so that it stays true while requests for Jobs fail.
     actions: [
       ...clusters.flatMap(({ actions }) => actions),
       ...planResting(observed, now),
@@ -46,10 +50,10 @@ export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
         possible.map(({ name }) => name),
         now,
       ).filter(({ kind }) => kind !== 'createJob' || !isNameTaken),
-      ...planNetworkPolicy(observed, network, followers),
+      ...planNetworkPolicy(observed, network, !followers.every(isWanted)),
     ],
     recorded: new Map<Key, Recorded>(clusters.map(({ key, recorded }) => [key, recorded])),
-    requeueAfterMs: wanted.length + followers.length > 0 ? LOOK_AGAIN_MS : undefined,
+    requeueAfterMs: wanted.length + followers.length > 0 ? lookAgainMs : undefined,
   };
 }
 
@@ -98,12 +102,11 @@ function planResting(
 function planNetworkPolicy(
   { networkPolicy: there }: ChangesObserved,
   manifest: Manifest | undefined,
-  followers: readonly Follower[],
+  hasOutdatedJobs: boolean,
 ): readonly ChangesAction[] {
   if (manifest) return [{ kind: 'applyNetworkPolicy', manifest }];
   // An outdated Job has to be heard until it is deleted.
-  const isNeeded = followers.length > 1;
-  return there && !isNeeded
+  return there && !hasOutdatedJobs
     ? [{ kind: 'deleteNetworkPolicy', name: there.metadata.name, uid: there.metadata.uid }]
     : [];
 }

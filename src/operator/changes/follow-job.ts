@@ -36,6 +36,11 @@ const MOST_NAME = 63;
 const HASH_LENGTH = 8;
 /** Kubernetes' default is five minutes, and all of them would be at risk. */
 const LOST_NODE_SECONDS = 20;
+/** With these, glibc gives freed memory back: about 15 MiB for a hundred clusters at rest. */
+const SPARING_MEMORY = [
+  { name: 'MALLOC_MMAP_THRESHOLD_', value: '16384' },
+  { name: 'MALLOC_TOP_PAD_', value: '0' },
+];
 
 const readList = ({ metadata }: Pick<Job, 'metadata'>, annotation: string): readonly string[] =>
   metadata.annotations?.[annotation]?.split(',').filter((one) => one !== '') ?? [];
@@ -88,6 +93,10 @@ export function makeFollowJob(
     worksFor: clusters[0]?.spec,
     adapt: (template) => ({
       ...keepRunning(hasClaim ? attractJobs(template, storeName, names) : template),
+      env: [
+        ...SPARING_MEMORY.filter(({ name }) => !template.env?.some((one) => one.name === name)),
+        ...(template.env ?? []),
+      ],
       volumes: [
         { name: 'job-spool', emptyDir: {} },
         ...credentials.map(({ volume }) => volume),

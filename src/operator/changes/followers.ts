@@ -19,6 +19,7 @@ const ENDED_JOB_AGE_MS = 15_000;
 const HEALTHY_JOB_AGE_MS = 600_000;
 const DENIED = 'STORE_ACCESS_DENIED';
 const FIRST_RENEWAL_MS = 60_000;
+/** Two pods that both follow are ahead by turns. */
 const CAUGHT_UP_SECONDS = 10;
 /** How long an outdated Job stays for changes that only its pod has, counted from the last time that they were safe. */
 const MOST_WAITING_SECONDS = 24 * 3600;
@@ -64,8 +65,7 @@ export function needsNewCredentials(
 }
 
 function isOlder({ metadata }: Live<Job>, ms: number, now: Date): boolean {
-  const created = new Date(metadata.creationTimestamp);
-  return now.getTime() - created.getTime() >= ms || isAhead(created, now);
+  return now.getTime() - Date.parse(metadata.creationTimestamp) >= ms;
 }
 
 function readFollower({ pods, answers, refusedPods }: ChangesObserved, job: Live<Job>, now: Date): Follower {
@@ -125,7 +125,7 @@ function isSpent({ job, stage }: Follower, now: Date): boolean {
   const hasEnded = status?.conditions?.some(
     (one) => one.status === 'True' && ['Complete', 'Failed'].includes(one.type),
   );
-  if (hasEnded) return isOlder(job, ENDED_JOB_AGE_MS, now);
+  if (hasEnded) return isOlder(job, ENDED_JOB_AGE_MS, now) || isAhead(new Date(job.metadata.creationTimestamp), now);
   return stage === 'podless' && (status?.failed ?? 0) > 0 && isOlder(job, HEALTHY_JOB_AGE_MS, now);
 }
 
@@ -163,7 +163,6 @@ const isFollowing = ({ state }: ClusterReport): boolean => state === 'Following'
 function hasCaughtUp(successor: ClusterReport | undefined, older: ClusterReport | undefined): boolean {
   if (successor === undefined || !isFollowing(successor) || successor.safeUntil === undefined) return false;
   const isSameHistory = older !== undefined && older.folder === successor.folder;
-  // Each pod is ahead of the other by turns, so the times are compared with some room.
   return !isSameHistory || successor.atRiskSeconds <= older.atRiskSeconds + CAUGHT_UP_SECONDS;
 }
 

@@ -19,6 +19,7 @@ export interface Kept {
   readonly sizeBytes?: number | undefined;
   /** The ID of the cluster whose data it has. Another cluster may have the same name later. */
   readonly of?: string | undefined;
+  readonly revision?: number | undefined;
   /** Whether a proof found everything in it that should be. */
   readonly proven?: boolean | undefined;
   /** Whether archived changes may have no other snapshot to build on: it was the first of its data, or came after a gap. */
@@ -39,6 +40,8 @@ export interface Retention {
   readonly periods?: ({ readonly zone: Zone } & { readonly [Rule in PeriodRule]?: number | undefined }) | undefined;
   /** For how many days any moment can be restored from archived changes. */
   readonly momentDays?: number | undefined;
+  /** Where these changes go on after gaps. */
+  readonly gapEnds?: readonly { readonly of: string | undefined; readonly revision: number }[] | undefined;
   readonly maxAgeDays?: number | undefined;
   readonly maxTotalBytes?: number | undefined;
 }
@@ -176,18 +179,25 @@ function reasonsOf(
  * The oldest moments build on the newest snapshot before the window. Within the window, the newest of each day keeps restores short. Bases
  * stay for a day longer, as the changes do.
  */
-function listBasesOfMoments(good: readonly Kept[], { momentDays }: Retention, now: Date): readonly Kept[] {
+function listBasesOfMoments(
+  good: readonly Kept[],
+  { momentDays, gapEnds = [] }: Retention,
+  now: Date,
+): readonly Kept[] {
   if (momentDays === undefined) return [];
   if (momentDays === Number.POSITIVE_INFINITY) return good;
   const start = now.getTime() - momentDays * DAY_MS;
   const before = good.find(({ at }) => at.getTime() <= start);
+  const afterGaps = gapEnds.map(({ of, revision }) =>
+    good.findLast((one) => one.of === of && (one.revision ?? 0) >= revision),
+  );
   const days = new Set<string>();
   return good.filter((one) => {
     const at = one.at.getTime();
     const day = `${Math.floor(at / DAY_MS)} ${one.of}`;
     const isNewestOfDay = at > start && !days.has(day);
     days.add(day);
-    return one === before || isNewestOfDay || (one.isBase === true && at > start - DAY_MS);
+    return one === before || isNewestOfDay || ((one.isBase === true || afterGaps.includes(one)) && at > start - DAY_MS);
   });
 }
 

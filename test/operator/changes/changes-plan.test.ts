@@ -201,6 +201,10 @@ describe('credentials that the store refuses', () => {
     expect(plan({ ...both, jobs: both.jobs.slice(1) })).toMatchObject({ created: undefined, deleted: [] });
   });
 
+  test("an operator whose clock is behind Kubernetes' does not renew each new Job at once", () => {
+    expect(plan(start(observe(), denied, -3600)).created).toBeUndefined();
+  });
+
   test('no other Job starts while the store refuses the operator too', () => {
     expect(plan({ ...start(observe(), denied, 900), ...withStores(storeOf('s', false)) }).created).toBeUndefined();
   });

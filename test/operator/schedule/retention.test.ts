@@ -341,6 +341,12 @@ describe('snapshots that archived changes build on', () => {
     ]);
   });
 
+  test('the first one after a gap stays, even if it was taken before the gap was known', () => {
+    const all = [10, 30, 40, 50].map((revision, at) => snapshot(`2026-12-20T0${at}:00Z`, { of: 'a', revision }));
+    const gone = expired(all, { ...twoDays, gapEnds: [{ of: 'a', revision: 25 }] }, now);
+    expect(gone.map(({ revision }) => revision)).toEqual([10, 40]);
+  });
+
   test('a limit on size removes them too, and a clock in doubt removes none', () => {
     const all = ['2026-12-01', '2026-12-02', '2026-12-20', '2026-12-21'].map((time) =>
       snapshot(time, { sizeBytes: 10 }),

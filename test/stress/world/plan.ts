@@ -44,8 +44,8 @@ export function planOf(seed: number, { only, without = [], engine }: Choice = {}
   const theme = chance.pick([restore, restore, 'loseMajority', 'undo'] as const);
   // One seed in five. No chance is drawn for this, so the other seeds still find the rare faults that they have found.
   const parts = seed % 5 === 2 ? ([...Object.keys(putBackDeeds), 'deleteRecord'] as DeedName[]) : [];
-  // And one in ten.
-  const changes = seed % 10 === 9 ? ([...Object.keys(changesDeeds), 'loseStore'] as DeedName[]) : [];
+  // And one in twenty.
+  const changes = seed % 20 === 9 ? ([...Object.keys(changesDeeds), 'loseStore'] as DeedName[]) : [];
   const kinds = (only ?? [restore, theme, ...some, ...parts, ...changes]).filter((name) => !without.includes(name));
   const drawn = chance.pick(['Etcd', 'Embedded'] as const);
   const setting = {

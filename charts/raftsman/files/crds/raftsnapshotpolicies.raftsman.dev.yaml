@@ -865,7 +865,8 @@ spec:
                       type: string
                       maxLength: 32
                     anyMomentSince:
-                      description: The earliest moment that can be restored. Every later one can be too, unless it lies in a gap.
+                      description: "The earliest moment that can be restored. Every later one can be too, unless it lies in a gap. It counts
+                        from the last restore or recovery: earlier moments stay in the store for spec.changes.keepDays."
                       type: string
                       format: date-time
                     gaps:

@@ -108,9 +108,9 @@ function planStore(
   return { actions, trouble, isThere, missing, ...(waitMs === undefined ? {} : { waitMs }) };
 }
 
-function readRules({ spec }: Live<RaftSnapshotPolicy>, entry: CopiesEntry): Retention | ScheduleError {
+function readRules(policy: Live<RaftSnapshotPolicy>, entry: CopiesEntry): Retention | ScheduleError {
   try {
-    return rulesOf(retentionOf(entry), spec);
+    return rulesOf(retentionOf(entry), policy);
   } catch (error) {
     if (error instanceof ScheduleError) return error;
     throw error;
@@ -149,8 +149,8 @@ function keptCopy(copy: Snapshot, needed?: ReadonlySet<string>): Kept {
 
 /** A copy that does not exist yet, as retention would see it. Only the rules would keep it. */
 function asCopied(first: Snapshot): Kept {
-  const { name, at, due, sizeBytes, of, isBase } = keptOf(first);
-  return { name, at, due, sizeBytes, of, isBase, outcome: 'succeeded', deleting: false };
+  const { name, at, due, sizeBytes, of, revision, isBase } = keptOf(first);
+  return { name, at, due, sizeBytes, of, revision, isBase, outcome: 'succeeded', deleting: false };
 }
 
 /** Reasons of a copy that makes progress, or waits for something that comes by itself. */

@@ -1,7 +1,7 @@
 /** Converts specs and runs for retention (operator/schedule/retention.ts). Pure. */
 import { fillChangesDefaults } from '../../../api/changes.ts';
 import { findCondition } from '../../../api/conditions.ts';
-import type { RaftSnapshotPolicySpec } from '../../../api/policy.ts';
+import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RetentionSpec } from '../../../api/retention.ts';
 import type { ScheduledRun } from '../../../api/scheduled.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -13,8 +13,10 @@ import { isAhead, type Kept, periodRules, type Retention, zoneOf } from '../../s
 import { good, hasEnded } from './policy-failures.ts';
 
 /** `spec`: the policy's own retention, or that of its copies. Throws `ScheduleError` if there are periods and the time zone is unknown. */
-export function rulesOf(spec: RetentionSpec, policy: RaftSnapshotPolicySpec): Retention {
-  const { timeZone, failedHistoryLimit: failed, changes } = policy;
+export function rulesOf(spec: RetentionSpec, policy: Pick<RaftSnapshotPolicy, 'spec' | 'status'>): Retention {
+  const { timeZone, failedHistoryLimit: failed, changes } = policy.spec;
+  const { clusterId, lastGaps } = policy.status?.changes ?? {};
+  const gapEnds = lastGaps?.map(({ nextRevision }) => ({ of: clusterId, revision: nextRevision }));
   const { last, hourly, daily, weekly, monthly, yearly, maxAgeDays, maxTotalSize } = spec;
   return {
     last,
@@ -22,7 +24,7 @@ export function rulesOf(spec: RetentionSpec, policy: RaftSnapshotPolicySpec): Re
     periods: periodRules.some((rule) => (spec[rule] ?? 0) > 0)
       ? { zone: zoneOf(timeZone), hourly, daily, weekly, monthly, yearly }
       : undefined,
-    ...(changes && { momentDays: fillChangesDefaults(changes).keepDays }),
+    ...(changes && { momentDays: fillChangesDefaults(changes).keepDays, gapEnds }),
     maxAgeDays,
     maxTotalBytes: quantity(maxTotalSize),
   };
@@ -52,6 +54,7 @@ export function keptOf(snapshot: Live<RaftSnapshot>): Kept {
     due: due && isAhead(due, at) ? undefined : due,
     sizeBytes: status?.sizeBytes,
     of: status?.clusterId,
+    revision: status?.revision,
     isBase: metadata.annotations?.[BASE] !== undefined,
     proven: proof === 'True',
     // The archive is being proven.

@@ -30,7 +30,7 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   run: 'snapshot',
   scheduledReason: 'SnapshotScheduled',
   lastName: 'lastSnapshotName',
-  retention: ({ spec }) => rulesOf(spec.retention, spec),
+  retention: (policy) => rulesOf(policy.spec.retention, policy),
   /** The message of a rejected snapshot has the keys of archives with its name. No other object has them any more. */
   stays: ({ status }) => findCondition(status?.conditions, 'Complete')?.reason === 'Rejected',
   kept: keptOf,
