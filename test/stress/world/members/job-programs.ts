@@ -136,6 +136,9 @@ export function jobPrograms(
     if (verb === 'put-back') return runPutBack(command, machine, owner);
     if (verb === 'verify') return bucket.read(command.env, key).result;
     if (verb === 'moment' && flagIn(command, 'endpoints') !== undefined) return findMoment(command, machine);
+    // With a policy, a restore also looks in its store. The model builds no data from archived changes, so it finds no moment there.
+    if (verb === 'moment' && bucket.reach(command.env))
+      throw coded('ARCHIVE_MOMENT_MISSING', 'the store lacks the moment');
     if (verb !== 'delete' && verb !== 'note' && verb !== 'check' && verb !== 'find') throw story.lack(`job ${verb}`);
     const archives = bucket.reach(command.env);
     if (verb === 'delete') archives.delete(key);
