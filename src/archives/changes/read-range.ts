@@ -107,7 +107,8 @@ export class ChangeRange implements AsyncIterable<readonly Change[]> {
     const [after, until] = [this.#reached, this.#options.until];
     try {
       for (const [id, seconds] of opened.leases) this.leases.set(id, seconds);
-      for (const sample of opened.times) this.times.push(sample);
+      // A second pod may have received the revisions before these much later than the first.
+      for (const sample of opened.times) if (sample.revision >= after) this.times.push(sample);
       const newest = opened.times.at(-1);
       if (newest?.revision === opened.last && newest.time < opened.safeUntil)
         this.times.push({ time: opened.safeUntil, revision: opened.last });

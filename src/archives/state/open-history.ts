@@ -73,7 +73,13 @@ async function withChanges(
     const skewMs = findLead(changes.objects ?? []) || -findLag(taken, times);
     expectOneRevision(joinTimes([{ ...taken, time: 0 }, ...times], history.newest), time, skewMs);
   }
-  return { ...base, history, times: joinTimes([...base.times, ...times], history.newest), changes: applied };
+  // The snapshot's times are rounded up, and by another clock. Where they are later than a change behind it, they would hide that change.
+  const next = times.reduce(
+    (least, one) => (one.revision > applied.after ? Math.min(least, one.time) : least),
+    Number.POSITIVE_INFINITY,
+  );
+  const own = base.times.map((one) => ({ ...one, time: Math.min(one.time, next - 1) }));
+  return { ...base, history, times: joinTimes([...own, ...times], history.newest), changes: applied };
 }
 
 /** The same for one archive that is in no store. */

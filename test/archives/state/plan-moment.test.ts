@@ -109,6 +109,25 @@ describe('a moment behind a snapshot', () => {
     expect(await find(bucket, moment)).toMatchObject({ ...whole(cluster, revision), notes: [] });
   });
 
+  test('has changes that were received before the time of the snapshot, which is rounded up or by another clock', async () => {
+    const bucket = new Bucket();
+    const cluster = new ArchivedCluster(bucket).write('a=1').skip();
+    cluster.now = 2.5;
+    await cluster.snapshot();
+    cluster.now = 1;
+    cluster.write('a=2').now = 3;
+    await cluster.write('a=3').archive();
+    expect(await find(bucket, atMinute(3))).toMatchObject(whole(cluster, 3));
+  });
+
+  test('is not taken back by a second pod that received the same changes later', async () => {
+    const { bucket, cluster } = await begin();
+    const late = new ArchivedCluster(bucket).write('a=1', 'b=1', 'a=2', 'b', 'c=1', 'c=2');
+    late.now = 20;
+    await late.write('a=3', 'd=1', 'e=1').archive(9);
+    expect(await find(bucket, atMinute(8.5))).toMatchObject(whole(cluster, 9));
+  });
+
   test('is exact after quiet hours, with or without a change behind the snapshot', async () => {
     const { bucket, cluster } = await begin();
     for (const now of [200, 400]) {
