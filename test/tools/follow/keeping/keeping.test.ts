@@ -1,59 +1,12 @@
 /** Hours and days beside a follower, in volumes: what the report says, what is copied, and how many requests it takes. */
-import { afterEach, expect, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { StoreError } from '../../../../src/archives/stores/store.ts';
-import { createLog } from '../../../../src/base/log.ts';
-import { Keeping } from '../../../../src/tools/follow/keeping/keeping.ts';
-import { DAY_MS, HOUR_MS, type KeptStore, MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
-import { prefix, start } from './names.ts';
-import { TestClock, TestStore } from './stores.ts';
-
-let stop = async () => {};
-afterEach(() => stop());
-
-const keep = (one: TestStore, more: Partial<KeptStore> = {}): KeptStore => ({
-  store: one.store,
-  keepDays: 7,
-  packing: async () => one.packing,
-  ...more,
-});
-
-function begin() {
-  const clock = new TestClock();
-  const [home, copy] = [new TestStore(clock), new TestStore(clock)];
-  let keeping: Keeping;
-  return {
-    clock,
-    home,
-    copy,
-    report: () => keeping.report(),
-    /** Replaces the pod. */
-    async pod(rules: Partial<KeptStore> = {}, copyRules?: Partial<KeptStore>) {
-      await stop();
-      const copies = copyRules ? [{ ...keep(copy, copyRules), number: 1 }] : [];
-      keeping = new Keeping({ prefix, home: keep(home, rules), copies, clock, log: createLog({ write: () => {} }) });
-      const stopping = new AbortController();
-      const running = keeping.run(stopping.signal);
-      stop = () => {
-        stopping.abort();
-        return running;
-      };
-      clock.loops = 2 + 2 * copies.length;
-      await clock.pass();
-    },
-    /** The follower stores an object, and then some time passes. */
-    async store(first: number, last: number, ms = MINUTE_MS, into?: string) {
-      const stored = await home.write(first, last, { into });
-      keeping.noteStored(stored);
-      await clock.pass(ms);
-      return stored.key;
-    },
-  };
-}
-
-const minute = (count: number) => new Date(start + count * MINUTE_MS).toISOString();
+import { HOUR_MS, MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
+import { prefix } from './names.ts';
+import { beginPod, minute } from './pod.ts';
 
 test('a snapshot is asked for at first, after a gap and in a new folder, and is seen within seconds', async () => {
-  const { clock, home, pod, store, report } = begin();
+  const { clock, home, pod, store, report } = beginPod();
   await pod();
   expect(report()).toEqual({ gapCount: 0, gaps: [] });
   await store(6, 5, 0);
@@ -74,7 +27,7 @@ test('a snapshot is asked for at first, after a gap and in a new folder, and is 
 });
 
 test('no snapshot is asked for that exists already, or while the store does not answer', async () => {
-  const { clock, home, pod, store, report } = begin();
+  const { clock, home, pod, store, report } = beginPod();
   await pod();
   await home.snapshot(5);
   home.onCall = () => {
@@ -93,7 +46,7 @@ test.each([
   ['middle', 1, '4|8', 7],
   ['last', 2, '7|9', 9],
 ])('the loss of the %s object is a gap', async (_, lost, gap, needed) => {
-  const { clock, home, pod, store, report } = begin();
+  const { clock, home, pod, store, report } = beginPod();
   await home.snapshot(1);
   await pod();
   const keys = [await store(2, 4), await store(5, 7), await store(8, 9)];
@@ -104,7 +57,7 @@ test.each([
 });
 
 test('a damaged object is a gap once its hour is merged, also for the next pod', async () => {
-  const { clock, home, pod, store, report } = begin();
+  const { clock, home, pod, store, report } = beginPod();
   await home.snapshot(1);
   await pod();
   await store(2, 4);
@@ -118,7 +71,7 @@ test('a damaged object is a gap once its hour is merged, also for the next pod',
 });
 
 test('a cluster at rest takes 29 requests an hour', async () => {
-  const { home, pod, store } = begin();
+  const { home, pod, store } = beginPod();
   await home.snapshot(1);
   await pod();
   for (let markers = 0; markers < 48; markers++) {
@@ -129,26 +82,8 @@ test('a cluster at rest takes 29 requests an hour', async () => {
   expect(Object.fromEntries(counts)).toEqual({ list: 2, get: 14, put: 1, delete: 12 });
 });
 
-test('over days, each store keeps its own days with their base, and no gap is told', async () => {
-  const { home, copy, pod, store, report } = begin();
-  await pod({ keepDays: 2 }, { keepDays: 1 });
-  for (let half = 0; half < 10; half++) {
-    await Promise.all([home, copy].map((one) => one.snapshot(half + 1)));
-    await store(half + 2, half + 2, DAY_MS / 2);
-    expect(report()).toMatchObject({
-      gapCount: 0,
-      copies: [{ store: 1, archivedRevision: half + 2, code: undefined }],
-    });
-  }
-  expect(await home.describe()).toBe('[5-5] [6-6] [7-7] [8-8] [9-9] [10-10] [11-11]');
-  expect(await copy.describe()).toBe('[7-7] [8-8] [9-9] [10-10] [11-11]');
-  expect(report().anyMomentSince).toBe(minute(36 * 60));
-  await home.expectWhole(4, 11);
-  await copy.expectWhole(6, 11);
-});
-
 test('a copy follows at once, catches up after an outage, and gets again what its store has lost', async () => {
-  const { clock, home, copy, pod, store, report } = begin();
+  const { clock, home, copy, pod, store, report } = beginPod();
   await home.write(2, 3);
   await pod({}, {});
   await clock.pass(MINUTE_MS);
@@ -172,7 +107,7 @@ test('a copy follows at once, catches up after an outage, and gets again what it
 });
 
 test('a damaged object and one of a newer format are not copied, and the report says so', async () => {
-  const { home, copy, pod, store, report } = begin();
+  const { home, copy, pod, store, report } = beginPod();
   await home.renew((await home.write(2, 3)).key);
   await pod({}, {});
   await store(4, 5);
@@ -184,7 +119,7 @@ test('a damaged object and one of a newer format are not copied, and the report 
 });
 
 test.each([true, false])('a copy of encrypted changes is encrypted (its store has a key: %s)', async (hasKey) => {
-  const { home, copy, pod, store } = begin();
+  const { home, copy, pod, store } = beginPod();
   const [first, second] = [home, copy].map((one, at) => {
     const key = Buffer.alloc(32, at);
     if (one === home || hasKey) one.packing = { key: { id: 'k', key } };

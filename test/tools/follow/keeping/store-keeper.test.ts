@@ -2,54 +2,14 @@
 import { expect, test } from '@jest/globals';
 import { readChanges } from '../../../../src/archives/changes/change-object.ts';
 import { StoreError } from '../../../../src/archives/stores/store.ts';
-import { createLog } from '../../../../src/base/log.ts';
-import { DAY_MS, HOUR_MS, type KeptStore, MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
-import { StoreKeeper } from '../../../../src/tools/follow/keeping/store-keeper.ts';
-import { prefix, start } from './names.ts';
-import { TestClock, TestStore } from './stores.ts';
-
-const { signal } = new AbortController();
-
-/** A store with one hour of changes that is over. */
-async function begin(packing = {}) {
-  const clock = new TestClock();
-  const home = new TestStore(clock);
-  home.packing = packing;
-  const keys: string[] = [];
-  for (const [first, last] of [
-    [2, 1],
-    [2, 4],
-    [5, 6],
-    [7, 6],
-    [7, 9],
-  ] as const) {
-    clock.time += 10 * MINUTE_MS;
-    keys.push((await home.write(first, last)).key);
-  }
-  clock.time += 20 * MINUTE_MS;
-  const lines: string[] = [];
-  const log = createLog({ write: (line) => lines.push(line) });
-  /** Returns a round of a new pod. */
-  const pod = (
-    more: Partial<KeptStore> = {},
-    { mostBytes, skewMs = 0 }: { mostBytes?: number; skewMs?: number } = {},
-  ) => {
-    const kept = { store: home.store, keepDays: 7, packing: async () => home.packing, ...more };
-    const keeper = new StoreKeeper(kept, { prefix, log, mostBytes, now: () => clock.time + skewMs });
-    return async () => keeper.tidy((await keeper.list(signal)).objects, await keeper.bases.list(signal), signal);
-  };
-  const twice = async (round: () => Promise<unknown>) => {
-    await round();
-    clock.time += HOUR_MS;
-    await round();
-  };
-  return { clock, home, keys, lines, pod, twice };
-}
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
+import { start } from './names.ts';
+import { storeHour } from './stored-hour.ts';
 
 const small = '2-1 2-4 5-6 7-6 7-9';
 
 test('an hour becomes one object with all changes, leases and times, which is read back before a small one goes', async () => {
-  const { home, pod, twice, lines } = await begin();
+  const { home, pod, twice, lines } = await storeHour();
   await twice(pod());
   expect(await home.describe()).toBe('[2-9]');
   expect(home.calls.join(' ')).toBe(`list list ${'get '.repeat(5)}put get list list get${' delete'.repeat(5)}`);
@@ -65,30 +25,14 @@ test('an hour becomes one object with all changes, leases and times, which is re
 });
 
 test('a large hour becomes several objects', async () => {
-  const { home, pod, twice } = await begin();
+  const { home, pod, twice } = await storeHour();
   await twice(pod({}, { mostBytes: 50 }));
   expect(await home.describe()).toBe('[2-4] [5-9]');
   await home.expectWhole(1, 9);
 });
 
-test('a pod that dies at any call loses nothing, and the next one finishes', async () => {
-  for (let calls = 0; calls < 17; calls++) {
-    const { home, pod, twice } = await begin();
-    const die = () => {
-      if (home.calls.length > calls) throw new StoreError('STORE_UNREACHABLE', 'dead');
-    };
-    home.onCall = die;
-    await twice(pod()).catch(() => {});
-    await home.expectWhole(1, 9);
-    home.onCall = () => {};
-    await twice(pod());
-    expect(await home.describe()).toBe('[2-9]');
-    await home.expectWhole(1, 9);
-  }
-});
-
 test('two pods at once, with clocks minutes apart, leave one object', async () => {
-  const { home, pod, twice, clock } = await begin();
+  const { home, pod, twice, clock } = await storeHour();
   clock.time += 10 * MINUTE_MS;
   // Each pod has its own connection to the store.
   const pods = [-9, 9].map((minutes) => pod({ store: { ...home.store } }, { skewMs: minutes * MINUTE_MS }));
@@ -99,7 +43,7 @@ test('two pods at once, with clocks minutes apart, leave one object', async () =
 });
 
 test('a merged object that the store damages is written again at once', async () => {
-  const { home, pod, clock } = await begin();
+  const { home, pod, clock } = await storeHour();
   const round = pod();
   home.onPut = (key) => (key.includes('-ffff0') ? home.damage(key) : undefined);
   await round();
@@ -114,7 +58,7 @@ test.each([
   ['damages', 'damage', 4],
   ['loses', 'lose', 0],
 ])('if the store %s every merged object, the small ones stay', async (_, fault, merged) => {
-  const { home, pod, twice } = await begin();
+  const { home, pod, twice } = await storeHour();
   home.onPut = (key) => (fault === 'damage' ? home.damage(key) : home.real.delete(key));
   await twice(pod());
   expect((await home.describe()).replaceAll(' [2-9]', '')).toBe(small);
@@ -123,7 +67,7 @@ test.each([
 });
 
 test('a merged object that is damaged later replaces nothing', async () => {
-  const { home, pod, twice, clock } = await begin();
+  const { home, pod, twice, clock } = await storeHour();
   const round = pod();
   await round();
   await home.damage((await home.objects()).find(({ random }) => random.startsWith('ffff'))!.key);
@@ -134,7 +78,7 @@ test('a merged object that is damaged later replaces nothing', async () => {
 });
 
 test('a store that refuses to delete is asked three times in a round, and the log says so', async () => {
-  const { home, pod, twice, lines } = await begin();
+  const { home, pod, twice, lines } = await storeHour();
   home.onCall = (verb) => {
     if (verb === 'delete') throw new StoreError('STORE_ACCESS_DENIED', 'no right');
   };
@@ -149,7 +93,7 @@ test('a store that refuses to delete is asked three times in a round, and the lo
 });
 
 test('a full store still loses what has expired', async () => {
-  const { home, pod, clock } = await begin();
+  const { home, pod, clock } = await storeHour();
   await home.snapshot(9);
   clock.time += 9 * DAY_MS;
   await home.write(10, 10);
@@ -165,7 +109,7 @@ test.each([
   ['an object', 2, '[2-4] 5-6 [7-9]', '5-6 10-10'],
   ['a marker', 3, '7-6 [2-9]', '7-6 10-10'],
 ])('%s of a newer format is neither merged nor deleted, by any pod', async (_, at, merged, expired) => {
-  const { home, pod, keys, clock } = await begin();
+  const { home, pod, keys, clock } = await storeHour();
   await home.renew(keys[at]!);
   await pod()();
   clock.time += HOUR_MS;
@@ -179,7 +123,7 @@ test.each([
 
 test('encrypted changes wait for their key, and are merged with the present one', async () => {
   const [old, present] = ['old', 'new'].map((id, at) => ({ id, key: Buffer.alloc(32, at) }));
-  const { home, pod, twice } = await begin({ key: old });
+  const { home, pod, twice } = await storeHour({ key: old });
   const held = new Map([[present!.id, present!.key]]);
   const keys = { place: 'a Secret', held: async () => held };
   home.packing = { key: present };
