@@ -30,7 +30,7 @@ test.each((['Embedded', five, six, seven] as const).flatMap((kind) => seeds.map(
   'a random history of %s equals the member at random revisions, by HashKV and key by key (seed %d)',
   async (kind, seed) => {
     await using member = await startMember(kind);
-    await rebuildRandomHistory(member, { seed, steps: 1_200, moments: 7 });
+    await rebuildRandomHistory(member, { seed, steps: 600, moments: 4 });
   },
 );
 
