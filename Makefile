@@ -98,8 +98,8 @@ soak: $(INSTALLED) ## Random operations and faults on real clusters of both engi
 soak-kubernetes: $(INSTALLED) ## A Kubernetes kept in three members whose leaders are killed for MINUTES=10, nothing lost, nothing stale (root)
 	@$(RUN) test/stress/soak/kubernetes.ts --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(ARGS)
 
-disasters: $(INSTALLED) ## Wrong writes, and two of three nodes lost, under writing clients: prints for how long they waited (root; MEGABYTES=512 for more data)
-	@RAFTSMAN_MEGABYTES=$(MEGABYTES) $(MAKE) test-e2e ARGS='$(or $(ARGS),test/e2e/wrong-write test/e2e/lost-quorum)'
+disasters: $(INSTALLED) ## Wrong writes, two of three nodes lost, and a deleted namespace, under writing clients: prints how long they waited and what they lost (root; MEGABYTES=512 for more data)
+	@RAFTSMAN_MEGABYTES=$(MEGABYTES) $(MAKE) test-e2e ARGS='$(or $(ARGS),test/e2e/wrong-write test/e2e/lost-quorum test/e2e/lost-namespace)'
 
 sim: $(INSTALLED) ## Whole clusters simulated, SEEDS=2000 of them or one SEED=, every promise checked at every step
 	@$(RUN) test/stress/sim/sim.ts $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),2000)) $(ARGS)

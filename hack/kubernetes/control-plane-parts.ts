@@ -89,7 +89,12 @@ export const controllersReady = (api: Api, parts: readonly Part[], progress: Pro
     ),
   );
 
-async function startEtcd(sandbox: Sandbox, folder: string, programs: Programs, addresses: Addresses): Promise<Storage> {
+export async function startEtcd(
+  sandbox: Sandbox,
+  folder: string,
+  programs: Programs,
+  addresses: Addresses,
+): Promise<Storage> {
   const local = 'http://127.0.0.1:2379';
   const { url, storageFlags } = prepareStorageAccess(folder, addresses, 'Etcd');
   const etcd = startPart(sandbox, folder, 'etcd', [

@@ -41,6 +41,13 @@ export interface CompareOptions {
   readonly connection?: ClientsOptions['connection'];
 }
 
+/** A key as a member or an archive has it. */
+export interface Found {
+  readonly value: Uint8Array;
+  readonly revision: number;
+  readonly version: number;
+}
+
 const ascii = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 /** After this many puts, a writer reads its last one back, with a linearizable read. */
 const readEvery = 16;
@@ -154,7 +161,7 @@ export class Clients {
   /** Reads all data from one member's own state, and compares them. The clients must be stopped first. */
   async compare(endpoint: string, options: CompareOptions = {}): Promise<Comparison> {
     const { seed } = this.#options;
-    const found = new Map<string, { value: Uint8Array; revision: number; version: number }>();
+    const found = new Map<string, Found>();
     const digest = createHash('sha256');
     const client = new EtcdClient({
       ...(options.connection ?? this.#options.connection)?.(),
@@ -171,7 +178,13 @@ export class Clients {
     } finally {
       client.close();
     }
-    const upTo = options.upTo ?? Number.POSITIVE_INFINITY;
+    return { ...this.compareKeys(found, options.upTo), digest: digest.digest('hex').slice(0, 16) };
+  }
+
+  /** Compares the keys below the seed with what was acknowledged up to a revision. It ignores all other keys. */
+  compareKeys(keys: ReadonlyMap<string, Found>, upTo = Number.POSITIVE_INFINITY): Omit<Comparison, 'digest'> {
+    const { seed } = this.#options;
+    const found = new Map([...keys].filter(([key]) => key.startsWith(`${seed}/`)));
     const wrong = [...this.#stale];
     let acknowledged = 0;
     let unansweredThere = 0;
@@ -200,7 +213,7 @@ export class Clients {
       }
     }
     for (const key of found.keys()) wrong.push(`${key} is there and was never written`);
-    return { acknowledged, unansweredThere, wrong: wrong.slice(0, 20), digest: digest.digest('hex').slice(0, 16) };
+    return { acknowledged, unansweredThere, wrong: wrong.slice(0, 20) };
   }
 }
 

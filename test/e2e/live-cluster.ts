@@ -293,3 +293,13 @@ export function processesOf(uid: string): number[] {
     })
     .map(Number);
 }
+
+/** Leaves out those that the kubelet has ended meanwhile. */
+export function signalProcesses(processes: readonly number[], signal: NodeJS.Signals): void {
+  for (const pid of processes)
+    try {
+      process.kill(pid, signal);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+    }
+}

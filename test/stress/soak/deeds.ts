@@ -2,10 +2,15 @@
 import { execFile } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { s3 } from '../../../hack/kubernetes/s3.ts';
+import { findFollowPod } from '../../e2e/archiving.ts';
 import { operatorReady, systemNamespace } from '../../e2e/install.ts';
-import { LiveCluster, processesOf } from '../../e2e/live-cluster.ts';
+import { LiveCluster, processesOf, signalProcesses } from '../../e2e/live-cluster.ts';
 import { patientClient } from '../../etcd/client.ts';
 import type { Life } from './life.ts';
+
+/** For the snapshots of deeds. Some are deleted again, so archived changes must not build on them. */
+export const OTHER_STORE = 'by-hand';
 
 export interface Deed {
   readonly name: string;
@@ -16,6 +21,8 @@ export interface Deed {
   readonly engine?: 'Etcd';
   /** Clients cannot write during this deed, so their pause is not measured. */
   readonly outage?: true;
+  /** The deed uses or disturbs the store or the follow pod. Both clusters share these, so such deeds take turns. */
+  readonly withStore?: true;
   readonly run: (life: Life) => Promise<unknown>;
 }
 
@@ -135,26 +142,94 @@ const deeds: readonly Deed[] = [
     name: 'history compacted',
     weight: 1,
     atLeast: 1,
-    run: async ({ cluster, clients }) => {
-      // Clients that have just begun know no revision yet, and an already compacted one would be refused.
-      await clients.more(1, 60_000);
-      const client = patientClient({ endpoints: await cluster.urls(), ...cluster.connection() });
-      try {
-        await client.compact(clients.revision, true);
-      } finally {
-        client.close();
-      }
-    },
+    run: (life) => compact(life),
   },
   { name: 'operator blinded', weight: 2, atLeast: 3, run: (life) => blinded(life) },
   { name: 'users turned on or off', weight: 2, atLeast: 1, engine: 'Etcd', run: (life) => turnUsers(life) },
-  { name: 'record created anew', weight: 2, atLeast: 1, run: (life) => createdAnew(life) },
-  { name: 'snapshot', weight: 1, atLeast: 1, run: (life) => snapshot(life) },
-  { name: 'restore into another cluster', weight: 1, atLeast: 1, run: (life) => restore(life) },
+  { name: 'record created anew', weight: 2, atLeast: 1, withStore: true, run: (life) => createdAnew(life) },
+  { name: 'snapshot', weight: 1, atLeast: 1, withStore: true, run: (life) => snapshot(life) },
+  {
+    name: 'restore into another cluster',
+    weight: 1,
+    atLeast: 1,
+    withStore: true,
+    run: (life) => restoreSnapshot(life),
+  },
+  { name: 'moment restored into another cluster', weight: 1, atLeast: 1, withStore: true, run: restoreMoment },
+  disturbArchiving('follow pod deleted', async ({ kubectl, cluster }) => {
+    const { name } = await findFollowPod(kubectl, cluster.name);
+    await kubectl.run(['delete', 'pod', name, '--wait=false', '--ignore-not-found']);
+  }),
+  disturbArchiving('follow pod: kill -9', async (life) => signalProcesses(await findFollower(life), 'SIGKILL')),
+  disturbArchiving('follow pod stopped for a while', async (life) =>
+    whileStopped(await findFollower(life), () => delay(500 + life.chance.below(30_000))),
+  ),
+  disturbArchiving('history compacted while the follow pod is dead', async (life) => {
+    const follower = await findFollower(life);
+    await whileStopped(follower, async () => {
+      await life.clients.more(50, 60_000);
+      await compact(life);
+      signalProcesses(follower, 'SIGKILL');
+    });
+  }),
+  disturbArchiving('store away for a while', (life) =>
+    whileStoreIsAway(life, () => delay(500 + life.chance.below(45_000))),
+  ),
+  disturbArchiving('history compacted while the store is away', (life) =>
+    whileStoreIsAway(life, async () => {
+      await life.clients.more(200, 60_000);
+      await compact(life);
+    }),
+  ),
+  disturbArchiving('store stopped for a while', async ({ kubectl, chance }) => {
+    const pods = await kubectl.in(s3.namespace).list('pods');
+    const processes = pods.flatMap(({ metadata }) => processesOf(metadata.uid));
+    await whileStopped(processes, () => delay(500 + chance.below(45_000)));
+  }),
 ];
 
 export const deedsFor = (size: number, type: string): readonly Deed[] =>
   deeds.filter(({ atLeast, engine }) => size >= atLeast && (engine === undefined || engine === type));
+
+async function compact({ cluster, clients }: Life): Promise<void> {
+  // Clients that have just begun know no revision yet, and an already compacted one would be refused.
+  await clients.more(1, 60_000);
+  const client = patientClient({ endpoints: await cluster.urls(), ...cluster.connection() });
+  try {
+    await client.compact(clients.revision, true);
+  } finally {
+    client.close();
+  }
+}
+
+/** After the disturbance, the store must get the newest write. */
+function disturbArchiving(name: string, disturb: Deed['run']): Deed {
+  const run = async (life: Life) => {
+    await disturb(life);
+    await life.changes.untilStored(life.revision);
+  };
+  return { name, weight: 1, atLeast: 1, withStore: true, run };
+}
+
+const findFollower = async ({ kubectl, cluster }: Life) => (await findFollowPod(kubectl, cluster.name)).processes;
+
+async function whileStopped(processes: readonly number[], meanwhile: () => Promise<unknown>): Promise<void> {
+  signalProcesses(processes, 'SIGSTOP');
+  await meanwhile().finally(() => signalProcesses(processes, 'SIGCONT'));
+}
+
+async function whileStoreIsAway({ kubectl }: Life, meanwhile: () => Promise<unknown>): Promise<void> {
+  const store = kubectl.in(s3.namespace);
+  const deployment = `deployment/${s3.service}`;
+  await store.run(['scale', deployment, '--replicas=0']);
+  try {
+    await store.run(['wait', '--for=delete', 'pod', '--all', '--timeout=120s']);
+    await meanwhile();
+  } finally {
+    await store.run(['scale', deployment, '--replicas=1']);
+    await store.run(['rollout', 'status', deployment, '--timeout=120s']);
+  }
+}
 
 /** The operator reaches no member for a while. Meanwhile an update is due, and a process ends. The operator must leave all pods alone. */
 async function blinded(life: Life): Promise<void> {
@@ -230,20 +305,34 @@ async function snapshot(
 ): Promise<{ name: string; revision: number }> {
   const name = `soak-${cluster.name}-${chance.below(2 ** 31).toString(36)}`;
   await kubectl.apply(
-    manifest('RaftSnapshot', name, { clusterName: cluster.name, storeName: 'backups', deletionPolicy }),
+    manifest('RaftSnapshot', name, { clusterName: cluster.name, storeName: OTHER_STORE, deletionPolicy }),
   );
   const taken = await kubectl.untilCondition('raftsnapshot', name, { type: 'Complete', status: 'True' }, 300_000);
   return { name, revision: Number(taken.status?.['revision']) };
 }
 
-/** The restored cluster must have exactly what was acknowledged up to the snapshot. */
-async function restore(life: Life): Promise<void> {
-  const { kubectl, cluster, engine } = life;
+async function restoreSnapshot(life: Life): Promise<void> {
   const { name: snapshotName, revision } = await snapshot(life);
+  await restore(life, { snapshotName }, revision);
+  await life.kubectl.run(['delete', 'raftsnapshot', snapshotName]);
+}
+
+/** The moment lies behind all snapshots and gaps. */
+async function restoreMoment(life: Life): Promise<void> {
+  await life.changes.untilWhole(life.revision);
+  await life.clients.more(100, 60_000);
+  const { revision } = life;
+  await life.changes.untilStored(revision);
+  await restore(life, { moment: { clusterName: life.cluster.name, storeName: 'backups', revision } }, revision);
+}
+
+/** The restored cluster must have exactly what was acknowledged up to the revision. */
+async function restore(life: Life, source: object, revision: number): Promise<void> {
+  const { kubectl, cluster, engine } = life;
   const name = `${cluster.name}-again`;
   const spec = { replicas: 1, engine: engine.spec, storage: { size: '1Gi' } };
   const target = { newCluster: { name, spec } };
-  await kubectl.apply(manifest('RaftRestore', name, { source: { snapshotName }, target }));
+  await kubectl.apply(manifest('RaftRestore', name, { source, target }));
   try {
     await kubectl.untilCondition('raftrestore', name, { type: 'Complete', status: 'True' }, 300_000);
     const again = await LiveCluster.of(kubectl, name, 'operator');
@@ -258,7 +347,6 @@ async function restore(life: Life): Promise<void> {
     const left = ['-l', `raftsman.dev/cluster=${name}`];
     await kubectl.run(['wait', '--for=delete', 'pod', ...left, '--timeout=120s']);
     await kubectl.run(['delete', 'pvc', ...left]);
-    await kubectl.run(['delete', 'raftsnapshot', snapshotName]);
   }
 }
 

@@ -1,9 +1,11 @@
 /** One cluster in the soak. One deed after another happens to it, while clients write. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { withLock } from '../../../hack/kubernetes/lock.ts';
 import { Clients } from '../../clients/clients.ts';
 import type { EngineUnderTest } from '../../e2e/day.ts';
 import type { Kubectl } from '../../e2e/kubectl.ts';
 import { LiveCluster } from '../../e2e/live-cluster.ts';
+import { ArchivedChanges } from './archived-changes.ts';
 import type { Deed } from './deeds.ts';
 import { deedsFor, manifest } from './deeds.ts';
 import type { Chance } from './random.ts';
@@ -17,6 +19,8 @@ const calmWithinMs = 300_000;
 const deedsPerRound = 12;
 /** After this time, the operator has noticed a deed through a watch or a poll, in milliseconds. */
 const noticedWithinMs = 3_000;
+
+const STORE_LOCK = 'soak-store';
 
 export interface Done {
   count: number;
@@ -34,6 +38,7 @@ export class Life {
   readonly kubectl: Kubectl;
   readonly cluster: LiveCluster;
   readonly chance: Chance;
+  readonly changes: ArchivedChanges;
   readonly tally = new Map<string, Done>();
   readonly #say: (line: string) => void;
   readonly #rounds: Clients[] = [];
@@ -50,6 +55,7 @@ export class Life {
     await kubectl.apply(manifest('RaftCluster', name, spec));
     const life = new Life(engine, kubectl, await LiveCluster.of(kubectl, name, 'operator'), chance, say);
     await life.cluster.calm(3, calmWithinMs);
+    await life.changes.begin();
     life.#write();
     return life;
   }
@@ -65,6 +71,7 @@ export class Life {
     this.kubectl = kubectl;
     this.cluster = cluster;
     this.chance = chance;
+    this.changes = new ArchivedChanges(cluster);
     this.#say = say;
   }
 
@@ -74,6 +81,11 @@ export class Life {
 
   get acknowledged(): number {
     return this.#rounds.reduce((sum, { acknowledged }) => sum + acknowledged, 0);
+  }
+
+  /** The highest revision of an acknowledged write. */
+  get revision(): number {
+    return Math.max(...this.#rounds.map(({ revision }) => revision));
   }
 
   #write(): void {
@@ -88,13 +100,16 @@ export class Life {
     while (!ended()) {
       const { spec } = await this.cluster.get();
       const deed = this.chance.weighted(deedsFor(spec.replicas, this.engine.type));
-      await this.#do(deed).catch((error: Error) => {
+      await (deed.withStore ? withLock(STORE_LOCK, () => this.#do(deed)) : this.#do(deed)).catch((error: Error) => {
         throw new SoakError(`${this.cluster.name}, after "${deed.name}": ${error.message}`);
       });
       if (++this.#deeds % deedsPerRound === 0) await this.#newRound();
     }
     await this.clients.stop();
     await this.compareWith(this.cluster);
+    await withLock(STORE_LOCK, () => this.changes.check(this.#rounds, this.chance)).catch((error: Error) => {
+      throw new SoakError(`${this.cluster.name}, archived changes: ${error.message}`);
+    });
   }
 
   async #do(deed: Deed): Promise<void> {
@@ -149,6 +164,7 @@ export class Life {
 
   async end(): Promise<void> {
     await this.#rounds.at(-1)?.stop();
+    await this.changes.end();
     await this.cluster.close();
   }
 }

@@ -1,6 +1,7 @@
 /**
  * `make soak MINUTES=60`: random operations and faults on real clusters of both engines, while clients write. At the end, all acknowledged
- * writes are compared with every member. If a write is lost or a cluster does not recover, it keeps everything as it is, and exits with 1.
+ * writes are compared with every member, and with moments that are rebuilt from archived changes. If a write is lost, a gap was not told or
+ * a cluster does not recover, it keeps everything as it is, and exits with 1.
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -15,6 +16,8 @@ import { embedded, etcd } from '../../e2e/engines.ts';
 import { install, systemNamespace } from '../../e2e/install.ts';
 import { Kubectl } from '../../e2e/kubectl.ts';
 import { example } from '../../e2e/namespace.ts';
+import { formatChecked, STORE_PREFIX } from './archived-changes.ts';
+import { OTHER_STORE } from './deeds.ts';
 import { type Done, Life } from './life.ts';
 import { Chance } from './random.ts';
 
@@ -67,14 +70,17 @@ async function ground(name: string): Promise<Kubectl> {
   const kubectl = new Kubectl({ kubectl: await tool('kubectl'), kubeconfig, namespace: 'default' });
   const values = ['etcd.repository=etcd'];
   await install({ helm: await tool('helm'), kubeconfig, kubectl, image, values });
-  await kubectl.apply(example('store-s3.yaml', { 'prefix: demo': 'prefix: soak' }));
+  await kubectl.apply(example('store-s3.yaml', { 'prefix: demo': `prefix: ${STORE_PREFIX}` }));
+  const other = { 'prefix: demo': `prefix: ${OTHER_STORE}`, 'name: backups': `name: ${OTHER_STORE}` };
+  await kubectl.apply(example('store-s3.yaml', other));
   return kubectl;
 }
 
 function tell(lives: readonly Life[]): void {
-  for (const { engine, tally, acknowledged } of lives) {
+  for (const { engine, tally, acknowledged, changes } of lives) {
     const total = [...tally.values()].reduce((sum, { count }) => sum + count, 0);
     process.stdout.write(`\n${engine.type}: ${total} deeds, ${acknowledged} acknowledged writes\n`);
+    if (changes.checked) process.stdout.write(`${formatChecked(changes.checked)}\n`);
     process.stdout.write('  count  mean s  longest pause ms\n');
     const row = ([name, { count, seconds, longestPauseMs }]: [string, Done]) =>
       `  ${String(count).padStart(5)}  ${(seconds / count).toFixed(1).padStart(6)}  ${String(Math.round(longestPauseMs)).padStart(16)}  ${name}\n`;

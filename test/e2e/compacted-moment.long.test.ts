@@ -1,0 +1,82 @@
+/** Running clusters go back to moments that only archived changes have, while pods of Raftsman are deleted. */
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import type { ChangesStatus } from '../../src/api/changes.ts';
+import { raftRestore } from '../../src/api/kinds.ts';
+import { patientClient } from '../etcd/client.ts';
+import { patienceMs, until } from '../setup/until.ts';
+import { findFollowPod, isCompacted, policyWithChanges, untilArchived } from './archiving.ts';
+import { operatorReady, systemNamespace } from './install.ts';
+import type { Kubectl } from './kubectl.ts';
+import type { LiveCluster } from './live-cluster.ts';
+import { example, newNamespace, removeNamespace } from './namespace.ts';
+import { expectData, orderRestore, outcomeOf, withBothEngines, writeBatch } from './restoring.ts';
+
+let kubectl: Kubectl;
+beforeAll(async () => {
+  kubectl = await newNamespace('e2e-compacted');
+  await kubectl.apply(example('store-s3.yaml', { 'prefix: demo': `prefix: ${kubectl.namespace}` }));
+});
+afterAll(() => removeNamespace(kubectl));
+
+/** Writes two batches, and compacts the history once it is archived. Resolves to the moment between them. */
+async function writeAndCompact(cluster: LiveCluster, batch: string) {
+  const good = await writeBatch(cluster, `good-${batch}`);
+  const { revision } = (await writeBatch(cluster, `bad-${batch}`)).source.moment;
+  const isArchived = ({ archivedRevision = 0 }: ChangesStatus) => archivedRevision >= revision;
+  const changes = await untilArchived(kubectl, cluster.name, isArchived);
+  const target = { url: (await cluster.urls())[0]!, ...cluster.connection() };
+  const client = patientClient({ endpoints: [target.url], ...cluster.connection() });
+  await client.compact(revision, true).finally(() => client.close());
+  expect(await isCompacted(target, good.source.moment.revision)).toBe(true);
+  // The source names no store: the restore must find the policy's.
+  return { ...good, changes };
+}
+
+type Compacted = Awaited<ReturnType<typeof writeAndCompact>>;
+
+/** `disturb` runs while the members start with the restored data. */
+async function restoreDisturbed(
+  cluster: LiveCluster,
+  name: string,
+  moment: Compacted,
+  disturb: () => Promise<unknown>,
+): Promise<void> {
+  const readStatus = async () => (await cluster.kube.get(raftRestore, { namespace: kubectl.namespace, name })).status;
+  await orderRestore(cluster, name, moment.source);
+  const begun = await until(`${name} to replace the data`, async () => {
+    const status = await readStatus();
+    return (status?.replacement?.step === 'Replacing' || status?.completionTime !== undefined) && status;
+  });
+  expect(begun).not.toHaveProperty('completionTime');
+  await disturb();
+  expect(await outcomeOf(cluster, name)).toMatchObject({ reason: 'Succeeded' });
+  expect((await readStatus())?.archive?.changes).toBeDefined();
+  await expectData(cluster, moment);
+}
+
+async function restartOperator(): Promise<void> {
+  await kubectl.in(systemNamespace).run(['delete', 'pods', '--all']);
+  await operatorReady(kubectl, patienceMs);
+}
+
+test('a compacted moment is restored although the follow pod is deleted, and a later one although the operator restarts', () =>
+  withBothEngines(kubectl, 'compacted', async (cluster) => {
+    const { name } = cluster;
+    await kubectl.apply(policyWithChanges(name, 2));
+    await untilArchived(kubectl, name);
+
+    const first = await writeAndCompact(cluster, 'first');
+    await restoreDisturbed(cluster, `${name}-first`, first, async () => {
+      const pod = await findFollowPod(kubectl, name);
+      await kubectl.run(['delete', 'pod', pod.name, '--wait=false', '--ignore-not-found']);
+    });
+
+    // These batches are newer than the snapshot of the restored data, so the next restore shows that archiving has gone on.
+    await untilArchived(kubectl, name, ({ clusterId }) => clusterId !== first.changes.clusterId);
+    const second = await writeAndCompact(cluster, 'second');
+    await restoreDisturbed(cluster, `${name}-second`, second, restartOperator);
+
+    const { revision } = (await writeBatch(cluster, 'last')).source.moment;
+    const last = await untilArchived(kubectl, name, ({ archivedRevision = 0 }) => archivedRevision >= revision);
+    expect([first.changes.gaps, second.changes.gaps, last.gaps]).toEqual([0, 0, 0]);
+  }));
