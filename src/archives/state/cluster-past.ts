@@ -171,5 +171,8 @@ async function readCandidate(
     throw error;
   });
   const last = meta && timesIn(meta).at(-1);
-  return last && { key, clusterId: expectEngine(meta, 'Etcd').clusterId, ...last };
+  if (meta === undefined || last === undefined) return undefined;
+  const told = expectEngine(meta, 'Etcd');
+  const revisions = { revision: Math.max(last.revision, told.compactedRevision ?? 0), oldest: told.compactedRevision };
+  return { key, clusterId: told.clusterId, time: last.time, ...revisions };
 }

@@ -43,6 +43,8 @@ export class ArchivedCluster {
   /** How far the clock of the pod that archives changes is ahead, in minutes. */
   skew = 0;
   packing: Packing = {};
+  /** What snapshots say about themselves in place of the truth. */
+  told: { readonly revision?: number; readonly compactedRevision?: number } = {};
   readonly #bucket: Bucket;
   readonly #name: string;
   readonly #changes: Change[] = [];
@@ -111,12 +113,12 @@ export class ArchivedCluster {
     const state = Buffer.concat([...data.snapshot({ index: 7, term: 2, attachment: {} }).slices()]);
     const modifiedAt = new Date(minute(this.now));
     const facts = { engine: 'Embedded', clusterId: this.#clusterId, revision, createdAt: modifiedAt.toISOString() };
-    const raftsman = { ...facts, ...fingerprintAt(data, revision), engineVersion: '1', cluster: 'demo' };
+    const raftsman = { ...facts, ...fingerprintAt(data, revision), engineVersion: '1', cluster: 'demo', ...this.told };
     const key = `prod/demo/at${revision}-${this.#nextRandom()}.snap`;
     const meta = sampleMeta(state.length, { raftsman });
     const sizeBytes = await this.#put(key, writeArchive(meta, stream(state), { ...this.packing, modifiedAt }).chunks);
     const compactedRevision = Math.max(1, data.compactRevision);
-    await writeFacts(this.#bucket.store, key, { ...facts, sizeBytes, compactedRevision, givenUpBy });
+    await writeFacts(this.#bucket.store, key, { ...facts, sizeBytes, compactedRevision, givenUpBy, ...this.told });
     return key;
   }
 

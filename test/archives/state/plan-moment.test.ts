@@ -292,6 +292,19 @@ describe('last', () => {
     expect(await find(bucket, last)).toMatchObject(whole(next, 3));
   });
 
+  test.each([true, false])(
+    'follows the snapshot of an empty etcd, which says revision 0 (with facts: %s)',
+    async (hasFacts) => {
+      const bucket = new Bucket();
+      const cluster = new ArchivedCluster(bucket);
+      cluster.told = { revision: 0, compactedRevision: 1 };
+      const key = await cluster.snapshot();
+      if (!hasFacts) await bucket.remove(key.replace(/snap$/, 'json'));
+      await cluster.write('a=1').archive();
+      expect(await find(bucket, last)).toMatchObject(whole(cluster, 2));
+    },
+  );
+
   test('says so if the credentials may not list changes', async () => {
     const { bucket, cluster } = await begin();
     const list: Store['list'] = (prefix, options) => {
