@@ -7,7 +7,7 @@ import { expiries } from '../../resources/job-state.ts';
 import { storeFor } from '../../resources/store-readiness.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
-import { missingKeys } from './expected-keys.ts';
+import { missingKeys } from './proof-outcome.ts';
 import { provenBad, provenGood, type Running, underProof, VERIFIED } from './proof-status.ts';
 import type { ProofAction, ProofObserved, ProofPlan } from './proof-types.ts';
 

@@ -25,7 +25,7 @@ import {
   watch,
 } from '../../runtime/runtime-types.ts';
 import { createOnce, deleteCascading, writeStatus } from '../../runtime/writes.ts';
-import { wantedKeys } from './expected-keys.ts';
+import { wantedKeys } from './proof-outcome.ts';
 import { planProof } from './proof-plan.ts';
 import type { Counts, ProofObserved } from './proof-types.ts';
 

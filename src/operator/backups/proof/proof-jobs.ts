@@ -9,7 +9,7 @@ import { controllerOf, type Live, type Manifest, ownedBy } from '../../../kube/o
 import { type JobServer, jobManifest } from '../../resources/job-manifest.ts';
 import { MANAGED_BY, PROOF } from '../../resources/labels.ts';
 import { proofName } from '../../resources/names.ts';
-import { wantedKeys } from './expected-keys.ts';
+import { wantedKeys } from './proof-outcome.ts';
 import type { ProofAction, ProofObserved } from './proof-types.ts';
 import { podsOfProof, throwAwayServer, throwAwaySpec } from './throw-away-cluster.ts';
 

@@ -1,6 +1,10 @@
-/** What the check of an archive says about it, compared with what the status of its snapshot has recorded. Pure. */
+/** What the check of an archive says about it, compared with what its snapshot has recorded and what its policy expects. Pure. */
+
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
+import type { Verification } from '../../../api/verification.ts';
 import type { ArchiveResult } from '../../../archives/job-result.ts';
+import type { Wanted } from '../../../engines/count-keys.ts';
+import { counted } from '../../resources/units.ts';
 
 /**
  * Codes that say that the bytes in the store are not what they must be. With any other code the archive could not be checked,
@@ -49,5 +53,21 @@ export function listDifferences(recorded: Partial<Facts>, found: Partial<Facts>)
   return (Object.keys(facts) as (keyof Facts)[]).flatMap((fact) => {
     const [was, is] = [recorded[fact], found[fact]];
     return was === undefined || is === undefined || was === is ? [] : [`${facts[fact]} is ${is}, not ${was}`];
+  });
+}
+
+type Expected = NonNullable<Verification['expect']>;
+
+export function wantedKeys(expected: Expected): readonly Wanted[] {
+  return expected.map(({ key, prefix = '' }) => (key === undefined ? { prefix } : { key }));
+}
+
+/** The missing keys, as phrases for a message. */
+export function missingKeys(expected: Expected, counts: readonly number[]): readonly string[] {
+  return expected.flatMap(({ key, prefix, atLeast = 1 }, at) => {
+    const count = counts[at] ?? 0;
+    if (count >= (key === undefined ? atLeast : 1)) return [];
+    if (key !== undefined) return [`there is no key "${key}"`];
+    return [`there ${count === 1 ? 'is' : 'are'} ${counted(count, 'key')} under "${prefix}", not ${atLeast} or more`];
   });
 }
