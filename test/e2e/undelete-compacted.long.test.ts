@@ -58,7 +58,8 @@ test.each([
       await until('kube-apiserver to compact the deletion', () => isCompacted(targetOf(storage), revision));
       expect(await kubectl.run(['get', 'raftsnapshots', '--output=name'])).toBe(snapshots);
 
-      expect(await user.type(`undelete ${CONTROL_PLANE}`)).toMatch(/Namespace +- +shop +deleted/);
+      // Only pods reach this store, so the plugin cannot list the deletion. It must say how to go on.
+      expect(await user.type(`undelete ${CONTROL_PLANE}`)).toMatch(/are compacted\. .*looks in the archived changes/);
       const said = await user.type(`undelete ${CONTROL_PLANE} namespace/shop --yes`);
       expect(said).toMatch(new RegExp(`written +${SHOP_OBJECTS}$`, 'm'));
       expect(await readShop(shop)).toEqual(before);
