@@ -33,8 +33,7 @@ export class WholeRevisions {
       [this.#whole, this.#open] = [revision, []];
     };
     for (const { isDeletion, record } of events) {
-      this.#view.read(record, 0, record.length);
-      const { modRevision: revision, lease } = this.#view;
+      const { modRevision: revision, lease } = this.#read(record);
       if (revision !== this.#open[0]?.revision) finish();
       if (revision <= this.#after && this.#whole === this.#after) continue;
       if (revision <= this.#whole)
@@ -43,5 +42,15 @@ export class WholeRevisions {
     }
     if (!isFragment) finish();
     return lists;
+  }
+
+  #read(record: Buffer): RecordView {
+    try {
+      this.#view.read(record, 0, record.length);
+    } catch (error) {
+      const message = `the member sends a change that cannot be read, after revision ${this.#whole}`;
+      throw new EngineError('ENGINE_REFUSED', message, { cause: error });
+    }
+    return this.#view;
   }
 }

@@ -20,7 +20,7 @@ export const target: Target = {
     ),
   take: async (input) => {
     let lists: ReturnType<WholeRevisions['add']> = [];
-    await refusedBy(['Error', 'RangeError', 'CorruptBoltError', 'EngineError'], () => {
+    await refusedBy(['Error', 'RangeError', 'EngineError'], () => {
       const answer = decodeWatchResponse(input);
       lists = new WholeRevisions(1).add(answer.events, answer.fragment);
     });
