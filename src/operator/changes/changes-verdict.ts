@@ -35,7 +35,9 @@ export function judgeCluster(situation: Situation): Verdict {
   const report = follower?.reports.get(wanted.name);
   const isLate = atRiskSeconds > 2 * wanted.everySeconds + PATIENCE_SECONDS;
   if (report?.state === 'NeedsSnapshot') return no('NeedsSnapshot', describeNeed(report));
-  if (follower && report?.state === 'Following' && report.safeUntil !== undefined && !isLate)
+  // A new pod stores changes before it knows whether they have a snapshot to build on.
+  const isRestorable = report?.safeUntil !== undefined && report.anyMomentSince !== undefined;
+  if (follower && report?.state === 'Following' && isRestorable && !isLate)
     return judgeArchiving(situation, follower, report);
   const obstacle = report === undefined ? findJobObstacle(situation) : undefined;
   const { metadata, status } = wanted.policies[0]!;

@@ -293,6 +293,11 @@ describe('the status', () => {
     expect([changes?.atRiskSeconds, condition?.message]).toEqual([4, expect.stringContaining('set that clock')]);
   });
 
+  test('changes do not count as archived before the pod has found their snapshot', () => {
+    const { condition } = plan(running([report({ anyMomentSince: undefined })]));
+    expect(condition).toMatchObject({ status: 'Unknown', reason: 'Starting' });
+  });
+
   test('a Job that Kubernetes refuses is named with the cause', () => {
     expect(plan(observe({ refused: 'exceeded quota' })).condition).toMatchObject({
       reason: 'JobNotStarting',
