@@ -1,4 +1,5 @@
 /** Reads the changes of some revisions from a folder: each once, in their order, and only from objects that were verified whole. */
+import type { Moment } from '../format/moment.ts';
 import type { RevisionTime } from '../format/revision-times.ts';
 import { ArchiveError } from '../format/types.ts';
 import { type Store, StoreError } from '../stores/store.ts';
@@ -8,6 +9,7 @@ import { type Change, type OpenedChanges, type ReadChangesOptions, readChanges }
 import { findReach } from './find-reach.ts';
 import type { ListingStore, StoredChanges } from './list-changes.ts';
 import { MissingChanges } from './nearest-moments.ts';
+import { addSparsely } from './sparse-times.ts';
 
 export type ReadingStore = ListingStore & Pick<Store, 'get'>;
 
@@ -16,10 +18,14 @@ export interface RangeOptions extends Pick<ReadChangesOptions, 'keys' | 'signal'
   readonly until: number;
   /** What a list of the folder gave. Without them, or if they fall short, the folder is listed. */
   readonly objects?: readonly StoredChanges[] | undefined;
+  /** Of many times, only those of this moment stay exact. */
+  readonly timesFor?: Moment | undefined;
 }
 
 /** How many objects are fetched at once: most are small, and take as long as any request. */
 const atOnce = 8;
+/** An open object has the time of each of its revisions in memory. */
+const mostRevisionsAhead = 20_000;
 
 /** Verifies an object, also against its name. */
 export async function openChanges(
@@ -87,8 +93,9 @@ export class ChangeRange implements AsyncIterable<readonly Change[]> {
     const { keys, signal } = this.#options;
     const underWay: Promise<OpenedChanges>[] = [];
     try {
-      for (const [at, { key }] of cover.entries()) {
+      for (const [at, { key, last }] of cover.entries()) {
         for (const next of cover.slice(at + underWay.length, at + atOnce)) {
+          if (next.last - last > mostRevisionsAhead) break;
           const opening = openChanges(this.#store, next, { keys, signal });
           // Its error is thrown when its turn comes.
           opening.catch(() => {});
@@ -108,10 +115,10 @@ export class ChangeRange implements AsyncIterable<readonly Change[]> {
     try {
       for (const [id, seconds] of opened.leases) this.leases.set(id, seconds);
       // A second pod may have received the revisions before these much later than the first.
-      for (const sample of opened.times) if (sample.revision >= after) this.times.push(sample);
+      for (const sample of opened.times) if (sample.revision >= after) this.#addTime(sample);
       const newest = opened.times.at(-1);
       if (newest?.revision === opened.last && newest.time < opened.safeUntil)
-        this.times.push({ time: opened.safeUntil, revision: opened.last });
+        this.#addTime({ time: opened.safeUntil, revision: opened.last });
       for await (const changes of opened.changes()) {
         const wanted = changes.filter(({ revision }) => revision > after && revision <= until);
         if (wanted.length > 0) yield wanted;
@@ -121,6 +128,12 @@ export class ChangeRange implements AsyncIterable<readonly Change[]> {
     } finally {
       await opened.close();
     }
+  }
+
+  #addTime(sample: RevisionTime): void {
+    const { timesFor, until } = this.#options;
+    if (timesFor === undefined) this.times.push(sample);
+    else addSparsely(this.times, sample, timesFor, until);
   }
 
   /** Throws errors that another object would only hide: those of the store, and of the keys. */

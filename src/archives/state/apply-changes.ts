@@ -7,7 +7,7 @@ import type { Change } from '../changes/change-object.ts';
 import { findReach } from '../changes/find-reach.ts';
 import type { StoredChanges } from '../changes/list-changes.ts';
 import { MissingChanges } from '../changes/nearest-moments.ts';
-import { ChangeRange, type ReadingStore } from '../changes/read-range.ts';
+import { ChangeRange, type RangeOptions, type ReadingStore } from '../changes/read-range.ts';
 import { momentMissing } from '../format/moment.ts';
 import type { RevisionTime } from '../format/revision-times.ts';
 import type { Keys } from '../format/types.ts';
@@ -23,7 +23,7 @@ export interface PlannedChanges {
   readonly objects?: readonly StoredChanges[] | undefined;
 }
 
-export interface ApplyOptions extends PlannedChanges {
+export interface ApplyOptions extends PlannedChanges, Pick<RangeOptions, 'timesFor'> {
   /** Whose form the file has. */
   readonly engine: EngineType;
   /** Of the snapshot. */
@@ -53,7 +53,7 @@ const mostProbed = 1000;
 export async function applyChanges(
   store: ReadingStore,
   file: FileHandle,
-  { engine, clusterId, folder, until, objects: planned, keys, signal }: ApplyOptions,
+  { engine, clusterId, folder, until, objects: planned, keys, signal, timesFor }: ApplyOptions,
 ): Promise<AppliedChanges> {
   const base = await stateForms[engine].openHistory(file);
   const after = base.newest;
@@ -74,7 +74,7 @@ export async function applyChanges(
       // The moment does not need that object.
       if (!(error instanceof MissingChanges)) throw error;
     }
-  const range = new ChangeRange(store, folder, { after, until, objects, keys, signal });
+  const range = new ChangeRange(store, folder, { after, until, objects, keys, signal, timesFor });
   const pieces = range[Symbol.asyncIterator]();
   try {
     const first = (await pieces.next()).value ?? [];

@@ -3,7 +3,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import type { EngineType } from '../../api/engine.ts';
 import { writeAll } from '../../base/durable-files.ts';
-import type { ReadingStore } from '../changes/read-range.ts';
+import type { RangeOptions, ReadingStore } from '../changes/read-range.ts';
 import { expectArchive, expectEngine, timesIn } from '../format/check.ts';
 import { openNameless, withPlace } from '../format/file.ts';
 import { joinTimes, type RevisionTimes } from '../format/revision-times.ts';
@@ -26,7 +26,7 @@ export interface OpenedHistory {
   close(): Promise<void>;
 }
 
-export interface HistoryOptions {
+export interface HistoryOptions extends Pick<RangeOptions, 'timesFor'> {
   /** For archives that are encrypted. */
   readonly keys?: Keys | undefined;
   readonly signal: AbortSignal;
@@ -61,11 +61,18 @@ async function withChanges(
   store: ReadingStore,
   base: OpenedHistory,
   { changes, time }: MomentPlan & { readonly changes: PlannedChanges },
-  { keys, signal }: HistoryOptions,
+  { keys, signal, timesFor }: HistoryOptions,
 ): Promise<OpenedHistory> {
   const { clusterId, createdAt, ...facts } = expectEngine(base.summary.meta, 'Etcd');
   const engine = facts.engine as EngineType;
-  const { times, ...applied } = await applyChanges(store, base.file, { ...changes, engine, clusterId, keys, signal });
+  const { times, ...applied } = await applyChanges(store, base.file, {
+    ...changes,
+    engine,
+    clusterId,
+    keys,
+    signal,
+    timesFor,
+  });
   if (applied.count === 0) return base;
   const history = await stateForms[engine].openHistory(base.file);
   if (time !== undefined) {

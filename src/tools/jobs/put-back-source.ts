@@ -62,9 +62,13 @@ export const openSafetySnapshot = (job: Job, key: string): Promise<OpenedHistory
 const inStore = <T>(job: Job, part: StorePart, use: (work: Work) => Promise<T>): Promise<T> =>
   withStore({ ...job, env: environmentOf(job.env, part) }, use);
 
-function readArchive({ store, keys, signal, tracker }: Work, plan: MomentPlan): Promise<OpenedHistory> {
+function readArchive(
+  { store, keys, signal, tracker }: Work,
+  plan: MomentPlan,
+  timesFor?: Moment,
+): Promise<OpenedHistory> {
   const onProgress = (bytes: number, totalBytes: number) => tracker.at('Planning', bytes, totalBytes);
-  return openHistory(store, plan, { keys, signal, checksumOnly: true, onProgress });
+  return openHistory(store, plan, { keys, signal, checksumOnly: true, onProgress, timesFor });
 }
 
 async function openNamed(request: SourceRequest, work: Work, plan: MomentPlan): Promise<Source> {
@@ -97,7 +101,7 @@ async function openPlan(
   const { job, live } = request;
   const { given, signal } = job;
   const [key] = plan.objects;
-  const { history, summary, close, ...opened } = await readArchive(work, plan);
+  const { history, summary, close, ...opened } = await readArchive(work, plan, typed);
   let source: Source | undefined;
   try {
     expectArchive(summary, { checksum: given.checksum });

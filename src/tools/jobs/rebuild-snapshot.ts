@@ -47,7 +47,9 @@ async function compareStates(
 ): Promise<Rebuilt> {
   const onProgress = (bytes: number, totalBytes: number) => tracker.at('Verifying', bytes, totalBytes);
   const plan = { objects: [base], changes: { folder, until } } as const;
-  const opened = await openHistory(store, plan, { keys, signal, onProgress }).catch(toVerdict);
+  const opened = await openHistory(store, plan, { keys, signal, onProgress, timesFor: { kind: 'last' } }).catch(
+    toVerdict,
+  );
   if ('verdict' in opened) return { ...opened, base };
   try {
     const { history, changes } = opened;

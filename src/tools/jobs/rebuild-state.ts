@@ -31,7 +31,15 @@ export async function rebuildState(work: Rebuilding, file: FileHandle, temporary
   const summary = await extractState(work, file, temporaryFolder);
   const { engine, clusterId } = expectEngine(summary.meta, 'Etcd');
   const form = isChanged(engine, work.expected.engine) ? 'Etcd' : (engine as EngineType);
-  const { after, count } = await applyChanges(store, file, { engine: form, clusterId, folder, until, keys, signal });
+  const { after, count } = await applyChanges(store, file, {
+    engine: form,
+    clusterId,
+    folder,
+    until,
+    keys,
+    signal,
+    timesFor: { kind: 'last' },
+  });
   if (until < after)
     throw momentMissing(
       `revision ${until} needs no archived changes: the archive "${key}" already has revision ${after}. Leave out --changes`,
