@@ -56,7 +56,7 @@ export function describeResult(putting: Putting, { written, job }: PutBack, now:
   const { count, alreadyThere, keptNewer, goneAgain, changedByOthers } = written!;
   const { restore, cluster } = putting;
   const sentences = [
-    `RaftCluster "${cluster.metadata.name}" has ${counted(count + alreadyThere, nounOf(putting))} as planned`,
+    `RaftCluster "${cluster.metadata.name}" was changed as planned, in ${counted(count + alreadyThere, nounOf(putting))}`,
     keptNewer > 0 && `Clients had written ${keptNewer} more since the plan, and their values stay`,
     goneAgain > 0 &&
       `Seconds later, ${goneAgain} had been deleted again: pause what deletes them, such as Argo CD or Flux, and create another RaftRestore`,
