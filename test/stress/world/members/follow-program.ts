@@ -62,7 +62,7 @@ export class Followers {
     if (!pod || pod.life.hasEnded || this.isCut) throw new Error(`${ip} does not answer`);
     const { clusterId, began } = pod;
     const folder = this.folders.get(clusterId ?? '');
-    const lacksBase = folder !== undefined && !this.#hasBase(clusterId!, folder);
+    const lacksBase = folder !== undefined && this.#findBase(clusterId, folder.runsFrom) === undefined;
     const report: ClusterReport = {
       name,
       state: pod.state === 'Following' && lacksBase ? 'NeedsSnapshot' : pod.state,
@@ -71,6 +71,7 @@ export class Followers {
       archivedRevision: folder?.archived,
       safeUntil: folder && new Date(folder.safeUntil).toISOString(),
       atRiskSeconds: (this.#ground.time.now() - (folder?.safeUntil ?? began)) / SECOND,
+      anyMomentSince: this.#findBase(clusterId, 0)?.result.createdAt,
       gapCount: folder?.gaps.length ?? 0,
       gaps: folder?.gaps ?? [],
       needsSnapshotAfter: lacksBase ? folder.runsFrom : undefined,
@@ -79,9 +80,9 @@ export class Followers {
     return { clusters: [report] };
   }
 
-  #hasBase(clusterId: string, { runsFrom }: Folder): boolean {
-    return [...this.#bucket.archives.values()].some(
-      ({ result }) => result.clusterId === clusterId && result.revision! >= runsFrom,
+  #findBase(clusterId: string | undefined, leastRevision: number) {
+    return [...this.#bucket.archives.values()].find(
+      ({ result }) => result.clusterId === clusterId && result.revision! >= leastRevision,
     );
   }
 
