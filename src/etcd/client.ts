@@ -1,4 +1,5 @@
 /** A small typed client of the etcd v3 protocol: for engines, the command line and tests. Speaks to real etcd too. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, Metadata, type MethodDefinition } from '@grpc/grpc-js';
 import { closedMessage, isServiceError, neverSent, seesTooFew, toEtcdError } from './call-errors.ts';
 import { Channels, type Kind } from './channels.ts';
@@ -76,6 +77,8 @@ export interface CallOptions {
 
 /** How members refuse a token that has expired, or that was issued before users were changed. */
 const ended: readonly EtcdErrorCode[] = ['ETCD_AUTH_TOKEN', 'ETCD_AUTH_OLD_REVISION'];
+/** Pauses between tries of a new token. An etcd refuses it until it has applied the sign-in that another member answered (etcd issue 18437). */
+const newTokenPausesMs = [10, 40, 150, 400];
 /** How members refuse a client that has not signed in, or whose certificate names another user. */
 const unsigned: readonly EtcdErrorCode[] = ['ETCD_USER_EMPTY', 'ETCD_USER_NOT_FOUND', 'ETCD_PERMISSION_DENIED'];
 
@@ -335,7 +338,17 @@ export class EtcdClient {
         // Users are off, so the refusal was about something else: a call that names a user who does not exist.
         throw failure instanceof EtcdError && failure.code === 'ETCD_AUTH_NOT_ENABLED' ? error : failure;
       });
-      return attempt({ ...options, token: fresh, deadlineMs: deadlineMs() });
+      const attemptSigned = () => attempt({ ...options, token: fresh, deadlineMs: deadlineMs() });
+      for (const pauseMs of newTokenPausesMs) {
+        try {
+          return await attemptSigned();
+        } catch (refusal) {
+          const isUnknown = refusal instanceof EtcdError && refusal.code === 'ETCD_AUTH_TOKEN';
+          if (!isUnknown || deadlineMs() < 2 * pauseMs) throw refusal;
+        }
+        await delay(pauseMs);
+      }
+      return attemptSigned();
     }
   }
 

@@ -8,7 +8,7 @@ import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { CallOptions } from '../../src/engines/engine.ts';
 import { type EtcdErrorCode, etcdError } from '../../src/etcd/errors.ts';
 import { MemberListResponse, StatusResponse } from '../../src/etcd/gen/rpc.ts';
-import { methods } from '../../src/etcd/methods.ts';
+import { authMethods, methods } from '../../src/etcd/methods.ts';
 import { withDefaults } from '../../src/etcd/requests.ts';
 import { startSingle } from '../etcd/single.ts';
 
@@ -22,18 +22,30 @@ afterEach(async () => {
 });
 
 /** A member that answers requests for its status and its member list, or refuses them. */
-async function member(refused: { readonly status?: Refusal; readonly list?: Refusal }): Promise<{ url: string }> {
+async function member(refused: {
+  readonly status?: Refusal;
+  readonly list?: Refusal;
+  readonly first?: Refusal[];
+}): Promise<{ url: string }> {
   const server = new Server();
   const answer =
-    <R>(response: R, refusal: Refusal | undefined) =>
-    (_: ServerUnaryCall<unknown, R>, send: sendUnaryData<R>): void =>
-      refusal ? send(refusal) : send(null, response);
+    <R>(response: R, always?: Refusal, first: Refusal[] = []) =>
+    (_: ServerUnaryCall<unknown, R>, send: sendUnaryData<R>): void => {
+      const refusal = first.shift() ?? always;
+      if (refusal) send(refusal);
+      else send(null, response);
+    };
   const header = { clusterId: '16', memberId: '17', revision: 3, raftTerm: 2 };
   const self = { ID: '17', name: 'm0', peerURLs: ['http://m0:2380'], clientURLs: [], isLearner: false };
   server.addService(
-    { status: methods.status, memberList: methods.memberList },
+    { status: methods.status, memberList: methods.memberList, authenticate: authMethods.authenticate },
     {
-      status: answer(withDefaults(StatusResponse, { header, leader: '17', version: '3.6.0' }), refused.status),
+      status: answer(
+        withDefaults(StatusResponse, { header, leader: '17', version: '3.6.0' }),
+        refused.status,
+        refused.first,
+      ),
+      authenticate: answer({ header, token: 'new.5' }),
       memberList: answer(withDefaults(MemberListResponse, { header, members: [self] }), refused.list),
     },
   );
@@ -49,6 +61,16 @@ async function member(refused: { readonly status?: Refusal; readonly list?: Refu
 const denied = { code: status.PERMISSION_DENIED, details: 'etcdserver: permission denied' };
 
 describe('a member that answers, but refuses', () => {
+  test('a new token only until it has applied the sign-in, is asked again', async () => {
+    const unsigned = { code: status.INVALID_ARGUMENT, details: 'etcdserver: user name is empty' };
+    const unknown = { code: status.UNAUTHENTICATED, details: 'etcdserver: invalid auth token' };
+    const user = { name: 'root', password: 'secret' };
+    const lagging = await member({ first: [unsigned, unknown, unknown] });
+    expect(await engine.status({ ...lagging, user }, { timeoutMs: 60_000 })).toMatchObject({ memberId: '11' });
+    const refusing = await member({ status: unknown, first: [unsigned] });
+    await expect(engine.status({ ...refusing, user }, { timeoutMs: 60_000 })).rejects.toThrow(unknown.details);
+  });
+
   test('its member list gives everything else, and the reason', async () => {
     const found = await engine.status(await member({ list: denied }), quick);
     expect(found).toMatchObject({ memberId: '11', leaderId: '11', revision: 3, members: [], refusal: denied.details });
