@@ -16,7 +16,7 @@ rmSync(outdir, { recursive: true, force: true });
  * What we never use of packages, and V8 would keep the text of. Of prom-client what programs of several processes and those that push need,
  * which would load six of Node's own modules, and what `measureProcess` does in its place; of fastify what checks and writes by schemas, logs,
  * tries requests without a server, checks the versions of plugins, and trusts proxies; and undici, with which
- * client-node would send requests of its own.
+ * client-node would send requests of its own, and its class for every kind.
  */
 const unused = [
   'prom-client/lib/(cluster|pushgateway|metrics/eventLoopLag)',
@@ -26,6 +26,7 @@ const unused = [
   'semver/index',
   '@fastify/proxy-addr/index',
   'undici/index',
+  '@kubernetes/client-node/dist/gen/models/\\w+',
   '@grpc/proto-loader/build/src/index',
 ];
 const fewerModules = {
@@ -74,6 +75,8 @@ const program = build({
   outdir,
   outExtension: { '.js': '.mjs' },
   splitting: true,
+  // Makes the npm package a tenth smaller. The image keeps the names, for the stack traces in its logs.
+  minifyIdentifiers: process.env.npm_lifecycle_event === 'prepare',
   target: 'node26',
   format: 'esm',
   legalComments: 'linked',

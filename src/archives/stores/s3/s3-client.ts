@@ -12,7 +12,7 @@ import { guardExchanges, type Patience } from './s3-exchange.ts';
 
 const connectionTimeoutMs = 5_000;
 
-export type Sdk = typeof import('@aws-sdk/client-s3');
+export type Sdk = typeof import('./s3-sdk.ts');
 
 export interface ClientOptions {
   readonly credentials?: S3Credentials;
@@ -36,7 +36,7 @@ export async function openClient(
 ): Promise<{ sdk: Sdk; client: S3Client }> {
   const { bucket, endpoint, region, forcePathStyle, ca, proxy } = spec;
   const trusted = ca && authorities && readAuthorities(await authorities(), sourceOf(ca));
-  const sdk = await import('@aws-sdk/client-s3');
+  const sdk = await import('./s3-sdk.ts');
   const identity = credentials ?? (await import('./s3-identity.ts')).podIdentity();
   const client = new sdk.S3Client({
     // Regions of AWS have no capitals. Those of other servers may.
