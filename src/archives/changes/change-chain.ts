@@ -1,7 +1,7 @@
 /** Tells from the names of a folder's objects which revisions they hold. Objects may overlap, and come in any order. Pure. */
 import type { ChangeName } from './change-keys.ts';
 
-type Link = Pick<ChangeName, 'first' | 'last' | 'safeUntil'>;
+export type Link = Pick<ChangeName, 'first' | 'last' | 'safeUntil'>;
 
 /** Revisions that follow one another without a missing one. A run of markers alone has `first = last + 1`. */
 export interface Run<T extends Link = Link> extends Link {

@@ -23,7 +23,7 @@ import {
   invalidChangesError,
   type Leases,
 } from './change-entries.ts';
-import { type ChangeName, parseFolder } from './change-keys.ts';
+import { type ChangeName, isMarker, parseFolder } from './change-keys.ts';
 import { Spool } from './spool.ts';
 
 export type { Change, Leases };
@@ -152,6 +152,14 @@ export async function readChanges(
     await spool.close();
     throw error;
   }
+}
+
+/** The object's times, with the sample that its key stands for. */
+export function listTimes(opened: OpenedChanges): RevisionTimes {
+  const { times, last, safeUntil } = opened;
+  const newest = times.at(-1);
+  const isReached = newest === undefined ? isMarker(opened) : newest.revision === last && newest.time < safeUntil;
+  return isReached && safeUntil > 0 ? [...times, { time: safeUntil, revision: last }] : times;
 }
 
 /** For people. */

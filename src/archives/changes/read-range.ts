@@ -5,7 +5,7 @@ import { ArchiveError } from '../format/types.ts';
 import { type Store, StoreError } from '../stores/store.ts';
 import { coverRevisions, findRunFrom, findRuns } from './change-chain.ts';
 import { isMarker } from './change-keys.ts';
-import { type Change, type OpenedChanges, type ReadChangesOptions, readChanges } from './change-object.ts';
+import { type Change, listTimes, type OpenedChanges, type ReadChangesOptions, readChanges } from './change-object.ts';
 import { findReach } from './find-reach.ts';
 import type { ListingStore, StoredChanges } from './list-changes.ts';
 import { MissingChanges } from './nearest-moments.ts';
@@ -115,10 +115,7 @@ export class ChangeRange implements AsyncIterable<readonly Change[]> {
     try {
       for (const [id, seconds] of opened.leases) this.leases.set(id, seconds);
       // A second pod may have received the revisions before these much later than the first.
-      for (const sample of opened.times) if (sample.revision >= after) this.#addTime(sample);
-      const newest = opened.times.at(-1);
-      if (newest?.revision === opened.last && newest.time < opened.safeUntil)
-        this.#addTime({ time: opened.safeUntil, revision: opened.last });
+      for (const sample of listTimes(opened)) if (sample.revision >= after) this.#addTime(sample);
       for await (const changes of opened.changes()) {
         const wanted = changes.filter(({ revision }) => revision > after && revision <= until);
         if (wanted.length > 0) yield wanted;

@@ -2,7 +2,7 @@
 import type { Moment } from '../format/moment.ts';
 import type { RevisionTime } from '../format/revision-times.ts';
 
-/** So many samples are kept as they come. Each further such number doubles the distance between those that are kept, from one second on. */
+/** The first batch keeps every sample. The second keeps about one a second, and each later batch doubles that interval. */
 const batch = 20_000;
 
 /**

@@ -7,7 +7,7 @@ import { findEnd, type MomentPlan, planBehind } from './moment-plan.ts';
 
 type Bound = { readonly revision: number } | { readonly time: number };
 
-interface Span {
+export interface Span {
   readonly since?: Bound | undefined;
   readonly until?: Bound | undefined;
 }

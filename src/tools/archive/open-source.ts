@@ -9,10 +9,10 @@ import { describeSpan, expectPast, findRevision } from '../../archives/moments/f
 import { tryPlans } from '../../archives/moments/try-plans.ts';
 import type { MomentPlan } from '../../archives/state/moment-plan.ts';
 import { openHistory, unpackHistory } from '../../archives/state/open-history.ts';
-import { planSpan } from '../../archives/state/plan-span.ts';
+import { planSpan, type Span } from '../../archives/state/plan-span.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
 import type { Store } from '../../archives/stores/store.ts';
-import type { Bound, HistoryCommand, When } from './history-flags.ts';
+import type { HistoryCommand, When } from './history-flags.ts';
 import type { Source } from './source-flags.ts';
 import { noteTo, openStoreAt, refuseFolder } from './target.ts';
 import type { Terminal } from './terminal.ts';
@@ -30,11 +30,6 @@ interface Opened {
 /** A history, and the revision of a moment in it. */
 export interface Past extends Omit<Opened, 'close'> {
   readonly revision: number;
-}
-
-interface Span {
-  readonly since?: Bound | undefined;
-  readonly until?: Bound | undefined;
 }
 
 /** Finds the key whose deletion `before-deletion` means. */

@@ -5,7 +5,7 @@ import type { RaftSnapshotStore } from '../../api/store.ts';
 import { expectEngine } from '../../archives/format/check.ts';
 import { ArchiveError, type Keys } from '../../archives/format/types.ts';
 import { openHistory } from '../../archives/state/open-history.ts';
-import { planSpan } from '../../archives/state/plan-span.ts';
+import { planSpan, type Span } from '../../archives/state/plan-span.ts';
 import { openStore } from '../../archives/stores/open-store.ts';
 import { type Environment, type Store, StoreError } from '../../archives/stores/store.ts';
 import { secretOf } from '../../archives/stores/store-secret.ts';
@@ -13,11 +13,8 @@ import { parseStoreSpec } from '../../archives/stores/store-spec.ts';
 import { configMaps, secrets } from '../../kube/kinds.ts';
 import { trustOf } from '../../operator/resources/store-access.ts';
 import { asChecked, storeFor } from '../../operator/resources/store-readiness.ts';
-import type { WantedChanges } from '../archive/list-changes.ts';
 import type { MemberHistory } from './member-history.ts';
 import { Failure, isForbidden, type Session } from './session.ts';
-
-export type Span = Partial<Pick<WantedChanges, 'since' | 'until'>>;
 
 export interface StoreHistory extends MemberHistory {
   readonly clusterId: string | undefined;

@@ -3,6 +3,7 @@ import type { AnyCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { raftSnapshotPolicy } from '../../api/kinds.ts';
 import { joinTimes } from '../../archives/format/revision-times.ts';
+import type { Span } from '../../archives/state/plan-span.ts';
 import type { ChangeHistory } from '../../archives/state/state-history.ts';
 import type { Live } from '../../kube/objects.ts';
 import { kubectlCommand, namedAs } from '../../operator/overview/cluster-state.ts';
@@ -12,7 +13,7 @@ import { findArchivedChanges } from './changes-policy.ts';
 import { fetchHistory, type MemberHistory } from './member-history.ts';
 import { storeFor } from './runs.ts';
 import { Failure, type Session } from './session.ts';
-import type { Span, StoreHistory } from './store-history.ts';
+import type { StoreHistory } from './store-history.ts';
 import { UsageError } from './usage.ts';
 
 export interface WholeHistory extends MemberHistory {

@@ -17,12 +17,9 @@ import {
 } from '../digest/digest-file.ts';
 import { Positions } from '../digest/positions.ts';
 import type { StateHistory } from '../state-history.ts';
-import type { StateHeader } from './state-reader.ts';
+import { headerLengthAt, preambleBytes, recordMarker, type StateHeader } from './state-reader.ts';
 
 /** Magic, version and two lengths. Then comes the header, as long as the second length says, and then the records. */
-const preambleBytes = 21;
-const headerLengthAt = 17;
-const recordMarker = 1;
 /** The shortest record. */
 const leastBytes = 6;
 

@@ -42,9 +42,10 @@ export interface StateParts {
 }
 
 const magic = 'RAFTSMAN';
-const preambleBytes = 21;
+export const preambleBytes = 21;
+export const headerLengthAt = 17;
 const newestFormat = 2;
-const [changeMarker, trailerMarker, sectionMarker] = [1, 2, 3];
+export const [recordMarker, trailerMarker, sectionMarker] = [1, 2, 3];
 
 /** Thrown when a part is not complete yet. */
 const incomplete = Symbol('incomplete');
@@ -131,7 +132,7 @@ export class StateReader {
   #readPart(): void {
     const [marker] = this.#take(1);
     switch (marker) {
-      case changeMarker:
+      case recordMarker:
         this.#parts.onChange(this.#readChange());
         return;
       case sectionMarker: {

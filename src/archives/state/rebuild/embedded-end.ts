@@ -10,14 +10,20 @@ import type { Change } from '../../changes/change-entries.ts';
 import type { RecordView } from '../../format/etcd/record-view.ts';
 import { readWhole } from '../../format/read-whole.ts';
 import { headerIn, walkRecords } from '../embedded/embedded-history.ts';
-import { type StateHeader, StateReader } from '../embedded/state-reader.ts';
+import {
+  headerLengthAt,
+  preambleBytes,
+  recordMarker,
+  type StateHeader,
+  StateReader,
+  sectionMarker,
+  trailerMarker,
+} from '../embedded/state-reader.ts';
 import type { LeasedKeys } from './leased-keys.ts';
 import type { GrantedLease, StateEnd } from './state-end.ts';
 
-const preambleBytes = 21;
-const [formatAt, sizeAt, headerLengthAt] = [8, 9, 17];
+const [formatAt, sizeAt] = [8, 9];
 const formats = { plain: 1, withSections: 2 } as const;
-const [recordMarker, trailerMarker, sectionMarker] = [1, 2, 3];
 const trailerBytes = 13;
 const checksumBytes = 4;
 /** The most bytes that a record takes beside its key and value. */

@@ -1,10 +1,8 @@
 /** Tells which moments of a folder can be restored, from the names of its objects and from the snapshots in the same store. Pure. */
-import { findRunFrom, findRuns, type Run } from '../../../archives/changes/change-chain.ts';
-import { type ChangeName, parseFolder } from '../../../archives/changes/change-keys.ts';
+import { findRunFrom, findRuns, type Link, type Run } from '../../../archives/changes/change-chain.ts';
+import { parseFolder } from '../../../archives/changes/change-keys.ts';
 import { MINUTE_MS } from './kept-store.ts';
 import type { Base } from './list-bases.ts';
-
-export type Link = Pick<ChangeName, 'first' | 'last' | 'safeUntil'>;
 
 /** Times are in milliseconds. */
 export interface Assessment {

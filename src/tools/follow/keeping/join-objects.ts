@@ -1,7 +1,12 @@
 /** Reads objects of changes, and packs what they hold into one. */
 import { EntryWriter, encodeLeasesAndTimes } from '../../../archives/changes/change-entries.ts';
 import { isMarker } from '../../../archives/changes/change-keys.ts';
-import { type ChangesHead, type OpenedChanges, packEntries } from '../../../archives/changes/change-object.ts';
+import {
+  type ChangesHead,
+  listTimes,
+  type OpenedChanges,
+  packEntries,
+} from '../../../archives/changes/change-object.ts';
 import type { StoredChanges } from '../../../archives/changes/list-changes.ts';
 import { Spool } from '../../../archives/changes/spool.ts';
 import { joinTimes, type RevisionTime } from '../../../archives/format/revision-times.ts';
@@ -68,14 +73,6 @@ export async function joinObjects<T>(
   } finally {
     await spool.close();
   }
-}
-
-/** With the sample that the object's key stands for, since that key goes. */
-function listTimes(opened: OpenedChanges): readonly RevisionTime[] {
-  const { times, last, safeUntil } = opened;
-  const newest = times.at(-1);
-  const isReached = newest === undefined ? isMarker(opened) : newest.revision === last && newest.time < safeUntil;
-  return isReached && safeUntil > 0 ? [...times, { time: safeUntil, revision: last }] : times;
 }
 
 /** Whether an archive cannot be read because of its encryption key. */

@@ -1,10 +1,12 @@
 /** Looks after the stored changes of one cluster, beside its follower, and tells which moments they can restore. */
+import { MOST_GAPS } from '../../../api/changes.ts';
+import type { Link } from '../../../archives/changes/change-chain.ts';
 import { isMarker, parseChangeKey } from '../../../archives/changes/change-keys.ts';
 import type { StoredChanges } from '../../../archives/changes/list-changes.ts';
 import type { ClusterReport } from '../../../archives/follow-report.ts';
 import type { StoredObject } from '../../../archives/stores/store.ts';
 import type { Log } from '../../../base/log.ts';
-import { type Assessment, assessFolder, condenseLinks, type Link } from './assess-folder.ts';
+import { type Assessment, assessFolder, condenseLinks } from './assess-folder.ts';
 import { CopyKeeper, type CopyStore } from './copy-keeper.ts';
 import { DAY_MS, HOUR_MS, type KeptStore, MINUTE_MS } from './kept-store.ts';
 import type { Base } from './list-bases.ts';
@@ -35,7 +37,6 @@ export type KeepingReport = Pick<
 const BUSY_MS = 15 * MINUTE_MS;
 /** How often a snapshot is looked for while one is needed: a quarter of the time that it has been needed, within these limits. */
 const BASE_POLL = { leastMs: 2_000, mostMs: 5 * MINUTE_MS } as const;
-const MOST_GAPS = 5;
 
 export class Keeping {
   readonly #options: KeepingOptions;

@@ -1,8 +1,9 @@
 /** What the names of objects and the snapshots tell about gaps, the earliest moment, and the need for a snapshot. */
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import type { Link } from '../../../../src/archives/changes/change-chain.ts';
 import { coverRevisions } from '../../../../src/archives/changes/change-chain.ts';
-import { assessFolder, condenseLinks, type Link } from '../../../../src/tools/follow/keeping/assess-folder.ts';
+import { assessFolder, condenseLinks } from '../../../../src/tools/follow/keeping/assess-folder.ts';
 import { MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
 import type { Base } from '../../../../src/tools/follow/keeping/list-bases.ts';
 import { baseOf, folder, prefix, start } from './names.ts';
