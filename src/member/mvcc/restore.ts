@@ -2,6 +2,7 @@
 import { crc32c, followed } from '../../base/crc/crc32c.ts';
 import { recordMarker, sectionMarker, trailerBytes, trailerMarker } from './encoding.ts';
 import { type Renew, Renewal } from './renewal.ts';
+import type { ValueFile } from './slabs.ts';
 import { formatVersions, magic, maxHeaderBytes, preambleBytes } from './snapshot.ts';
 import { MvccStore } from './store.ts';
 import { MvccError, type SnapshotHeader } from './types.ts';
@@ -45,9 +46,11 @@ export interface RestoreOptions {
   readonly isAlone?: boolean;
   /** Makes the state that of a new cluster, whose snapshot `renewed` gives. */
   readonly renew?: Renew;
+  /** Takes the values while they are read. Absent: all stay in memory. */
+  readonly values?: ValueFile | undefined;
 }
 
-/** Some of a snapshot's bytes, in memory that does not change any more. So the store keeps values there, without a copy. */
+/** Some of a snapshot's bytes, whose checksum is known. */
 export interface Piece {
   readonly bytes: Uint8Array;
   /** CRC-32C of these bytes alone. */
@@ -89,18 +92,18 @@ export class Restorer {
   #lastMain = 0;
   #lastSub = -1;
 
-  constructor({ isAlone = false, renew }: RestoreOptions = {}) {
+  constructor({ isAlone = false, renew, values }: RestoreOptions = {}) {
+    this.#store.leaveValuesTo(values);
     this.#renew = renew;
     if (isAlone) this.#store.restoreUnsorted();
   }
 
   /**
-   * A piece's memory may be used again afterwards, unless it is a `Piece`. Throws `MVCC_SNAPSHOT_CORRUPT` or `MVCC_SNAPSHOT_VERSION`; after
+   * A piece's memory may be used again afterwards. Throws `MVCC_SNAPSHOT_CORRUPT` or `MVCC_SNAPSHOT_VERSION`; after
    * that, the restorer cannot be used any more.
    */
   write(piece: Uint8Array | Piece): void {
     const [chunk, crc] = piece instanceof Uint8Array ? [piece, undefined] : [piece.bytes, piece.crc32c];
-    if (crc !== undefined) this.#store.restoreFrom(chunk);
     let at = 0;
     while (at < chunk.length && this.#phase === 'header') at = this.#read(chunk, at);
     // The checksum does not cover the last bytes, and only the header tells where those begin.
@@ -369,7 +372,7 @@ export class Restorer {
 /** Reads a whole snapshot. Fails as `Restorer` does. */
 export async function restoreStore(
   pieces: AsyncIterable<Uint8Array | Piece> | Iterable<Uint8Array | Piece>,
-  options?: Pick<RestoreOptions, 'isAlone'>,
+  options?: Pick<RestoreOptions, 'isAlone' | 'values'>,
 ): Promise<Restored> {
   const restorer = new Restorer(options);
   for await (const piece of pieces) restorer.write(piece);
@@ -380,8 +383,9 @@ export async function restoreStore(
 export async function* renewStore<Given extends Uint8Array | Piece>(
   pieces: AsyncIterable<Given>,
   renew: Renew,
+  values?: ValueFile,
 ): AsyncGenerator<Given | Uint8Array, Restored, undefined> {
-  const restorer = new Restorer({ isAlone: true, renew });
+  const restorer = new Restorer({ isAlone: true, renew, values });
   for await (const piece of pieces) {
     restorer.write(piece);
     yield* restorer.renewed(piece);

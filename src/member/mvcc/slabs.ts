@@ -9,11 +9,15 @@ const defaultSlabBytes = 262_144;
 const ownFrom = 1 / 16;
 /** The newest values stay in memory: watchers, and clients that change them next, soon read most of them again. */
 const defaultKeptBytes = 16 << 20;
+/** If more than this waits for the file, values come faster than the background takes them. Whoever brings them then writes. */
+const mostWaitingBytes = 16 << 20;
 
 /** Stores values that have not been written lately. */
 export interface ValueFile {
   /** Undefined if there is no room for them: they then stay in memory. Does not reject. */
   write(bytes: Uint8Array): Promise<StoredBytes | undefined>;
+  /** The same, while everything else waits. */
+  writeNow?(bytes: Uint8Array): StoredBytes | undefined;
 }
 
 /** Bytes in a file, kept for as long as this object is. Reading throws if they are not the bytes that were written. */
@@ -30,6 +34,8 @@ export class Slab {
   live = 0;
   /** Bytes of values that are gone. */
   dead = 0;
+  /** Somebody may hold a view of its memory, which therefore cannot be used again. */
+  isLent = false;
   #bytes: Uint8Array | StoredBytes;
 
   constructor(bytes: Uint8Array) {
@@ -48,6 +54,7 @@ export class Slab {
 
   read(at: number, length: number): Uint8Array {
     const bytes = this.#bytes;
+    this.isLent = true;
     return bytes instanceof Uint8Array ? bytes.subarray(at, at + length) : bytes.read(at, length);
   }
 
@@ -64,6 +71,7 @@ export class SlabReader {
   /** The bytes of the whole slab; valid until the next call. */
   bytesOf(slab: Slab): Uint8Array {
     const { bytes } = slab;
+    slab.isLent = true;
     if (bytes !== undefined) return bytes;
     if (this.#held === slab) return this.#room;
     if (this.#room.length < slab.length) this.#room = new Uint8Array(slab.length);
@@ -79,8 +87,6 @@ const none = new Slab(empty);
 export class ValueSlabs {
   readonly #slabBytes: number;
   #filling = none;
-  /** Bytes from `takeFrom`, cut into slabs. Values in them are not copied. */
-  #given: { readonly bytes: Uint8Array; readonly slabs: readonly Slab[] } | undefined;
   #used = 0;
   #unusedBytes = 0;
   /** Full slabs in memory, the oldest first, and their bytes. */
@@ -88,7 +94,10 @@ export class ValueSlabs {
   #fullBytes = 0;
   #file: ValueFile | undefined;
   #keptBytes = defaultKeptBytes;
-  #leaving = false;
+  /** The slab that is being written in the background. */
+  #leaving: Slab | undefined;
+  /** The memory of a slab that has left. New memory for each would make V8 walk its heap for every few dozen megabytes. */
+  #spare: Uint8Array | undefined;
   /** Where the value that was put last begins in `slab`. */
   at = 0;
   slab = none;
@@ -109,7 +118,6 @@ export class ValueSlabs {
       this.slab = none;
       return;
     }
-    if (this.#given !== undefined && this.#isGiven(value)) return;
     if (length >= this.#slabBytes * ownFrom) {
       this.slab = new Slab(new Uint8Array(value));
       this.slab.live = length;
@@ -118,37 +126,14 @@ export class ValueSlabs {
     }
     if (this.#used + length > this.#filling.length) {
       this.beginAnew();
-      this.#filling = new Slab(new Uint8Array(this.#slabBytes));
+      this.#filling = new Slab(this.#spare ?? new Uint8Array(this.#slabBytes));
+      this.#spare = undefined;
     }
     this.slab = this.#filling;
     this.at = this.#used;
     this.slab.bytes!.set(value, this.at);
     this.#used += length;
     this.slab.live += length;
-  }
-
-  /** Until the next call, values that lie in `bytes` are not copied. So `bytes` must not change any more. */
-  takeFrom(bytes?: Uint8Array): void {
-    const full = this.#given?.slabs ?? [];
-    const slabs: Slab[] = [];
-    if (bytes !== undefined)
-      for (let at = 0; at < bytes.length; at += this.#slabBytes)
-        slabs.push(new Slab(bytes.subarray(at, at + this.#slabBytes)));
-    this.#given = bytes && { bytes, slabs };
-    for (const slab of full) this.#onFull(slab);
-  }
-
-  /** False for a value that crosses the end of a slab: it is copied. */
-  #isGiven({ buffer, byteOffset, length }: Uint8Array): boolean {
-    const { bytes, slabs } = this.#given!;
-    if (buffer !== bytes.buffer) return false;
-    const from = byteOffset - bytes.byteOffset;
-    const at = from % this.#slabBytes;
-    if (at + length > this.#slabBytes) return false;
-    this.slab = slabs[(from - at) / this.#slabBytes]!;
-    this.at = at;
-    this.slab.live += length;
-    return true;
   }
 
   /** Begins a new slab, so that later values share none with earlier ones. */
@@ -183,6 +168,17 @@ export class ValueSlabs {
     this.#full.add(slab);
     this.#fullBytes += slab.length;
     if (this.#fullBytes > this.#keptBytes) void this.#leave();
+    if (this.#fullBytes > this.#keptBytes + mostWaitingBytes) this.#leaveNow(slab);
+  }
+
+  /** Takes the newest slab: it is still in the processor's cache, and one slab for each new one is a short wait. */
+  #leaveNow(slab: Slab): void {
+    const bytes = slab.bytes!;
+    const stored = slab === this.#leaving ? undefined : this.#file?.writeNow?.(bytes);
+    if (stored === undefined) return;
+    slab.leaveTo(stored);
+    this.#forget(slab);
+    if (!slab.isLent && bytes.length === this.#slabBytes) this.#spare = bytes;
   }
 
   #forget(slab: Slab): void {
@@ -192,15 +188,15 @@ export class ValueSlabs {
   /** One slab at a time: the log's writes go through the same few threads. */
   async #leave(): Promise<void> {
     if (this.#leaving) return;
-    this.#leaving = true;
     while (this.#file !== undefined && this.#fullBytes > this.#keptBytes) {
       const [oldest] = this.#full as Iterable<Slab> as [Slab];
+      this.#leaving = oldest;
       const stored = await this.#file.write(oldest.bytes!);
       // Tried again when the next slab is full.
       if (stored === undefined) break;
       oldest.leaveTo(stored);
       this.#forget(oldest);
     }
-    this.#leaving = false;
+    this.#leaving = undefined;
   }
 }

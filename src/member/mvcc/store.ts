@@ -263,11 +263,6 @@ export class MvccStore {
     this.#sorted = inBulk.bulkLoad(keys, entries, nodeKeys, compareKeys, nodeFill);
   }
 
-  /** Used by a restore only: the next records have their values in `bytes`, which must not change any more. */
-  restoreFrom(bytes: Uint8Array): void {
-    this.#slabs.takeFrom(bytes);
-  }
-
   /** Used by a restore only: adds a record as it was. Records come in the order of revisions. */
   restoreChange(
     key: Key,
@@ -294,7 +289,6 @@ export class MvccStore {
 
   /** Used by a restore only, after the records: the revisions that the store then has. */
   restoreRevisions(revision: number, compactRevision: number): void {
-    this.#slabs.takeFrom();
     this.#revision = revision;
     this.#compactRevision = compactRevision;
     // The snapshot may still hold changes that a sweep had yet to remove.

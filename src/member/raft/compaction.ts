@@ -21,7 +21,7 @@ export const leastGrowth = 16 << 20;
 /** This much growth always makes a snapshot due. It limits how long a start takes, and the size of the log on the disk. */
 export const mostGrowth = 128 << 20;
 
-export const growthBy = (entry: Entry): number => entry.data.length + bytesPerEntry;
+export const growthBy = (entry: Entry): number => (entry.size ?? entry.data.length) + bytesPerEntry;
 
 /**
  * Due once the log has grown by the size of the last snapshot (RA-23). So each put costs the same share of a snapshot, however large the

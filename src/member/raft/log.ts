@@ -9,7 +9,7 @@
 import { asIndex, asTerm, type Entry, type Index, type SnapshotMeta, type Term } from './types.ts';
 
 /** What an entry costs in a message and in memory; the constant keeps empty entries from being free. */
-export const entrySize = (entry: Entry): number => entry.data.length + 32;
+export const entrySize = (entry: Entry): number => (entry.size ?? entry.data.length) + 32;
 
 export class Log {
   #entries: Entry[];

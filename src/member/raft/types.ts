@@ -130,6 +130,8 @@ export const asMemberId = (value: string): MemberId => value as MemberId;
 export type EntryKind = 'normal' | 'noop' | 'configuration';
 
 export interface Entry {
+  /** The length of `data`, if those are read from the disk at each use. */
+  readonly size?: number;
   readonly term: Term;
   readonly index: Index;
   readonly kind: EntryKind;

@@ -8,6 +8,7 @@ import type { Log } from '../../base/log.ts';
 import { NodeError } from '../flags/node-error.ts';
 import { checkInitialCluster, type NodeOptions } from '../flags/node-options.ts';
 import type { Restored } from '../mvcc/restore.ts';
+import type { ValueFile } from '../mvcc/slabs.ts';
 import {
   clusterIdOf,
   type Genesis,
@@ -54,6 +55,8 @@ export interface DataOptions {
   readonly onDiskWrite: (seconds: number, bytes: number) => void;
   readonly onDiskFull?: (error: Error) => void;
   readonly ground?: Ground;
+  /** Takes the values of each state while it is read. Absent: all stay in memory. */
+  readonly values?: ValueFile;
   /** Identifies this process: see `KeyValuesOptions`. */
   readonly process?: number;
 }
@@ -110,11 +113,12 @@ export function fillFirst(folder: string, identity: MemberIdentity, open: MakeOp
   return fillDataDir(folder, identity, open, async (snapshots) => {
     if (archive === undefined || initialClusterState === 'existing') return initialState(configuration);
     const until = restoreUntil === 0 ? undefined : restoreUntil;
-    return seedFromArchive({ archive, until, aside: folder, snapshots, configuration, genesis, log: open.log });
+    const { log, values } = open;
+    return seedFromArchive({ archive, until, aside: folder, snapshots, configuration, genesis, log, values });
   });
 }
 
-type MakeOptions = Pick<DataOptions, 'options' | 'log' | 'ground'>;
+type MakeOptions = Pick<DataOptions, 'options' | 'log' | 'ground' | 'values'>;
 
 /** Writes all files of a data directory into an empty folder. `seeding` writes the state. */
 export async function fillDataDir(
@@ -226,6 +230,7 @@ export async function readDataDir(paths: DataPaths, open: DataOptions, begun?: R
       level: identity.genesis.level,
       process: open.process,
     });
+    if (open.values) keyValues.leaveValuesTo(open.values);
     const load = async (snapshot: UncheckedSnapshot): Promise<void> => {
       const { meta } = snapshot;
       const state = disk === realDisk ? piecesOfStored(snapshot) : snapshot.read();

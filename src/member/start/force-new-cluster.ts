@@ -100,10 +100,11 @@ export async function applyAll(
   { keyValues, restored }: Pick<Survivor, 'keyValues' | 'restored'>,
   last = Number.POSITIVE_INFINITY,
 ): Promise<void> {
-  for (const { index, term, data, kind } of restored.entries) {
+  for (const entry of restored.entries) {
+    const { index, term, kind } = entry;
     if (index <= keyValues.appliedIndex) continue;
     if (index > last) return;
-    keyValues.apply(index, term, data, kind);
+    keyValues.apply(index, term, entry.data, kind);
     if (index % 1000 === 0) await new Promise((resolve) => setImmediate(resolve));
   }
 }
@@ -139,7 +140,7 @@ export async function seedAlone(
   const { snapshots: folder, disk, log } = place;
   const store = await openSnapshotFolder({ folder, retain: 1, now: Date.now, disk });
   const sink = await store.create({ version: 1, ...meta });
-  for (const slice of keyValues.snapshot().slices()) await sink.write(slice);
+  for (const slice of keyValues.snapshot().slices(true)) await sink.write(slice);
   await sink.close();
   const { revision } = keyValues;
   log.warn('this member continues alone, as a new cluster', {

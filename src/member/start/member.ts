@@ -27,7 +27,7 @@ import type { AlarmAction } from '../state/alarms.ts';
 import { ClusterLevel } from '../state/cluster-level.ts';
 import { diskRoom, realDisk } from '../storage/disk.ts';
 import { deleteExpired } from '../storage/settle-data.ts';
-import { ValueFile } from '../storage/value-file.ts';
+import { type ValueFile, valueFileOf } from '../storage/value-file.ts';
 import { measureVolume, realMeter } from '../storage/volume-report.ts';
 import { markRemoved } from './bootstrap.ts';
 import { startOrderOf } from './choose-data.ts';
@@ -88,8 +88,10 @@ export class RunningMember {
     const failure = Promise.withResolvers<unknown>();
     const certificates = await openCertificates(options, log);
     let member: RunningMember | undefined;
+    const values = valueFileOf(options, failure.resolve);
     const opened = await openMember({
       options,
+      values,
       certificates: certificates.peer,
       log,
       onDiskFailure: failure.resolve,
@@ -100,8 +102,11 @@ export class RunningMember {
       onDiskFull: (error) => {
         if (member) member.#onDiskFull(error);
       },
+    }).catch(async (error: unknown) => {
+      await values.close();
+      throw error;
     });
-    member = new RunningMember(options, log, opened, certificates, tokens, failure);
+    member = new RunningMember(options, log, { ...opened, values }, certificates, tokens, failure);
     try {
       await member.#serve(metrics);
     } catch (error) {
@@ -114,7 +119,7 @@ export class RunningMember {
   private constructor(
     options: NodeOptions,
     log: Log,
-    { restored, ...opened }: OpenedMember,
+    { restored, values, ...opened }: OpenedMember & { readonly values: ValueFile },
     certificates: MemberCertificates,
     tokens: TokenKind,
     failure: PromiseWithResolvers<unknown>,
@@ -130,9 +135,7 @@ export class RunningMember {
     this.#fail = failure.resolve;
     const { clusterId, memberId, genesis } = opened.identity;
     const { wal, store, keyValues } = opened;
-    const dataBytes = options.quotaBackendBytes < 0 ? Number.POSITIVE_INFINITY : options.quotaBackendBytes;
-    this.#values = new ValueFile({ folder: options.dataDir, dataBytes, onFailure: failure.resolve });
-    keyValues.leaveValuesTo(this.#values);
+    this.#values = values;
     try {
       this.#driver = new Driver({
         raft: {

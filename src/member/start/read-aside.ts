@@ -1,5 +1,6 @@
 /** Reads the data of a member that does not run on them, such as those of an earlier lineage. It changes no file. */
 import { dirname } from 'node:path';
+import type { ValueFile } from '../mvcc/slabs.ts';
 import { genesisFrom } from '../peers/member-ids.ts';
 import type { Entry } from '../raft/types.ts';
 import { KeyValues } from '../state/kv.ts';
@@ -18,14 +19,15 @@ const readOnlyDisk: Disk = {
   ...{ remove: refuse, syncFolder: refuse, openAppend: refuse },
 };
 
-/** The state in a member's folder with all that was committed, in the form of a snapshot. The whole state is in memory meanwhile. */
-export async function readCommittedState(folder: string): Promise<Iterable<Uint8Array>> {
+/** The state in a member's folder with all that was committed, in the form of a snapshot. `values` must stay open until it is read. */
+export async function readCommittedState(folder: string, values?: ValueFile): Promise<Iterable<Uint8Array>> {
   const paths = dataPaths(dirname(folder), folder);
   const { contents } = await readLog(readOnlyDisk, paths.wal);
   // Members of the first release wrote no such file. Keys do not depend on the list of members.
   const written = (await holds(readOnlyDisk, paths.genesis)) ? await readOnlyDisk.read(paths.genesis) : '{}';
   const { members = [], level = 0 } = genesisFrom(JSON.parse(written.toString()).genesis) ?? {};
   const keyValues = new KeyValues({ genesis: members, level });
+  if (values) keyValues.leaveValuesTo(values);
   const retain = Number.POSITIVE_INFINITY;
   const store = new FolderSnapshotStore({ folder: paths.snapshots, retain, now: Date.now, disk: readOnlyDisk });
   await recoverSnapshot(store, contents, {

@@ -10,6 +10,7 @@ import { type DataPaths, dataPaths } from '../storage/data-dir.ts';
 import { realDisk } from '../storage/disk.ts';
 import { findGivenUp } from '../storage/given-up-data.ts';
 import { embeddedFolders } from '../storage/lineage-folders.ts';
+import { valueFileOf } from '../storage/value-file.ts';
 import { type DataOptions, fillDataDir, fillFirst, type OpenedData, readDataDir } from './bootstrap.ts';
 import type { MemberFiles } from './choose-data.ts';
 import { applyAll } from './force-new-cluster.ts';
@@ -46,7 +47,7 @@ export function realFiles(
       if (from === undefined) {
         if (archive === undefined) return `lineage ${number} begins with an archive, and this member was given none`;
         const endLeases = prepareLeaseEnds({ givenUp }, lineage!);
-        const taking = { ...beginning, endLeases, archive, aside: into, log: open.log };
+        const taking = { ...beginning, endLeases, archive, aside: into, log: open.log, values: open.values };
         begun = await fillDataDir(into, identity, open, (snapshots) => seedFromArchive({ ...taking, snapshots }));
         return undefined;
       }
@@ -93,12 +94,16 @@ async function readOld(paths: DataPaths, open: DataOptions): Promise<OpenedData>
 async function readGivenUp(root: string, from: string | undefined, open: DataOptions): Promise<HeldKeys | undefined> {
   const folder = await findGivenUp(embeddedFolders(root), open.options.lineage!, from, open.ground?.disk ?? realDisk);
   if (folder === undefined) return undefined;
+  // A file of their own, so that its room is free before the next state is read. A read that fails throws.
+  const values = valueFileOf(open.options, () => {});
   try {
-    return readHeldKeys((await readOld(dataPaths(root, folder), open)).keyValues.store);
+    return readHeldKeys((await readOld(dataPaths(root, folder), { ...open, values })).keyValues.store);
   } catch (error) {
     // Damage may be the reason for the restore. The other members mark the leases.
     open.log.warn('cannot read the leases of the data that are given up', { folder, error });
     return undefined;
+  } finally {
+    await values.close();
   }
 }
 

@@ -8,6 +8,7 @@ import { type Pages, readRecords } from '../../archives/format/etcd/records.ts';
 import { readAt } from '../../archives/format/file.ts';
 import { Permission, Permission_Type } from '../../etcd/gen/permission.ts';
 import { Leases } from '../mvcc/leases.ts';
+import type { ValueFile } from '../mvcc/slabs.ts';
 import { MvccStore } from '../mvcc/store.ts';
 
 export interface EtcdState {
@@ -17,7 +18,7 @@ export interface EtcdState {
 }
 
 /** `revision`: the newest one of the state. */
-export async function readEtcdState(path: string, revision: number): Promise<EtcdState> {
+export async function readEtcdState(path: string, revision: number, values?: ValueFile): Promise<EtcdState> {
   const file = await open(path);
   try {
     const read = (position: number, length: number) => readAt(file, position, length);
@@ -26,6 +27,7 @@ export async function readEtcdState(path: string, revision: number): Promise<Etc
     const { size: sizeBytes } = await file.stat();
     const pages = { fd: file.fd, pageSize: bolt.pageSize, sizeBytes, isCopy: false };
     const store = new MvccStore();
+    store.leaveValuesTo(values);
     const keys = await bolt.bucket('key');
     if (keys) readKeys(pages, keys, store);
     store.restoreRevisions(revision, oldest === 1 ? -1 : oldest);

@@ -224,13 +224,10 @@ export class KeyValues {
     return this.#directory;
   }
 
-  /**
-   * As `MvccStore.leaveValuesTo`, for this state and for those that replace it. While clients are kept out, the state is about to be compared
-   * or replaced, which reads all values: they stay in memory.
-   */
+  /** As `MvccStore.leaveValuesTo`, for this state and for those that replace it. */
   leaveValuesTo(file: ValueFile): void {
     this.#values = file;
-    if (!this.#alarms.isShut) this.#store.leaveValuesTo(file);
+    this.#store.leaveValuesTo(file);
   }
 
   /** Active alarms. Changes when entries are applied. */
@@ -445,7 +442,7 @@ export class KeyValues {
     pieces: Parameters<typeof restoreStore>[0],
     options?: Parameters<typeof restoreStore>[1],
   ): Promise<void> {
-    this.take(await restoreStore(pieces, options));
+    this.take(await restoreStore(pieces, { ...options, values: this.#values }));
   }
 
   /** As `restore`, for a snapshot that has been read already. */
@@ -650,7 +647,6 @@ export class KeyValues {
     if (isLate || !this.#alarms.perform(action)) return false;
     this.#onAlarm(action);
     if (wasShut && !this.#alarms.isShut) {
-      this.#store.leaveValuesTo(this.#values);
       // Their holders could not reach the members, so all leases get their time again.
       this.#onLease(undefined);
       if (this.#hasUsersBehindDoor) this.#onOpenedWithUsers();

@@ -17,6 +17,7 @@ import type { ArchiveMeta, TakenFacts } from '../../archives/format/types.ts';
 import { writeAll } from '../../base/durable-files.ts';
 import { isSealed } from '../../etcd/maintenance-stream.ts';
 import { type Restored, renewStore, restoreStore } from '../mvcc/restore.ts';
+import type { ValueFile } from '../mvcc/slabs.ts';
 import type { Snapshot, SnapshotHeader } from '../mvcc/types.ts';
 import type { EndLeases } from './end-leases.ts';
 import { savedMetaOf, verifySeal } from './saved-state.ts';
@@ -27,6 +28,7 @@ export interface Taking {
   readonly archive: string;
   /** Path for a temporary file. */
   readonly aside: string;
+  readonly values?: ValueFile | undefined;
   /** What the new snapshot says about the members. */
   readonly attachment: unknown;
   /** The revision that the state is taken back to. Absent: it stays as it is. */
@@ -64,20 +66,20 @@ export async function metaOf(archive: string): Promise<SaidMeta> {
 const bytesOf = (archive: string) => createReadStream(archive, { highWaterMark: readBytes });
 
 async function takeOurs(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
-  const { archive, attachment, until, revision, write } = taking;
+  const { archive, attachment, until, revision, values, write } = taking;
   const form = meta.isSaved !== true ? 'archive' : isSealed(meta.size) ? 'stream' : 'snapshot';
   const pieces = piecesOf({ path: archive, size: meta.size, form });
   if (until !== undefined || taking.endLeases !== undefined) {
-    const state = await restoreStore(pieces, { isAlone: true });
+    const state = await restoreStore(pieces, { isAlone: true, values });
     expectSaid(state.header, meta, facts);
     return begin(state, lastOf(meta), taking);
   }
   let archived: SnapshotHeader | undefined;
-  const renewing = renewStore(pieces, (header) => {
+  const renew = (header: SnapshotHeader) => {
     archived = header;
     return { revision: revision ?? restoredRevision(header.revision), attachment };
-  });
-  const restored = await writeBehind(renewing, write);
+  };
+  const restored = await writeEach(renewStore(pieces, renew, values), write);
   expectSaid(archived!, meta, facts);
   return restored;
 }
@@ -88,29 +90,15 @@ function expectSaid({ index, term, revision, keys }: SnapshotHeader, meta: SaidM
   if (revision !== facts.revision || keys !== facts.keys) throw otherThanSaid(revision, keys);
 }
 
-/**
- * Writes pieces to the disk while the keys of later ones are being read: they stay in memory anyway. No write is under way any more
- * afterwards.
- */
-async function writeBehind<T>(pieces: AsyncGenerator<Uint8Array | StatePiece, T>, write: Taking['write']): Promise<T> {
-  let writing = Promise.resolve();
-  let isOver = false;
-  const writeOne = async (piece: Uint8Array | StatePiece): Promise<void> => {
-    if (!isOver) await (piece instanceof Uint8Array ? write(piece) : write(piece.bytes, piece.crc64));
-  };
+/** One piece at a time, so that none pile up before a slow disk. The thread reads ahead meanwhile. */
+async function writeEach<T>(pieces: AsyncGenerator<Uint8Array | StatePiece, T>, write: Taking['write']): Promise<T> {
   try {
     for (;;) {
       const { done, value } = await pieces.next();
-      if (done === true || isOver) await writing;
       if (done === true) return value;
-      writing = writing.then(() => writeOne(value));
-      writing.catch(() => {
-        isOver = true;
-      });
+      await (value instanceof Uint8Array ? write(value) : write(value.bytes, value.crc64));
     }
   } finally {
-    isOver = true;
-    await writing.catch(() => {});
     await pieces.return(undefined as never);
   }
 }
@@ -138,7 +126,7 @@ async function takeEtcd(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
 
 async function takeDatabase(path: string, meta: SaidMeta, facts: TakenFacts, taking: Taking) {
   const { readEtcdState } = await import('./etcd-state.ts');
-  const state = await readEtcdState(path, facts.revision);
+  const state = await readEtcdState(path, facts.revision, taking.values);
   const { keys } = state.store;
   // Only an archive says how many keys there are.
   if (meta.isSaved !== true && keys !== facts.keys) throw otherThanSaid(facts.revision, keys);

@@ -27,7 +27,7 @@ export interface Beginning {
   readonly endLeases?: EndLeases | undefined;
 }
 
-export interface SeedOptions extends Beginning {
+export interface SeedOptions extends Beginning, Pick<Taking, 'values'> {
   /** The archive's path. */
   readonly archive: string;
   /** The new data directory, until it is complete. */
@@ -69,7 +69,7 @@ export async function seed(
  * archive has been verified. Index and term are kept; the members are the new cluster's. Rejects with NODE_ARCHIVE_UNUSABLE, saying why.
  */
 export async function seedFromArchive(options: SeedOptions): Promise<Seed> {
-  const { archive, aside, snapshots, log, until, revision, endLeases } = options;
+  const { archive, aside, snapshots, log, until, revision, endLeases, values } = options;
   let diskFailure: unknown;
   const attempt = <T>(reading: Promise<T>): Promise<T> =>
     reading.catch(async (error: unknown) => {
@@ -89,6 +89,7 @@ export async function seedFromArchive(options: SeedOptions): Promise<Seed> {
       until,
       revision,
       endLeases,
+      values,
       write: noting,
     };
     return attempt(takeState(said, taking));

@@ -70,6 +70,7 @@ export async function* piecesFromThread(source: StateSource): AsyncGenerator<Sta
       if (piece === undefined) return;
       hasBegun = true;
       yield piece;
+      worker.postMessage(undefined);
     }
     throw new Error(`the thread that read ${source.path} has ended`);
   } catch (error) {

@@ -1,6 +1,6 @@
 /** The few file operations that durability rests on, in one place. */
 
-import { constants, write } from 'node:fs';
+import { closeSync, constants, openSync, readSync, type StatsFs, statfsSync, write } from 'node:fs';
 import { type FileHandle, mkdir, open, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { syncFolder } from '../../base/durable-files.ts';
 
@@ -29,6 +29,8 @@ export interface Disk {
   list(folder: string): Promise<string[]>;
   /** Errors name path and offset. */
   read(path: string): Promise<Buffer>;
+  /** Up to `length` bytes, while everything else waits. Without it, a log that is read stays in memory. */
+  readNow?(path: string, offset: number, length: number): Buffer;
   /** A file's bytes from `offset` on. A chunk's memory is used again for the next one. */
   stream(path: string, offset: number): AsyncIterable<Uint8Array>;
   /**
@@ -70,10 +72,12 @@ export interface DiskRoom {
 }
 
 /** Of the file system that holds `path`. Undefined if it does not say how large it is. */
-export async function diskRoom(path: string): Promise<DiskRoom | undefined> {
-  const { bavail, bsize, blocks } = await statfs(path);
-  return blocks === 0 ? undefined : { free: bavail * bsize, total: blocks * bsize };
-}
+export const diskRoom = async (path: string): Promise<DiskRoom | undefined> => roomOf(await statfs(path));
+
+export const diskRoomNow = (path: string): DiskRoom | undefined => roomOf(statfsSync(path));
+
+const roomOf = ({ bavail, bsize, blocks }: StatsFs): DiskRoom | undefined =>
+  blocks === 0 ? undefined : { free: bavail * bsize, total: blocks * bsize };
 
 /**
  * Whether a write failed because the disk, or the user's share of it, was full. Nothing is lost then, and all bytes of the write may be
@@ -106,6 +110,16 @@ async function read(path: string): Promise<Buffer> {
     }
   } catch (error) {
     throw new Error(`${path} cannot be read at offset ${at}: ${(error as Error).message}`, { cause: error });
+  }
+}
+
+function readNow(path: string, offset: number, length: number): Buffer {
+  const fd = openSync(path, 'r');
+  try {
+    const bytes = Buffer.allocUnsafeSlow(length);
+    return bytes.subarray(0, readSync(fd, bytes, 0, length, offset));
+  } finally {
+    closeSync(fd);
   }
 }
 
@@ -186,7 +200,7 @@ async function openAppend(path: string): Promise<AppendFile> {
 }
 
 /** By callback: a promise per system call costs more than the call. */
-function writeFully(file: FileHandle, bytes: Uint8Array, at: number): Promise<void> {
+export function writeFully(file: Pick<FileHandle, 'fd'>, bytes: Uint8Array, at: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const from = (done: number): void => {
       write(file.fd, bytes, done, bytes.length - done, at + done, (error, written) => {
@@ -203,6 +217,7 @@ function writeFully(file: FileHandle, bytes: Uint8Array, at: number): Promise<vo
 export const realDisk: Disk = {
   list: (folder) => readdir(folder),
   read,
+  readNow,
   stream,
   create,
   makeFolder: async (path) => {

@@ -136,11 +136,12 @@ export type Decoded =
   /** The header is good, but the payload does not match its checksum. */
   | { readonly is: 'bad-payload'; readonly payloadEnd: number; readonly end: number };
 
-export function decodeRecord(file: Buffer, offset: number, segment: number): Decoded {
+/** `base`: where `file` begins in the segment, if it is only a part. */
+export function decodeRecord(file: Buffer, offset: number, segment: number, base = 0): Decoded {
   const body = offset + headerBytes;
   if (isFilledWith(file, offset, Math.min(body, file.length), 0)) return { is: 'empty' };
   if (body > file.length) return { is: 'bad-header' };
-  const seed = seedOf(segment, offset);
+  const seed = seedOf(segment, base + offset);
   const flags = file[offset + 12]!;
   const type = typeNames[flags & ~endOfBatch];
   const check = headerCheck(file, offset, seed);

@@ -1,6 +1,7 @@
 /** Reads a whole log: its segments in order, which records replace earlier ones, and where writing goes on. */
 import { join } from 'node:path';
 import type { Disk } from './disk.ts';
+import { EntryReader, LeftEntry } from './left-entries.ts';
 import { decodeEntry, decodeHardState, decodeSnapshotMark } from './payload.ts';
 import { type ReadSegment, readSegment, type Segment, segmentAt, understand, type WalPosition } from './segment.ts';
 import { StorageError, WalCorruptError } from './storage-errors.ts';
@@ -77,11 +78,15 @@ export interface ReadLog {
   readonly lastWrite: { readonly at: number; readonly bytes: Uint8Array };
 }
 
+/** About this much of the log's end stays in memory. The last segment always does, since it still changes. */
+const keptBytes = 32 << 20;
+
 export async function readLog(disk: Disk, folder: string): Promise<ReadLog> {
   const segments = await listSegments(disk, folder);
   let replayed: Replayed | undefined;
   let before: ReadSegment | undefined;
   let file: Buffer = Buffer.alloc(0);
+  const reader = new EntryReader(disk);
   for (const [i, segment] of segments.entries()) {
     const { path, number } = segment;
     file = await readFile(disk, path);
@@ -95,9 +100,11 @@ export async function readLog(disk: Disk, folder: string): Promise<ReadLog> {
         `it begins at index ${read.head.firstIndex}, where the log and its name say ${replayed.lastIndex + 1} and ${segment.firstIndex}`,
       );
     }
+    const isLeft = disk.readNow !== undefined && (segments.length - 1 - i) * file.length >= keptBytes;
+    const place = (entry: LogEntry, offset: number) => (isLeft ? new LeftEntry(entry, reader, segment, offset) : entry);
     for (const { type, payload, offset } of read.records) {
       understand(path, offset, () => {
-        if (type === 'entry') replayed!.takeEntry(decodeEntry(payload));
+        if (type === 'entry') replayed!.takeEntry(place(decodeEntry(payload), offset));
         else if (type === 'hardState') replayed!.hardState = decodeHardState(payload);
         else if (type === 'snapshot') replayed!.takeMark(decodeSnapshotMark(payload));
         else throw new RangeError('a second head');

@@ -2,12 +2,10 @@
  * Keeps bytes on the disk that would otherwise take memory. Only this process needs them, since log and snapshots hold all of them, too. So
  * nothing is synced here, and the file has no name. Reads are checked against checksums, because the next snapshot is made from them.
  */
-import { readSync } from 'node:fs';
-import { type FileHandle, open, rm } from 'node:fs/promises';
+import { closeSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { writeAll } from '../../base/durable-files.ts';
-import { type DiskRoom, diskRoom } from './disk.ts';
+import { type DiskRoom, diskRoom, diskRoomNow, writeFully } from './disk.ts';
 import { StorageError } from './storage-errors.ts';
 
 /** Bytes that share a checksum, and so are read together. */
@@ -38,11 +36,18 @@ export interface ValueFileOptions {
   /** Called if bytes cannot be read back as they were written: then nothing can be relied on any more. */
   readonly onFailure: (error: StorageError) => void;
   readonly look?: (folder: string) => Promise<DiskRoom | undefined>;
+  readonly lookNow?: (folder: string) => DiskRoom | undefined;
 }
+
+/** For a member with these flags. */
+export const valueFileOf = (
+  { dataDir: folder, quotaBackendBytes: quota }: { readonly dataDir: string; readonly quotaBackendBytes: number },
+  onFailure: ValueFileOptions['onFailure'],
+): ValueFile => new ValueFile({ folder, dataBytes: quota < 0 ? Number.POSITIVE_INFINITY : quota, onFailure });
 
 export class ValueFile {
   readonly #options: ValueFileOptions;
-  #file: FileHandle | undefined;
+  #fd: number | undefined;
   #closed = false;
   /** The newest write. */
   #writing: Promise<unknown> = Promise.resolve();
@@ -68,16 +73,36 @@ export class ValueFile {
     const room = inBlocks(bytes.length);
     let position: number | undefined;
     try {
-      if (!(await this.#fits(room)) || this.#closed) return undefined;
-      this.#file ??= await this.#open();
-      position = this.#take(room);
-      await writeAll(this.#file, bytes, position);
+      const { folder, look = diskRoom } = this.#options;
+      position = this.#takeFree(room) ?? this.#takeNew(room, await look(folder));
+      if (position === undefined) return undefined;
+      await writeFully({ fd: this.#open() }, bytes, position);
     } catch {
       if (position !== undefined) this.#release(position, room);
       return undefined;
     }
+    return this.#keep(position, bytes);
+  }
+
+  /** As `write`, while everything else waits. */
+  writeNow(bytes: Uint8Array): StoredValues | undefined {
+    const room = inBlocks(bytes.length);
+    let position: number | undefined;
+    try {
+      const { folder, lookNow = diskRoomNow } = this.#options;
+      position = this.#takeFree(room) ?? this.#takeNew(room, lookNow(folder));
+      if (position === undefined) return undefined;
+      if (writeSync(this.#open(), bytes, 0, bytes.length, position) < bytes.length) throw new Error('the disk is full');
+    } catch {
+      if (position !== undefined) this.#release(position, room);
+      return undefined;
+    }
+    return this.#keep(position, bytes);
+  }
+
+  #keep(position: number, bytes: Uint8Array): StoredValues {
     const stored = new StoredValues(this, position, bytes);
-    this.#held.register(stored, { position, room });
+    this.#held.register(stored, { position, room: inBlocks(bytes.length) });
     return stored;
   }
 
@@ -88,7 +113,7 @@ export class ValueFile {
   read(into: Buffer, position: number, sums: Uint32Array, firstSum: number): void {
     try {
       for (let at = 0; at < into.length; ) {
-        const length = readSync(this.#file!.fd, into, at, into.length - at, position + at);
+        const length = readSync(this.#fd!, into, at, into.length - at, position + at);
         if (length === 0) throw new Error('the file is too short');
         at += length;
       }
@@ -108,31 +133,29 @@ export class ValueFile {
   async close(): Promise<void> {
     this.#closed = true;
     await this.#writing;
-    const file = this.#file;
-    this.#file = undefined;
-    await file?.close();
+    const fd = this.#fd;
+    this.#fd = undefined;
+    if (fd !== undefined) closeSync(fd);
   }
 
   /** The file has no name, so that it disappears with this process, even after a crash. */
-  async #open(): Promise<FileHandle> {
+  #open(): number {
+    if (this.#closed) throw new Error('the file is closed');
+    if (this.#fd !== undefined) return this.#fd;
     const path = join(this.#options.folder, 'values.tmp');
-    await rm(path, { force: true });
-    const file = await open(path, 'wx+', 0o600);
-    await rm(path);
-    return file;
+    rmSync(path, { force: true });
+    this.#fd = openSync(path, 'wx+', 0o600);
+    rmSync(path);
+    return this.#fd;
   }
 
-  async #fits(room: number): Promise<boolean> {
-    if ((this.#free.get(room)?.length ?? 0) > 0) return true;
-    const { folder, dataBytes, look = diskRoom } = this.#options;
-    const disk = await look(folder);
-    if (disk === undefined) return false;
-    return this.#end + room <= mostBytes(disk.total, dataBytes) && disk.free - room >= disk.total * freeShare;
+  #takeFree(room: number): number | undefined {
+    return this.#free.get(room)?.pop();
   }
 
-  #take(room: number): number {
-    const free = this.#free.get(room)?.pop();
-    if (free !== undefined) return free;
+  #takeNew(room: number, disk: DiskRoom | undefined): number | undefined {
+    if (disk === undefined || disk.free - room < disk.total * freeShare) return undefined;
+    if (this.#end + room > mostBytes(disk.total, this.#options.dataBytes)) return undefined;
     this.#end += room;
     return this.#end - room;
   }

@@ -19,14 +19,17 @@ export interface AsideState {
 const openers: Readonly<Record<EngineType, (folder: string) => Promise<FileHandle>>> = {
   Embedded: async (folder) => {
     const { readCommittedState } = await import('../../member/start/read-aside.ts');
-    const slices = await readCommittedState(folder);
+    const { ValueFile } = await import('../../member/storage/value-file.ts');
+    const values = new ValueFile({ folder: tmpdir(), dataBytes: 0, onFailure: () => {} });
     const file = await openNameless(tmpdir());
     try {
-      for (const slice of slices) await writeAll(file, slice);
+      for (const slice of await readCommittedState(folder, values)) await writeAll(file, slice);
       return file;
     } catch (error) {
       await file.close();
       throw error;
+    } finally {
+      await values.close();
     }
   },
   // Members make new data from the database alone, too, and do not read the log.

@@ -137,7 +137,7 @@ describe('entries while an alarm stands', () => {
     }
   });
 
-  test('while clients are kept out, values stay in memory: the state is about to be compared or replaced', async () => {
+  test('while clients are kept out, values move to the file as well: a restore has the same memory limit', async () => {
     const folder = newFolder();
     const file = new ValueFile({ folder, dataBytes: 0, onFailure: () => {} });
     const leaving = new Set<Promise<unknown>>();
@@ -157,7 +157,7 @@ describe('entries while an alarm stands', () => {
       const { header } = shut.snapshot();
       shut.take({ ...member.surrender(), header: { ...header, index: 3, term: 1 } });
       shut.leaveValuesTo(values);
-      expect([shut.alarms.isShut, leaving.size]).toEqual([true, 0]);
+      expect([shut.alarms.isShut, leaving.size]).toEqual([true, 1]);
       const open = { type: 'open', memberId: asMemberId(shutId) } as const;
       shut.apply(4, 1, encodeEntry('door', 1, 4, bytes(JSON.stringify(open))));
       expect([shut.alarms.isShut, leaving.size]).toEqual([false, 1]);
