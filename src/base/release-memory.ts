@@ -29,13 +29,18 @@ const idleCode = {
   stays: ['--bytecode-old-age=6', '--no-flush-baseline-code'],
 };
 
-/** Collects all garbage at once, and returns its memory. Everything else waits meanwhile, the longer the larger the heap is. */
-function collect(withIdleCode: boolean): void {
+/** Collects all garbage at once. Everything else waits meanwhile, the longer the larger the heap is. */
+export function collectGarbage(flavor: 'regular' | 'last-resort' = 'regular'): void {
   setFlagsFromString('--expose-gc');
   const gc = runInNewContext('gc') as (options: object) => void;
   setFlagsFromString('--no-expose-gc');
+  gc({ type: 'major', flavor });
+}
+
+/** Also returns the memory to the system. */
+function collect(withIdleCode: boolean): void {
   if (withIdleCode) for (const flag of idleCode.goes) setFlagsFromString(flag);
-  gc({ type: 'major', flavor: 'last-resort' });
+  collectGarbage('last-resort');
   if (withIdleCode) for (const flag of idleCode.stays) setFlagsFromString(flag);
 }
 

@@ -117,6 +117,10 @@ export class TestMember {
     return this.#process !== undefined && this.#process.exitCode === null && this.#process.signalCode === null;
   }
 
+  get pid(): number {
+    return this.#process!.pid!;
+  }
+
   get args(): readonly string[] {
     return this.#args;
   }

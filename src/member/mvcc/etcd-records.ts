@@ -90,7 +90,7 @@ export function* fillBucket(
     let at = writeRecordKey(bytes, start, change);
     const { size } = change;
     if (size > 0) {
-      bytes.set(reader.bytesOf(change.slab).subarray(change.at, change.at + size), at);
+      bytes.set(reader.read(change), at);
       at += size;
     }
     writeLeaseField(bytes, at, change);

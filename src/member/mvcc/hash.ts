@@ -54,7 +54,7 @@ export function* hashSteps(view: HistoryView, revision: number, compactRevision:
       if (scratch.length < room) scratch = new Uint8Array(room);
     }
     used = writeRecordKey(scratch, used, change);
-    scratch.set(reader.bytesOf(change.slab).subarray(change.at, change.at + change.size), used);
+    scratch.set(reader.read(change), used);
     used = writeLeaseField(scratch, used + change.size, change);
     work += room;
   }

@@ -2,8 +2,8 @@
  * All changes that are kept, in the order of revisions. Append-only, in segments. A view of one moment is a list of segments and a length.
  * It stays valid while changes are appended, because a sweep replaces segments instead of emptying them.
  */
-import { type Slab, SlabReader, type ValueSlabs } from './slabs.ts';
-import type { Key, KeyRecord, LeaseId } from './types.ts';
+import { type Slab, SlabReader, type SnapshotFile, SnapshotSlabs, type ValueSlabs } from './slabs.ts';
+import type { Key, KeyRecord, LeaseId, MovedValues } from './types.ts';
 
 const empty = new Uint8Array(0);
 
@@ -22,7 +22,7 @@ export class Change implements KeyRecord {
   readonly createRevision: number;
   readonly version: number;
   readonly lease: LeaseId;
-  /** `slab` and `at` change together when `History.repack` moves the value. */
+  /** `slab` and `at` change together when `History` moves the value. */
   slab: Slab;
   at: number;
   readonly size: number;
@@ -137,7 +137,7 @@ export class History {
   #sweepRevision = -1;
   #sweeping = false;
 
-  /** `weigh` gives a change's size in bytes. `forget` is called for a key when a sweep has removed its last change. */
+  /** `weigh` gives a change's size in a snapshot. `forget` is called for a key when a sweep has removed its last change. */
   constructor(weigh: (change: Change) => number, forget: (entry: KeyEntry) => void, slabs: ValueSlabs) {
     this.#weigh = weigh;
     this.#forget = forget;
@@ -269,6 +269,26 @@ export class History {
   }
 
   /**
+   * From now on, the view's values are read from a snapshot of it, whose records begin at `offset`. No byte is copied.
+   * Yields between steps of well under a millisecond.
+   */
+  *moveValues(view: HistoryView, file: SnapshotFile, offset: number, which: MovedValues): Generator<undefined, void> {
+    const places = new SnapshotSlabs(file);
+    let [end, count] = [offset, 0];
+    for (const change of changesOf(view)) {
+      if (++count % segmentLength === 0) yield undefined;
+      end += this.#weigh(change);
+      const { slab, size } = change;
+      // A sweep releases what was compacted meanwhile, or has done so.
+      if (size === 0 || !survives(change, this.#sweepRevision)) continue;
+      if (which === 'older' && this.#slabs.keeps(slab)) continue;
+      // A record ends with its value.
+      ({ slab: change.slab, at: change.at } = places.placeOf(end - size, size));
+      this.#slabs.release(slab, size);
+    }
+  }
+
+  /**
    * Moves the values in slabs with gaps closer together, so that those slabs can be freed. Yields between steps of some hundred kilobytes.
    * Changes that are appended or swept meanwhile may be left as they are.
    */
@@ -281,8 +301,8 @@ export class History {
         const change = this.#segments[s]!.changes[i]!;
         work += 16;
         if (change.slab.dead > 0) {
-          const { slab, at, size } = change;
-          this.#slabs.put(reader.bytesOf(slab).subarray(at, at + size));
+          const { slab, size } = change;
+          this.#slabs.put(reader.read(change));
           change.slab = this.#slabs.slab;
           change.at = this.#slabs.at;
           this.#slabs.release(slab, size);

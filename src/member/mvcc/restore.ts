@@ -2,7 +2,7 @@
 import { crc32c, followed } from '../../base/crc/crc32c.ts';
 import { recordMarker, sectionMarker, trailerBytes, trailerMarker } from './encoding.ts';
 import { type Renew, Renewal } from './renewal.ts';
-import type { ValueFile } from './slabs.ts';
+import { type SnapshotFile, SnapshotSlabs, type ValueFile, type ValuePlace } from './slabs.ts';
 import { formatVersions, magic, maxHeaderBytes, preambleBytes } from './snapshot.ts';
 import { MvccStore } from './store.ts';
 import { MvccError, type SnapshotHeader } from './types.ts';
@@ -48,6 +48,8 @@ export interface RestoreOptions {
   readonly renew?: Renew;
   /** Takes the values while they are read. Absent: all stay in memory. */
   readonly values?: ValueFile | undefined;
+  /** The snapshot's file; with `renew`, the one that gets the new snapshot. A large state then leaves its values there. */
+  readonly stored?: { readonly path: string; readonly size: number };
 }
 
 /** Some of a snapshot's bytes, whose checksum is known. */
@@ -66,6 +68,8 @@ export class Restorer {
   readonly #store = new MvccStore();
   readonly #renew: Renew | undefined;
   #renewal: Renewal | undefined;
+  readonly #file: SnapshotFile | undefined;
+  readonly #places: SnapshotSlabs | undefined;
   /**
    * Holds the beginning of a record that ends in a later piece. One buffer for all of them: new ones would make the garbage collector run,
    * and stall everything (D17).
@@ -92,7 +96,9 @@ export class Restorer {
   #lastMain = 0;
   #lastSub = -1;
 
-  constructor({ isAlone = false, renew, values }: RestoreOptions = {}) {
+  constructor({ isAlone = false, renew, values, stored }: RestoreOptions = {}) {
+    if (values && stored && stored.size > values.keptBytes) this.#file = values.adopt(stored.path, stored.size);
+    this.#places = this.#file && new SnapshotSlabs(this.#file);
     this.#store.leaveValuesTo(values);
     this.#renew = renew;
     if (isAlone) this.#store.restoreUnsorted();
@@ -104,6 +110,7 @@ export class Restorer {
    */
   write(piece: Uint8Array | Piece): void {
     const [chunk, crc] = piece instanceof Uint8Array ? [piece, undefined] : [piece.bytes, piece.crc32c];
+    if (this.#renew === undefined) this.#file?.append(chunk);
     let at = 0;
     while (at < chunk.length && this.#phase === 'header') at = this.#read(chunk, at);
     // The checksum does not cover the last bytes, and only the header tells where those begin.
@@ -124,6 +131,7 @@ export class Restorer {
     const from = Math.max(0, this.#records.from - base);
     const to = Math.min(bytes.length, this.#records.to - base);
     const { head, tail } = this.#renewal.take();
+    for (const part of [...head, bytes.subarray(from, Math.max(from, to)), ...tail]) this.#file?.append(part);
     return [...head, ...(to - from === bytes.length ? [piece] : to > from ? [bytes.subarray(from, to)] : []), ...tail];
   }
 
@@ -138,6 +146,12 @@ export class Restorer {
       );
     }
     return { store: this.#store, header: this.#renewal?.header ?? this.#header, sections: this.#sections };
+  }
+
+  /** Call this if the state is not used after all. */
+  async abandon(): Promise<void> {
+    this.#store.leaveValuesTo(undefined);
+    await this.#file?.close();
   }
 
   #sum(chunk: Uint8Array, known: number | undefined): void {
@@ -325,7 +339,15 @@ export class Restorer {
     this.#lastMain = main;
     this.#lastSub = sub;
     this.#records.count++;
-    this.#store.restoreChange(key, main, sub, create, version, lease, value);
+    this.#store.restoreChange(key, main, sub, create, version, lease, this.#placeOf(value) ?? value);
+  }
+
+  /** Where the file has the value that was read last. */
+  #placeOf({ length }: Uint8Array): ValuePlace | undefined {
+    if (length === 0) return undefined;
+    // The new header has another length, and nothing else has.
+    const shift = this.#renewal ? this.#renewal.header.sizeBytes - this.#size : 0;
+    return this.#places?.placeOf(this.#base + this.#at - length + shift, length);
   }
 
   #parseTrailer(): void {
@@ -372,20 +394,25 @@ export class Restorer {
 /** Reads a whole snapshot. Fails as `Restorer` does. */
 export async function restoreStore(
   pieces: AsyncIterable<Uint8Array | Piece> | Iterable<Uint8Array | Piece>,
-  options?: Pick<RestoreOptions, 'isAlone' | 'values'>,
+  options?: Omit<RestoreOptions, 'renew'>,
 ): Promise<Restored> {
   const restorer = new Restorer(options);
-  for await (const piece of pieces) restorer.write(piece);
-  return restorer.finish();
+  try {
+    for await (const piece of pieces) restorer.write(piece);
+    return restorer.finish();
+  } catch (error) {
+    await restorer.abandon();
+    throw error;
+  }
 }
 
 /** Reads a whole snapshot while it yields that of a new cluster, mostly in the same pieces. Fails as `Restorer` does. */
 export async function* renewStore<Given extends Uint8Array | Piece>(
   pieces: AsyncIterable<Given>,
   renew: Renew,
-  values?: ValueFile,
+  options?: Pick<RestoreOptions, 'values' | 'stored'>,
 ): AsyncGenerator<Given | Uint8Array, Restored, undefined> {
-  const restorer = new Restorer({ isAlone: true, renew, values });
+  const restorer = new Restorer({ ...options, isAlone: true, renew });
   for await (const piece of pieces) {
     restorer.write(piece);
     yield* restorer.renewed(piece);

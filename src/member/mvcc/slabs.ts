@@ -1,30 +1,46 @@
 /**
  * Holds the values. Small ones share slabs, because a million small typed arrays weigh more than their contents. Slabs that were filled
- * long ago can move to a file, so that memory does not grow with the values.
+ * long ago can move to a file, and values that a snapshot has can be read from there. So memory does not grow with the values.
  */
 const empty = new Uint8Array(0);
 /** Large enough for the C library to map each slab by itself: a freed slab goes back to the system, whatever lies around it. */
 const defaultSlabBytes = 262_144;
 /** A value that takes this share of a slab, or more, gets a slab of its own. */
 const ownFrom = 1 / 16;
-/** The newest values stay in memory: watchers, and clients that change them next, soon read most of them again. */
-const defaultKeptBytes = 16 << 20;
-/** If more than this waits for the file, values come faster than the background takes them. Whoever brings them then writes. */
-const mostWaitingBytes = 16 << 20;
+/** Values in a snapshot count their place from a multiple of this, because V8 needs 16 bytes more for a larger number. */
+const snapshotSlabBytes = 2 ** 30;
 
 /** Stores values that have not been written lately. */
 export interface ValueFile {
+  /** How many bytes of the newest values stay in memory. */
+  readonly keptBytes: number;
   /** Undefined if there is no room for them: they then stay in memory. Does not reject. */
   write(bytes: Uint8Array): Promise<StoredBytes | undefined>;
   /** The same, while everything else waits. */
-  writeNow?(bytes: Uint8Array): StoredBytes | undefined;
+  writeNow(bytes: Uint8Array): StoredBytes | undefined;
+  /** Opens a snapshot's file that is about to be read or written. */
+  adopt(path: string, sizeBytes: number): SnapshotFile;
 }
 
 /** Bytes in a file, kept for as long as this object is. Reading throws if they are not the bytes that were written. */
 export interface StoredBytes {
   read(at: number, length: number): Uint8Array;
-  /** Copies all of them to the beginning of `into`. */
-  readAll(into: Uint8Array): void;
+  /** Reads ahead, into the reader's memory. Valid until that is used again. */
+  view(at: number, length: number, reader: SlabReader): Uint8Array;
+}
+
+export interface SnapshotFile extends StoredBytes {
+  /** Needs all bytes of the file in their order, before any is read. */
+  append(bytes: Uint8Array): void;
+  /** For a snapshot that is not used after all. */
+  close(): Promise<void>;
+}
+
+/** Where a value is. */
+export interface ValuePlace {
+  slab: Slab;
+  at: number;
+  readonly size: number;
 }
 
 /** Bytes that hold values. They are kept until the last of those values is gone. */
@@ -34,13 +50,20 @@ export class Slab {
   live = 0;
   /** Bytes of values that are gone. */
   dead = 0;
-  /** Somebody may hold a view of its memory, which therefore cannot be used again. */
+  /** A reader may hold a view of its memory, which therefore cannot be used again. */
   isLent = false;
   #bytes: Uint8Array | StoredBytes;
+  /** Where it begins in a snapshot's file, if it is a part of one. */
+  readonly #base: number | undefined;
 
-  constructor(bytes: Uint8Array) {
-    this.length = bytes.length;
+  constructor(bytes: Uint8Array | SnapshotFile, base?: number) {
+    this.length = bytes instanceof Uint8Array ? bytes.length : 0;
     this.#bytes = bytes;
+    this.#base = base;
+  }
+
+  get isInSnapshot(): boolean {
+    return this.#base !== undefined;
   }
 
   /** Undefined once the slab is in a file. */
@@ -52,40 +75,50 @@ export class Slab {
     this.#bytes = stored;
   }
 
-  read(at: number, length: number): Uint8Array {
+  /** With a reader, the bytes are valid only until its next use. */
+  read(at: number, length: number, reader?: SlabReader): Uint8Array {
     const bytes = this.#bytes;
     this.isLent = true;
-    return bytes instanceof Uint8Array ? bytes.subarray(at, at + length) : bytes.read(at, length);
-  }
-
-  readAll(into: Uint8Array): void {
-    if (!(this.#bytes instanceof Uint8Array)) this.#bytes.readAll(into);
+    if (bytes instanceof Uint8Array) return bytes.subarray(at, at + length);
+    const from = at + (this.#base ?? 0);
+    return reader ? bytes.view(from, length, reader) : bytes.read(from, length);
   }
 }
 
-/** Reads many values in the order in which they were written: each slab comes from the file once, into the same memory. */
+/** Reads many values in the order in which they were written: they come from their files in large parts, into the same memory. */
 export class SlabReader {
-  #room = empty;
-  #held: Slab | undefined;
+  /** These four belong to `StoredBytes.view`. */
+  bytes: Uint8Array = empty;
+  source = 0;
+  from = 0;
+  to = 0;
 
-  /** The bytes of the whole slab; valid until the next call. */
-  bytesOf(slab: Slab): Uint8Array {
-    const { bytes } = slab;
-    slab.isLent = true;
-    if (bytes !== undefined) return bytes;
-    if (this.#held === slab) return this.#room;
-    if (this.#room.length < slab.length) this.#room = new Uint8Array(slab.length);
-    this.#held = undefined;
-    slab.readAll(this.#room);
-    this.#held = slab;
-    return this.#room;
+  /** Valid until the next call. */
+  read({ slab, at, size }: ValuePlace): Uint8Array {
+    return slab.read(at, size, this);
+  }
+}
+
+/** A snapshot's file, as places for its values. */
+export class SnapshotSlabs {
+  readonly #file: SnapshotFile;
+  readonly #slabs: Slab[] = [];
+
+  constructor(file: SnapshotFile) {
+    this.#file = file;
+  }
+
+  placeOf(offset: number, size: number): ValuePlace {
+    const n = Math.floor(offset / snapshotSlabBytes);
+    this.#slabs[n] ??= new Slab(this.#file, n * snapshotSlabBytes);
+    return { slab: this.#slabs[n], at: (offset % snapshotSlabBytes) | 0, size };
   }
 }
 
 const none = new Slab(empty);
 
 export class ValueSlabs {
-  readonly #slabBytes: number;
+  #slabBytes = defaultSlabBytes;
   #filling = none;
   #used = 0;
   #unusedBytes = 0;
@@ -93,7 +126,9 @@ export class ValueSlabs {
   readonly #full = new Set<Slab>();
   #fullBytes = 0;
   #file: ValueFile | undefined;
-  #keptBytes = defaultKeptBytes;
+  #keptBytes = Number.POSITIVE_INFINITY;
+  /** Values are on the disk, or should be. Until then, the state reads no snapshot. */
+  #hasOutgrownMemory = false;
   /** The slab that is being written in the background. */
   #leaving: Slab | undefined;
   /** The memory of a slab that has left. New memory for each would make V8 walk its heap for every few dozen megabytes. */
@@ -101,10 +136,6 @@ export class ValueSlabs {
   /** Where the value that was put last begins in `slab`. */
   at = 0;
   slab = none;
-
-  constructor(slabBytes = defaultSlabBytes) {
-    this.#slabBytes = slabBytes;
-  }
 
   /** Bytes of removed values that cannot be freed, because their slab holds other values. */
   get unusedBytes(): number {
@@ -136,6 +167,22 @@ export class ValueSlabs {
     this.slab.live += length;
   }
 
+  /** Keeps a value that has its place already. */
+  share({ slab, size }: ValuePlace): void {
+    if (slab.isInSnapshot) this.#hasOutgrownMemory = true;
+    else slab.live += size;
+  }
+
+  /** The file of a snapshot that is about to be written. Undefined if all values are to stay in memory. */
+  adopt(path: string, sizeBytes: number, owner = this.#file): SnapshotFile | undefined {
+    return this.#hasOutgrownMemory ? owner?.adopt(path, sizeBytes) : undefined;
+  }
+
+  /** Whether the slab's values stay in memory although a snapshot has them. Ask for the oldest first. */
+  keeps(slab: Slab): boolean {
+    return slab.bytes !== undefined && this.#fullBytes <= this.#keptBytes;
+  }
+
   /** Begins a new slab, so that later values share none with earlier ones. */
   beginAnew(): void {
     const full = this.#filling;
@@ -146,6 +193,8 @@ export class ValueSlabs {
 
   /** Call this when a value of `size` bytes in `slab` is not kept any more. */
   release(slab: Slab, size: number): void {
+    // The next snapshot closes that gap.
+    if (slab.isInSnapshot) return;
     slab.live -= size;
     slab.dead += size;
     this.#unusedBytes += size;
@@ -156,10 +205,12 @@ export class ValueSlabs {
     this.#forget(slab);
   }
 
-  /** From now on, all but the newest `keptBytes` move to the file. Without a file, everything stays in memory. */
-  leaveTo(file: ValueFile | undefined, keptBytes = defaultKeptBytes): void {
+  /** From now on, all but the newest values move to the file. Without a file, everything stays in memory. */
+  leaveTo(file: ValueFile | undefined): void {
     this.#file = file;
-    this.#keptBytes = keptBytes;
+    this.#keptBytes = file?.keptBytes ?? Number.POSITIVE_INFINITY;
+    this.#slabBytes = Math.min(defaultSlabBytes, this.#keptBytes);
+    this.#spare = undefined;
     void this.#leave();
   }
 
@@ -168,13 +219,14 @@ export class ValueSlabs {
     this.#full.add(slab);
     this.#fullBytes += slab.length;
     if (this.#fullBytes > this.#keptBytes) void this.#leave();
-    if (this.#fullBytes > this.#keptBytes + mostWaitingBytes) this.#leaveNow(slab);
+    // Values come faster than the background takes them.
+    if (this.#fullBytes > 2 * this.#keptBytes) this.#leaveNow(slab);
   }
 
   /** Takes the newest slab: it is still in the processor's cache, and one slab for each new one is a short wait. */
   #leaveNow(slab: Slab): void {
     const bytes = slab.bytes!;
-    const stored = slab === this.#leaving ? undefined : this.#file?.writeNow?.(bytes);
+    const stored = slab === this.#leaving ? undefined : this.#file?.writeNow(bytes);
     if (stored === undefined) return;
     slab.leaveTo(stored);
     this.#forget(slab);
@@ -191,6 +243,7 @@ export class ValueSlabs {
     while (this.#file !== undefined && this.#fullBytes > this.#keptBytes) {
       const [oldest] = this.#full as Iterable<Slab> as [Slab];
       this.#leaving = oldest;
+      this.#hasOutgrownMemory = true;
       const stored = await this.#file.write(oldest.bytes!);
       // Tried again when the next slab is full.
       if (stored === undefined) break;

@@ -22,8 +22,8 @@ import {
   writeVarint,
 } from './encoding.ts';
 import { fillBucket } from './etcd-records.ts';
-import { changesOf, type HistoryView } from './history.ts';
-import { SlabReader } from './slabs.ts';
+import { changesOf, type History, type HistoryView } from './history.ts';
+import { SlabReader, type ValueSlabs } from './slabs.ts';
 import { MvccError, type Snapshot, type SnapshotHeader } from './types.ts';
 
 export const magic = new Uint8Array([0x52, 0x41, 0x46, 0x54, 0x53, 0x4d, 0x41, 0x4e]);
@@ -46,9 +46,11 @@ export interface SnapshotOptions {
 
 export function takeSnapshot(
   state: { readonly revision: number; readonly compactRevision: number; readonly keys: number },
-  view: HistoryView,
+  history: History,
+  slabs: ValueSlabs,
   options: SnapshotOptions,
 ): Snapshot {
+  const view = history.view();
   const { index, term, attachment } = options;
   const described = { index, term, ...state, records: view.count, attachment };
   const json = new TextEncoder().encode(JSON.stringify(described));
@@ -67,6 +69,12 @@ export function takeSnapshot(
     header,
     slices: (inPlace = false) => slices(header, json, held(), sections, inPlace),
     fill: (bucket, hasContent) => fillBucket(bucket, held(), state.compactRevision, hasContent),
+    adopt: (path, owner) => {
+      const file = slabs.adopt(path, sizeBytes, owner);
+      return (
+        file && { file, moveValues: (which) => history.moveValues(held(), file, preambleBytes + json.length, which) }
+      );
+    },
     release: () => {
       held();
       kept = undefined;
@@ -156,13 +164,13 @@ function* slices(
       if (used + room + change.size > sliceBytes) yield seal();
       used = writeRecordHead(slice, used, change);
       if (change.size > 0) {
-        slice.set(reader.bytesOf(change.slab).subarray(change.at, change.at + change.size), used);
+        slice.set(reader.read(change), used);
         used += change.size;
       }
     } else {
       const head = new Uint8Array(room);
       yield* copy(head.subarray(0, writeRecordHead(head, 0, change)));
-      yield* copy(change.value);
+      yield* copy(reader.read(change));
     }
   }
 

@@ -10,7 +10,7 @@ import { Change, History, type KeyEntry, type PastChanges, stateAt } from './his
 import { KeyIndex } from './key-index.ts';
 import { type Lease, Leases } from './leases.ts';
 import { filterAndSort, holds, readsWholeRange, withoutValue } from './operations.ts';
-import { type ValueFile, ValueSlabs } from './slabs.ts';
+import { type ValueFile, type ValuePlace, ValueSlabs } from './slabs.ts';
 import { type SnapshotOptions, takeSnapshot } from './snapshot.ts';
 import {
   type DeleteOperation,
@@ -62,20 +62,14 @@ export class MvccStore {
   #sorted = new BTree<Key, KeyEntry>(undefined, compareKeys, nodeKeys);
   /** Keys of a restore that sorts them at the end. */
   #unsorted: KeyEntry[] | undefined;
-  readonly #slabs: ValueSlabs;
+  readonly #slabs = new ValueSlabs();
   readonly #leases = new Leases();
-  readonly #history: History;
+  readonly #history = new History(encodedSize, (entry) => this.#forget(entry), this.#slabs);
   #revision = 1;
   #compactRevision = -1;
   #keys = 0;
   /** Changes made by the operation under way; they belong to revision `#revision + 1`. */
   #changes = 0;
-
-  /** `slabBytes`: how much memory for values is taken at once. */
-  constructor(slabBytes?: number) {
-    this.#slabs = new ValueSlabs(slabBytes);
-    this.#history = new History(encodedSize, (entry) => this.#forget(entry), this.#slabs);
-  }
 
   /** The newest revision. An empty store is at 1, the first change makes 2. */
   get revision(): number {
@@ -111,9 +105,9 @@ export class MvccStore {
     return this.#history.bytes + this.#slabs.unusedBytes;
   }
 
-  /** From now on, all values but the newest `keptBytes` move to the file, and need no memory. Undefined ends that. */
-  leaveValuesTo(file: ValueFile | undefined, keptBytes?: number): void {
-    this.#slabs.leaveTo(file, keptBytes);
+  /** From now on, all values but the newest move to the file, and need no memory. Undefined ends that. */
+  leaveValuesTo(file: ValueFile | undefined): void {
+    this.#slabs.leaveTo(file);
   }
 
   /** Fails with `MVCC_FUTURE_REVISION` or `MVCC_COMPACTED`. */
@@ -240,7 +234,8 @@ export class MvccStore {
   snapshot(options: SnapshotOptions): Snapshot {
     return takeSnapshot(
       { revision: this.#revision, compactRevision: this.#compactRevision, keys: this.#keys },
-      this.#history.view(),
+      this.#history,
+      this.#slabs,
       { ...options, sections: { ...options.sections, leases: this.#leases.encode() } },
     );
   }
@@ -271,7 +266,7 @@ export class MvccStore {
     createRevision: number,
     version: number,
     lease: LeaseId,
-    value: Uint8Array,
+    value: Uint8Array | ValuePlace,
   ): void {
     const existing = this.#entries.get(key);
     const lived = existing !== undefined && existing.latest.version !== 0;
@@ -325,11 +320,11 @@ export class MvccStore {
     createRevision: number,
     version: number,
     lease: LeaseId,
-    value: Uint8Array | Change,
+    value: Uint8Array | ValuePlace,
   ): void {
     let change: Change;
-    if (value instanceof Change) {
-      value.slab.live += value.size;
+    if (!ArrayBuffer.isView(value)) {
+      this.#slabs.share(value);
       change = new Change(entry, modRevision, sub, createRevision, version, lease, value.slab, value.at, value.size);
     } else {
       this.#slabs.put(value);

@@ -2,6 +2,7 @@
  * The replicated key-value state as etcd v3 defines it: every change has a revision, history is kept until compacted,
  * and any revision that is not yet compacted can be read. Pure: no I/O, no clock, no randomness.
  */
+import type { SnapshotFile, ValueFile } from './slabs.ts';
 
 /**
  * A key as a binary string: one char (0..255) per byte, so that `<` on strings is the order of the bytes and a key can
@@ -188,10 +189,25 @@ export interface Snapshot {
    */
   fill(bucket: RecordBucket, hasContent: boolean): Generator<undefined, number>;
   /**
+   * Call this before the slices are written to the file at `path`. Undefined if the state is small, and keeps its values
+   * in memory. `owner` keeps the file open. Default: the store's own.
+   */
+  adopt(path: string, owner?: ValueFile): Adoption | undefined;
+  /**
    * Frees what the store has removed since (HR-24): until then, a snapshot keeps every change that it shows. Call this once; `slices` and
    * `fill` fail afterwards.
    */
   release(): void;
+}
+
+/** `older`: the newest values stay in memory. */
+export type MovedValues = 'older' | 'all';
+
+/** Makes a snapshot's file the place of the state's values, so that the snapshot before it can leave the disk. */
+export interface Adoption {
+  readonly file: SnapshotFile;
+  /** Call this once the file is whole. Works in steps, and may be left after any of them. */
+  moveValues(which: MovedValues): Generator<undefined, void>;
 }
 
 export interface StateHash {

@@ -201,9 +201,11 @@ export class Snapshots {
     const { store, keyValues, log } = this.#options;
     const stored = (await store.list()).find(({ index, term }) => index === meta.index && term === meta.term);
     if (!stored) throw new Error(`the snapshot at ${meta.index} that was just stored is gone`);
-    const snapshot = await store.open(stored.id);
+    const snapshot = await store.openUnchecked(stored.id);
     try {
-      await keyValues.restore(until(this.#stopping.signal, snapshot.read()));
+      await keyValues.restore(until(this.#stopping.signal, snapshot.read()), {
+        stored: { path: snapshot.path, size: stored.size },
+      });
     } finally {
       await snapshot.close();
     }

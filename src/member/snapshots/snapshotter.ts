@@ -3,7 +3,7 @@
  * recorded in the log. Only then is the log before it deleted (HR-25). One at a time (HR-16), when it is due or asked for.
  */
 import type { Log } from '../../base/log.ts';
-import type { Snapshot } from '../mvcc/types.ts';
+import type { Adoption, Snapshot } from '../mvcc/types.ts';
 import { snapshotDelay, snapshotDue, snapshotDueByApplied, snapshotDueByGrowth } from '../raft/compaction.ts';
 import { type Index, RaftError, type SnapshotMeta } from '../raft/types.ts';
 import type { SnapshotStore, StoredSnapshotMeta } from '../storage/storage-types.ts';
@@ -12,7 +12,7 @@ const pauseAfterFailureMs = 30_000;
 
 export type SnapshotStep = 'take' | 'create' | 'persist' | 'compact';
 
-type Frozen = Pick<Snapshot, 'header' | 'slices' | 'release'>;
+type Frozen = Pick<Snapshot, 'header' | 'slices' | 'adopt' | 'release'>;
 
 export interface Positions {
   readonly applied: Index;
@@ -194,8 +194,9 @@ export class Snapshotter {
     try {
       log.info('taking a snapshot', { index: meta.index, term: meta.term, bytes: frozen.header.sizeBytes });
       const growthBefore = this.#growth;
-      const stored = await this.#store(meta, frozen);
+      const { stored, adoption } = await this.#store(meta, frozen);
       await record(meta);
+      for (const _ of adoption?.moveValues('older') ?? []) await new Promise((resolve) => setImmediate(resolve));
       this.#growth -= growthBefore;
       this.#lastBytes = stored.size;
       this.counters.taken++;
@@ -227,28 +228,36 @@ export class Snapshotter {
     );
   }
 
-  async #store(meta: SnapshotMeta, frozen: Frozen): Promise<StoredSnapshotMeta> {
+  async #store(
+    meta: SnapshotMeta,
+    frozen: Frozen,
+  ): Promise<{ stored: StoredSnapshotMeta; adoption: Adoption | undefined }> {
     const sink = await this.#measured('create', () => this.#options.store.create({ version: 1, ...meta })).catch(
       (error: unknown) => {
         throw new SnapshotError('SNAPSHOT_NOT_CREATED', 'failed to create snapshot', error);
       },
     );
+    let adoption: Adoption | undefined;
+    const cancel = () => Promise.all([adoption?.file.close(), sink.cancel()]);
     try {
       await this.#measured('persist', async () => {
+        adoption = frozen.adopt(sink.path);
         for (const slice of frozen.slices(true)) {
           if (this.#stopped) throw stopped();
-          await sink.write(slice);
+          const writing = sink.write(slice);
+          adoption?.file.append(slice);
+          await writing;
         }
       });
     } catch (error) {
-      await sink.cancel();
+      await cancel();
       if (error instanceof SnapshotError) throw error;
       throw new SnapshotError('SNAPSHOT_NOT_PERSISTED', 'failed to persist snapshot', error);
     }
     try {
-      return await sink.close();
+      return { stored: await sink.close(), adoption };
     } catch (error) {
-      await sink.cancel();
+      await cancel();
       throw new SnapshotError('SNAPSHOT_NOT_CLOSED', 'failed to close snapshot', error);
     }
   }

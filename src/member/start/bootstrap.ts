@@ -8,7 +8,6 @@ import type { Log } from '../../base/log.ts';
 import { NodeError } from '../flags/node-error.ts';
 import { checkInitialCluster, type NodeOptions } from '../flags/node-options.ts';
 import type { Restored } from '../mvcc/restore.ts';
-import type { ValueFile } from '../mvcc/slabs.ts';
 import {
   clusterIdOf,
   type Genesis,
@@ -28,17 +27,15 @@ import { type DataPaths, dataPaths } from '../storage/data-dir.ts';
 import { type Disk, realDisk } from '../storage/disk.ts';
 import { embeddedFolders, markLineage } from '../storage/lineage-folders.ts';
 import { recoverSnapshot } from '../storage/recover.ts';
-import { type FolderSnapshotStore, openSnapshotFolder } from '../storage/snapshots.ts';
+import { type FolderSnapshotStore, openSnapshotFolder, retainedSnapshots } from '../storage/snapshots.ts';
 import type { Identity, SnapshotMark, UncheckedSnapshot } from '../storage/storage-types.ts';
+import type { ValueFile } from '../storage/value-file.ts';
 import { Wal, type WalInternals } from '../storage/wal.ts';
 import { markName, putAside } from './force-new-cluster.ts';
 import { removedMember } from './join.ts';
 
-/** The newest snapshot, and the one before it in case the newest is damaged. */
-const retainedSnapshots = 2;
-
 /** What the data is stored on. Tests have disks that crash, and logs of small segments. */
-export type Ground = Pick<WalInternals, 'disk' | 'segmentBytes' | 'allocationBytes' | 'pauseWhenFull'>;
+export type Ground = Pick<WalInternals, 'disk' | 'segmentBytes' | 'allocationBytes' | 'keptBytes' | 'pauseWhenFull'>;
 
 export interface OpenedData {
   readonly identity: MemberIdentity;
@@ -56,7 +53,7 @@ export interface DataOptions {
   readonly onDiskFull?: (error: Error) => void;
   readonly ground?: Ground;
   /** Takes the values of each state while it is read. Absent: all stay in memory. */
-  readonly values?: ValueFile;
+  readonly values?: ValueFile | undefined;
   /** Identifies this process: see `KeyValuesOptions`. */
   readonly process?: number;
 }
@@ -232,9 +229,9 @@ export async function readDataDir(paths: DataPaths, open: DataOptions, begun?: R
     });
     if (open.values) keyValues.leaveValuesTo(open.values);
     const load = async (snapshot: UncheckedSnapshot): Promise<void> => {
-      const { meta } = snapshot;
+      const { meta, path } = snapshot;
       const state = disk === realDisk ? piecesOfStored(snapshot) : snapshot.read();
-      await keyValues.restore(state, { isAlone: true });
+      await keyValues.restore(state, { isAlone: true, stored: { path, size: meta.size } });
       if (keyValues.appliedIndex !== meta.index)
         throw new Error(`it holds the state at index ${keyValues.appliedIndex}`);
     };

@@ -97,7 +97,7 @@ async function majorityAnswers(
 
 /** Applies the log up to the entry `last`. Default: all of it, committed or not, for a member without others to say what was committed. */
 export async function applyAll(
-  { keyValues, restored }: Pick<Survivor, 'keyValues' | 'restored'>,
+  { keyValues, restored }: { readonly keyValues: KeyValues; readonly restored: Pick<RestoredState, 'entries'> },
   last = Number.POSITIVE_INFINITY,
 ): Promise<void> {
   for (const entry of restored.entries) {

@@ -27,7 +27,7 @@ import type { AlarmAction } from '../state/alarms.ts';
 import { ClusterLevel } from '../state/cluster-level.ts';
 import { diskRoom, realDisk } from '../storage/disk.ts';
 import { deleteExpired } from '../storage/settle-data.ts';
-import { type ValueFile, valueFileOf } from '../storage/value-file.ts';
+import { ValueFile } from '../storage/value-file.ts';
 import { measureVolume, realMeter } from '../storage/volume-report.ts';
 import { markRemoved } from './bootstrap.ts';
 import { startOrderOf } from './choose-data.ts';
@@ -88,7 +88,8 @@ export class RunningMember {
     const failure = Promise.withResolvers<unknown>();
     const certificates = await openCertificates(options, log);
     let member: RunningMember | undefined;
-    const values = valueFileOf(options, failure.resolve);
+    const dataBytes = options.quotaBackendBytes < 0 ? Number.POSITIVE_INFINITY : options.quotaBackendBytes;
+    const values = new ValueFile({ folder: options.dataDir, dataBytes, log, onFailure: failure.resolve });
     const opened = await openMember({
       options,
       values,

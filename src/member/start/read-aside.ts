@@ -1,4 +1,5 @@
 /** Reads the data of a member that does not run on them, such as those of an earlier lineage. It changes no file. */
+
 import { dirname } from 'node:path';
 import type { ValueFile } from '../mvcc/slabs.ts';
 import { genesisFrom } from '../peers/member-ids.ts';
@@ -11,6 +12,7 @@ import { recoverSnapshot } from '../storage/recover.ts';
 import { readLog } from '../storage/replay.ts';
 import { FolderSnapshotStore } from '../storage/snapshots.ts';
 import { holds } from './bootstrap.ts';
+import { applyAll } from './force-new-cluster.ts';
 
 const refuse = () => Promise.reject(new Error('data that are kept aside are only read'));
 const readOnlyDisk: Disk = {
@@ -31,12 +33,15 @@ export async function readCommittedState(folder: string, values?: ValueFile): Pr
   const retain = Number.POSITIVE_INFINITY;
   const store = new FolderSnapshotStore({ folder: paths.snapshots, retain, now: Date.now, disk: readOnlyDisk });
   await recoverSnapshot(store, contents, {
-    load: (snapshot) => keyValues.restore(piecesOfStored(snapshot), { isAlone: true }),
+    load: (snapshot) =>
+      keyValues.restore(piecesOfStored(snapshot), {
+        isAlone: true,
+        stored: { path: snapshot.path, size: snapshot.meta.size },
+      }),
     warn: () => {},
   });
   const commit = contents.hardState?.commit ?? 0;
-  for (const { index, term, data, kind } of contents.entries as readonly Entry[])
-    if (index > keyValues.appliedIndex && index <= commit) keyValues.apply(index, term, data, kind);
+  await applyAll({ keyValues, restored: { entries: contents.entries as readonly Entry[] } }, commit);
   await keyValues.swept();
   return keyValues.snapshot().slices(true);
 }

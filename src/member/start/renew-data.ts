@@ -10,7 +10,6 @@ import { type DataPaths, dataPaths } from '../storage/data-dir.ts';
 import { realDisk } from '../storage/disk.ts';
 import { findGivenUp } from '../storage/given-up-data.ts';
 import { embeddedFolders } from '../storage/lineage-folders.ts';
-import { valueFileOf } from '../storage/value-file.ts';
 import { type DataOptions, fillDataDir, fillFirst, type OpenedData, readDataDir } from './bootstrap.ts';
 import type { MemberFiles } from './choose-data.ts';
 import { applyAll } from './force-new-cluster.ts';
@@ -40,18 +39,19 @@ export function realFiles(
       const { genesis } = identity;
       const configuration = configurationOf(genesis.members.map(({ id }) => id));
       const until = origin && 'until' in origin ? origin.until : undefined;
-      const beginning = { configuration, genesis, revision, until, isShut: true };
+      const beginning = { configuration, genesis, revision, until, isShut: true, values: open.values };
       const isSurvivor = origin !== undefined && 'survivor' in origin;
       // Before the other data are read, so that only one state is in use at a time.
       const givenUp = await readGivenUp(root, from, open);
       if (from === undefined) {
         if (archive === undefined) return `lineage ${number} begins with an archive, and this member was given none`;
         const endLeases = prepareLeaseEnds({ givenUp }, lineage!);
-        const taking = { ...beginning, endLeases, archive, aside: into, log: open.log, values: open.values };
+        const taking = { ...beginning, endLeases, archive, aside: into, log: open.log };
         begun = await fillDataDir(into, identity, open, (snapshots) => seedFromArchive({ ...taking, snapshots }));
         return undefined;
       }
-      const old = await (isSurvivor ? readSurvivor : readOld)(dataPaths(root, from), open);
+      await using values = open.values?.openScratch();
+      const old = await (isSurvivor ? readSurvivor : readOld)(dataPaths(root, from), { ...open, values });
       const why = isSurvivor ? undefined : unfit(old, until!);
       if (why !== undefined) return why;
       const { users, revision: own } = old.keyValues;
@@ -94,16 +94,13 @@ async function readOld(paths: DataPaths, open: DataOptions): Promise<OpenedData>
 async function readGivenUp(root: string, from: string | undefined, open: DataOptions): Promise<HeldKeys | undefined> {
   const folder = await findGivenUp(embeddedFolders(root), open.options.lineage!, from, open.ground?.disk ?? realDisk);
   if (folder === undefined) return undefined;
-  // A file of their own, so that its room is free before the next state is read. A read that fails throws.
-  const values = valueFileOf(open.options, () => {});
+  await using values = open.values?.openScratch();
   try {
     return readHeldKeys((await readOld(dataPaths(root, folder), { ...open, values })).keyValues.store);
   } catch (error) {
     // Damage may be the reason for the restore. The other members mark the leases.
     open.log.warn('cannot read the leases of the data that are given up', { folder, error });
     return undefined;
-  } finally {
-    await values.close();
   }
 }
 

@@ -17,8 +17,8 @@ import type { ArchiveMeta, TakenFacts } from '../../archives/format/types.ts';
 import { writeAll } from '../../base/durable-files.ts';
 import { isSealed } from '../../etcd/maintenance-stream.ts';
 import { type Restored, renewStore, restoreStore } from '../mvcc/restore.ts';
-import type { ValueFile } from '../mvcc/slabs.ts';
 import type { Snapshot, SnapshotHeader } from '../mvcc/types.ts';
+import type { ValueFile } from '../storage/value-file.ts';
 import type { EndLeases } from './end-leases.ts';
 import { savedMetaOf, verifySeal } from './saved-state.ts';
 import { piecesOf, type StatePiece } from './state-pieces.ts';
@@ -28,6 +28,9 @@ export interface Taking {
   readonly archive: string;
   /** Path for a temporary file. */
   readonly aside: string;
+  /** Path of the file that `write` fills. */
+  readonly path: string;
+  /** The member's. Absent: all values stay in memory. */
   readonly values?: ValueFile | undefined;
   /** What the new snapshot says about the members. */
   readonly attachment: unknown;
@@ -66,20 +69,21 @@ export async function metaOf(archive: string): Promise<SaidMeta> {
 const bytesOf = (archive: string) => createReadStream(archive, { highWaterMark: readBytes });
 
 async function takeOurs(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
-  const { archive, attachment, until, revision, values, write } = taking;
+  const { archive, attachment, until, revision, values, path, write } = taking;
   const form = meta.isSaved !== true ? 'archive' : isSealed(meta.size) ? 'stream' : 'snapshot';
   const pieces = piecesOf({ path: archive, size: meta.size, form });
   if (until !== undefined || taking.endLeases !== undefined) {
-    const state = await restoreStore(pieces, { isAlone: true, values });
+    await using scratch = values?.openScratch(meta.size);
+    const state = await restoreStore(pieces, { isAlone: true, values: scratch });
     expectSaid(state.header, meta, facts);
-    return begin(state, lastOf(meta), taking);
+    return await begin(state, lastOf(meta), taking);
   }
   let archived: SnapshotHeader | undefined;
   const renew = (header: SnapshotHeader) => {
     archived = header;
     return { revision: revision ?? restoredRevision(header.revision), attachment };
   };
-  const restored = await writeEach(renewStore(pieces, renew, values), write);
+  const restored = await writeEach(renewStore(pieces, renew, { values, stored: { path, size: meta.size } }), write);
   expectSaid(archived!, meta, facts);
   return restored;
 }
@@ -126,18 +130,19 @@ async function takeEtcd(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
 
 async function takeDatabase(path: string, meta: SaidMeta, facts: TakenFacts, taking: Taking) {
   const { readEtcdState } = await import('./etcd-state.ts');
-  const state = await readEtcdState(path, facts.revision, taking.values);
+  await using scratch = taking.values?.openScratch(meta.size);
+  const state = await readEtcdState(path, facts.revision, scratch);
   const { keys } = state.store;
   // Only an archive says how many keys there are.
   if (meta.isSaved !== true && keys !== facts.keys) throw otherThanSaid(facts.revision, keys);
-  return begin(state, lastOf(meta), taking);
+  return await begin(state, lastOf(meta), taking);
 }
 
 /** Writes the state that a new cluster begins with. `last`: the entry after which its log goes on. */
 export async function begin(
   { store, sections }: Pick<Restored, 'store' | 'sections'>,
   last: Pick<SnapshotHeader, 'index' | 'term'>,
-  { attachment, until, revision: raised, endLeases, write }: Omit<Taking, 'archive' | 'aside'>,
+  { attachment, until, revision: raised, endLeases, values, path, write }: Omit<Taking, 'archive' | 'aside'>,
 ): Promise<Restored> {
   if (until !== undefined) {
     const oldest = Math.max(1, store.compactRevision);
@@ -150,16 +155,21 @@ export async function begin(
   while (store.sweep());
   for (const { id } of store.leases.values()) store.checkpointLease(id, 0);
   const snapshot = store.snapshot({ ...last, attachment, sections: Object.fromEntries(sections) });
+  store.leaveValuesTo(undefined);
+  const adoption = snapshot.adopt(path, values);
   let writing = Promise.resolve();
   try {
     for (const block of blocksOf(snapshot)) {
       await writing;
       writing = write(block);
       writing.catch(() => {});
+      adoption?.file.append(block);
     }
   } finally {
     await writing;
   }
+  // All of them, since the caller closes the files that the store has used so far.
+  for (const _ of adoption?.moveValues('all') ?? []);
   // The member goes on with this store, which would never free what an open snapshot may still show.
   snapshot.release();
   return { store, header: snapshot.header, sections };

@@ -13,8 +13,8 @@ import { KeyValues } from './kv.ts';
 import { lastOf, metaOf, type Taking, takeState } from './restored-state.ts';
 import { isSavedState } from './saved-state.ts';
 
-/** What is the same for every member of the cluster that begins. */
-export interface Beginning {
+/** How a cluster begins. Apart from `values`, it is the same for every member. */
+export interface Beginning extends Pick<Taking, 'values'> {
   readonly configuration: Configuration;
   readonly genesis: Genesis;
   /** The revision that its state is taken back to. */
@@ -27,7 +27,7 @@ export interface Beginning {
   readonly endLeases?: EndLeases | undefined;
 }
 
-export interface SeedOptions extends Beginning, Pick<Taking, 'values'> {
+export interface SeedOptions extends Beginning {
   /** The archive's path. */
   readonly archive: string;
   /** The new data directory, until it is complete. */
@@ -46,7 +46,7 @@ export async function seed(
   snapshots: string,
   { configuration, genesis, isShut }: Beginning,
   last: Readonly<Record<'index' | 'term', number>>,
-  fill: (writing: Pick<Taking, 'attachment' | 'write'>) => Promise<Restored>,
+  fill: (writing: Pick<Taking, 'attachment' | 'path' | 'write'>) => Promise<Restored>,
 ): Promise<Seed> {
   // The new cluster does not need the old members. They could make it look like one that lost its data.
   const { members, level } = genesis;
@@ -56,7 +56,7 @@ export async function seed(
   const meta = { index, term, configuration, configurationIndex: asIndex(0) };
   const sink = await folder.create({ version: 1, ...meta });
   try {
-    const state = await fill({ attachment, write: (piece, crc64) => sink.write(piece, crc64) });
+    const state = await fill({ attachment, path: sink.path, write: (piece, crc64) => sink.write(piece, crc64) });
     await sink.close();
     return { hardState: { term, vote: null, commit: index }, snapshot: meta, entries: [], state };
   } finally {
@@ -76,7 +76,7 @@ export async function seedFromArchive(options: SeedOptions): Promise<Seed> {
       throw diskFailure ?? (await unusable(archive, error));
     });
   const said = await attempt(metaOf(archive));
-  const begun = await seed(snapshots, options, lastOf(said), ({ attachment, write }) => {
+  const begun = await seed(snapshots, options, lastOf(said), ({ attachment, path, write }) => {
     const noting: Taking['write'] = (piece, crc64) =>
       write(piece, crc64).catch((error: unknown) => {
         diskFailure = error;
@@ -90,6 +90,7 @@ export async function seedFromArchive(options: SeedOptions): Promise<Seed> {
       revision,
       endLeases,
       values,
+      path,
       write: noting,
     };
     return attempt(takeState(said, taking));

@@ -1,6 +1,17 @@
 /** The few file operations that durability rests on, in one place. */
 
-import { closeSync, constants, openSync, readSync, type StatsFs, statfsSync, write } from 'node:fs';
+import {
+  close,
+  closeSync,
+  constants,
+  openSync,
+  readSync,
+  rmSync,
+  type StatsFs,
+  statfsSync,
+  write,
+  writeSync,
+} from 'node:fs';
 import { type FileHandle, mkdir, open, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { syncFolder } from '../../base/durable-files.ts';
 
@@ -21,6 +32,21 @@ export interface NewFile {
   close(): Promise<void>;
 }
 
+/** A file that is read while everything else waits. It stays readable after it was renamed or removed. */
+export interface OpenFile {
+  /** Returns how many bytes it has read: fewer than `into` takes only at the file's end. */
+  read(into: Uint8Array, at: number): number;
+  /** Does not reject. */
+  close(): Promise<void>;
+}
+
+/** A file that disappears with the process, even after a crash. It is never synced. */
+export interface NamelessFile extends OpenFile {
+  write(bytes: Uint8Array, at: number): Promise<void>;
+  /** The same, while everything else waits. */
+  writeNow(bytes: Uint8Array, at: number): void;
+}
+
 /**
  * The file operations that a member needs. Tests have a disk that crashes at any point. Names (created, renamed, removed) are durable only
  * after `syncFolder`. Until then, a crash can lose any of them.
@@ -29,8 +55,10 @@ export interface Disk {
   list(folder: string): Promise<string[]>;
   /** Errors name path and offset. */
   read(path: string): Promise<Buffer>;
-  /** Up to `length` bytes, while everything else waits. Without it, a log that is read stays in memory. */
-  readNow?(path: string, offset: number, length: number): Buffer;
+  /** Up to `length` bytes, while everything else waits. */
+  readNow(path: string, at: number, length: number): Buffer;
+  openToRead(path: string): OpenFile;
+  openNameless(folder: string): NamelessFile;
   /** A file's bytes from `offset` on. A chunk's memory is used again for the next one. */
   stream(path: string, offset: number): AsyncIterable<Uint8Array>;
   /**
@@ -113,14 +141,42 @@ async function read(path: string): Promise<Buffer> {
   }
 }
 
-function readNow(path: string, offset: number, length: number): Buffer {
+const openFileOf = (fd: number): OpenFile => ({
+  read(into, at) {
+    let done = 0;
+    while (done < into.length) {
+      const length = readSync(fd, into, done, into.length - done, at + done);
+      if (length === 0) break;
+      done += length;
+    }
+    return done;
+  },
+  // In the background, because closing a removed file frees its blocks, and that takes long for gigabytes.
+  close: () => new Promise((resolve) => close(fd, () => resolve())),
+});
+
+function readNow(path: string, at: number, length: number): Buffer {
   const fd = openSync(path, 'r');
   try {
     const bytes = Buffer.allocUnsafeSlow(length);
-    return bytes.subarray(0, readSync(fd, bytes, 0, length, offset));
+    return bytes.subarray(0, openFileOf(fd).read(bytes, at));
   } finally {
     closeSync(fd);
   }
+}
+
+function openNameless(folder: string): NamelessFile {
+  const path = `${folder}/values.tmp`;
+  rmSync(path, { force: true });
+  const fd = openSync(path, 'wx+', 0o600);
+  rmSync(path);
+  return {
+    ...openFileOf(fd),
+    write: (bytes, at) => writeFully({ fd }, bytes, at),
+    writeNow(bytes, at) {
+      if (writeSync(fd, bytes, 0, bytes.length, at) < bytes.length) throw new Error('the disk is full');
+    },
+  };
 }
 
 /** Uses one buffer for the whole file: new ones for every chunk would make V8 collect garbage, which stalls everything (D17). */
@@ -200,7 +256,7 @@ async function openAppend(path: string): Promise<AppendFile> {
 }
 
 /** By callback: a promise per system call costs more than the call. */
-export function writeFully(file: Pick<FileHandle, 'fd'>, bytes: Uint8Array, at: number): Promise<void> {
+function writeFully(file: Pick<FileHandle, 'fd'>, bytes: Uint8Array, at: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const from = (done: number): void => {
       write(file.fd, bytes, done, bytes.length - done, at + done, (error, written) => {
@@ -218,6 +274,8 @@ export const realDisk: Disk = {
   list: (folder) => readdir(folder),
   read,
   readNow,
+  openToRead: (path) => openFileOf(openSync(path, 'r')),
+  openNameless,
   stream,
   create,
   makeFolder: async (path) => {

@@ -1,5 +1,5 @@
 /**
- * Entries whose data stay in their segment until somebody needs them. The log grows while a snapshot is written, so that of a large state
+ * Entries whose data stay in their segment until they are applied or sent. The log grows while a snapshot is written, so that of a large state
  * can have gigabytes. A segment is removed only after Raft has dropped its entries.
  */
 import type { Disk } from './disk.ts';
@@ -25,7 +25,7 @@ export class EntryReader {
     const length = recordBytes(entryHeaderBytes + size);
     let last = this.#last;
     if (last?.segment !== segment || offset < last.from || offset + length > last.from + last.bytes.length) {
-      last = { segment, from: offset, bytes: this.#disk.readNow!(segment.path, offset, Math.max(length, aheadBytes)) };
+      last = { segment, from: offset, bytes: this.#disk.readNow(segment.path, offset, Math.max(length, aheadBytes)) };
       this.#last = last;
     }
     const found = decodeRecord(last.bytes, offset - last.from, segment.number, last.from);

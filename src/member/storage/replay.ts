@@ -79,9 +79,9 @@ export interface ReadLog {
 }
 
 /** About this much of the log's end stays in memory. The last segment always does, since it still changes. */
-const keptBytes = 32 << 20;
+const defaultKeptBytes = 32 << 20;
 
-export async function readLog(disk: Disk, folder: string): Promise<ReadLog> {
+export async function readLog(disk: Disk, folder: string, keptBytes = defaultKeptBytes): Promise<ReadLog> {
   const segments = await listSegments(disk, folder);
   let replayed: Replayed | undefined;
   let before: ReadSegment | undefined;
@@ -100,7 +100,7 @@ export async function readLog(disk: Disk, folder: string): Promise<ReadLog> {
         `it begins at index ${read.head.firstIndex}, where the log and its name say ${replayed.lastIndex + 1} and ${segment.firstIndex}`,
       );
     }
-    const isLeft = disk.readNow !== undefined && (segments.length - 1 - i) * file.length >= keptBytes;
+    const isLeft = (segments.length - 1 - i) * file.length > keptBytes;
     const place = (entry: LogEntry, offset: number) => (isLeft ? new LeftEntry(entry, reader, segment, offset) : entry);
     for (const { type, payload, offset } of read.records) {
       understand(path, offset, () => {

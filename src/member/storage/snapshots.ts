@@ -15,6 +15,9 @@ import type {
   UncheckedSnapshot,
 } from './storage-types.ts';
 
+/** The newest snapshot, and the one before it in case the newest is damaged. */
+export const retainedSnapshots = 2;
+
 const aside = '.tmp';
 const namePattern = /^\d+-\d+-\d+$/;
 
@@ -262,6 +265,10 @@ class FolderSink implements SnapshotSink {
     this.#snapshot = snapshot;
     this.#folder = folder;
     this.#state = state;
+  }
+
+  get path(): string {
+    return join(this.#folder, 'state.bin');
   }
 
   get size(): number {

@@ -64,6 +64,8 @@ export interface WalOptions {
   readonly segmentBytes?: number;
   /** The file is extended with zeros by this many bytes at a time, ahead of writing. Default 1 MiB. */
   readonly allocationBytes?: number;
+  /** When the log is opened, entries stay in memory only from about this many bytes of its end. Default 32 MiB. */
+  readonly keptBytes?: number;
   /** Called after each durable write with its duration. */
   readonly onWritten?: (seconds: number, bytes: number) => void;
   /** Called once, with the reason, when a write or sync failed: the member must stop, nothing is retried. */
@@ -100,6 +102,8 @@ export interface NewSnapshot {
 /** A snapshot being written: invisible until `close` has made it durable (HR-08). */
 export interface SnapshotSink {
   readonly id: string;
+  /** Of state.bin, until `close` renames its folder. */
+  readonly path: string;
   /** Bytes written so far. */
   readonly size: number;
   /** `chunk` may be used again when it has resolved. `crc`: CRC-64 of the chunk alone, if the caller knows it. */

@@ -126,7 +126,7 @@ export class Wal {
    */
   static async open(folder: string, options: WalInternals = {}): Promise<{ wal: Wal; contents: WalContents }> {
     const disk = options.disk ?? realDisk;
-    const { contents, position, lastWrite } = await readLog(disk, folder);
+    const { contents, position, lastWrite } = await readLog(disk, folder, options.keptBytes);
     const { allocationBytes, allocated, end } = position;
     // Zeros that a full disk or a crash cut short hold no record, and are written again when they are needed.
     const whole = Math.floor(allocated / allocationBytes) * allocationBytes;

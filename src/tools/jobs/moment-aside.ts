@@ -20,7 +20,7 @@ const openers: Readonly<Record<EngineType, (folder: string) => Promise<FileHandl
   Embedded: async (folder) => {
     const { readCommittedState } = await import('../../member/start/read-aside.ts');
     const { ValueFile } = await import('../../member/storage/value-file.ts');
-    const values = new ValueFile({ folder: tmpdir(), dataBytes: 0, onFailure: () => {} });
+    await using values = new ValueFile({ folder: tmpdir(), dataBytes: 0 });
     const file = await openNameless(tmpdir());
     try {
       for (const slice of await readCommittedState(folder, values)) await writeAll(file, slice);
@@ -28,8 +28,6 @@ const openers: Readonly<Record<EngineType, (folder: string) => Promise<FileHandl
     } catch (error) {
       await file.close();
       throw error;
-    } finally {
-      await values.close();
     }
   },
   // Members make new data from the database alone, too, and do not read the log.

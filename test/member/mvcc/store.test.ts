@@ -3,8 +3,10 @@ import fc from 'fast-check';
 import { restoreStore } from '../../../src/member/mvcc/restore.ts';
 import { MvccStore } from '../../../src/member/mvcc/store.ts';
 import { type KeyRecord, MvccError, type Operation, type Result } from '../../../src/member/mvcc/types.ts';
+import { realDisk } from '../../../src/member/storage/disk.ts';
 import { ValueFile } from '../../../src/member/storage/value-file.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { MemoryDisk } from '../storage/memory-disk.ts';
 import { Model } from './model.ts';
 import { all, anyDelete, anyPut, anyRead, anyTxn, bytes, del, hashOf, one, put, range, txn } from './operations.ts';
 
@@ -42,6 +44,7 @@ type Step =
   | { kind: 'revoke'; id: string }
   | { kind: 'sweep' }
   | { kind: 'repack' }
+  | { kind: 'snapshot' }
   | { kind: 'settle' };
 const anyLease = fc.constantFrom('7', '-8');
 const anyStep: fc.Arbitrary<Step> = fc.oneof(
@@ -55,6 +58,7 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   { weight: 2, arbitrary: fc.constant<Step>({ kind: 'sweep' }) },
   { weight: 1, arbitrary: fc.constant<Step>({ kind: 'repack' }) },
   { weight: 3, arbitrary: fc.constant<Step>({ kind: 'settle' }) },
+  { weight: 3, arbitrary: fc.constant<Step>({ kind: 'snapshot' }) },
 );
 
 /** The keys that are attached to each lease. */
@@ -74,10 +78,28 @@ function run(store: MvccStore, step: Operation): Result {
   }
 }
 
+const snapshotDisk = new MemoryDisk({ journal: false });
+let adoptions = 0;
+
+/** Takes one snapshot after the other. Other steps come between the beginning of each and the move of its values. */
+async function* takeSnapshots(store: MvccStore): AsyncGenerator<void> {
+  for (const path = '/state.bin'; ; yield) {
+    const snapshot = store.snapshot({ index: 1, term: 1, attachment: null });
+    yield;
+    const bytes = Buffer.concat([...snapshot.slices()]);
+    await snapshotDisk.remove(path);
+    await snapshotDisk.writeNew(path, bytes);
+    const adoption = snapshot.adopt(path);
+    if (adoption === undefined) continue;
+    adoption.file.append(bytes);
+    for (const _ of adoption.moveValues(adoptions++ % 2 ? 'older' : 'all'));
+  }
+}
+
 describe('the store against a model that keeps every state', () => {
   const expectAgreement = (make: () => MvccStore, settled: () => Promise<void>): Promise<void> =>
     fc.assert(
-      fc.asyncProperty(fc.array(anyStep, { maxLength: 60 }), async (steps) => {
+      fc.asyncProperty(fc.array(anyStep, { maxLength: 60, size: 'max' }), async (steps) => {
         const store = make();
         const model = new Model();
         const expectAlike = (act: (either: MvccStore | Model) => void): void => {
@@ -90,9 +112,11 @@ describe('the store against a model that keeps every state', () => {
           expect(ours).toEqual(expected);
         };
         const expected = () => Array.from(model.leases, ([id, ttl]) => ({ id, ttl, keys: model.keysOf(id) }));
+        const snapshots = takeSnapshots(store);
         for (const step of steps) {
           if (step.kind === 'sweep') store.sweep();
           else if (step.kind === 'repack') for (const _ of store.repack());
+          else if (step.kind === 'snapshot') await snapshots.next();
           else if (step.kind === 'settle') await settled();
           else if (step.kind === 'compact') {
             const revision = model.revision - step.back;
@@ -119,6 +143,8 @@ describe('the store against a model that keeps every state', () => {
           if (typeof expected === 'string') continue;
           expect(hashOf(again, revision)).toEqual(hashOf(store, revision));
         }
+        for (const _ of store.repack());
+        expect(store.heldBytes).toBe(store.sizeBytes);
         store.leaveValuesTo(undefined);
       }),
       { seed: 3, numRuns: 400 },
@@ -130,16 +156,20 @@ describe('the store against a model that keeps every state', () => {
       () => Promise.resolve(),
     ));
 
-  test('does the same with its values in a file', async () => {
+  test('does the same with its values in a file and in snapshots', async () => {
     const failures: unknown[] = [];
     const file = new ValueFile({
       folder: newFolder(),
+      disk: { ...realDisk, openToRead: (path) => snapshotDisk.openToRead(path) },
       dataBytes: 2 ** 31,
       onFailure: (error) => failures.push(error),
     });
     let written: Promise<unknown> = Promise.resolve();
     let left = 0;
     const watched = {
+      keptBytes: 32,
+      writeNow: file.writeNow.bind(file),
+      adopt: file.adopt.bind(file),
       write: (bytes: Uint8Array) => {
         const writing = file.write(bytes);
         written = writing.then((stored) => stored && left++);
@@ -154,12 +184,13 @@ describe('the store against a model that keeps every state', () => {
     };
     const make = (): MvccStore => {
       // Small values share a slab, and larger ones have their own.
-      const store = new MvccStore(32);
-      store.leaveValuesTo(watched, 0);
+      const store = new MvccStore();
+      store.leaveValuesTo(watched);
       return store;
     };
     await expectAgreement(make, settled);
     expect(left).toBeGreaterThan(40);
+    expect(adoptions).toBeGreaterThan(10);
     expect(failures).toEqual([]);
     await settled();
     await file.close();
@@ -173,6 +204,9 @@ test('values beyond the newest 16 MiB are read from the file, whole and in part'
   const enough = Promise.withResolvers<void>();
   let left = 0;
   const watched = {
+    keptBytes: file.keptBytes,
+    writeNow: file.writeNow.bind(file),
+    adopt: file.adopt.bind(file),
     write: async (bytes: Uint8Array) => {
       const stored = await file.write(bytes);
       left += bytes.length;

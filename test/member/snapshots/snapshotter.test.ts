@@ -57,6 +57,7 @@ function snapshotterWith({ failing, error = new Error('no luck'), options = {}, 
           yield Uint8Array.of(1);
           yield Uint8Array.of(2);
         },
+        adopt: () => undefined,
         release: () => done.push('release'),
       };
     },
@@ -65,6 +66,7 @@ function snapshotterWith({ failing, error = new Error('no luck'), options = {}, 
         note('create');
         return {
           id: 'x',
+          path: '',
           size: 0,
           write: async () => {
             note('write');

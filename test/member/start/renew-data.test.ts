@@ -1,4 +1,5 @@
 /** The data of a member of the embedded engine whose cluster gets another lineage, on real files. */
+
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
@@ -17,11 +18,15 @@ import { realFiles } from '../../../src/member/start/renew-data.ts';
 import { encodeEntry } from '../../../src/member/state/kv-entries.ts';
 import { type DataPaths, dataPaths } from '../../../src/member/storage/data-dir.ts';
 import { realDisk } from '../../../src/member/storage/disk.ts';
+import { ValueFile } from '../../../src/member/storage/value-file.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { everyKey } from '../data.ts';
 
 const choosing: Lineage = { number: 2, members: ['m1', 'm2'], origin: { logEnd: true } };
 const surviving: Lineage = { number: 3, revision: 1_000_000, members: ['m1'], origin: { survivor: 'm1' } };
+
+const valueFiles: ValueFile[] = [];
+afterEach(() => Promise.all(valueFiles.splice(0).map((file) => file.close())));
 
 function optionsOf(lineage?: Lineage, env: Record<string, string> = {}) {
   const flags = [
@@ -35,7 +40,10 @@ function optionsOf(lineage?: Lineage, env: Record<string, string> = {}) {
   const parsed = parseFlags(flags, lineage === undefined ? {} : { [lineageVariable]: JSON.stringify(lineage), ...env });
   if (parsed.help) throw new Error('no help was asked for');
   const log = createLog({ write: () => {} });
-  return { options: parsed.options, log, onDiskFailure: () => {}, onDiskWrite: () => {} };
+  // Even these few values leave memory.
+  const values = new ValueFile({ folder: paths.root, dataBytes: 0, keptBytes: 64 });
+  valueFiles.push(values);
+  return { options: parsed.options, log, values, onDiskFailure: () => {}, onDiskWrite: () => {} };
 }
 
 const put = (key: string) =>

@@ -142,6 +142,9 @@ describe('entries while an alarm stands', () => {
     const file = new ValueFile({ folder, dataBytes: 0, onFailure: () => {} });
     const leaving = new Set<Promise<unknown>>();
     const values = {
+      keptBytes: file.keptBytes,
+      writeNow: file.writeNow.bind(file),
+      adopt: file.adopt.bind(file),
       write(value: Uint8Array) {
         const written = file.write(value);
         leaving.add(written);

@@ -10,7 +10,7 @@ import type { MemoryDisk } from './memory-disk.ts';
 
 const paths = { member: '/member', wal: '/member/wal', snapshots: '/member/snap' };
 const identity = { clusterId: 'c1', memberId: 'm1' };
-const sizes = { segmentBytes: 900, allocationBytes: 512 };
+const sizes = { segmentBytes: 900, allocationBytes: 512, keptBytes: 0 };
 const retain = 2;
 
 /** The data of a member's entries from index 1 on, and its hard state. */

@@ -15,9 +15,8 @@ test.each([
   ['room', 2 ** 40, true],
   ['no room', 0, false],
 ])('with %s on the disk, all values and all views of them stay right', async (_, free, haveLeft) => {
-  const lookNow = () => ({ free, total: 2 ** 40 });
-  const look = async () => lookNow();
-  const file = new ValueFile({ folder: newFolder(), dataBytes: 0, onFailure: () => {}, look, lookNow });
+  const look = () => ({ free, total: 2 ** 40 });
+  const file = new ValueFile({ folder: newFolder(), dataBytes: 0, onFailure: () => {}, look });
   const slabs = new ValueSlabs();
   slabs.leaveTo(file);
   const all = Array.from({ length: 6_000 }, (_, n) => {

@@ -8,7 +8,9 @@ import {
   type AppendFile,
   type Disk,
   type DiskRoom,
+  type NamelessFile,
   type NewFile,
+  type OpenFile,
   streamChunkBytes,
 } from '../../../src/member/storage/disk.ts';
 import {
@@ -175,6 +177,42 @@ export class MemoryDisk implements Disk {
       at += bytes.length;
       yield bytes;
     }
+  }
+
+  readNow(path: string, at: number, length: number): Buffer {
+    const bytes = Buffer.alloc(length);
+    return bytes.subarray(0, this.openToRead(path).read(bytes, at));
+  }
+
+  openToRead(path: string): OpenFile {
+    const file = this.#inside.now.file(this.#file(path))!;
+    return {
+      read: (into, at) => {
+        const length = file.bytes.copy(into, 0, Math.min(at, file.length));
+        this.onRead?.(path, into.subarray(0, length), at);
+        return length;
+      },
+      close: async () => {},
+    };
+  }
+
+  /** It takes none of the capacity, because its size depends on garbage collection. Its writes fail while the disk has a limit. */
+  openNameless(folder: string): NamelessFile {
+    const written = new Map<number, Buffer>();
+    const writeNow = (bytes: Uint8Array, at: number): void => {
+      if (Number.isFinite(this.capacity)) throw failure('ENOSPC', folder);
+      written.set(at, Buffer.from(bytes));
+    };
+    return {
+      writeNow,
+      write: async (bytes, at) => writeNow(bytes, at),
+      read: (into, at) => {
+        let from = at;
+        while (!written.has(from)) from--;
+        return written.get(from)!.copy(into, 0, at - from);
+      },
+      close: async () => {},
+    };
   }
 
   async makeFolder(path: string): Promise<void> {

@@ -4,11 +4,12 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import { SlabReader } from '../../../src/member/mvcc/slabs.ts';
 import type { DiskRoom } from '../../../src/member/storage/disk.ts';
 import { mostBytes, ValueFile } from '../../../src/member/storage/value-file.ts';
 import { newFolder } from '../../setup/folder.ts';
 
-async function newFile(look?: () => Promise<DiskRoom>) {
+async function newFile(look?: () => DiskRoom) {
   const failures: unknown[] = [];
   const folder = newFolder();
   const onFailure = (error: unknown) => failures.push(error);
@@ -46,9 +47,7 @@ test('returns any part of a written value, or all of it', async () => {
       const [at, end] = [from % length, to % (length + 1)].sort((a, b) => a - b) as [number, number];
       expect(areSame(stored.read(at, end - at), bytes.subarray(at, end))).toBe(true);
       for (let next = at; next < end; next += 999) expect(stored.read(next, 1)[0]).toBe(bytes[next]);
-      const all = new Uint8Array(length + 5);
-      stored.readAll(all);
-      expect(areSame(all.subarray(0, length), bytes)).toBe(true);
+      expect(areSame(stored.view(0, length, new SlabReader()), bytes)).toBe(true);
     }),
     { seed: 1, numRuns: 200 },
   );
@@ -72,7 +71,7 @@ test('detects a changed byte on the disk in every read', async () => {
   closeSync(descriptor);
   expect(areSame(stored.read(0, 8192), bytes.subarray(0, 8192))).toBe(true);
   expect(() => stored.read(150_001, 1)).toThrow(/does not give back what was written/);
-  expect(() => stored.readAll(new Uint8Array(200_000))).toThrow(/checksum/);
+  expect(() => stored.view(0, 200_000, new SlabReader())).toThrow(/checksum/);
   expect(failures).toMatchObject([{ code: 'VALUES_UNREADABLE' }, { code: 'VALUES_UNREADABLE' }]);
   await file.close();
 });
@@ -80,7 +79,7 @@ test('detects a changed byte on the disk in every read', async () => {
 test('accepts no value while log and snapshots need the disk, and continues when there is room', async () => {
   const gibibyte = 2 ** 30;
   let room: DiskRoom = { free: gibibyte / 10, total: gibibyte };
-  const { file } = await newFile(async () => room);
+  const { file } = await newFile(() => room);
   expect(await file.write(random(10, 1))).toBeUndefined();
   room = { free: gibibyte / 2, total: gibibyte };
   expect(await file.write(random(10, 1))).toBeDefined();
@@ -102,7 +101,7 @@ test('uses the space of values again that are no longer referenced', async () =>
   setFlagsFromString('--expose-gc');
   const gc = runInNewContext('gc') as () => void;
   // The disk has room for one value.
-  const { file } = await newFile(async () => ({ free: 16 * 4096, total: 16 * 4096 }));
+  const { file } = await newFile(() => ({ free: 16 * 4096, total: 16 * 4096 }));
   expect(await file.write(random(4000, 1))).toBeDefined();
   while ((await file.write(random(4000, 2))) === undefined) {
     gc();

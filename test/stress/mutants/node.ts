@@ -26,8 +26,8 @@ export const node: readonly Mutant[] = [
     changes: [
       {
         file: 'member/snapshots/snapshotter.ts',
-        from: '      const stored = await this.#store(meta, frozen);\n      await record(meta);\n',
-        to: '      await compact(meta);\n      const stored = await this.#store(meta, frozen);\n      await record(meta);\n',
+        from: '      const { stored, adoption } = await this.#store(meta, frozen);\n      await record(meta);\n',
+        to: '      await compact(meta);\n      const { stored, adoption } = await this.#store(meta, frozen);\n      await record(meta);\n',
       },
       // The same rule at another place: the log entries that the oldest stored snapshot needs must stay.
       {
@@ -45,8 +45,8 @@ export const node: readonly Mutant[] = [
     changes: [
       {
         file: 'member/snapshots/snapshotter.ts',
-        from: '      const stored = await this.#store(meta, frozen);\n      await record(meta);\n',
-        to: '      await record(meta);\n      const stored = await this.#store(meta, frozen);\n',
+        from: '      const { stored, adoption } = await this.#store(meta, frozen);\n      await record(meta);\n',
+        to: '      await record(meta);\n      const { stored, adoption } = await this.#store(meta, frozen);\n',
       },
     ],
     checkers,

@@ -36,6 +36,9 @@ export class DurableLog {
     return {
       list: (folder) => disk.list(folder),
       read: (path) => disk.read(path),
+      readNow: (path, at, length) => disk.readNow(path, at, length),
+      openToRead: (path) => disk.openToRead(path),
+      openNameless: (folder) => disk.openNameless(folder),
       stream: (path, offset) => disk.stream(path, offset),
       makeFolder: (path) => disk.makeFolder(path),
       create: (path) => disk.create(path),

@@ -68,6 +68,9 @@ export class Ending {
   /** The members of the final configuration, once they agree. */
   #converged(): Serving[] | undefined {
     const world = this.#world;
+    // Damage ends a member when it reads the value, and that must come before the verdict.
+    for (const { isDamaged, running } of world.present)
+      if (isDamaged && running) world.guard(() => void [...running.keyValues.snapshot().slices(true)]);
     const leader = world.members
       .filter(({ running }) => running?.driver.status().role === 'leader')
       .sort((one, other) => other.driver.term - one.driver.term)[0];

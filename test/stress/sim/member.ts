@@ -7,7 +7,7 @@ import { etcdError } from '../../../src/etcd/errors.ts';
 import type { NodeOptions } from '../../../src/member/flags/node-options.ts';
 import type { MemberIdentity } from '../../../src/member/peers/member-ids.ts';
 import type { Outgoing } from '../../../src/member/peers/peer-transport.ts';
-import type { MemberId, RaftCommand } from '../../../src/member/raft/types.ts';
+import type { Entry, MemberId, RaftCommand } from '../../../src/member/raft/types.ts';
 import type { MemberDriver } from '../../../src/member/run/member-driver.ts';
 import type { Driver } from '../../../src/member/run/raft-driver.ts';
 import type { Membership } from '../../../src/member/serve/membership.ts';
@@ -141,8 +141,14 @@ export class Member {
         disk,
         segmentBytes: climate.segmentBytes,
         allocationBytes: climate.allocationBytes,
+        keptBytes: climate.keptBytes,
         pauseWhenFull: () => world.clock.pass(fullPauseMs),
       },
+      values: new product.valueFile.ValueFile({
+        ...{ disk, folder: root, dataBytes: 0, keptBytes: climate.keptBytes },
+        look: () => ({ free: 2 ** 40, total: 2 ** 40 }),
+        onFailure: (error) => world.readFailed(this, error),
+      }),
       process: world.nextProcess++,
     };
     const paths = this.#paths;
@@ -220,7 +226,10 @@ export class Member {
 
   #observe(command: RaftCommand): void {
     const world = this.#world;
-    world.guard(() => world.invariants.observe(this, command));
+    // Entries may be read from the member's disk. The checks keep copies, and damage ends the member.
+    const copy = ({ index, term, kind, data }: Entry): Entry => ({ index, term, kind, data });
+    const seen = command.type === 'apply' ? { ...command, entries: command.entries.map(copy) } : command;
+    world.guard(() => world.invariants.observe(this, seen));
     switch (command.type) {
       case 'roleChanged':
         world.clock.mark(command.term);

@@ -17,6 +17,8 @@ export interface Climate {
   readonly snapshotPeriodMs: number;
   readonly segmentBytes: number;
   readonly allocationBytes: number;
+  /** How much of its values, and of the log that it starts with, a member keeps in memory. */
+  readonly keptBytes: number;
   readonly keys: number;
   readonly valueBytes: number;
   /** The average time of a message, in milliseconds. */
@@ -106,6 +108,7 @@ function climateOf(chance: Chance, seed: number): Climate {
     snapshotPeriodMs: chance.pick([0, 0, 300]),
     segmentBytes: chance.pick([2, 4, 16]) << 10,
     allocationBytes: chance.pick([1, 2]) << 10,
+    keptBytes: [64, 512, 16 << 20][seed % 3]!,
     keys: chance.pick([2, 5, 12]),
     valueBytes: chance.below(12) === 0 ? 4000 : chance.pick([0, 20, 200]),
     latencyMs: chance.pick([0.5, 2, 10]),

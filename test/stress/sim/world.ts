@@ -116,9 +116,19 @@ export class World {
     );
   }
 
+  readonly #failedReads: string[] = [];
+
+  /** A member has found damage in a file that it reads while it runs. */
+  readFailed(member: Member, error: Error): void {
+    this.count('found damage while running');
+    this.stopped(member, error);
+    this.#failedReads.push(error.message);
+  }
+
   /** Ends the run because of a broken promise. */
   violate(violation: Violation): void {
-    if (this.violation) return;
+    // A real process has ended by then. Here, the failed read still throws at the test that asked.
+    if (this.violation || this.#failedReads.some((why) => violation.message.includes(why))) return;
     this.violation = violation;
     this.note(() => violation.message);
   }
@@ -386,7 +396,7 @@ export class World {
   }
 }
 
-const damages = /^(WAL_|SNAPSHOT_|MVCC_SNAPSHOT|KV_SNAPSHOT|NODE_DATA_)/;
+const damages = /^(WAL_|VALUES_|SNAPSHOT_|MVCC_SNAPSHOT|KV_SNAPSHOT|NODE_DATA_)/;
 
 const isDamage = (error: unknown): boolean => damages.test(String((error as NodeJS.ErrnoException).code));
 

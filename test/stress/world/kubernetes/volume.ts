@@ -61,6 +61,7 @@ export class Volume {
       throw new TypeError('the model has only whole files');
     };
     return {
+      ...{ readNow: unknown, openToRead: unknown, openNameless: unknown },
       list: async (path) => {
         await turn(false);
         return [...this.#folder(path).keys()];

@@ -1,0 +1,96 @@
+/**
+ * A stretch of a file whose checksums are in memory. Every read is checked, because clients get these bytes, and the
+ * next snapshot is made from them.
+ */
+import { crc32 } from 'node:zlib';
+import type { OpenFile } from './disk.ts';
+
+/** Bytes that share a checksum, and so are read together. */
+const blockBytes = 4_096;
+/** Bytes that are read ahead when a client reads in order. Keys that were written one after the other are mostly read like this. */
+const clientAheadBytes = 15 * blockBytes;
+/** The same for a walk over all values. */
+const walkAheadBytes = 64 * blockBytes;
+
+export const inBlocks = (length: number): number => Math.ceil(length / blockBytes) * blockBytes;
+
+/** The bytes that a reader got last. Its next read uses the same memory, since new memory makes V8 collect garbage. */
+export interface ReadWindow {
+  bytes: Uint8Array;
+  /** A number and no reference, which would keep a removed file on the disk. */
+  source: number;
+  from: number;
+  to: number;
+}
+
+const ofClients: ReadWindow = { bytes: new Uint8Array(0), source: 0, from: 0, to: 0 };
+let lastSource = 0;
+
+export interface CheckedFile extends Pick<OpenFile, 'read'> {
+  /** Reports that a read failed, and returns the error to throw. */
+  fail(cause: Error): Error;
+}
+
+export class CheckedBytes {
+  readonly #source = ++lastSource;
+  readonly #file: CheckedFile;
+  readonly #position: number;
+  #length = 0;
+  #sums: Uint32Array;
+
+  /** `expectedBytes`: about how long the stretch will be. */
+  constructor(file: CheckedFile, position: number, expectedBytes: number) {
+    this.#file = file;
+    this.#position = position;
+    this.#sums = new Uint32Array(Math.ceil(expectedBytes / blockBytes));
+  }
+
+  /** Notes the checksums of the next bytes. The caller writes them to the file, or has read them from it. */
+  append(bytes: Uint8Array): void {
+    const blocks = Math.ceil((this.#length + bytes.length) / blockBytes);
+    if (blocks > this.#sums.length) {
+      const sums = new Uint32Array(Math.ceil(blocks * 1.25));
+      sums.set(this.#sums);
+      this.#sums = sums;
+    }
+    for (let at = 0; at < bytes.length; ) {
+      const block = Math.floor(this.#length / blockBytes);
+      const part = bytes.subarray(at, at + blockBytes - (this.#length % blockBytes));
+      this.#sums[block] = crc32(part, this.#sums[block]);
+      at += part.length;
+      this.#length += part.length;
+    }
+  }
+
+  /** In memory of their own. */
+  read(at: number, length: number): Uint8Array {
+    const { source, from, to } = ofClients;
+    const isInOrder = source === this.#source ? at >= from && at <= to + blockBytes : at < blockBytes;
+    return this.view(at, length, ofClients, isInOrder ? clientAheadBytes : 0).slice();
+  }
+
+  /** Valid until `window` is used again. */
+  view(at: number, length: number, window: ReadWindow, aheadBytes = walkAheadBytes): Uint8Array {
+    if (window.source !== this.#source || at < window.from || at + length > window.to)
+      this.#load(window, at - (at % blockBytes), Math.min(inBlocks(at + length + aheadBytes), this.#length));
+    return window.bytes.subarray(at - window.from, at - window.from + length);
+  }
+
+  #load(window: ReadWindow, from: number, to: number): void {
+    if (window.bytes.length < to - from) window.bytes = new Uint8Array(to - from);
+    window.source = 0;
+    const bytes = window.bytes.subarray(0, to - from);
+    try {
+      if (this.#file.read(bytes, this.#position + from) < bytes.length) throw new Error('the file is too short');
+      for (let at = 0, block = from / blockBytes; at < bytes.length; at += blockBytes, block++) {
+        if (crc32(bytes.subarray(at, at + blockBytes)) !== this.#sums[block])
+          throw new Error(`the checksum of the block at ${this.#position + from + at} is not that of its bytes`);
+      }
+    } catch (error) {
+      throw this.#file.fail(error as Error);
+    }
+    window.source = this.#source;
+    window.from = from;
+    window.to = to;
+  }
+}
