@@ -18,6 +18,8 @@ const maxWaitingBytes = 32 << 20;
 export interface LinkOptions {
   readonly meeting: Meeting;
   readonly urls: readonly string[];
+  /** Where the peer itself last said that it is. Tried, too: this member's log may not have the peer's move yet. */
+  readonly announced?: () => readonly string[] | undefined;
   readonly certificates: Certificates | undefined;
   readonly log: Log;
   /** The address from which the peer last connected. */
@@ -31,6 +33,8 @@ export interface LinkOptions {
 }
 
 export class Link {
+  /** The URL that has answered last. */
+  url: string;
   readonly #options: LinkOptions;
   #channel: Channel | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -44,6 +48,7 @@ export class Link {
 
   constructor(options: LinkOptions) {
     this.#options = options;
+    this.url = options.urls[0]!;
     void this.#dial();
   }
 
@@ -76,7 +81,8 @@ export class Link {
   }
 
   async #dial(): Promise<void> {
-    const { meeting, urls, certificates, seen, onRefused } = this.#options;
+    const { meeting, announced, certificates, seen, onRefused } = this.#options;
+    const urls = [...new Set([...this.#options.urls, ...(announced?.() ?? [])])];
     try {
       const url = urls[this.#attempts % urls.length]!;
       this.#dialling = new AbortController();
@@ -86,6 +92,7 @@ export class Link {
         channel.close();
         return;
       }
+      this.url = url;
       this.#up(channel, welcome);
     } catch (error) {
       this.#complain(error as Error);

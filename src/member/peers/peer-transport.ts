@@ -76,7 +76,7 @@ export class Transport {
   /** Bytes of messages to and from each member. */
   readonly sentBytes = new Map<MemberId, number>();
   readonly receivedBytes = new Map<MemberId, number>();
-  readonly #self: TransportSelf;
+  #self: TransportSelf;
   readonly #handlers: TransportHandlers;
   readonly #log: Log;
   /** To `#peers`, and to members that dialled this one but are not known to it yet. */
@@ -89,6 +89,8 @@ export class Transport {
   readonly #hearing = new Map<MemberId, Channel>();
   /** The address from which each peer last connected. */
   readonly #seen = new Map<MemberId, string>();
+  /** The URLs that each peer has named in its greeting, while its connection lasts. */
+  readonly #announced = new Map<MemberId, readonly string[]>();
   readonly #servers: Server[] = [];
   readonly #incoming = new Set<Channel>();
   readonly #complaints: OnceLog;
@@ -111,6 +113,13 @@ export class Transport {
         throw new NodeError('NODE_LISTEN_FAILED', why, 1, error);
       }
     }
+  }
+
+  /** Sets where the others reach this member. If that has changed, the next `connect` greets them again. */
+  announce(peerUrls: readonly string[]): void {
+    if (peerUrls.toSorted().join() === this.#self.peerUrls.toSorted().join()) return;
+    this.#self = { ...this.#self, peerUrls };
+    for (const id of this.#links.keys()) if (this.#peers.has(id)) this.#unlink(id);
   }
 
   /** Sets who the other members are. Dials those that are new or have moved, and closes the links to those that are gone. */
@@ -164,9 +173,9 @@ export class Transport {
   }
 
   async #open(to: MemberId, purpose: Meeting['purpose']): Promise<Channel> {
-    const urls = this.#links.get(to)?.urls;
-    if (!urls) throw new Error(`it is not known where member ${to} is reached`);
-    const { channel } = await dial(urls[0]!, this.#meeting(to, purpose), 5000, this.#self.certificates, () =>
+    const url = this.#links.get(to)?.link.url;
+    if (!url) throw new Error(`it is not known where member ${to} is reached`);
+    const { channel } = await dial(url, this.#meeting(to, purpose), 5000, this.#self.certificates, () =>
       this.#seen.get(to),
     );
     return channel;
@@ -190,6 +199,7 @@ export class Transport {
     const link = new Link({
       meeting: this.#meeting(id, 'messages'),
       urls,
+      announced: () => this.#announced.get(id),
       certificates: this.#self.certificates,
       log: this.#log,
       seen: () => this.#seen.get(id),
@@ -282,6 +292,7 @@ export class Transport {
         this.#hearing.get(from)?.close();
         this.#hearing.set(from, channel);
         this.#seen.set(from, address);
+        this.#announced.set(from, hello.peerUrls);
         // A member that this one does not know yet may be its leader, or want its vote.
         if (!this.#peers.has(from) && hello.peerUrls.length > 0) this.#link(from, hello.peerUrls);
         this.#bothWays(from);
@@ -309,6 +320,7 @@ export class Transport {
   /** The connection on which `from` sends has ended. All that came on it has been handled. */
   #silent(from: MemberId): void {
     this.#hearing.delete(from);
+    this.#announced.delete(from);
     this.#handlers.onDown(from);
     if (!this.#peers.has(from) && this.#links.has(from)) this.#unlink(from);
   }

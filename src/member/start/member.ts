@@ -433,6 +433,8 @@ export class RunningMember {
       const address = this.#driver.addresses.of(id);
       if (!peers.has(id) && !directory.wasRemoved(id) && address) peers.set(id, address);
     }
+    const own = peers.get(this.identity.memberId) ?? [];
+    if (own.length > 0) this.#transport.announce(own);
     peers.delete(this.identity.memberId);
     this.#transport.connect(peers);
   }
