@@ -46,7 +46,8 @@ Three embedded members beside three of etcd, in turn, with the same flags:
             puts/s and p99 once more with 1 ms and with 10 ms added to each fsync of either
   cpu       processor time per put of leader and followers at 64 and 256 clients: means something on a busy machine, too
   memory    of members at rest: new ones, after 250,000 puts of 256 bytes, and with 150,000 keys of 1 KiB; 3 rounds at most
-  sizes     memory of a single member by the number of keys and the size of their values, at rest and while it starts; once
+  sizes     memory of a single member by the number of keys and the size of their values, at rest and while it starts, is restored
+            or gets a snapshot; seconds from kill -9 to the first write; once
   ranges    linearizable and serializable ranges per second with 256 clients, and p99
   streams   events per second to 100 and to 10,000 watchers, and how late they come; keep-alives of 10,000 leases
   pause     the longest pause of a member's event loop while it takes, sends or installs a snapshot of 250 MB; once
@@ -124,7 +125,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   cpu: async (rounds) =>
     benchCpu(await tool('benchmark'), [ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds),
   memory: async (rounds) => benchMemory(await tool('benchmark'), await tool('etcd'), rounds),
-  sizes: async () => unlimited(benchSizes(await tool('etcd'))),
+  sizes: async () => benchSizes(await tool('etcd')),
   ranges: async (rounds) =>
     benchRanges(await tool('benchmark'), [ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds),
   streams: async (rounds) => benchStreams([ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds),

@@ -47,6 +47,17 @@ const aim = (what: string, value: number, bound: Aim['bound'] = 'at most'): Aim 
 /** This many MiB more are no growth, because V8 decides when to free memory. */
 const noGrowth = 64;
 
+export const sizes = {
+  peak: (load: string) =>
+    promise(
+      `${load}: peak MiB at a start, restore or received snapshot, less twice those of the running member`,
+      'at most',
+      192,
+      'people set the limit by what a running member uses, and an update restarts every member',
+    ),
+  start: (load: string) => aim(`${load}: from kill -9 to the first write, compared with etcd`, 1),
+};
+
 export const promises = {
   idleRequests: promise(
     'requests per minute of an idle operator',

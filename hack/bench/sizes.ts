@@ -1,8 +1,9 @@
 /**
- * Measures how much memory a single member needs for different numbers of keys and sizes of values: at rest, and at most while it starts
- * with its data.
+ * Measures the memory of a single member for different numbers of keys and sizes of values: at rest, and its peak on
+ * each way to its data. Only its own memory counts, since Linux drops the pages of files before it kills a process.
  */
 
+import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -12,72 +13,142 @@ import { putOp } from '../../src/etcd/requests.ts';
 import { freePorts } from '../../test/setup/ports.ts';
 import { compiled, mainFile } from '../../test/setup/program.ts';
 import { until } from '../../test/setup/until.ts';
+import { sizes } from './figures.ts';
+import { judge, type Verdict } from './limits.ts';
 import { memberEnvironment } from './memory.ts';
-import { kill, removeFolder, start, temporaryFolder } from './owned.ts';
+import { kill, output, removeFolder, start, temporaryFolder } from './owned.ts';
 import { memoryOf } from './spent.ts';
 import { row, title } from './table.ts';
 
 const restMs = 30_000;
 const startWithinMs = 300_000;
 const [putsPerTxn, bytesPerTxn, txnsAtOnce] = [128, 1_000_000, 8];
-const mebibytes = (bytes: number): number => Math.round(bytes / 2 ** 20);
 
 /** The number of keys, and the bytes of each value. */
 const loads = [
   [500_000, 100],
   [250_000, 1024],
-  [50_000, 10_240],
+  [125_000, 8192],
 ] as const;
 
-export async function benchSizes(etcd: string): Promise<void> {
-  const environment = { ...memberEnvironment, ...compiled };
-  const ours = [process.execPath, mainFile, 'node'];
-  // With this quota, the log and snapshots may need the whole disk. So only 128 MiB are left for the file with older values.
-  const wide = '--quota-backend-bytes=1000000000000';
-  title(`Memory of a single member in MiB: ${restMs / 1000} s after the load, and the most while it starts again`);
-  row('keys', 'bytes', 'member', 'at rest', 'start');
-  for (const [keys, bytes] of loads)
-    for (const [name, argv, variables] of [
-      ['ours', ours, environment],
-      ['small disk', [...ours, wide], environment],
-      ['etcd', [etcd, '--quota-backend-bytes=8000000000'], {}],
-    ] as const)
-      row(keys, bytes, name, ...(await measure(argv, variables, keys, bytes)).map(mebibytes));
+const ours = [process.execPath, mainFile, 'node'];
+const kinds = (etcd: string) => ({
+  ours,
+  // With this quota, the log and snapshots may need the whole disk. So only 128 MiB are left for the file of newer values.
+  'small disk': [...ours, '--quota-backend-bytes=1000000000000'],
+  etcd: [etcd, '--quota-backend-bytes=8000000000'],
+});
+
+export async function benchSizes(etcd: string): Promise<readonly Verdict[]> {
+  title(`Own memory of a single member in MiB: ${restMs / 1000} s after the load, and its peaks`);
+  row('keys', 'bytes', 'member', 'start, s', 'at rest', 'start', 'restore', 'new member', 'old member');
+  const verdicts: Verdict[] = [];
+  for (const [keys, bytes] of loads) {
+    const load = `${keys} keys of ${bytes} bytes`;
+    const times: Record<string, number> = {};
+    for (const [name, argv] of Object.entries(kinds(etcd))) {
+      const { seconds, atRest, peaks } = await measure(argv, name !== 'etcd', keys, bytes);
+      row(keys, bytes, name, seconds.toFixed(1), atRest, ...peaks);
+      times[name] = seconds;
+      if (name !== 'etcd') verdicts.push(judge(sizes.peak(`${load}, ${name}`), [Math.max(...peaks) - 2 * atRest]));
+    }
+    verdicts.push(judge(sizes.start(load), [times['ours']! / times['etcd']!]));
+  }
+  return verdicts;
 }
 
-/** Returns bytes. */
-async function measure(
-  [command, ...words]: readonly string[],
-  environment: Readonly<Record<string, string>>,
-  keys: number,
-  bytes: number,
-): Promise<readonly [atRest: number, starting: number]> {
-  const folder = temporaryFolder('raftsman-bench-sizes-');
-  const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`) as [string, string];
-  const flags = {
-    name: 'm0',
-    'data-dir': join(folder, 'm0'),
-    'listen-client-urls': client,
-    'advertise-client-urls': client,
-    'listen-peer-urls': peer,
-    'initial-advertise-peer-urls': peer,
-    'initial-cluster': `m0=${peer}`,
-  };
-  const argv = [...words, ...Object.entries(flags).map(([key, value]) => `--${key}=${value}`)];
-  const run = () => start(command!, argv, { stdio: 'ignore', env: { ...process.env, ...environment } });
-  let member = run();
-  try {
-    await serves(client);
-    await fill(client, keys, bytes);
-    await delay(restMs);
-    const atRest = memoryOf(member.pid!, 'VmRSS');
-    await kill(member);
-    member = run();
-    await serves(client);
-    return [atRest, memoryOf(member.pid!, 'VmHWM')];
-  } finally {
-    await kill(member);
-    removeFolder(folder);
+async function measure(argv: readonly string[], isOurs: boolean, keys: number, bytes: number) {
+  await using ending = new AsyncDisposableStack();
+  const folder = ending.adopt(temporaryFolder('raftsman-bench-sizes-'), removeFolder);
+  const newMember = async (name: string) => ending.use(new Member(argv, name, folder, await freePorts(2)));
+  const write = (client: EtcdClient) => client.put({ key: Buffer.from('bench/ready'), value: Buffer.from('yes') });
+  const first = await newMember('first');
+  await first.start(write);
+  await fill(first.clientUrl, keys, bytes);
+  await delay(restMs);
+  const atRest = first.mebibytes;
+  const began = performance.now();
+  const peaks = [await first.start(write, '--snapshot-catchup-entries=1')];
+  const seconds = (performance.now() - began) / 1000;
+  if (!isOurs) return { seconds, atRest, peaks };
+
+  const archive = join(folder, 'archive');
+  await output(process.execPath, [mainFile, 'archive', 'save', '--endpoints', first.clientUrl, archive], startWithinMs);
+  const restored = await newMember('restored');
+  peaks.push(await restored.start(write, `--restore-archive=${archive}`));
+  await restored.kill();
+
+  const learner = await newMember('learner');
+  await first.ask((client) => client.memberAdd([learner.peerUrl], true));
+  const joining = [
+    '--initial-cluster-state=existing',
+    `--initial-cluster=first=${first.peerUrl},learner=${learner.peerUrl}`,
+  ];
+  // The second time, it has the keys of its own state while it reads the leader's.
+  for (const _ of ['new', 'old']) {
+    for (let n = 0; n < 5; n++) await first.ask(write);
+    const { revision } = (await first.ask(write)).header!;
+    await first.ask((client) => client.defragment());
+    peaks.push(await learner.start(async (client) => (await client.status()).header!.revision >= revision, ...joining));
+    await learner.kill();
+  }
+  return { seconds, atRest, peaks };
+}
+
+class Member {
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  readonly #argv: readonly string[];
+  #process: ChildProcess | undefined;
+
+  constructor(argv: readonly string[], name: string, folder: string, ports: readonly number[]) {
+    [this.clientUrl, this.peerUrl] = ports.map((port) => `http://127.0.0.1:${port}`) as [string, string];
+    const flags = {
+      name,
+      'data-dir': join(folder, name),
+      'listen-client-urls': this.clientUrl,
+      'advertise-client-urls': this.clientUrl,
+      'listen-peer-urls': this.peerUrl,
+      'initial-advertise-peer-urls': this.peerUrl,
+      'initial-cluster': `${name}=${this.peerUrl}`,
+    };
+    this.#argv = [...argv, ...Object.entries(flags).map(([key, value]) => `--${key}=${value}`)];
+  }
+
+  get mebibytes(): number {
+    return Math.round(memoryOf(this.#process!.pid!, 'RssAnon') / 2 ** 20);
+  }
+
+  /** Kills the member if it runs, and starts it. Resolves with its peak in MiB once `serves` holds. */
+  async start(serves: (client: EtcdClient) => Promise<unknown>, ...flags: string[]): Promise<number> {
+    await this.kill();
+    const [command, ...words] = [...this.#argv, ...flags];
+    this.#process = start(command!, words, {
+      stdio: 'ignore',
+      env: { ...process.env, ...memberEnvironment, ...compiled },
+    });
+    let peak = 0;
+    // Linux keeps no peak of this figure.
+    using _sampling = setInterval(() => {
+      peak = Math.max(peak, this.mebibytes);
+    }, 10);
+    await until('the member serves', () => this.ask(serves), { withinMs: startWithinMs, everyMs: 100 });
+    return peak;
+  }
+
+  /** With a new client, since one that found the port closed waits before it tries again. */
+  ask<T>(call: (client: EtcdClient) => Promise<T>): Promise<T> {
+    const client = new EtcdClient({ endpoints: [this.clientUrl], deadlineMs: 60_000 });
+    return call(client).finally(() => client.close());
+  }
+
+  async kill(): Promise<void> {
+    if (this.#process) await kill(this.#process);
+    this.#process = undefined;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.kill();
   }
 }
 
@@ -101,16 +172,6 @@ async function fill(endpoint: string, keys: number, bytes: number): Promise<void
   };
   try {
     await Promise.all(Array.from({ length: txnsAtOnce }, work));
-  } finally {
-    client.close();
-  }
-}
-
-async function serves(endpoint: string): Promise<void> {
-  const client = new EtcdClient({ endpoints: [endpoint], deadlineMs: 10_000 });
-  try {
-    const write = () => client.put({ key: Buffer.from('bench/ready'), value: Buffer.from('yes') });
-    await until('the member serves', write, { withinMs: startWithinMs, everyMs: 50 });
   } finally {
     client.close();
   }

@@ -11,8 +11,8 @@ export function processorMicroseconds(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) * tickMicroseconds;
 }
 
-/** In bytes. `VmRSS`: the present memory. `VmHWM`: its peak. */
-export function memoryOf(pid: number, what: 'VmRSS' | 'VmHWM'): number {
+/** In bytes. `VmRSS`: the present memory. `VmHWM`: its peak. `RssAnon`: the present memory without mapped files. */
+export function memoryOf(pid: number, what: 'VmRSS' | 'VmHWM' | 'RssAnon'): number {
   const line = new RegExp(`${what}:\\s+(\\d+) kB`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
   return Number(line?.[1] ?? 0) * 1024;
 }

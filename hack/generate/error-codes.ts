@@ -245,7 +245,7 @@ export const families: Vocabulary['families'] = [
       WAL_CLOSED: 'A write came after the log was closed, as when the member stops.',
       RECORD_TOO_LARGE: 'An entry is too large for the log. Write smaller values.',
       VALUES_UNREADABLE:
-        'Older values cannot be read back from their temporary file. The member must start again. Check the disk.',
+        'Values cannot be read back from the newest snapshot, or from their temporary file. The member ends, and starts again from a whole snapshot and its log. Check the disk.',
       SNAPSHOT_CORRUPT: 'A snapshot is damaged. Check the disk.',
       SNAPSHOT_MISSING: 'A snapshot that the member needs does not exist.',
       SNAPSHOT_UNUSABLE: 'None of the snapshots can be loaded. The member must be replaced.',

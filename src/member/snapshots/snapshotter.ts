@@ -170,6 +170,11 @@ export class Snapshotter {
       .finally(() => {
         this.#running = undefined;
       });
+    // The log may have grown by much meanwhile. If no write follows, its values would stay in memory on a small disk.
+    this.#running.then(
+      () => this.#next === undefined && snapshotDueByGrowth(this.#growth, this.#lastBytes) && this.#start(),
+      () => {},
+    );
     return this.#running;
   }
 

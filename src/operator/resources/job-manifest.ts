@@ -218,7 +218,7 @@ function limitTries(verb: Verb): Readonly<Record<string, unknown>> {
   };
 }
 
-/** To read the data of an embedded member, a Job holds them in memory as the member does. So it has no lower limit than members have. */
+/** To read the data of an embedded member, a Job holds their keys in memory as the member does. So it has no lower limit than members have. */
 function withMemoryOfMember(own: Resources, members: Resources | undefined): Resources {
   const { memory, ...others } = own.limits ?? {};
   const wanted = members?.limits?.['memory'];

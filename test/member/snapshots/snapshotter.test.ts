@@ -169,6 +169,15 @@ describe('when a snapshot is due', () => {
     expect(snapshotter.counters.taken).toBe(2);
   });
 
+  test('growth during a snapshot makes the next one due, also if no entry follows', async () => {
+    const { snapshotter, positions } = snapshotterWith({ options: { threshold: Number.POSITIVE_INFINITY } });
+    snapshotter.onApplied(leastGrowth);
+    positions.applied = asIndex(20);
+    snapshotter.onApplied(leastGrowth);
+    await settled();
+    expect(snapshotter.counters.taken).toBe(2);
+  });
+
   test('RA-23 as much growth as the last snapshot had bytes: the one at the start, a leader’s, or its own', async () => {
     let stateBytes = 3 * leastGrowth;
     const { snapshotter, positions } = snapshotterWith({
