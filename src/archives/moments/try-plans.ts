@@ -1,11 +1,12 @@
 /** Goes through the archives of a cluster that may have a moment, until one of them has it. */
 import { describeNearest, MissingChanges } from '../changes/nearest-moments.ts';
 import { type Moment, momentMissing } from '../format/moment.ts';
-import type { Shortfall } from '../state/moment-plan.ts';
-import { isBadArchive, mostRead } from '../state/newest-first.ts';
-import { type MomentPlan, type PlanOptions, planMoment } from '../state/plan-moment.ts';
+import type { MomentPlan } from '../state/open-history.ts';
 import type { Store } from '../stores/store.ts';
 import { narrowMoment } from './find-moment.ts';
+import { isBadArchive, mostRead } from './newest-first.ts';
+import { type PlanOptions, planMoment } from './plan-moment.ts';
+import type { Shortfall } from './plans.ts';
 
 export interface ClusterArchives extends PlanOptions {
   readonly store: Store;

@@ -6,14 +6,32 @@ import { writeAll } from '../../base/durable-files.ts';
 import type { RangeOptions, ReadingStore } from '../changes/read-range.ts';
 import { expectArchive, expectEngine, timesIn } from '../format/check.ts';
 import { openNameless, withPlace } from '../format/file.ts';
-import { joinTimes, type RevisionTimes } from '../format/revision-times.ts';
+import { joinTimes, type RevisionTime, type RevisionTimes } from '../format/revision-times.ts';
 import type { ArchiveSummary, Keys } from '../format/types.ts';
 import { type AppliedChanges, applyChanges, type PlannedChanges } from './apply-changes.ts';
 import { expectOneRevision, findLag, findLead } from './clock-skew.ts';
-import type { MomentPlan } from './moment-plan.ts';
 import { stateForms } from './state-forms.ts';
 import type { StateHistory } from './state-history.ts';
 import { detectForm, verifyAnyForm } from './verify-any-form.ts';
+
+/** A cluster that was created again has the same prefix, but another ID and other revisions. */
+export interface Sample extends RevisionTime {
+  readonly clusterId: string | undefined;
+}
+
+/** What a moment is read from. */
+export interface MomentPlan {
+  /** The key of the archive that the history begins with. */
+  readonly objects: readonly [string];
+  /** The archived changes that lead from that archive to the moment. Absent if the archive itself has the moment. */
+  readonly changes?: PlannedChanges;
+  /** When revisions were reached, as other archives of the cluster tell. */
+  readonly samples?: readonly Sample[];
+  /** The time that the changes were chosen for. They are refused if the clocks leave in doubt which revision it means. */
+  readonly time?: number;
+  /** What a user has to know if this plan serves. */
+  readonly notes?: readonly string[];
+}
 
 export interface OpenedHistory {
   readonly history: StateHistory;

@@ -1,6 +1,6 @@
 /** `raftsman archive list`: lists the archives and the archived changes in a store, and says what to type to restore one. */
 
-import { type SurveyedFolder, surveyChanges } from '../../archives/state/survey-changes.ts';
+import { type SurveyedFolder, surveyChanges } from '../../archives/moments/survey-changes.ts';
 import { type Environment, type Store, StoreError } from '../../archives/stores/store.ts';
 import { type Holdings, type Known, survey, withFacts } from '../../archives/stores/survey-archives.ts';
 import { openStoreFile } from './store-file.ts';

@@ -6,10 +6,9 @@ import { expectRevision, type Moment, momentMissing } from '../../archives/forma
 import { type RevisionTimes, resolveTime } from '../../archives/format/revision-times.ts';
 import type { Keys } from '../../archives/format/types.ts';
 import { describeSpan, expectPast, findRevision } from '../../archives/moments/find-moment.ts';
+import { planSpan, type Span } from '../../archives/moments/plan-span.ts';
 import { tryPlans } from '../../archives/moments/try-plans.ts';
-import type { MomentPlan } from '../../archives/state/moment-plan.ts';
-import { openHistory, unpackHistory } from '../../archives/state/open-history.ts';
-import { planSpan, type Span } from '../../archives/state/plan-span.ts';
+import { type MomentPlan, openHistory, unpackHistory } from '../../archives/state/open-history.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import type { HistoryCommand, When } from './history-flags.ts';

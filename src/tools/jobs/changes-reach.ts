@@ -1,6 +1,6 @@
 /** Tells how far archived changes go behind an archive, so that a user who restores the archive learns of the later moments. */
 import type { ArchiveResult, ChangesReach } from '../../archives/job-result.ts';
-import { ClusterPast } from '../../archives/state/cluster-past.ts';
+import { ClusterPast } from '../../archives/moments/cluster-past.ts';
 import { givenUpBy, type Restores } from '../../base/given-up.ts';
 import type { Work } from './job.ts';
 

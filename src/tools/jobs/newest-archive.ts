@@ -1,7 +1,7 @@
 /** Finds the newest good archive of a cluster in the list of its store. It is used only once it has been read whole. */
 import { ArchiveError } from '../../archives/format/types.ts';
 import type { ArchiveResult, DeleteResult } from '../../archives/job-result.ts';
-import { isBadArchive, MARGIN_MS, mostRead, mostSeen, newestFirst } from '../../archives/state/newest-first.ts';
+import { isBadArchive, MARGIN_MS, mostRead, mostSeen, newestFirst } from '../../archives/moments/newest-first.ts';
 import { survey } from '../../archives/stores/survey-archives.ts';
 import { givenUpBy, type Restores } from '../../base/given-up.ts';
 import type { Work } from './job.ts';

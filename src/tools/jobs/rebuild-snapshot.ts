@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { MissingChanges } from '../../archives/changes/nearest-moments.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import type { ArchiveResult, Rebuilt } from '../../archives/job-result.ts';
-import { type Candidate, CLOCKS_APART_MS, ClusterPast, type Folder } from '../../archives/state/cluster-past.ts';
+import { type Candidate, CLOCKS_APART_MS, ClusterPast, type Folder } from '../../archives/moments/cluster-past.ts';
 import { openHistory } from '../../archives/state/open-history.ts';
 import { heldAs } from '../../archives/stores/survey-archives.ts';
 import type { Work } from './job.ts';

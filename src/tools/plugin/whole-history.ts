@@ -3,7 +3,7 @@ import type { AnyCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { raftSnapshotPolicy } from '../../api/kinds.ts';
 import { joinTimes } from '../../archives/format/revision-times.ts';
-import type { Span } from '../../archives/state/plan-span.ts';
+import type { Span } from '../../archives/moments/plan-span.ts';
 import type { ChangeHistory } from '../../archives/state/state-history.ts';
 import type { Live } from '../../kube/objects.ts';
 import { kubectlCommand, namedAs } from '../../operator/overview/cluster-state.ts';

@@ -3,10 +3,9 @@
 import type { KeptAside } from '../../../api/cluster-status.ts';
 import { isTrue } from '../../../api/conditions.ts';
 import { CONFIRMED } from '../../resources/labels.ts';
-import { diskOf } from '../../resources/names.ts';
 import { notFound } from '../../resources/not-found.ts';
-import { toOrigin } from '../source/named-archive.ts';
-import type { Goal, InPlaceObserved, Obstacle, WithCluster } from './in-place-types.ts';
+import { keepersOf, toOrigin } from '../source/named-archive.ts';
+import type { Goal, Obstacle, WithCluster } from './in-place-types.ts';
 /** Undefined: the source has to be read first. */
 export function goalOf(observed: WithCluster): Goal | Obstacle | undefined {
   const { restore, target } = observed;
@@ -59,13 +58,4 @@ function goalIn(observed: WithCluster, entry: KeptAside, until: number): Goal | 
   const members = keepersOf(observed, entry);
   const { lineage: aside, sizeBytes = 0 } = entry;
   return members.length === 0 ? undefined : { origin: { aside, until }, revision: until, members, sizeBytes };
-}
-
-/** The members that still have these data. A volume that is newer than the entry has none of them. */
-export function keepersOf({ disks, volumes }: InPlaceObserved, { lineage, since, members = [] }: KeptAside): string[] {
-  return members.filter((member) => {
-    const disk = disks.find(({ metadata }) => metadata.name === diskOf(member));
-    const isReported = volumes?.reports.get(member)?.aside.some((one) => one.lineage === lineage) ?? true;
-    return disk !== undefined && disk.metadata.creationTimestamp <= since && isReported;
-  });
 }

@@ -5,18 +5,15 @@ import { targetName } from '../../../api/restore.ts';
 import type { MomentResult } from '../../../archives/job-result.ts';
 import type { KubeObject } from '../../../kube/objects.ts';
 import { ownedBy } from '../../../kube/objects.ts';
-import type { JobInput } from '../../resources/job-manifest.ts';
 import { currentJob, expiries } from '../../resources/job-state.ts';
 import { LINEAGE } from '../../resources/labels.ts';
-import { diskOf, jobNames } from '../../resources/names.ts';
-import { podReady } from '../../resources/pods.ts';
+import { jobNames } from '../../resources/names.ts';
 import { counted } from '../../resources/units.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { planEnd, planProgress, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
-import { turnToStore } from '../source/named-archive.ts';
+import { asideToRead, nextSource } from '../source/named-archive.ts';
 import { membersJob } from '../source/source-jobs.ts';
-import { keepersOf } from './goal.ts';
 import type { InPlaceObserved } from './in-place-types.ts';
 
 const RECHECK_MS = 1_000;
@@ -74,8 +71,9 @@ export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, n
         : start(job.metadata.name === kept ? keptAgain : again);
     case 'failed': {
       const reason = state.code === 'ARCHIVE_MOMENT_MISSING' ? 'Rejected' : 'Failed';
-      if (reason === 'Rejected' && aside && [first, again].includes(job.metadata.name)) return start(kept);
-      const turn = reason === 'Rejected' && turnToStore(observed, state.message);
+      const tried = [first, again].includes(job.metadata.name) ? 'members' : 'keptAside';
+      const turn = reason === 'Rejected' && nextSource(observed, tried, state.message);
+      if (turn === 'keptAside') return start(kept);
       if (turn)
         return { ...planProgress(observed, 'Verifying', turn.message, now, turn.facts), requeueAfterMs: REQUEUE_NOW };
       return planEnd(observed, reason, `${state.message} (${state.code}). Nothing was changed`, now, {
@@ -85,17 +83,6 @@ export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, n
     case 'succeeded':
       return recordMoment(observed, state.result as MomentResult, numberOn(job), now);
   }
-}
-
-/** The volume of the ready member that keeps most earlier data. The Job has to run on that member's node. */
-export function asideToRead(observed: InPlaceObserved): JobInput['aside'] {
-  const { target, memberPods = [] } = observed;
-  const entries = target?.status?.keptAside?.toReversed() ?? [];
-  const volumes = memberPods.filter(podReady).flatMap(({ metadata: { name }, spec: { nodeName } }) => {
-    const lineages = entries.filter((entry) => keepersOf(observed, entry).includes(name)).map(({ lineage }) => lineage);
-    return nodeName === undefined || lineages.length === 0 ? [] : [{ lineages, claim: diskOf(name), nodeName }];
-  });
-  return volumes.sort((a, b) => b.lineages.length - a.lineages.length || a.claim.localeCompare(b.claim))[0];
 }
 
 function recordMoment(observed: InPlaceObserved, result: MomentResult, present: number, now: Date): RestorePlan {

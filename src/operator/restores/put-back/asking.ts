@@ -8,7 +8,6 @@ import { currentJob, expiries, remedy } from '../../resources/job-state.ts';
 import { formatRestoreQuestion, parseQuestionFacts } from '../../resources/question.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
-import { asideToRead } from '../in-place/moment-in-members.ts';
 import {
   describeFound,
   describeMembersRefusal,
@@ -18,7 +17,7 @@ import {
   VERIFIED_PERCENT,
 } from '../restore-status.ts';
 import { type Archive, phrasesOfExisting, type RestorePlan } from '../restore-types.ts';
-import { planWithoutArchive, sourceOf, turnToStore, withSource } from '../source/named-archive.ts';
+import { nextSource, planWithoutArchive, sourceOf, withSource } from '../source/named-archive.ts';
 import { findReadableStore, isRefusal, planSource, readCopy } from '../source/verifying-archive.ts';
 import { nameJob, putBackJob } from './put-back-job.ts';
 import { findClusterObstacle } from './put-back-obstacles.ts';
@@ -80,9 +79,9 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
       const { code, message, permanent } =
         state.kind === 'failed' ? state : { code: undefined, message: 'the Job left no result', permanent: false };
       const isMissing = code === 'ARCHIVE_MOMENT_MISSING';
-      if (isMissing && !archive && !putBack.readsAside && asideToRead(putting))
+      const turn = isMissing && !archive && nextSource(putting, putBack.readsAside ? 'keptAside' : 'members', message);
+      if (turn === 'keptAside')
         return tryAgain('the moment is looked for in the data that a member keeps aside', { readsAside: true });
-      const turn = isMissing && !archive && turnToStore(putting, message);
       if (turn) return tryAgain(turn.message, { readsAside: false }, turn.facts);
       const copied = archive && /^(ARCHIVE|STORE)_/.test(code ?? '') && readCopy(putting, archive, message, now);
       if (copied) return copied;

@@ -1,9 +1,16 @@
-/** Which archive a restore reads. Pure. */
+/** What a restore reads: which archive, and where it looks for a moment that the members lack. Pure. */
 
+import type { KeptAside } from '../../../api/cluster-status.ts';
 import { findCondition, upTo } from '../../../api/conditions.ts';
 import { baseKeyOf, type RaftRestore, storeNameIn, storeNameOf } from '../../../api/restore.ts';
 import type { AppliedChanges } from '../../../archives/job-result.ts';
+import type { VolumeReport } from '../../../base/lineage.ts';
+import type { Pod } from '../../../kube/kinds.ts';
+import type { Live } from '../../../kube/objects.ts';
+import type { JobInput } from '../../resources/job-manifest.ts';
+import { diskOf } from '../../resources/names.ts';
 import { notFound } from '../../resources/not-found.ts';
+import { podReady } from '../../resources/pods.ts';
 import { planEnd, planWait, type RestoreFacts } from '../restore-status.ts';
 import type { Archive, RestoreObserved, RestorePlan } from '../restore-types.ts';
 
@@ -63,6 +70,16 @@ export function planWithoutArchive(
     : planEnd(observed, 'Rejected', source.message, now);
 }
 
+interface WithVolumes extends RestoreObserved {
+  readonly memberPods?: readonly Live<Pod>[];
+  readonly volumes?: { readonly reports: ReadonlyMap<string, VolumeReport> };
+}
+
+/** `why`: the refusal of the source that was tried. Undefined if none is left. */
+export function nextSource(observed: WithVolumes, tried: 'members' | 'keptAside', why: string) {
+  return tried === 'members' && asideToRead(observed) ? 'keptAside' : turnToStore(observed, why);
+}
+
 /** What a restore records to go on in that store. `why`: the refusal of the members. Undefined if there is no such store. */
 export function turnToStore({ restore, changesStoreName: storeName }: RestoreObserved, why: string) {
   if (storeName === undefined || restore.spec.source.moment === undefined) return undefined;
@@ -71,6 +88,26 @@ export function turnToStore({ restore, changesStoreName: storeName }: RestoreObs
     message: `the members do not have the moment, so it is looked for in RaftSnapshotStore "${storeName}"`,
     facts,
   };
+}
+
+/** The volume of the ready member that keeps most earlier data. The Job has to run on that member's node. */
+export function asideToRead(observed: WithVolumes): JobInput['aside'] {
+  const { target, memberPods = [] } = observed;
+  const entries = target?.status?.keptAside?.toReversed() ?? [];
+  const volumes = memberPods.filter(podReady).flatMap(({ metadata: { name }, spec: { nodeName } }) => {
+    const lineages = entries.filter((entry) => keepersOf(observed, entry).includes(name)).map(({ lineage }) => lineage);
+    return nodeName === undefined || lineages.length === 0 ? [] : [{ lineages, claim: diskOf(name), nodeName }];
+  });
+  return volumes.sort((a, b) => b.lineages.length - a.lineages.length || a.claim.localeCompare(b.claim))[0];
+}
+
+/** The members that still have these data. A volume that is newer than the entry has none of them. */
+export function keepersOf({ disks, volumes }: WithVolumes, { lineage, since, members = [] }: KeptAside): string[] {
+  return members.filter((member) => {
+    const disk = disks.find(({ metadata }) => metadata.name === diskOf(member));
+    const isReported = volumes?.reports.get(member)?.aside.some((one) => one.lineage === lineage) ?? true;
+    return disk !== undefined && disk.metadata.creationTimestamp <= since && isReported;
+  });
 }
 
 /** The record of an archive in `storeName`, with the key and the changes that a Job has read. See `archivedChanges` in api/restore.ts. */

@@ -2,7 +2,7 @@
 import { isTaken } from '../../../archives/format/check.ts';
 import { readMeta } from '../../../archives/format/file.ts';
 import type { Keys } from '../../../archives/format/types.ts';
-import { isBadArchive } from '../../../archives/state/newest-first.ts';
+import { isBadArchive } from '../../../archives/moments/newest-first.ts';
 import { readFacts } from '../../../archives/stores/archive-facts.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import type { Store } from '../../../archives/stores/store.ts';

@@ -1,4 +1,5 @@
 /** What a store has of one cluster: snapshots, folders of changes, and which of them belong together. It reads no more than is asked for. */
+
 import { toChangesPrefix } from '../changes/change-keys.ts';
 import { findReach, type Reach, type ReachOptions } from '../changes/find-reach.ts';
 import { eachChangeObject, listFolders } from '../changes/list-changes.ts';
@@ -6,14 +7,10 @@ import { expectEngine, timesIn } from '../format/check.ts';
 import { readMeta } from '../format/file.ts';
 import type { RevisionTime } from '../format/revision-times.ts';
 import { ArchiveError, type Keys } from '../format/types.ts';
+import type { Sample } from '../state/open-history.ts';
 import { type Store, StoreError } from '../stores/store.ts';
 import { type Known, survey } from '../stores/survey-archives.ts';
 import { isBadArchive, mostSeen, newestFirst } from './newest-first.ts';
-
-/** A cluster that was created again has the same prefix, but another ID and other revisions. */
-export interface Sample extends RevisionTime {
-  readonly clusterId: string | undefined;
-}
 
 /** An archive, and the newest revision in it. */
 export interface Candidate extends Sample {

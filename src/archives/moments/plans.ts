@@ -1,21 +1,8 @@
-/** What a moment is read from. */
+/** What the planners of all kinds of moments share. */
 import type { Reach } from '../changes/find-reach.ts';
 import type { Nearest } from '../changes/nearest-moments.ts';
-import type { PlannedChanges } from './apply-changes.ts';
-import type { Candidate, Sample } from './cluster-past.ts';
-
-export interface MomentPlan {
-  /** The key of the archive that the history begins with. */
-  readonly objects: readonly [string];
-  /** The archived changes that lead from that archive to the moment. Absent if the archive itself has the moment. */
-  readonly changes?: PlannedChanges;
-  /** When revisions were reached, as other archives of the cluster tell. */
-  readonly samples?: readonly Sample[];
-  /** The time that the changes were chosen for. They are refused if the clocks leave in doubt which revision it means. */
-  readonly time?: number;
-  /** What a user has to know if this plan serves. */
-  readonly notes?: readonly string[];
-}
+import type { MomentPlan } from '../state/open-history.ts';
+import type { Candidate } from './cluster-past.ts';
 
 /** Why the archived changes lack a moment. */
 export interface Shortfall extends Nearest {

@@ -3,9 +3,10 @@ import { givenUpBy, type Restores } from '../../base/given-up.ts';
 import { isMarker } from '../changes/change-keys.ts';
 import type { Reach } from '../changes/find-reach.ts';
 import { momentMissing } from '../format/moment.ts';
+import type { MomentPlan } from '../state/open-history.ts';
 import { type Candidate, CLOCKS_APART_MS, type ClusterPast, type Folder } from './cluster-past.ts';
-import { findEnd, type MomentPlan, type Plans, planBehind } from './moment-plan.ts';
 import { mostRead } from './newest-first.ts';
+import { findEnd, type Plans, planBehind } from './plans.ts';
 
 /** Where the changes of one folder end. */
 interface End {

@@ -1,9 +1,10 @@
 /** Plans the histories that a user looks at without naming one moment. Unlike the moment `last`, they skip and refuse nothing. */
 import { formatMoment } from '../changes/nearest-moments.ts';
+import type { MomentPlan } from '../state/open-history.ts';
 import type { Store } from '../stores/store.ts';
 import { survey } from '../stores/survey-archives.ts';
 import { type Candidate, ClusterPast, type PastOptions } from './cluster-past.ts';
-import { findEnd, type MomentPlan, planBehind } from './moment-plan.ts';
+import { findEnd, planBehind } from './plans.ts';
 
 type Bound = { readonly revision: number } | { readonly time: number };
 

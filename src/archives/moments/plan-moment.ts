@@ -3,14 +3,13 @@ import type { Restores } from '../../base/given-up.ts';
 import { revisionStep } from '../../base/lineage.ts';
 import { formatMoment, type NearMoment } from '../changes/nearest-moments.ts';
 import { type Moment, momentMissing } from '../format/moment.ts';
+import { findLead } from '../state/clock-skew.ts';
+import type { MomentPlan } from '../state/open-history.ts';
 import type { Store } from '../stores/store.ts';
-import { findLead } from './clock-skew.ts';
 import { type Candidate, ClusterPast, type Folder, type PastOptions } from './cluster-past.ts';
-import { findEnd, type MomentPlan, type Plans, planBehind, type Shortfall } from './moment-plan.ts';
 import { mostRead } from './newest-first.ts';
 import { planLast } from './plan-last.ts';
-
-export type { MomentPlan };
+import { findEnd, type Plans, planBehind, type Shortfall } from './plans.ts';
 
 export interface PlanOptions extends PastOptions {
   /** For the moment `last`: what the cluster remembers, if it still exists. */

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { newestFirst } from '../../../src/archives/state/newest-first.ts';
+import { newestFirst } from '../../../src/archives/moments/newest-first.ts';
 import { factsText } from '../../../src/archives/stores/archive-facts.ts';
 import type { Store } from '../../../src/archives/stores/store.ts';
 import { type Held, heldAs } from '../../../src/archives/stores/survey-archives.ts';

@@ -11,7 +11,7 @@ import { type Store, StoreError } from '../../../src/archives/stores/store.ts';
 import { ArchivedCluster, Bucket, minute } from '../changes/archived-cluster.ts';
 import { sampleKey, sampleKeys } from '../changes/samples.ts';
 import { stream } from '../format/samples.ts';
-import { anyChange, applyChanges } from './random-store.ts';
+import { anyChange, applyChanges } from '../state/random-store.ts';
 
 const { signal } = new AbortController();
 const atRevision = (revision: number): Moment => ({ kind: 'revision', revision });
