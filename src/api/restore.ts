@@ -10,6 +10,15 @@ import { archiveFacts, progress } from './snapshot.ts';
 
 const another = 'is immutable: create another RaftRestore instead';
 
+const clusterId = Type.Optional(
+  Type.String({
+    description:
+      'Which history is meant, if the store has several under this name, such as a lost cluster and one that was created again. Default: the only one that fits. Otherwise the restore is rejected, and lists their IDs.',
+    maxLength: 80,
+    ...spelled('^[0-9A-Za-z]+(-[0-9]+)?$', 'must be an ID as a rejected restore lists it, such as 8e9e05c52164694d'),
+  }),
+);
+
 const moment = Type.Object(
   {
     clusterName: nameOf('The RaftCluster whose data to restore. It does not have to exist any longer.', {
@@ -21,6 +30,7 @@ const moment = Type.Object(
         { maxLength: 63 },
       ),
     ),
+    clusterId,
     revision: Type.Optional({
       ...count('The last revision to restore. kubectl raftsman changes lists revisions.'),
       minimum: 1,
@@ -48,10 +58,16 @@ const moment = Type.Object(
   {
     description:
       'The data of a cluster as they were at a moment: clusterName, and exactly one of revision, time, before and last. The archive that contains the moment is found in the store, or the archive before it and the archived changes up to it.',
-    ...rules({
-      rule: '[has(self.revision), has(self.time), has(self.before), has(self.last)].exists_one(set, set)',
-      message: 'spec.source.moment must have exactly one of revision, time, before, last',
-    }),
+    ...rules(
+      {
+        rule: '[has(self.revision), has(self.time), has(self.before), has(self.last)].exists_one(set, set)',
+        message: 'spec.source.moment must have exactly one of revision, time, before, last',
+      },
+      {
+        rule: '!has(self.clusterId) || has(self.storeName)',
+        message: 'spec.source.moment.clusterId names a history in a store: set storeName, too',
+      },
+    ),
   },
 );
 
@@ -80,6 +96,7 @@ const source = exactlyOne(
         clusterName: nameOf('The RaftCluster that the snapshots were taken of. It does not have to exist any longer.', {
           maxLength: 63,
         }),
+        clusterId,
         notAfter: Type.Optional(time('Ignore archives that were taken after this time. Default: none are ignored.')),
         verified: flag(
           'Whether to ignore archives that were never verified before. Either way, the restore verifies the whole archive, and uses the one before it if it is bad.',

@@ -31,6 +31,8 @@ export interface Folder {
 }
 
 export interface PastOptions {
+  /** The history that the user has named. */
+  readonly clusterId?: string | undefined;
   /** For archives that are encrypted. */
   readonly keys?: Keys | undefined;
   /** Leaves out archives without facts whose key is missing, in place of throwing. */

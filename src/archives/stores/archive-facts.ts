@@ -73,10 +73,20 @@ export async function readFacts(
 ): Promise<ArchiveFacts | undefined> {
   const name = keyOfFacts(key);
   if (name === undefined) return undefined;
+  const facts = parseFacts((await readNote(store, name, options)) ?? '');
+  return facts?.sizeBytes === sizeBytes ? facts : undefined;
+}
+
+/** The text of a small file. Undefined if it is missing or too large, or if the credentials may not read it. */
+export async function readNote(
+  store: Pick<Store, 'get'>,
+  key: string,
+  options: StoreCallOptions,
+): Promise<string | undefined> {
   const chunks: Uint8Array[] = [];
   let length = 0;
   try {
-    for await (const chunk of (await store.get(name, options)).chunks) {
+    for await (const chunk of (await store.get(key, options)).chunks) {
       chunks.push(chunk);
       length += chunk.length;
       if (length > mostBytes) return undefined;
@@ -86,8 +96,17 @@ export async function readFacts(
       return undefined;
     throw error;
   }
-  const facts = parseFacts(Buffer.concat(chunks).toString());
-  return facts?.sizeBytes === sizeBytes ? facts : undefined;
+  return Buffer.concat(chunks).toString();
+}
+
+export async function writeNote(
+  store: Pick<Store, 'put'>,
+  key: string,
+  text: string,
+  options: StoreCallOptions,
+): Promise<void> {
+  const bytes = Buffer.from(text);
+  await store.put(key, yieldOnce(bytes), { ...options, sizeHint: bytes.length });
 }
 
 /** Replaces existing facts. Does nothing for an archive that no RaftSnapshot has written. */
@@ -98,9 +117,7 @@ export async function writeFacts(
   options: StoreCallOptions = {},
 ): Promise<void> {
   const name = keyOfFacts(key);
-  if (name === undefined) return;
-  const bytes = Buffer.from(factsText(facts));
-  await store.put(name, yieldOnce(bytes), { ...options, sizeHint: bytes.length });
+  if (name !== undefined) await writeNote(store, name, factsText(facts), options);
 }
 
 /** Call it after the archive was deleted. If it fails, the facts that remain are harmless. */

@@ -83,9 +83,9 @@ function snapshotterWith({ failing, error = new Error('no luck'), options = {}, 
         };
       },
     },
-    record: async () => {
+    record: async ({ index }) => {
       note('record');
-      positions.snapshot = positions.applied;
+      positions.snapshot = index;
     },
     compact: async () => note('compact'),
     ...options,

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "680"
+    raftsman.dev/extent: "682"
 spec:
   group: raftsman.dev
   names:
@@ -179,6 +179,15 @@ spec:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                               message: 'spec.source.newest.clusterName must be the name of an object, as kubectl prints it: lower-case letters,
                                 digits, "-" and "."'
+                        clusterId:
+                          description: "Which history is meant, if the store has several under this name, such as a lost cluster and one that was
+                            created again. Default: the only one that fits. Otherwise the restore is rejected, and lists
+                            their IDs."
+                          type: string
+                          maxLength: 80
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[0-9A-Za-z]+(-[0-9]+)?$')
+                              message: spec.source.newest.clusterId must be an ID as a rejected restore lists it, such as 8e9e05c52164694d
                         notAfter:
                           description: "Ignore archives that were taken after this time. Default: none are ignored."
                           type: string
@@ -196,6 +205,8 @@ spec:
                       x-kubernetes-validations:
                         - rule: "[has(self.revision), has(self.time), has(self.before), has(self.last)].exists_one(set, set)"
                           message: spec.source.moment must have exactly one of revision, time, before, last
+                        - rule: "!has(self.clusterId) || has(self.storeName)"
+                          message: "spec.source.moment.clusterId names a history in a store: set storeName, too"
                       required:
                         - clusterName
                       properties:
@@ -219,6 +230,15 @@ spec:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                               message: 'spec.source.moment.storeName must be the name of an object, as kubectl prints it: lower-case letters, digits,
                                 "-" and "."'
+                        clusterId:
+                          description: "Which history is meant, if the store has several under this name, such as a lost cluster and one that was
+                            created again. Default: the only one that fits. Otherwise the restore is rejected, and lists
+                            their IDs."
+                          type: string
+                          maxLength: 80
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[0-9A-Za-z]+(-[0-9]+)?$')
+                              message: spec.source.moment.clusterId must be an ID as a rejected restore lists it, such as 8e9e05c52164694d
                         revision:
                           description: The last revision to restore. kubectl raftsman changes lists revisions.
                           type: integer
