@@ -47,8 +47,8 @@ interface Connection {
 }
 
 /**
- * A store in a container of Azure Blob Storage. An upload consists of blocks, which are invisible until the list of them is committed. The
- * server deletes the blocks of an unfinished upload after a week.
+ * A store in a container of Azure Blob Storage. A small upload is one request. A larger one consists of blocks, which are
+ * invisible until the list of them is committed. The server deletes the blocks of an unfinished upload after a week.
  */
 export class AzureStore extends RemoteStore {
   protected readonly rights = {
@@ -97,31 +97,33 @@ export class AzureStore extends RemoteStore {
     const size = Math.max(blockSize, Math.ceil(sizeHint / blockLimit));
     // The server wants ids of equal length. They contain the upload's id, so that no other upload has the same.
     const ids: string[] = [];
+    let whole: Call | undefined;
     const sizeBytes = await sendInParts(source, { size, underWay: blocksUnderWay, signal }, async (part, stop) => {
-      if (part.sizeBytes === 0) return;
-      const id = Buffer.from(`${upload}${String(ids.length).padStart(6, '0')}`).toString('base64');
-      ids.push(id);
       const digest = createHash('md5');
       for (const chunk of part.chunks) digest.update(chunk);
-      await this.#call(
-        { ...operation, signal: stop },
-        {
-          method: 'PUT',
-          blob,
-          query: { comp: 'block', blockid: id },
-          headers: { 'content-md5': digest.digest('base64') },
-          body: part.chunks,
-        },
-      );
+      const put = {
+        method: 'PUT',
+        blob,
+        headers: { 'content-md5': digest.digest('base64') },
+        body: part.chunks,
+      } as const;
+      if (part.last && part.start === 0) {
+        whole = withHeaders(put, { 'x-ms-blob-type': 'BlockBlob' });
+        return;
+      }
+      const id = Buffer.from(`${upload}${String(ids.length).padStart(6, '0')}`).toString('base64');
+      ids.push(id);
+      await this.#call({ ...operation, signal: stop }, { ...put, query: { comp: 'block', blockid: id } });
     });
     const about = {
       'x-ms-blob-content-type': type,
       [mark]: upload,
       ...(isNew === true ? { 'if-none-match': '*' } : {}),
     };
+    const create = withHeaders(whole ?? commitBlocks(blob, ids), about);
     const { headers } = await (lockUntil === undefined
-      ? this.#commit({ ...operation, signal }, ids, about)
-      : this.#commitLocked({ ...operation, signal }, ids, about, lockUntil));
+      ? this.#call({ ...operation, signal }, create)
+      : this.#createLocked({ ...operation, signal }, create, lockUntil));
     return { key, sizeBytes, etag: headers.etag };
   }
 
@@ -184,34 +186,21 @@ export class AzureStore extends RemoteStore {
 
   /** Commits a block that does not exist. The server refuses that, so an existing blob stays as it is. */
   protected async beginNothing(operation: Operation): Promise<void> {
-    await this.#commit(operation, [Buffer.from('none').toString('base64')]);
+    await this.#call(operation, commitBlocks(this.nameOf(operation.key), [Buffer.from('none').toString('base64')]));
   }
 
   /** Uses the mode "locked". In the mode "unlocked", clients with write access could shorten the time. */
-  async #commitLocked(operation: Operation, ids: readonly string[], about: Headers, until: Date): Promise<Answer> {
+  async #createLocked(operation: Operation, create: Call, until: Date): Promise<Answer> {
     const lock = {
-      ...about,
       'x-ms-version': lockingVersion,
       'x-ms-immutability-policy-until-date': until.toUTCString(),
       'x-ms-immutability-policy-mode': 'locked',
     };
-    const answer = await this.#commit(operation, ids, lock).catch((error: unknown) => {
+    const answer = await this.#call(operation, withHeaders(create, lock)).catch((error: unknown) => {
       throw isWithoutLock(error) ? notLockableError(this.location, this.lockCure, { cause: error }) : error;
     });
     await this.confirmLock(operation.key, operation);
     return answer;
-  }
-
-  /** Makes the blob of these blocks. */
-  #commit(operation: Operation, ids: readonly string[], more: Headers = {}): Promise<Answer> {
-    const list = ids.map((id) => `<Latest>${id}</Latest>`).join('');
-    return this.#call(operation, {
-      method: 'PUT',
-      blob: this.nameOf(operation.key),
-      query: { comp: 'blocklist' },
-      headers: { 'content-type': 'application/xml', ...more },
-      body: [Buffer.from(`<?xml version="1.0" encoding="utf-8"?><BlockList>${list}</BlockList>`)],
-    });
   }
 
   async #page(operation: Operation, query: Readonly<Record<string, string>>): Promise<string> {
@@ -253,4 +242,18 @@ export class AzureStore extends RemoteStore {
     this.#connection ??= this.#connect();
     return this.#connection;
   }
+}
+
+const withHeaders = (call: Call, more: Headers): Call => ({ ...call, headers: { ...call.headers, ...more } });
+
+/** The request that makes a blob of these blocks. */
+function commitBlocks(blob: string, ids: readonly string[]): Call {
+  const list = ids.map((id) => `<Latest>${id}</Latest>`).join('');
+  return {
+    method: 'PUT',
+    blob,
+    query: { comp: 'blocklist' },
+    headers: { 'content-type': 'application/xml' },
+    body: [Buffer.from(`<?xml version="1.0" encoding="utf-8"?><BlockList>${list}</BlockList>`)],
+  };
 }

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { type AsWritten, fillDefaults } from '../../../api/schema.ts';
 import { places, type S3Spec } from '../../../api/store.ts';
-import { checkPrefix } from '../archive-key.ts';
+import { checkPrefix, isKeyOfChanges } from '../archive-key.ts';
 import type { Probes } from '../credential-rights.ts';
 import { type Headers, type ObjectHead, RemoteStore, stoppedOr, type UploadOptions } from '../remote-store.ts';
 import { startIn } from '../resume-reading.ts';
@@ -194,6 +194,8 @@ export class S3Store extends RemoteStore {
         throw translateS3(error, attempt, await endOfLock({ sdk, client }, object, options));
       }
     });
+    // A list costs as much as a write. An object of changes is only deleted once it is whole, and then has no parts left.
+    if (isKeyOfChanges(operation.key)) return;
     await endUploads((action) => this.#ask({ ...operation, now: true }, action), object);
   }
 

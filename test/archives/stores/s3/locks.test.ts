@@ -52,19 +52,35 @@ const openAzure = (endpoint: string) =>
   new AzureStore({ account: 'a', container: 'c', endpoint }, {}, undefined, { tokens });
 const untilDate = { 'x-ms-immutability-policy-until-date': 'Sat, 02 Jan 2027 03:04:05 GMT' };
 
-test('Azure gets the lock with the list of blocks, and is asked whether it is set', async () => {
-  const { endpoint, asked } = await serve(({ method }) =>
-    method === 'HEAD' ? { status: 200, headers: untilDate } : { status: 201 },
-  );
+test.each([0, 2000])('Azure gets an object of %i bytes in one request', async (length) => {
+  const { endpoint, asked } = await serve(() => ({ status: 201 }));
   store = openAzure(endpoint);
-  await put(store);
-  const commit = asked.find(({ request }) => request.url?.includes('comp=blocklist'));
-  expect(commit?.request.headers).toMatchObject({ ...untilDate, 'x-ms-immutability-policy-mode': 'locked' });
-  expect(deletions(asked)).toBe(0);
+  await store.put('k', stream(Buffer.alloc(length, 'x')), { isNew: true });
+  const headers = { 'x-ms-blob-type': 'BlockBlob', 'if-none-match': '*', 'content-md5': expect.any(String) };
+  expect(asked.map(({ request, text }) => [request.url, request.headers, text])).toMatchObject([
+    ['/c/k', headers, 'x'.repeat(length)],
+  ]);
 });
 
+test.each([
+  [7, 'a.snap'],
+  [9 << 20, 'comp=blocklist'],
+])(
+  'Azure gets the lock with the request that creates a blob of %i bytes, and is asked whether it is set',
+  async (length, ending) => {
+    const { endpoint, asked } = await serve(({ method }) =>
+      method === 'HEAD' ? { status: 200, headers: untilDate } : { status: 201 },
+    );
+    store = openAzure(endpoint);
+    await store.put('ns/a.snap', stream(Buffer.alloc(length)), { lockUntil });
+    const commit = asked.find(({ request }) => request.url?.endsWith(ending));
+    expect(commit?.request.headers).toMatchObject({ ...untilDate, 'x-ms-immutability-policy-mode': 'locked' });
+    expect(deletions(asked)).toBe(0);
+  },
+);
+
 test.each<[string, (request: IncomingMessage) => Reply, number]>([
-  ['says so', ({ url }) => (url?.includes('comp=blocklist') ? refused : { status: 201 }), 0],
+  ['says so', ({ headers }) => (headers['x-ms-immutability-policy-mode'] ? refused : { status: 201 }), 0],
   ['accepts the request and ignores it', ({ method }) => ({ status: method === 'PUT' ? 201 : 200 }), 1],
 ])(
   'a container without locks that %s keeps no archive, and the message says what to turn on',

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { formatChangeKey } from '../../../../src/archives/changes/change-keys.ts';
 import { sampleState, stream } from '../../format/samples.ts';
 import { closeStandIns, open, refuses, type Seen, says, serveUploads } from './s3-stand-in.ts';
 
@@ -169,4 +170,13 @@ test('a source is closed if nothing of it could be stored', async () => {
   })();
   await expect(open(endpoint).put('k', source)).rejects.toMatchObject({ code: 'STORE_ACCESS_DENIED' });
   expect(isClosed).toBe(true);
+});
+
+test('an object of changes takes one request to write and one to delete', async () => {
+  const { endpoint, seen } = await serveUploads();
+  const store = open(endpoint);
+  const key = formatChangeKey({ folder: 'ns.changes/demo/c1/', first: 2, last: 3, safeUntil: 0, random: '0badcafe' });
+  await store.put(key, stream(sampleState(2000)), { isNew: true });
+  await store.delete(key);
+  expect(seen.map(({ method }) => method)).toEqual(['PUT', 'DELETE']);
 });
