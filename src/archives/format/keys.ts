@@ -24,7 +24,7 @@ export async function keyOf(id: string, keys: Keys | undefined): Promise<Uint8Ar
     throw missingKeyError(
       `the archive is encrypted with the key "${id}", which ${keys.place} does not have (${formatIds(held)}): put it back under that name`,
     );
-  return keyIn(value, id, keys.place);
+  return keyIn(value, id, keys.place, 'Use the saved key that the archive was encrypted with: no other key opens it');
 }
 
 /** The key for a new archive: the one that is asked for, or the only one there is. */
@@ -51,7 +51,11 @@ export async function keyForNew(id: string | undefined, keys: Keys): Promise<Arc
       'ARCHIVE_KEY_INVALID',
       `"${chosen}" is not a name for a key: use letters, digits, "-", "_" and "."`,
     );
-  return { id: chosen, key: keyIn(value, chosen, keys.place) };
+  // Existing archives may need what is left of this key, so a new one must not take its place.
+  let freeId = `${chosen}-new`;
+  while (held.has(freeId)) freeId += '-new';
+  const advice = `Put the saved key back, or name another one in keyId. ${adviseMakingKey(keys.place, freeId)}`;
+  return { id: chosen, key: keyIn(value, chosen, keys.place, advice) };
 }
 
 function formatIds(held: ReadonlyMap<string, unknown>): string {
@@ -68,10 +72,9 @@ function formatIds(held: ReadonlyMap<string, unknown>): string {
 }
 
 /** Decodes a key as users store it: 32 raw bytes, or Base64 or hexadecimal text, perhaps with a line break or quotes. */
-function keyIn(value: Uint8Array, id: string, place: string): Uint8Array {
+function keyIn(value: Uint8Array, id: string, place: string, advice: string): Uint8Array {
   if (value.length === keyBytes) return value;
-  const text = Buffer.from(value)
-    .toString('latin1')
+  const text = decodeText(value)
     .trim()
     .replace(/^(["'])(.*)\1$/s, '$2')
     .trim();
@@ -83,8 +86,14 @@ function keyIn(value: Uint8Array, id: string, place: string): Uint8Array {
     return value.subarray(0, keyBytes);
   throw new ArchiveError(
     'ARCHIVE_KEY_INVALID',
-    `the key "${id}" in ${place} is not a key: it has ${value.length} bytes instead of 32, as they are or in Base64 or hex. ${adviseMakingKey(place, id)}`,
+    `the key "${id}" in ${place} is not a key: it has ${value.length} bytes instead of 32, as they are or in Base64 or hex. ${advice}`,
   );
+}
+
+/** Editors and shells of Windows begin a text with a byte order mark, and some write UTF-16. */
+function decodeText(value: Uint8Array): string {
+  const encoding = value[0] === 0xff ? 'utf-16le' : value[0] === 0xfe ? 'utf-16be' : 'utf-8';
+  return new TextDecoder(encoding).decode(value);
 }
 
 function adviseMakingKey(place: string, id = new Date().toISOString().slice(0, 7), isThere = true): string {

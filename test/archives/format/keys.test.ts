@@ -22,6 +22,9 @@ test.each([
   ['Base64 without its end', base64.replace('=', '')],
   ['Base64 for addresses', bytes.toString('base64url')],
   ['Base64 in quotes', `"${base64}"\n`],
+  ['Base64 with a byte order mark', `\ufeff${base64}\r\n`],
+  ['UTF-16, as PowerShell writes it', Buffer.from(`\ufeff${base64}\r\n`, 'utf16le')],
+  ['UTF-16 in the other byte order', Buffer.from(`\ufeff${hex}`, 'utf16le').swap16()],
   ['hex', hex],
   ['hex in capitals, with a line break', `${hex.toUpperCase()}\n`],
 ])('a key is 32 bytes: %s', async (_, value) => {
@@ -34,11 +37,15 @@ test.each([
   ['half a key', hex.slice(0, 30)],
   ['twice as much', hex + hex],
   ['a PEM', `-----BEGIN PRIVATE KEY-----\n${base64}\n`],
-])('%s is no key: the error has the command that makes one', async (_, value) => {
+])('%s is no key: a new one is advised only for new archives, and under a free name', async (_, value) => {
   await expect(keyOf('k', holding({ k: value }))).rejects.toMatchObject({
     code: 'ARCHIVE_KEY_INVALID',
+    message: expect.stringMatching(/or hex\. Use the saved key .* no other key opens it$/),
+  });
+  await expect(keyForNew('k', holding({ k: value }))).rejects.toMatchObject({
+    code: 'ARCHIVE_KEY_INVALID',
     message: expect.stringMatching(
-      /^the key "k" in Secret "keys" is not a key: .*kubectl patch secret keys --patch "{\\"stringData\\":{\\"k\\":\\"\$\(openssl rand -base64 32\)\\"}}"$/,
+      /^the key "k" in Secret "keys" is not a key: .*kubectl patch secret keys --patch "{\\"stringData\\":{\\"k-new\\":\\"\$\(openssl rand -base64 32\)\\"}}"$/,
     ),
   });
 });
