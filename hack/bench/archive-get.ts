@@ -1,4 +1,4 @@
-/** Measures `raftsman archive get` of one object beside `archive verify` of the same archive, and whether its memory grows with the archive. */
+/** Measures `raftsman archive get` of one object beside `archive verify` of the same archive, and whether its memory and that of `export` grow with the archive. */
 import { join } from 'node:path';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { mainFile } from '../../test/setup/program.ts';
@@ -21,16 +21,19 @@ export async function benchArchiveGet(
 ): Promise<readonly Verdict[]> {
   const verdicts: Verdict[] = [];
   title(`raftsman archive get of one object, beside archive verify: medians of ${rounds}`);
-  row('', 'MB', 'get, s', 'verify, s', 'ratio', 'get, MiB');
+  row('', 'MB', 'get, s', 'verify, s', 'ratio', 'get, MiB', 'export, s', 'export, MiB');
   for (const engine of engines) {
     const measure = async (size: number) => {
       const runs = await measureSize(await startMembers(engine), size * 1e6, rounds);
-      const figures = (['get', 'verify', 'ratio', 'peak'] as const).map((name) => median(runs.map((one) => one[name])));
+      const figures = (['get', 'verify', 'ratio', 'peak', 'exported', 'exportPeak'] as const).map((name) =>
+        median(runs.map((one) => one[name])),
+      );
       row(engine, size, ...figures.map((figure) => figure.toFixed(2)));
       return runs;
     };
     const [small, large] = [await measure(megabytes / 4), await measure(megabytes)];
     const smallPeak = median(small.map(({ peak }) => peak));
+    const smallExportPeak = median(small.map(({ exportPeak }) => exportPeak));
     verdicts.push(
       judge(
         archiveGet[engine].time,
@@ -39,6 +42,10 @@ export async function benchArchiveGet(
       judge(
         archiveGet[engine].memory,
         large.map(({ peak }) => peak / smallPeak),
+      ),
+      judge(
+        archiveGet[engine].exportMemory,
+        large.map(({ exportPeak }) => exportPeak / smallExportPeak),
       ),
     );
   }
@@ -58,7 +65,8 @@ async function measureSize(members: Members, bytes: number, rounds: number) {
     for (let round = 0; round < rounds; round++) {
       const [verify] = await run('verify', archive);
       const [get, peak] = await run('get', archive, 'configmap/app', '--in', 'shop', '-o', 'yaml');
-      runs.push({ get, verify, ratio: get / verify, peak });
+      const [exported, exportPeak] = await run('export', archive, '--force', '--to', join(folder, 'snapshot.db'));
+      runs.push({ get, verify, ratio: get / verify, peak, exported, exportPeak });
     }
     return runs;
   } finally {

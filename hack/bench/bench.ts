@@ -60,7 +60,7 @@ Three embedded members beside three of etcd, in turn, with the same flags:
   vault     a Job saves 1 GB of a real Vault, beside vault operator raft snapshot save
   undo      how long clients cannot write while a cluster gets earlier data, and while that is undone: 1, 50 and 512 MB,
             beside etcdutl snapshot restore. How soon archive log has listed 100,000 changes
-  get       archive get of one object in 1 GB, beside archive verify
+  get       archive get of one object in 1 GB, beside archive verify; the memory of archive export
   keys      100,000 keys are put back while a client writes
   follow    while changes are archived: how long a write is at risk, and puts/s beside those without
   follow-idle  memory and processor time of the pod that archives the changes of a hundred clusters at rest; once

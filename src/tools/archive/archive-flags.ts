@@ -5,16 +5,18 @@ import { type Compression, compressions } from '../../archives/format/types.ts';
 import { type FlagValues, parseFlags, parseOutput, parseVerb, UsageError } from './flag-table.ts';
 import {
   type DiffCommand,
+  type ExportCommand,
   type GetCommand,
   type LogCommand,
   type PutBackCommand,
   parseDiff,
+  parseExport,
   parseGet,
   parseLog,
   parsePutBack,
 } from './history-flags.ts';
 import type { ListCommand } from './list.ts';
-import { type MembersNamed, type Place, parseMembers, parsePlace } from './source-flags.ts';
+import { type MembersNamed, type Place, parseClusterId, parseMembers, parsePlace } from './source-flags.ts';
 
 /** How many archives `list` shows. People do not read longer lists. */
 export const lastByDefault = 100;
@@ -42,6 +44,7 @@ export type ArchiveCommand =
   | GetCommand
   | DiffCommand
   | PutBackCommand
+  | ExportCommand
   | {
       readonly verb: 'convert';
       readonly source: string;
@@ -82,6 +85,8 @@ export function parseArchiveCommand(argv: readonly string[]): ArchiveCommand {
       return parseGet(values, rest, Date.now());
     case 'diff':
       return parseDiff(values, rest, Date.now());
+    case 'export':
+      return parseExport(values, rest, Date.now());
     case 'put-back':
       return parsePutBack(values, rest, Date.now());
   }
@@ -126,6 +131,7 @@ function parseList(values: FlagValues, [more]: readonly string[]): ListCommand {
     mount,
     namespace,
     cluster,
+    clusterId: parseClusterId(values['cluster-id']),
     last: Number(last),
     json: parseOutput(output, ['json']) === 'json',
   };

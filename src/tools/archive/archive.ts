@@ -6,7 +6,6 @@ import { inHex } from '../../archives/format/checksum.ts';
 import { type ConvertOptions, convertSource, convertToFile, verifyWritten } from '../../archives/format/convert.ts';
 import { describeArchive } from '../../archives/format/describe.ts';
 import { readBytes } from '../../archives/format/file.ts';
-import { keysNamed } from '../../archives/format/keys.ts';
 import { entriesIn } from '../../archives/format/products/contents.ts';
 import { openSource } from '../../archives/format/sources/open.ts';
 import type { Source } from '../../archives/format/sources/source.ts';
@@ -19,6 +18,7 @@ import { PutBackError } from '../put-back/put-back-way.ts';
 import { type ArchiveCommand, parseArchiveCommand } from './archive-flags.ts';
 import { escapeControls } from './change-lines.ts';
 import { UsageError } from './flag-table.ts';
+import { openNamedKeys } from './named-keys.ts';
 import type { Place } from './source-flags.ts';
 import { keyOf, nameOf, noteTo, openStoreAt, openTarget, refuseFolder, refuseTaken } from './target.ts';
 import { endWithReader, type Terminal, terminal } from './terminal.ts';
@@ -72,6 +72,7 @@ async function load(command: ArchiveCommand): Promise<void> {
   if (command.verb === 'get') await import('./get.ts');
   if (command.verb === 'diff') await import('./diff.ts');
   if (command.verb === 'put-back') await import('./put-back.ts');
+  if (command.verb === 'export') await import('./export.ts');
   if ('place' in command && command.place.kind === 'store') await import('./store-file.ts');
 }
 
@@ -102,6 +103,8 @@ async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSigna
       return (await import('./diff.ts')).diff(command, io, signal);
     case 'put-back':
       return (await import('./put-back.ts')).putBack(command, io, signal);
+    case 'export':
+      return (await import('./export.ts')).exportMoment(command, io, signal);
     case 'convert': {
       const { path, summary } = await convert(command, io, signal);
       io.stdout(`converted ${path} to ${nameOf(command.place)}: ${formatSummary(summary)}\n`);
@@ -170,7 +173,7 @@ async function verifyAtPlace(
   io: Terminal,
   signal: AbortSignal,
 ): Promise<ArchiveSummary> {
-  const own = named === undefined ? undefined : await keysNamed(named);
+  const own = await openNamedKeys(named);
   if (place.kind === 'file') {
     const found = await openForeignFile(place.path, { signal });
     await found?.close();

@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { nearest } from '../../base/did-you-mean.ts';
 import { flagFault } from '../../base/flag-errors.ts';
 
+/** The message is all that the user sees. Exit status 2. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
   readonly code = 'CLI_USAGE';
@@ -11,6 +12,7 @@ export class UsageError extends Error {
 const flags = {
   endpoints: { type: 'string' },
   cluster: { type: 'string' },
+  'cluster-id': { type: 'string' },
   engine: { type: 'string' },
   'tls-dir': { type: 'string' },
   user: { type: 'string' },
@@ -18,6 +20,7 @@ const flags = {
   stale: { type: 'boolean' },
   compression: { type: 'string' },
   from: { type: 'string' },
+  to: { type: 'string' },
   store: { type: 'string' },
   key: { type: 'string' },
   keys: { type: 'string' },
@@ -45,18 +48,19 @@ const flags = {
 } as const;
 
 const ofMembers = ['endpoints', 'cluster', 'engine', 'tls-dir', 'user'] as const;
-const ofSelection = [...ofMembers, 'prefix', 'in', 'etcd-prefix'] as const;
+const ofSelection = [...ofMembers, 'cluster-id', 'prefix', 'in', 'etcd-prefix'] as const;
 
 /** The flags that only some verbs accept. `--store` and the flags that belong to it are for all verbs. */
 const own = {
   save: [...ofMembers, 'force', 'stale', 'compression', 'key-id'],
   inspect: [],
   verify: [],
-  list: ['cluster', 'namespace', 'last', 'output'],
-  log: [...ofMembers, 'prefix', 'since', 'until', 'what', 'output'],
+  list: ['cluster', 'cluster-id', 'namespace', 'last', 'output'],
+  log: [...ofMembers, 'cluster-id', 'prefix', 'since', 'until', 'what', 'output'],
   get: [...ofSelection, 'encryption-config', 'at', 'clean', 'output'],
   diff: [...ofSelection, 'encryption-config', 'since', 'until', 'output'],
   'put-back': [...ofSelection, 'at', 'until', 'into', 'into-tls-dir', 'into-user', 'mode', 'undo', 'yes'],
+  export: ['cluster', 'cluster-id', 'at', 'to', 'force'],
   convert: ['from', 'compression', 'key-id'],
 } satisfies Record<string, readonly (keyof typeof flags)[]>;
 
@@ -89,7 +93,15 @@ export function parseVerb(word: string | undefined, values: FlagValues): Verb {
 }
 
 /** The flag that a user means, if the verb does not take the typed one. */
-const mistaken: Readonly<Record<string, string>> = { namespace: 'in', since: 'at', until: 'at', at: 'since' };
+const mistaken: Readonly<Record<string, string>> = {
+  namespace: 'in',
+  since: 'at',
+  until: 'at',
+  at: 'since',
+  output: 'to',
+  into: 'to',
+  to: 'into',
+};
 
 /** `a, b or c`. */
 export const formatChoice = (words: readonly string[]): string =>

@@ -1,11 +1,13 @@
-/** The flags of the verbs that read a history: `log`, `get`, `diff` and `put-back`. */
+/** The flags of the verbs that read a history: `log`, `get`, `diff`, `put-back` and `export`. */
 import { type FlagValues, formatChoice, parseOutput, UsageError } from './flag-table.ts';
 import { type MembersNamed, parseMembers, parseSource, type Source } from './source-flags.ts';
+import { machineZone } from './time-zones.ts';
+import { parseTime } from './typed-time.ts';
 
 /** A revision, or a time in milliseconds. */
 export type Bound = { readonly revision: number } | { readonly time: number };
 /** A moment. Undefined: the newest revision of the source. */
-export type When = Bound | 'before-deletion' | undefined;
+export type When = Bound | 'last' | 'before-deletion' | undefined;
 
 export interface HistoryCommand {
   readonly source: Source;
@@ -64,6 +66,27 @@ export interface PutBackCommand extends SelectingCommand {
   /** The revision that the target had before the keys were put back. */
   readonly undo: number | undefined;
   readonly isConfirmed: boolean;
+}
+
+export interface ExportCommand extends HistoryCommand {
+  readonly verb: 'export';
+  readonly at: Bound | 'last';
+  /** The path of the new file. */
+  readonly to: string;
+  readonly force: boolean;
+}
+
+export function parseExport(values: FlagValues, words: readonly string[], now: number): ExportCommand {
+  const { keys, to, force = false } = values;
+  if (!to || to === '-') throw new UsageError('export needs --to, the file to write, such as --to snapshot.db');
+  if (words.length === 0 && values.store === undefined)
+    throw new UsageError('export needs a FILE, or --store and --key, or --store and --cluster');
+  const at = parseWhen('at', values, now) ?? 'last';
+  if (at === 'before-deletion')
+    throw new UsageError(
+      'export takes a revision, a time or last. To find a deletion: raftsman archive log --what delete',
+    );
+  return { verb: 'export', source: parseSource('export', values, words), keys, at, to, force };
 }
 
 export function parseLog(values: FlagValues, words: readonly string[], now: number): LogCommand {
@@ -146,22 +169,23 @@ function parseSelecting(verb: string, values: FlagValues, typed: readonly string
 type MomentFlag = 'at' | 'since' | 'until';
 
 const isRevision = (text: string): boolean => /^\d{1,15}$/.test(text);
-const unitMs = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 
-const parseWhen = (flag: MomentFlag, values: FlagValues, now: number): When =>
-  values[flag] === 'before-deletion' ? 'before-deletion' : parseBound(flag, values, now, ', or before-deletion');
+function parseWhen(flag: MomentFlag, values: FlagValues, now: number): When {
+  const text = values[flag];
+  if (text === 'last' || text === 'before-deletion') return text;
+  return parseBound(flag, values, now, ', or before-deletion, or last');
+}
 
 /** A revision, a time, or how long ago it was. `others`: the end of the message that lists these. */
 function parseBound(flag: MomentFlag, { [flag]: text }: FlagValues, now: number, others = ''): Bound | undefined {
   if (text === undefined) return undefined;
   if (isRevision(text)) return { revision: Number(text) };
-  if (/^(\d{1,9}[smhd])+$/.test(text)) {
-    const parts = [...text.matchAll(/(\d+)([smhd])/g)];
-    const ago = parts.reduce((sum, [, count, unit]) => sum + Number(count) * unitMs[unit as keyof typeof unitMs], 0);
-    return { time: Math.max(0, now - ago) };
+  try {
+    const found = parseTime(text.trim().replace(/\s+/g, ' '), now, machineZone(), { isUnbounded: true });
+    if (found !== undefined) return { time: found.time };
+  } catch (error) {
+    throw error instanceof UsageError ? new UsageError(`--${flag}: ${error.message}`) : error;
   }
-  const time = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : Number.NaN;
-  if (!Number.isNaN(time)) return { time };
   throw new UsageError(
     `--${flag} is "${text}": use a revision, a time such as 2026-12-21T18:00:00Z, or 30m, 2h or 1d for a time ago${others}`,
   );

@@ -1,5 +1,6 @@
 /** `raftsman archive list`: lists the archives and the archived changes in a store, and says what to type to restore one. */
 
+import { basename } from 'node:path';
 import { type SurveyedFolder, surveyChanges } from '../../archives/moments/survey-changes.ts';
 import { type Environment, type Store, StoreError } from '../../archives/stores/store.ts';
 import { type Holdings, type Known, survey, withFacts } from '../../archives/stores/survey-archives.ts';
@@ -11,6 +12,7 @@ export interface ListCommand {
   readonly mount: string | undefined;
   readonly namespace: string | undefined;
   readonly cluster: string | undefined;
+  readonly clusterId?: string | undefined;
   readonly last: number;
   readonly json: boolean;
 }
@@ -28,21 +30,36 @@ export async function list(
 ): Promise<void> {
   const store = await openStoreFile(command, environment, note);
   try {
-    const { namespace, cluster, last } = command;
-    const holdings = await survey(store, {
+    const { namespace, cluster, clusterId, last } = command;
+    const all = await survey(store, {
       prefix: namespace === undefined ? '' : `${namespace}/${cluster === undefined ? '' : `${cluster}/`}`,
       only: (held) => cluster === undefined || held.cluster === cluster,
-      most: last,
+      most: clusterId === undefined ? last : Number.POSITIVE_INFINITY,
       signal,
     });
+    const holdings = clusterId === undefined ? all : await narrowToId(store, all, { clusterId, last }, signal);
     const archives = withFacts(store, holdings.newest, { signal });
     const folders = await findChanges(store, command, note, signal);
     if (command.json) return await writeJson(store, holdings, archives, folders, write);
     await writeTable(store, holdings, archives, command, write);
-    writeChanges(folders, write);
+    writeChanges(folders, clusterId !== undefined, write);
   } finally {
     store.close();
   }
+}
+
+/** Histories of an etcd that kept its ID through a restore differ only in their suffix, which archives do not record. */
+async function narrowToId(
+  store: Store,
+  all: Holdings,
+  { clusterId, last }: { readonly clusterId: string; readonly last: number },
+  signal: AbortSignal,
+): Promise<Holdings> {
+  const own: Known['held'][] = [];
+  for await (const { held, facts } of withFacts(store, all.newest, { signal }))
+    if (facts?.clusterId === clusterId.split('-')[0]) own.push(held);
+  const bytes = own.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  return { ...all, count: own.length, bytes, newest: own.slice(-last) };
 }
 
 async function findChanges(
@@ -59,7 +76,7 @@ async function findChanges(
     if (!(error instanceof StoreError) || error.code !== 'STORE_ACCESS_DENIED') throw error;
     note('the credentials may not list NAMESPACE.changes/, so archived changes are left out');
   }
-  return folders;
+  return folders.filter(({ folder }) => command.clusterId === undefined || basename(folder) === command.clusterId);
 }
 
 async function writeJson(
@@ -118,7 +135,7 @@ async function writeTable(
   );
 }
 
-function writeChanges(folders: readonly SurveyedFolder[], write: (text: string) => void): void {
+function writeChanges(folders: readonly SurveyedFolder[], isIdGiven: boolean, write: (text: string) => void): void {
   if (folders.length === 0) return;
   const formatTime = (time: number) => (time > 0 ? toSeconds(new Date(time)) : '-');
   const row = (since: string, until: string, revisions: string, size: string, rest: string) =>
@@ -146,7 +163,9 @@ function writeChanges(folders: readonly SurveyedFolder[], write: (text: string) 
         formatBytes(bytes),
         folder,
       );
-      if (earliest) advice = `clusterName: ${cluster}, revision: ${last}`;
+      const needsId = isIdGiven || folders.some((other) => other.cluster === cluster && other.folder !== folder);
+      if (earliest)
+        advice = `clusterName: ${cluster}${needsId ? `, clusterId: "${basename(folder)}"` : ''}, revision: ${last}`;
     }
   if (advice !== '')
     write(

@@ -42,5 +42,6 @@ function formatWholeWay({ source }: LogCommand, key: string | undefined, revisio
   if (source.kind === 'file')
     return `${formatCommand(['raftsman', 'node', `--restore-archive=${source.path}`, `--restore-until=${revision}`])} …`;
   const cluster = source.kind === 'cluster' ? source.cluster.split('/')[1] : key?.split('/').at(-2);
-  return `source: {moment: {storeName: NAME, clusterName: ${cluster ?? 'NAME'}, revision: ${revision}}}`;
+  const history = source.kind === 'cluster' && source.clusterId ? `, clusterId: "${source.clusterId}"` : '';
+  return `source: {moment: {storeName: NAME, clusterName: ${cluster ?? 'NAME'}${history}, revision: ${revision}}}`;
 }

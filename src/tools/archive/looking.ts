@@ -44,7 +44,7 @@ export async function withLooking<T>(
   return withSource(command, io, signal, (source) => {
     const open = async (when: When) => {
       const past = await source.at(when, selection.findKey);
-      const isFound = when === 'before-deletion' || (when !== undefined && 'time' in when);
+      const isFound = typeof when === 'string' || (when !== undefined && 'time' in when);
       if (isFound || kind === 'cluster') note(`reading ${describePast(past)}`);
       return { past, selected: await selection.in(past.history) };
     };
@@ -52,7 +52,7 @@ export async function withLooking<T>(
   });
 }
 
-function describePast({ revision, times, key, baseKey }: Past): string {
+export function describePast({ revision, times, key, baseKey }: Past): string {
   const reached = firstSeen(times, revision);
   const time = reached && timeText({ by: reached.time, after: reached.time });
   const origin = baseKey ? `${baseKey} and the changes behind it` : key;

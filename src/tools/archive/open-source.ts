@@ -1,22 +1,25 @@
-/** Opens the history that `log`, `get`, `diff` and `put-back` read: of an archive, or of a snapshot that a running cluster sends. */
+/** Opens the history that `log`, `get`, `diff`, `put-back` and `export` read: of an archive, or of a snapshot that a running cluster sends. */
 import { open } from 'node:fs/promises';
 import { readBytes } from '../../archives/format/file.ts';
-import { keysNamed } from '../../archives/format/keys.ts';
 import { expectRevision, type Moment, momentMissing } from '../../archives/format/moment.ts';
 import { type RevisionTimes, resolveTime } from '../../archives/format/revision-times.ts';
 import type { Keys } from '../../archives/format/types.ts';
 import { describeSpan, expectPast, findRevision } from '../../archives/moments/find-moment.ts';
 import { planSpan, type Span } from '../../archives/moments/plan-span.ts';
 import { tryPlans } from '../../archives/moments/try-plans.ts';
-import { type MomentPlan, openHistory, unpackHistory } from '../../archives/state/open-history.ts';
+import { type MomentPlan, type OpenedHistory, openHistory, unpackHistory } from '../../archives/state/open-history.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import type { HistoryCommand, When } from './history-flags.ts';
+import { openNamedKeys } from './named-keys.ts';
 import type { Source } from './source-flags.ts';
 import { noteTo, openStoreAt, refuseFolder } from './target.ts';
 import type { Terminal } from './terminal.ts';
 
-interface Opened {
+/** Members give neither file nor summary. */
+interface Opened extends Partial<Pick<OpenedHistory, 'file' | 'summary'>> {
+  /** Present if it is from a store. */
+  readonly plan?: MomentPlan;
   readonly history: StateHistory;
   readonly times: RevisionTimes;
   /** The key of the archive, if it is in a store and has the whole history. */
@@ -62,12 +65,18 @@ export class OpenedSource {
   }
 
   /** Tells the user what is in doubt about the moment. Throws `ARCHIVE_MOMENT_MISSING` if the source does not have it. */
-  async at(when: When, findKey: FindKey): Promise<Past> {
+  async at(when: When, findKey: FindKey = async () => ''): Promise<Past> {
     if (when === undefined) return this.newest();
     const [source, signal] = [this.#source, this.#signal];
     const moment = toMoment(when);
     if (source.kind !== 'cluster') return this.#findIn(await this.#openNewest(), moment, findKey);
-    const archives = { store: this.#store!, prefix: `${source.cluster}/`, keys: this.#keys, signal };
+    const archives = {
+      store: this.#store!,
+      prefix: `${source.cluster}/`,
+      clusterId: source.clusterId,
+      keys: this.#keys,
+      signal,
+    };
     const { found, refusals } = await tryPlans(archives, moment, async (plan, wanted) => {
       const isInUse = this.#opened.has(namePlan(plan));
       const opened = await this.#openPlan(plan);
@@ -81,6 +90,16 @@ export class OpenedSource {
     });
     refusals.forEach(noteTo(this.#io));
     return found;
+  }
+
+  /** Replaces a history by one without the archived changes after its moment, which have granted and ended leases. */
+  async withoutLaterChanges(past: Past): Promise<Past> {
+    const { plan, revision, history, times } = past;
+    if (plan?.changes === undefined || revision === history.newest) return past;
+    await this.#opened.get(namePlan(plan))?.close();
+    this.#opened.delete(namePlan(plan));
+    const opened = await this.#openPlan({ objects: plan.objects, changes: { ...plan.changes, until: revision } });
+    return { ...opened, times, revision };
   }
 
   async close(): Promise<void> {
@@ -126,7 +145,8 @@ export class OpenedSource {
         return this.#openPlan({ objects: [source.key] });
       case 'cluster': {
         const store = this.#store!;
-        const plan = await planSpan(store, `${source.cluster}/`, { since, until }, { keys: this.#keys, signal });
+        const options = { clusterId: source.clusterId, keys: this.#keys, signal };
+        const plan = await planSpan(store, `${source.cluster}/`, { since, until }, options);
         plan?.notes?.forEach(noteTo(this.#io));
         if (plan !== undefined) return this.#openPlan(plan);
         throw new Error(
@@ -139,6 +159,7 @@ export class OpenedSource {
   #openPlan(plan: MomentPlan): Promise<Opened> {
     return this.#openOnce(namePlan(plan), async () => ({
       ...(await openHistory(this.#store!, plan, { keys: this.#keys, signal: this.#signal })),
+      plan,
       [plan.changes === undefined ? 'key' : 'baseKey']: plan.objects[0],
     }));
   }
@@ -155,6 +176,7 @@ const namePlan = ({ objects, changes, time }: MomentPlan): string =>
   [...objects, changes?.folder, changes?.until, time].join();
 
 function toMoment(when: NonNullable<When>): Moment {
+  if (when === 'last') return { kind: 'last' };
   // Each history is asked for the key.
   if (when === 'before-deletion') return { kind: 'beforeDeletion', key: '' };
   if ('revision' in when) return { kind: 'revision', ...when };
@@ -168,7 +190,7 @@ export async function withSource<T>(
   signal: AbortSignal,
   work: (opened: OpenedSource) => Promise<T>,
 ): Promise<T> {
-  const keys = named === undefined ? undefined : await keysNamed(named);
+  const keys = await openNamedKeys(named);
   const place = 'manifest' in source ? await openStoreAt(source, io) : undefined;
   const opened = new OpenedSource(source, io, signal, { store: place?.store, keys: keys ?? place?.keys });
   try {

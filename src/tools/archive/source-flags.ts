@@ -17,7 +17,7 @@ export interface MembersNamed {
   readonly user: string | undefined;
 }
 
-/** Where `log`, `get`, `diff` and `put-back` read a history. */
+/** Where `log`, `get`, `diff`, `put-back` and `export` read a history. */
 export type Source =
   | Place
   /** The archives of a cluster, which is named NAMESPACE/NAME. */
@@ -26,6 +26,8 @@ export type Source =
       readonly manifest: string;
       readonly mount: string | undefined;
       readonly cluster: string;
+      /** One of several histories under that name. */
+      readonly clusterId: string | undefined;
     }
   | ({ readonly kind: 'members' } & MembersNamed);
 
@@ -50,9 +52,18 @@ export const parseMembers = ({ endpoints = '', engine, user, 'tls-dir': tlsFolde
   user,
 });
 
+/** As `spec.source.moment.clusterId` of a RaftRestore takes it. */
+export function parseClusterId(text: string | undefined): string | undefined {
+  if (text === undefined || /^[0-9A-Za-z]{1,64}(-\d{1,15})?$/.test(text)) return text;
+  throw new UsageError(`--cluster-id is "${text}": use the ID of a history, such as 8e9e05c52164694d`);
+}
+
 /** `files`: the words that may name a file. */
 export function parseSource(verb: string, values: FlagValues, files: readonly string[]): Source {
   const { endpoints, cluster, store, key, mount } = values;
+  const clusterId = parseClusterId(values['cluster-id']);
+  if (clusterId !== undefined && (cluster === undefined || endpoints !== undefined))
+    throw new UsageError('--cluster-id names a history in a store: use it with --store and --cluster');
   if (endpoints !== undefined) {
     if (store !== undefined || files.length > 0)
       throw new UsageError(`${verb} reads --endpoints or an archive, not both`);
@@ -68,5 +79,5 @@ export function parseSource(verb: string, values: FlagValues, files: readonly st
   if (key !== undefined || files.length > 0) throw new UsageError(`${verb} reads the archives of --cluster, or --key`);
   if (!/^[^/]+\/[^/]+$/.test(cluster))
     throw new UsageError(`--cluster is "${cluster}": use NAMESPACE/NAME, such as default/${cluster}`);
-  return { kind: 'cluster', manifest: store, mount, cluster };
+  return { kind: 'cluster', manifest: store, mount, cluster, clusterId };
 }

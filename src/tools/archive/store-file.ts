@@ -156,11 +156,21 @@ function authoritiesIn(
 /** The keys of the store's encrypted archives, if the file has them. */
 function keysIn(manifest: string, objects: readonly Json[], store: Json, name: string): Keys {
   const secret = besideStore(objects, store, { kind: 'Secret', name });
-  const ids = Object.keys({ ...fields(secret?.['data']), ...fields(secret?.['stringData']) });
   return {
     place: `Secret "${name}" in ${manifest}`,
-    held: async () => secret && new Map(ids.map((id) => [id, valueIn(manifest, secret, id) ?? Buffer.alloc(0)])),
+    held: async () => secret && new Map(listEntries(manifest, secret)),
   };
+}
+
+/** The entries of all Secrets in the text of a manifest. */
+export function parseSavedKeys(manifest: string, text: string): Keys {
+  const secrets = objectsIn(manifest, text).filter((object) => object['kind'] === 'Secret');
+  return { place: manifest, held: async () => new Map(secrets.flatMap((secret) => listEntries(manifest, secret))) };
+}
+
+function listEntries(manifest: string, secret: Json): [string, Buffer][] {
+  const ids = Object.keys({ ...fields(secret['data']), ...fields(secret['stringData']) });
+  return ids.map((id) => [id, valueIn(manifest, secret, id) ?? Buffer.alloc(0)]);
 }
 
 function besideStore(

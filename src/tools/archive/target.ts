@@ -1,11 +1,12 @@
 /** Where a user writes an archive to: a file, or a key in a store. */
 import { access, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { keyForNew, keysNamed } from '../../archives/format/keys.ts';
+import { keyForNew } from '../../archives/format/keys.ts';
 import type { Keys, Packing } from '../../archives/format/types.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import type { ArchiveCommand } from './archive-flags.ts';
 import { escapeControls } from './change-lines.ts';
+import { openNamedKeys } from './named-keys.ts';
 import type { Place } from './source-flags.ts';
 import type { Terminal } from './terminal.ts';
 
@@ -18,7 +19,7 @@ export async function openTarget(
   io: Terminal,
 ): Promise<{ readonly store?: Store; readonly packing: Packing; readonly keys?: Keys }> {
   const { verb, place, keys: named, keyId } = command;
-  const own = named === undefined ? undefined : await keysNamed(named);
+  const own = await openNamedKeys(named);
   const opened = place.kind === 'store' ? await openStoreAt(place, io) : undefined;
   const keys = own ?? opened?.keys;
   // With `convert`, the keys may only be for the archive that is read.

@@ -30,8 +30,9 @@ export function toSourceWords({ source, keys }: HistoryCommand, key: string | un
     case 'members':
       return toFlags({ endpoints: source.endpoints, 'tls-dir': source.tlsFolder, user: withoutPassword(source) });
     default: {
-      const cluster = key === undefined && source.kind === 'cluster' ? source.cluster : undefined;
-      return toFlags({ store: source.manifest, mount: source.mount, key, cluster, keys });
+      const isByName = key === undefined && source.kind === 'cluster';
+      const named = isByName ? { cluster: source.cluster, 'cluster-id': source.clusterId } : { key };
+      return toFlags({ store: source.manifest, mount: source.mount, ...named, keys });
     }
   }
 }

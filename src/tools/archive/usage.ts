@@ -12,14 +12,16 @@ export const usage = `usage: raftsman archive save    --endpoints URL[,URL...] F
        raftsman archive get     FILE [WHAT] [--at WHEN] [-o yaml|json|value] [--clean]
        raftsman archive diff    FILE [WHAT] --since WHEN [--until WHEN] [-o yaml|json]
        raftsman archive put-back FILE WHAT [--at WHEN] [--mode MODE] --into URL[,URL...] [--yes]
+       raftsman archive export  FILE [--at WHEN] --to FILE
 
 To read or write an archive in a store, use --store store.yaml --key KEY instead of FILE. log, get, diff and put-back also read
 --store store.yaml --cluster NAMESPACE/NAME (its snapshots and archived changes), and
---endpoints URL[,URL...] (a running cluster).
+--endpoints URL[,URL...] (a running cluster). export reads --store and --cluster too.
 
 WHAT is KEY..., or --prefix KEY. For objects of Kubernetes, it is KIND[,KIND] or KIND/NAME..., or --in NAMESPACE, or both.
-WHEN is a revision, a time such as 2026-12-21T18:00:00Z, or 30m, 2h or 1d for a time ago. get, diff and put-back also take
-before-deletion: the moment before the last deletion of the one KEY, KIND/NAME or NAMESPACE.
+WHEN is a revision, a time such as 2026-12-21T18:00:00Z or "14:03 Europe/Berlin", or 30m, 2h or 1d for a time ago. get, diff
+and put-back also take before-deletion: the moment before the last deletion of the one KEY, KIND/NAME or NAMESPACE. They and
+export take last: the newest moment, without writes that a restore has given up.
 
   save      take a snapshot of a cluster, and write it to a new archive
   inspect   verify an archive, and describe it as JSON
@@ -33,6 +35,7 @@ before-deletion: the moment before the last deletion of the one KEY, KIND/NAME o
   get       list the keys or objects of a moment, or print them. Lists hide the values of Secrets
   diff      list what was added, changed and deleted between two moments. -o yaml shows it line by line, and hides Secrets
   put-back  write keys or deleted objects of a moment into a running cluster. Without --yes, it only shows what it would write
+  export    write a moment as a snapshot file of etcd, for etcdutl snapshot restore, k3s or Talos
   convert   make an archive of a snapshot that another program took. SOURCE is one of:
               etcd        a file of etcdctl snapshot save, from etcd or from Raftsman's own engine, also as etcd-druid, k3s,
                           RKE2 and kops store it (gzip, zlib, lzw, zip, zstd); or the data folder of an etcd that is stopped.
@@ -44,11 +47,13 @@ before-deletion: the moment before the last deletion of the one KEY, KIND/NAME o
             Index, term, configuration and state do not change. Archives from the last three kinds can be verified and
             stored, and HashiCorp's programs can read them, but no cluster of etcd can be restored from them.
 
-inspect, verify, log, get, diff and put-back also accept snapshots of etcd that were not converted. inspect and verify also
-accept an object of archived changes.
+inspect, verify, log, get, diff, put-back and export also accept snapshots of etcd that were not converted. inspect and verify
+also accept an object of archived changes.
 
   --endpoints URL[,URL...]   the URLs of the members for clients. The first one that sends a whole snapshot is used
   --cluster NAME             save: the name of the cluster, which is stored in the archive. list: only archives of this cluster
+  --cluster-id ID            one of several histories under the name in --cluster, such as that of a lost cluster that was
+                             created again. A command that needs it lists the IDs
   --engine TYPE              the engine of the members, ${engineTypes.join(' or ')} (default: detected). For Etcd, state.bin in the
                              archive is the file that etcdctl snapshot save writes
                              save also takes Vault, OpenBao, Nomad and Consul. The archive is the file that their own commands
@@ -61,11 +66,12 @@ accept an object of archived changes.
   --user NAME[:PASSWORD]     the user of the members. The password may be in ETCDCTL_PASSWORD instead
   --compression FORM         save, convert: gzip, which HashiCorp's programs can read too, or zstd, which is faster (default: that
                              of the store, or gzip)
-  --keys PATH                the keys of encrypted archives: a folder with one file for each key, named after the key's ID, or
-                             a single file. save encrypts with them. (default: the Secret that the store names, if --store has
-                             it too)
+  --keys PATH                the keys of encrypted archives: a folder with one file for each key, named after the key's ID, a
+                             single key file, or the manifest of their Secret. save encrypts with them. (default: the Secret that
+                             the store names, if --store has it too)
   --key-id ID                save, convert: the key in --keys to encrypt the new archive with
-  --force                    save: replace an existing archive
+  --force                    save, export: replace an existing archive or file
+  --to FILE                  export: the file to write. It is not encrypted
   --from KIND                convert: the kind of SOURCE: etcd, goraft, hashicorp or snap (default: detected)
   --store FILE               the manifest of a RaftSnapshotStore. Credentials come from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY
                              and AWS_SESSION_TOKEN, or else from the store's Secret, if FILE has it too
@@ -77,7 +83,7 @@ accept an object of archived changes.
   --prefix KEY               only keys that begin with this
   --since WHEN, --until WHEN   log: only these changes. diff: the two moments (default of --until: the newest revision).
                              put-back: --until TIME selects objects whose deletion began by then
-  --at WHEN                  get, put-back: the moment (default: the newest revision)
+  --at WHEN                  get, put-back: the moment (default: the newest revision). export: the same (default: last)
   --in NAMESPACE[,NAMESPACE]   only objects in these namespaces
   --etcd-prefix PREFIX       the Kubernetes whose keys begin with this, such as /registry. Needed if the data hold several
   --encryption-config FILE   get, diff: the API server's EncryptionConfiguration, to read encrypted objects

@@ -7,7 +7,7 @@ import { listChanges, spanOf, type WantedChanges, type WayBack } from '../archiv
 import { chooseLayout } from './change-layouts.ts';
 import { parseBound } from './moment-words.ts';
 import { formatUndelete } from './object-words.ts';
-import type { Flags, PluginCommand } from './plugin-flags.ts';
+import { type Flags, formatHistoryFlags, type PluginCommand } from './plugin-flags.ts';
 import type { Session } from './session.ts';
 import { UsageError } from './usage.ts';
 import { adviseArchiving, openWholeHistory, type WholeHistory } from './whole-history.ts';
@@ -66,7 +66,7 @@ async function explainBeginning(
 
 /** The way that changes least comes first. */
 function adviseWayBack(
-  { screen, namespace }: Session,
+  { screen, namespace, flags }: Session,
   name: string,
   cluster: AnyCluster | undefined,
   way: WayBack,
@@ -74,17 +74,18 @@ function adviseWayBack(
 ): void {
   const { revision, what, key, object, words } = way;
   const named = { namespace, name };
+  const ofHistory = formatHistoryFlags(flags);
   if (cluster && object && what === 'deleted')
     screen.tell(
       'To bring back only the last of these objects, and to list all deleted ones:',
-      formatUndelete(named, object),
-      pluginCommand('undelete', named),
+      formatUndelete(named, object) + ofHistory,
+      pluginCommand('undelete', named) + ofHistory,
     );
   if (revision === undefined) {
     screen.tell(words);
     return;
   }
-  const restore = (flags = '') => pluginCommand('restore', named, `revision ${revision}${flags}`);
+  const restore = (more = '') => pluginCommand('restore', named, `revision ${revision}${more}${ofHistory}`);
   if (!cluster) {
     screen.tell(words, restore(' --size 10Gi'));
     return;

@@ -13,8 +13,8 @@ import {
 } from '../../operator/overview/shown.ts';
 import { fromNow, spanWords } from '../../operator/overview/time-words.ts';
 import { inUnits } from '../../operator/resources/units.ts';
+import { formatTime } from '../archive/time-zones.ts';
 import { explained, plain, type Screen, type Tone, tabled, wrapped } from './screen.ts';
-import { formatTime } from './time-zones.ts';
 
 const MOST_SNAPSHOTS = 3;
 const MOST_GAPS = 2;

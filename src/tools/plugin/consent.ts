@@ -1,8 +1,8 @@
 /** Before a change that cannot be undone: repeats what the plugin has understood, and asks. */
 import { fromNow } from '../../operator/overview/time-words.ts';
+import { formatTime, type Zone } from '../archive/time-zones.ts';
 import { explained } from './screen.ts';
 import { Failure, type Session } from './session.ts';
-import { formatTime, type Zone } from './time-zones.ts';
 
 /** A term, and what it is. Without that, the row is left out. */
 export type Fact = readonly [term: string, text: string | undefined];

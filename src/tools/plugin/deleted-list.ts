@@ -5,10 +5,11 @@ import { crdKeyOf, crdResource, namespaceResource } from '../../archives/kuberne
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { timeText } from '../archive/change-lines.ts';
 import { type DeletedObject, listDeletedObjects } from '../archive/deleted-objects.ts';
+import { DAY_MS } from '../archive/time-zones.ts';
 import { formatUndelete } from './object-words.ts';
+import { formatHistoryFlags } from './plugin-flags.ts';
 import { tabled } from './screen.ts';
 import { Failure, type Session } from './session.ts';
-import { DAY_MS } from './time-zones.ts';
 import { UsageError } from './usage.ts';
 import { adviseArchiving, openWholeHistory } from './whole-history.ts';
 
@@ -24,6 +25,7 @@ export async function listDeleted(session: Session, name: string): Promise<void>
       'name an object, such as namespace/shop, or add --since. With CLUSTER alone, undelete lists what was deleted',
     );
   const ref = session.ref(name);
+  const ofHistory = formatHistoryFlags(flags);
   const opened = await openWholeHistory(session, name, 'undelete', { since: { time: session.now - DAY_MS } });
   let all: DeletedObject[];
   try {
@@ -35,7 +37,7 @@ export async function listDeleted(session: Session, name: string): Promise<void>
     if (error.code !== 'ARCHIVE_KUBERNETES_MISSING' || etcdPrefix !== undefined) throw new Failure(error.message);
     throw new Failure(
       `${name} holds no Kubernetes. To list deleted keys:`,
-      pluginCommand('changes', ref, '--what delete'),
+      pluginCommand('changes', ref, '--what delete') + ofHistory,
     );
   } finally {
     await opened.close();
@@ -47,7 +49,7 @@ export async function listDeleted(session: Session, name: string): Promise<void>
     namespace: one.namespace,
     name: one.name,
     state: one.ended === undefined ? 'Terminating' : one.isBack ? 'exists again' : 'deleted',
-    command: screen.formatCommand(formatUndelete(ref, { ...one, etcdPrefix })),
+    command: screen.formatCommand(formatUndelete(ref, { ...one, etcdPrefix }) + ofHistory),
   }));
   if (output) return screen.data(rows, output);
   const cells = rows.map((row) => [row.time, row.kind, row.namespace ?? '-', row.name, row.state]);
@@ -63,7 +65,7 @@ export async function listDeleted(session: Session, name: string): Promise<void>
   const where = opened.changesStore === undefined ? 'the snapshots' : 'the archived changes';
   screen.tell(
     `Deletions until revision ${oldest} are ${opened.store === undefined ? 'compacted' : 'not listed'}. If you name such an object, undelete looks in ${where}:`,
-    pluginCommand('undelete', ref, 'KIND/NAME --in NAMESPACE'),
+    pluginCommand('undelete', ref, 'KIND/NAME --in NAMESPACE') + ofHistory,
   );
   if (opened.changesStore === undefined) await adviseArchiving(session, name);
 }

@@ -1,6 +1,7 @@
 /** `logs`: the lines of members, Jobs, events and the operator about one cluster, in the order of time. */
 import { pause, systemClock } from '../../kube/clock.ts';
 import { TransportError } from '../../kube/errors.ts';
+import { durationIn } from '../archive/typed-time.ts';
 import {
   byTime,
   type Concerned,
@@ -11,7 +12,6 @@ import {
   linesOf,
 } from './log-sources.ts';
 import { formatLogLine, formatLogText } from './log-text.ts';
-import { durationIn } from './moment-words.ts';
 import { type PluginCommand, wholeNumber } from './plugin-flags.ts';
 import type { Session } from './session.ts';
 import { UsageError } from './usage.ts';

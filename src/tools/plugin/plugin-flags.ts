@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { raftCluster, raftRestore, raftSnapshotStore } from '../../api/kinds.ts';
 import { nearest } from '../../base/did-you-mean.ts';
 import { flagFault } from '../../base/flag-errors.ts';
+import { parseClusterId } from '../archive/source-flags.ts';
 import { connectionFlags } from './connection-flags.ts';
 import { type DataFormat, dataFormats } from './data-formats.ts';
 import { MOMENTS } from './moment-words.ts';
@@ -15,6 +16,7 @@ export const flags = {
   watch: { short: 'w', help: 'keep it up to date' },
   member: { value: 'NAME', help: 'the member to connect to (default: the leader)' },
   store: { value: 'NAME', help: "the RaftSnapshotStore (default: that of the cluster's policies, or the only one)" },
+  'cluster-id': { value: 'ID', help: "read this history in the store, if it has several under the cluster's name" },
   into: { value: 'NAME', help: 'create a new cluster with the data, and leave this one as it is' },
   size: { value: 'SIZE', help: "the size of a new cluster's volumes, such as 10Gi (default: that of the old cluster)" },
   engine: { value: 'TYPE', help: 'the engine of a new cluster, Embedded or Etcd (default: that of the old cluster)' },
@@ -114,7 +116,7 @@ export const verbs = {
     words: [1, 1],
     help: 'list when keys were put and deleted',
     more: 'Each change was made by its TIME. With < it may have been made much earlier. Values are not shown.',
-    flags: ['prefix', 'what', 'since', 'until', 'member', 'store'],
+    flags: ['prefix', 'what', 'since', 'until', 'member', 'store', 'cluster-id'],
     wide: 'keys of objects, versions, sizes and leases',
     ownFlags: {
       since: { value: 'WHEN', help: 'only changes from this revision or time on, such as 812344, 10m or 14:03' },
@@ -136,7 +138,7 @@ export const verbs = {
   configmaps --in shop --since 10m
   undo, undo NAME
 With CLUSTER alone, it lists what was deleted.`,
-    flags: ['in', 'since', 'until', 'at', 'store', 'etcd-prefix', 'resume', 'yes', ...ofRuns],
+    flags: ['in', 'since', 'until', 'at', 'store', 'cluster-id', 'etcd-prefix', 'resume', 'yes', ...ofRuns],
     ownFlags: {
       since: { value: 'WHEN', help: 'all that was deleted from this revision or time on, such as 10m or 14:02' },
       until: { value: 'WHEN', help: 'only what was deleted until this revision or time (default: now)' },
@@ -151,7 +153,7 @@ With CLUSTER alone, it lists what was deleted.`,
     words: [2, Number.POSITIVE_INFINITY],
     help: 'bring back some keys or all data',
     more: `With --prefix or --key, all other keys stay as they are. Without, all data are replaced.\nMOMENT is one of:\n${MOMENTS}`,
-    flags: ['prefix', 'key', 'mode', 'into', 'size', 'engine', 'store', 'resume', 'yes', ...ofRuns],
+    flags: ['prefix', 'key', 'mode', 'into', 'size', 'engine', 'store', 'cluster-id', 'resume', 'yes', ...ofRuns],
     ownFlags: { prefix: { value: 'KEY', help: 'put back only the keys that begin with this' } },
   },
   recover: {
@@ -273,6 +275,7 @@ function parseValues(
 ): Flags {
   for (const [flag, kind] of Object.entries(namedKinds) as [keyof typeof namedKinds, Spelled][])
     if (given[flag] !== undefined) Object.assign(given, { [flag]: parseObjectName(given[flag], kind) });
+  parseClusterId(given['cluster-id']);
   if (output === undefined) return given;
   const known = formatsOf(verb);
   const format = output.toLowerCase();
@@ -288,6 +291,15 @@ function parseStrictly(args: readonly string[], verb: VerbName) {
   } catch (error) {
     throw new UsageError(flagFault(error, (name) => nearest(name, flagsOf(verb))));
   }
+}
+
+/** For the end of an advised command, so that it reads the same history. */
+export const formatHistoryFlags = ({ store, 'cluster-id': id }: Flags): string =>
+  id === undefined ? '' : `${store === undefined ? '' : ` --store ${store}`} --cluster-id ${id}`;
+
+/** `what` names its data by itself. */
+export function refuseClusterId(given: Flags, what: string): void {
+  if (given['cluster-id'] !== undefined) throw new UsageError(`${what} needs no --cluster-id: leave it out`);
 }
 
 export function wholeNumber(flag: FlagName, text: string, most = Number.MAX_SAFE_INTEGER): number {

@@ -8,6 +8,7 @@ import { formatResume } from '../../operator/overview/put-back-words.ts';
 import { describeSource, outcomeOf } from '../../operator/overview/rows.ts';
 import { notFound } from '../../operator/resources/not-found.ts';
 import { counted } from '../../operator/resources/units.ts';
+import { formatTime } from '../archive/time-zones.ts';
 import { describePreview, describeWritten } from '../put-back/preview-lines.ts';
 import { askToGoOn, describeTime, type Fact, tellFacts } from './consent.ts';
 import { readNames } from './put-back-log.ts';
@@ -15,7 +16,6 @@ import { expectPutBackSupport } from './put-back-support.ts';
 import { awaitedValue, follow, report } from './runs.ts';
 import { explained } from './screen.ts';
 import { Failure, type Session } from './session.ts';
-import { formatTime } from './time-zones.ts';
 import { UsageError } from './usage.ts';
 
 /** The cluster, if a part of its data can be put back. */
@@ -76,7 +76,7 @@ export async function finishPutBack(session: Session, planned: Live<RaftRestore>
 export async function resumePutBack(session: Session, cluster: string, words: readonly string[]): Promise<void> {
   const { flags, client, signal } = session;
   const selecting = ['in', 'since', 'until', 'at', 'etcd-prefix', 'prefix', 'key', 'mode'] as const;
-  const others = ['store', 'into', 'size', 'engine', 'name', 'dry-run'] as const;
+  const others = ['store', 'cluster-id', 'into', 'size', 'engine', 'name', 'dry-run'] as const;
   const extra = [
     ...words,
     ...[...selecting, ...others].flatMap((flag) => (flags[flag] === undefined ? [] : `--${flag}`)),

@@ -10,6 +10,7 @@ import { heldWords } from '../../operator/resources/units.ts';
 import { findArchivedChanges } from './changes-policy.ts';
 import { describeTime } from './consent.ts';
 import type { PastMoment } from './moment-words.ts';
+import { refuseClusterId } from './plugin-flags.ts';
 import { storeFor } from './runs.ts';
 import { Failure, type Session } from './session.ts';
 
@@ -41,6 +42,11 @@ export async function findSource(
   if ('snapshot' in moment) return snapshotNamed(session, moment.snapshot, clusterName);
   const changes = await findArchivedChanges(session, clusterName);
   if ('newest' in moment) return findNewestArchive(session, clusterName, moment.newest, changes);
+  // The policy's status is about the living cluster, which may have another history.
+  if (session.flags['cluster-id'] !== undefined) {
+    const storeName = changes?.store ?? (await storeFor(session, clusterName));
+    return { ...describeMoment(session, clusterName, moment, storeName), mayUseChanges: true };
+  }
   const mayUseChanges = changes !== undefined;
   // The operator would wait for the members before it turns to the store.
   const isDown = findCondition(cluster?.status?.conditions, 'Available')?.status === 'False';
@@ -62,9 +68,10 @@ export function describeMoment(
   moment: Exclude<PastMoment, { snapshot: unknown } | { newest: unknown }>,
   storeName?: string,
 ): Source {
+  const { 'cluster-id': clusterId } = session.flags;
   const found = (what: object, when: string) => ({
-    source: { moment: { clusterName, ...(storeName && { storeName }), ...what } },
-    data: `as they were ${when}, from ${storeName ? `store ${storeName}` : "the members' history"}`,
+    source: { moment: { clusterName, ...(storeName && { storeName }), ...(clusterId && { clusterId }), ...what } },
+    data: `as they were ${when}, from ${storeName ? describeStore(storeName, clusterId) : "the members' history"}`,
   });
   if ('last' in moment)
     return { ...found(moment, 'at the last archived revision'), time: FOUND_LATER, revisionText: FOUND_LATER };
@@ -80,6 +87,9 @@ export function describeMoment(
   return { ...found({ before: moment }, `right before ${key} was last deleted`), revisionText: FOUND_LATER };
 }
 
+const describeStore = (name: string, clusterId: string | undefined): string =>
+  `${clusterId === undefined ? '' : `history ${clusterId} in `}store ${name}`;
+
 async function findNewestArchive(
   session: Session,
   clusterName: string,
@@ -87,9 +97,11 @@ async function findNewestArchive(
   changes: ChangesRow | undefined,
 ): Promise<Source> {
   const storeName = await storeFor(session, clusterName);
+  const { 'cluster-id': clusterId } = session.flags;
   const newest = {
     storeName,
     clusterName,
+    ...(clusterId && { clusterId }),
     verified: false,
     ...(notAfter !== undefined && { notAfter: timestamp(new Date(notAfter)) }),
   };
@@ -99,12 +111,13 @@ async function findNewestArchive(
     );
   return {
     source: { newest },
-    data: `those in the newest good archive in store ${storeName}`,
+    data: `those in the newest good archive in ${describeStore(storeName, clusterId)}`,
     time: notAfter === undefined ? FOUND_LATER : `${describeTime(session, notAfter, zone)} or earlier`,
   };
 }
 
 async function snapshotNamed(session: Session, name: string, clusterName: string): Promise<Source> {
+  refuseClusterId(session.flags, 'a named snapshot');
   const snapshot = await session.client.find(raftSnapshot, session.ref(name));
   if (!snapshot) throw new Failure(notFound('RaftSnapshot', session.ref(name), await session.visible(raftSnapshot)));
   // The row of a copy has the time of its original.

@@ -21,17 +21,17 @@ import type { RunRow } from '../../operator/overview/shown.ts';
 import { fromNow } from '../../operator/overview/time-words.ts';
 import { notFound } from '../../operator/resources/not-found.ts';
 import { counted } from '../../operator/resources/units.ts';
+import { formatTime } from '../archive/time-zones.ts';
 import { askToGoOn, describeTime, type Fact, tellFacts } from './consent.ts';
 import { copySpec } from './copy-spec.ts';
 import { type Moment, momentIn, type PastMoment } from './moment-words.ts';
-import type { Flags, PluginCommand } from './plugin-flags.ts';
+import { type Flags, formatHistoryFlags, type PluginCommand, refuseClusterId } from './plugin-flags.ts';
 import { resumePutBack } from './put-back.ts';
 import { findKeysToUndo, parseKeys, restoreKeys, undoKeys } from './restore-keys.ts';
 import { findSource, type Source } from './restore-source.ts';
 import { readRevisionRecord } from './revision-lookup.ts';
 import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report } from './runs.ts';
 import { Failure, type Session } from './session.ts';
-import { formatTime } from './time-zones.ts';
 import { UsageError } from './usage.ts';
 
 export async function restore(
@@ -46,6 +46,7 @@ export async function restore(
     momentWords.length === 1 ? (await session.visible(raftSnapshot)).map(({ metadata }) => metadata.name) : [];
   const moment = momentIn(momentWords, session.now, { snapshots });
   if ('undo' in moment) {
+    refuseClusterId(flags, 'undo');
     const undone = cluster && flags.into === undefined && (await findKeysToUndo(session, cluster, moment.of, keys));
     if (undone) return undoKeys(session, undone);
   } else if (keys) return restoreKeys(session, name, moment, keys);
@@ -65,7 +66,9 @@ export async function restore(
       : await findSource(session, name, moment, isNew ? undefined : cluster);
   const manifest = manifestOf(session, raftRestore, flags.into ?? name, { source: found.source, target });
   if (flags['dry-run']) return printManifest(session, manifest);
-  const known = { ...found, ...(cluster && (await lookUpMoment(session, cluster, moment, found))) };
+  // The living cluster's times and revisions say nothing about another history.
+  const isOwnHistory = flags['cluster-id'] === undefined;
+  const known = { ...found, ...(cluster && isOwnHistory && (await lookUpMoment(session, cluster, moment, found))) };
   const facts = describeSource(known);
   if (isNew) {
     const leftOut = ['Left out', copy?.leftOut.join(', ') || undefined] as const;
@@ -74,7 +77,7 @@ export async function restore(
   } else if (!productOf(cluster)) {
     // Vault, Nomad and Consul have a question of their own, once the archive has been read.
     if (!('undo' in moment)) adviseGentleWay(session, name, moment, momentWords);
-    tellFacts(session, REPLACES, name, [...facts, ...describeEffects(cluster, known)]);
+    tellFacts(session, REPLACES, name, [...facts, ...describeEffects(cluster, known, isOwnHistory)]);
     if (!flags.yes) await askToGoOn(session);
   }
   let run = await client.create(raftRestore, manifest);
@@ -95,7 +98,7 @@ export async function restore(
 const REPLACES = 'This replaces all data of a cluster.';
 
 function adviseGentleWay(
-  { screen, namespace }: Session,
+  { screen, namespace, flags }: Session,
   name: string,
   moment: PastMoment,
   typed: readonly string[],
@@ -104,8 +107,8 @@ function adviseGentleWay(
     'deletionOf' in moment ? `before deletion of ${quoteWord(moment.deletionOf)}` : typed.map(quoteWord).join(' ');
   screen.tell(
     'If only some keys or objects are lost, put these back instead. All other writes then stay:',
-    pluginCommand('restore', { namespace, name }, `${when} --prefix PREFIX`),
-    pluginCommand('undelete', { namespace, name }),
+    pluginCommand('restore', { namespace, name }, `${when} --prefix PREFIX${formatHistoryFlags(flags)}`),
+    pluginCommand('undelete', { namespace, name }) + formatHistoryFlags(flags),
   );
 }
 
@@ -141,7 +144,7 @@ function describeSource({ data, time, revision, revisionText }: Source): Fact[] 
   ];
 }
 
-function describeEffects({ status }: AnyCluster, { revision, mayUseChanges }: Source): Fact[] {
+function describeEffects({ status }: AnyCluster, { revision, mayUseChanges }: Source, isOwnHistory: boolean): Fact[] {
   const present = status?.revision;
   // A restore raises the revision by a billion, so a difference across one counts no writes.
   const behind = revision === undefined || present === undefined ? 0 : present - revision;
@@ -150,7 +153,10 @@ function describeEffects({ status }: AnyCluster, { revision, mayUseChanges }: So
     ? 'if the data come from the store, those of the snapshot before the moment'
     : 'those of a snapshot or an undo';
   return [
-    ['Loses', `all that was written later${count}`],
+    [
+      'Loses',
+      isOwnHistory ? `all that was written later${count}` : 'all present data that this history did not have then',
+    ],
     ['Clients', 'wait for some seconds'],
     ['Leases', 'each one that loses or gains a key ends, and its keys go. So locks and elections start again'],
     ['Users', `${users} replace the present ones, with their passwords`],

@@ -11,12 +11,12 @@ import { describeKept, type SnapshotRow } from '../../operator/overview/shown.ts
 import { fromNow } from '../../operator/overview/time-words.ts';
 import { isLasting } from '../../operator/resources/labels.ts';
 import { counted, inUnits } from '../../operator/resources/units.ts';
+import { formatTime } from '../archive/time-zones.ts';
 import { findArchivedChanges } from './changes-policy.ts';
 import { describeOutcome } from './cluster-lines.ts';
 import { type Column, describeEmptyList, formatList, listSelected } from './lists.ts';
 import type { PluginCommand } from './plugin-flags.ts';
 import type { Session } from './session.ts';
-import { formatTime } from './time-zones.ts';
 
 type Row = SnapshotRow & { readonly cluster: string };
 

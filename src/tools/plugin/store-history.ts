@@ -31,11 +31,12 @@ export async function readStoreHistory(
   span: Span,
 ): Promise<StoreHistory> {
   const { screen, signal, namespace } = session;
+  const { 'cluster-id': clusterId } = session.flags;
   let store: Store | undefined;
   try {
     const access = await openWithSecrets(session, storeName);
     store = access.store;
-    const options = { keys: access.keys, signal };
+    const options = { clusterId, keys: access.keys, signal };
     const step = `Reading store ${storeName}`;
     screen.progress(step, '');
     const plan = await planSpan(store, `${namespace}/${cluster}/`, span, options);
@@ -51,7 +52,7 @@ export async function readStoreHistory(
     if (signal.aborted || !(error instanceof StoreError || isForbidden(error))) throw error;
     throw new Failure(
       `this machine cannot read store ${storeName}: ${(error as Error).message.replace(/\.$/, '')}. restore and undelete still reach its moments. For the list, run the program raftsman where the store can be read:`,
-      `raftsman archive log --store STORE.yaml --cluster ${namespace}/${cluster} --since 1h`,
+      `raftsman archive log --store STORE.yaml --cluster ${namespace}/${cluster}${clusterId ? ` --cluster-id ${clusterId}` : ''} --since 1h`,
     );
   } finally {
     store?.close();

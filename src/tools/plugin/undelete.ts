@@ -12,7 +12,7 @@ import { isLasting } from '../../operator/resources/labels.ts';
 import { describeTime } from './consent.ts';
 import { listDeleted } from './deleted-list.ts';
 import { momentIn, type PastMoment } from './moment-words.ts';
-import type { PluginCommand } from './plugin-flags.ts';
+import { formatHistoryFlags, type PluginCommand, refuseClusterId } from './plugin-flags.ts';
 import { findWritableCluster, finishPutBack, type Offer, planPutBack, resumePutBack } from './put-back.ts';
 import { describeMoment, findSource, type Source } from './restore-source.ts';
 import { manifestOf, printManifest, storeFor } from './runs.ts';
@@ -38,6 +38,7 @@ export async function undelete(
 ): Promise<void> {
   if (flags.resume !== undefined) return resumePutBack(session, name, words);
   const undo = words[0] === 'undo' && momentIn(words, session.now);
+  if (undo) refuseClusterId(flags, 'undo');
   if (undo && 'undo' in undo) return printUndo(session, name, undo.of);
   const snapshots = (await session.visible(raftSnapshot)).filter(isLasting);
   const wanted = parseUndeletion(
@@ -56,7 +57,10 @@ export async function undelete(
   let run = await planPutBack(session, withStandIn(manifest));
   let offer: Offer = first;
   if (!lacksObjects(run)) return finishPutBack(session, run, offer);
-  const own = snapshotRows(snapshots.filter(({ spec }) => spec.clusterName === name));
+  const { 'cluster-id': id } = flags;
+  const own = snapshotRows(
+    snapshots.filter(({ spec, status }) => spec.clusterName === name && (id === undefined || status?.clusterId === id)),
+  );
   for (const [at, attempt] of (await listOtherSources(session, name, wanted, own, run)).entries()) {
     // The failure's own message would advise the user to do what the plugin does next.
     session.screen.tell(attempt.transition);
@@ -73,7 +77,7 @@ export async function undelete(
   }
   throw new Failure(
     `RaftRestore ${run.metadata.name} has failed: ${runRow(run).message.replace(/\.$/, '')}. Check the name in the list of what was deleted, or name an older snapshot in --at:`,
-    pluginCommand('undelete', session.ref(name)),
+    pluginCommand('undelete', session.ref(name)) + formatHistoryFlags(flags),
     pluginCommand('snapshots', session.ref(name)),
   );
 }

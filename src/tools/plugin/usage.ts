@@ -9,5 +9,4 @@ export interface Flag {
   readonly help: string;
 }
 
-/** The message is all that the user sees. Exit status 2. */
-export class UsageError extends Error {}
+export { UsageError } from '../archive/flag-table.ts';

@@ -25,7 +25,7 @@ export interface WholeHistory extends MemberHistory {
   readonly changesStore: string | undefined;
 }
 
-/** `verb`: the command that needs it. Without `span.since`, the members' history is enough. With `--store`, they are not asked. */
+/** `verb`: the command that needs it. Without `span.since`, the members' history is enough. With `--store` or `--cluster-id`, they are not asked. */
 export async function openWholeHistory(
   session: Session,
   name: string,
@@ -33,16 +33,17 @@ export async function openWholeHistory(
   span: Span,
 ): Promise<WholeHistory> {
   const { flags, screen } = session;
-  if (flags.store !== undefined && flags.member !== undefined)
-    throw new UsageError('use --member or --store, not both');
+  const storeFlag = (['store', 'cluster-id'] as const).find((flag) => flags[flag] !== undefined);
+  if (storeFlag !== undefined && flags.member !== undefined)
+    throw new UsageError(`use --member or --${storeFlag}, not both`);
   const [found, changes] = await Promise.all([session.findCluster(name), findArchivedChanges(session, name)]);
   const changesStore = changes?.store;
   const readStore = async (store: string) =>
     (await import('./store-history.ts')).readStoreHistory(session, name, store, span);
   const isSilent = !found || findCondition(found.status?.conditions, 'Available')?.status === 'False';
-  if (flags.store !== undefined || (changesStore !== undefined && isSilent && flags.member === undefined)) {
+  if (storeFlag !== undefined || (changesStore !== undefined && isSilent && flags.member === undefined)) {
     const store = changesStore ?? (await storeFor(session, name));
-    if (flags.store === undefined)
+    if (storeFlag === undefined)
       screen.tell(`${name} ${found ? 'does not serve' : 'does not exist'}. Looking in store ${store}.`);
     const stored = await readStore(store);
     if (span.until === undefined)

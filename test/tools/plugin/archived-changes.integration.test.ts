@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
 import { timestamp } from '../../../src/api/conditions.ts';
+import { changes as listChanges } from '../../../src/tools/plugin/changes.ts';
 import { restore } from '../../../src/tools/plugin/restore.ts';
 import { snapshots } from '../../../src/tools/plugin/snapshots.ts';
 import { status } from '../../../src/tools/plugin/status.ts';
@@ -47,6 +48,7 @@ beforeAll(async () => {
       here.put(kinds.policy, name, policyFor(name), { changes, conditions: archiving }),
       here.put(kinds.policy, `${name}-near`, { ...policyFor(name, 'near'), changes: undefined }),
     ]),
+    here.put(kinds.cluster, 'used', small, { revision: 100 }),
     here.put(kinds.store, 'near', { volume: { claimName: 'near' } }),
   ]);
 });
@@ -73,6 +75,9 @@ test.each<[string, object]>([
   ['restore demo revision 5 --store near', { storeName: 'near', revision: 5 }],
   ['restore down revision 5', { storeName: 'far', revision: 5 }],
   ['restore gone the latest moment --size 1Gi', { storeName: 'far', last: true }],
+  ['restore demo revision 5 --cluster-id 1234', { storeName: 'far', clusterId: '1234', revision: 5 }],
+  ['restore demo revision 5 --key a --cluster-id c1-2', { storeName: 'far', clusterId: 'c1-2', revision: 5 }],
+  ['undelete demo ns/shop --cluster-id c1', { storeName: 'far', clusterId: 'c1', before: { deletionOf: 'ns/shop' } }],
   ['undelete demo ns/shop', { before: { deletionOf: 'ns/shop' } }],
 ])('%s names the source %j', async (line, moment) => {
   const [verb, clusterName] = line.split(' ');
@@ -107,5 +112,50 @@ test('undelete does not look in the store again after the operator has', async (
     conditions: [condition('Complete', 'False', 'Rejected', 'the moment lies in a gap')],
   });
   await expect(ended).rejects.toThrow('RaftRestore lost has failed: the moment lies in a gap');
+  expect(screen.told).toEqual([]);
+});
+
+test('--cluster-id is for the newest backup too, and not for data that have a name', async () => {
+  const run = (words: string) => start(here, restore, `restore demo ${words} --cluster-id c1 --dry-run`).ended;
+  expect(parse((await run('newest backup --store near')).printed).spec.source.newest).toMatchObject({
+    clusterId: 'c1',
+  });
+  for (const words of ['undo', 'snapshot nightly']) await expect(run(words)).rejects.toThrow('needs no --cluster-id');
+});
+
+test('changes with --cluster-id reads the store, and not the members', async () => {
+  await expect(start(here, listChanges, 'changes demo --cluster-id c1').ended).rejects.toThrow(
+    'RaftSnapshotStore "far"',
+  );
+});
+
+test.each(['demo last moment', 'used revision 5'])(
+  'restore %s tells no time or loss of the living cluster for a named history',
+  async (words) => {
+    const { screen, ended } = start(here, restore, `restore ${words} --cluster-id c1`, { answer: 'n' });
+    await expect(ended).rejects.toThrow('nothing was changed');
+    const told = screen.told.join('\n');
+    expect(told).toMatch(/--prefix PREFIX --cluster-id c1.*from history c1 in store/s);
+    expect(told).not.toMatch(/or later|at least|written later/);
+  },
+);
+
+test('undelete shows the whole list of histories, and tries no snapshot instead', async () => {
+  const conditions = [condition('Complete', 'True', 'Succeeded')];
+  await here.put(
+    kinds.snapshot,
+    'older',
+    { clusterName: 'plain', storeName: 'near' },
+    { completionTime: ago(60), conditions },
+  );
+  const { screen, ended } = start(here, undelete, 'undelete plain ns/shop --name two');
+  await until(() => server.client.find(kinds.restore, here.ref('two')));
+  const message = `${'a history with its times and keys; '.repeat(30)}name one with --cluster-id`;
+  await here.setStatus(kinds.restore, 'two', {
+    completionTime: ago(0),
+    failureCode: 'ARCHIVE_HISTORY_AMBIGUOUS',
+    conditions: [condition('Complete', 'False', 'Rejected', message)],
+  });
+  await expect(ended).rejects.toThrow(message);
   expect(screen.told).toEqual([]);
 });

@@ -2,8 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { durationIn, formatDuration, MOMENTS, type Moment, momentIn } from '../../../src/tools/plugin/moment-words.ts';
-import { formatTime, parseZone, utc } from '../../../src/tools/plugin/time-zones.ts';
+import { formatTime, parseZone, utc } from '../../../src/tools/archive/time-zones.ts';
+import { durationIn } from '../../../src/tools/archive/typed-time.ts';
+import { formatDuration, MOMENTS, type Moment, momentIn } from '../../../src/tools/plugin/moment-words.ts';
 import { UsageError } from '../../../src/tools/plugin/usage.ts';
 
 const now = Date.parse('2026-12-22T15:00:00Z');
@@ -137,7 +138,7 @@ test.each([
   ['UTC', '2026-12-22 14:03:00 UTC'],
 ])('with TZ=%s, a time without a zone is local, and is said back in both zones', (TZ, said) => {
   const file = (name: string) => JSON.stringify(join(import.meta.dirname, `../../../src/tools/plugin/${name}.ts`));
-  const script = `import { momentIn } from ${file('moment-words')}; import { formatTime } from ${file('time-zones')};
+  const script = `import { momentIn } from ${file('moment-words')}; import { formatTime } from ${file('../archive/time-zones')};
     console.log(formatTime(momentIn(['14:03'], ${now}).time));`;
   const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', script], { env: { TZ } });
   expect(`${printed}`.trim()).toBe(said);

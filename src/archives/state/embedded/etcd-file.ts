@@ -26,6 +26,7 @@ const [keyTag, createTag, modTag, versionTag, valueTag, leaseTag] = [0x0a, 0x10,
 export class EtcdFile {
   readonly #file: FileHandle | undefined;
   readonly #meta: ArchiveMeta;
+  readonly #until: number;
   readonly #bolt: BoltWriter;
   readonly #reader = new StateReader({
     onHeader: (header) => {
@@ -40,8 +41,12 @@ export class EtcdFile {
   #users: unknown;
   #failure: Error | undefined;
 
-  /** `meta`: of the archive. `file`: an empty file. Without one nothing is written, and `end` tells how large it would be. */
-  constructor(meta: ArchiveMeta, file?: FileHandle) {
+  /**
+   * `meta`: of the archive. `file`: an empty file. Without one nothing is written, and `end` tells how large it would be.
+   * Changes after the revision `until` are left out.
+   */
+  constructor(meta: ArchiveMeta, file?: FileHandle, until = Number.POSITIVE_INFINITY) {
+    this.#until = until;
     this.#meta = meta;
     this.#file = file;
     this.#bolt = new BoltWriter(file);
@@ -77,7 +82,7 @@ export class EtcdFile {
       isLearner: suffrage !== 'voter',
     }));
     const beside = { index, term, compactRevision, members, leases: this.#leases, users: this.#users };
-    writeBeside(this.#bolt, beside, revision, this.#revision);
+    writeBeside(this.#bolt, beside, Math.min(revision, this.#until), this.#revision);
     await this.#bolt.end();
     if (this.#file !== undefined) {
       const hash = createHash('sha256');
@@ -88,6 +93,7 @@ export class EtcdFile {
   }
 
   #addChange({ revision, sub, modRevision, key, put }: Change): void {
+    if (revision > this.#until) return;
     this.#revision = revision;
     const fields = [keyTag, key];
     if (put !== undefined) {

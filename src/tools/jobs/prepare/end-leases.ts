@@ -14,10 +14,10 @@ import { Bolt } from '../../../archives/format/etcd/bolt.ts';
 import { BoltWriter } from '../../../archives/format/etcd/bolt-writer.ts';
 import { readAt } from '../../../archives/format/file.ts';
 import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { leasesIn } from '../../../archives/state/etcd/cut-database.ts';
 import { openEtcdHistory } from '../../../archives/state/etcd/etcd-history.ts';
 import type { Lineage } from '../../../base/lineage.ts';
 import type { Log } from '../../../base/log.ts';
-import { leasesIn } from './cut-database.ts';
 import { databaseIn } from './etcd-damage.ts';
 
 /** Folders of data, as `Earlier` describes them. They stay as they are. */

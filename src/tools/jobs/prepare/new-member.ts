@@ -11,10 +11,10 @@ import { BoltWriter } from '../../../archives/format/etcd/bolt-writer.ts';
 import { readAt } from '../../../archives/format/file.ts';
 import { restoredRevision } from '../../../archives/format/restored-revision.ts';
 import { readBackendFacts } from '../../../archives/state/etcd/backend-file.ts';
+import { cutDatabase } from '../../../archives/state/etcd/cut-database.ts';
 import { writeAll } from '../../../base/durable-files.ts';
 import { shutId } from '../../../base/lineage.ts';
 import { AlarmType } from '../../../etcd/gen/rpc.ts';
-import { cutDatabase } from './cut-database.ts';
 import {
   encodeFirstLog,
   encodeFirstSnapshot,

@@ -9,12 +9,12 @@ import { historyIn } from '../../../../src/archives/format/etcd/backend-facts.ts
 import { revisionKey } from '../../../../src/archives/format/etcd/backend-writer.ts';
 import { readAt } from '../../../../src/archives/format/file.ts';
 import type { Fingerprint } from '../../../../src/archives/format/fingerprint.ts';
+import { cutDatabase } from '../../../../src/archives/state/etcd/cut-database.ts';
 import { openEtcdHistory } from '../../../../src/archives/state/etcd/etcd-history.ts';
 import { writeAll } from '../../../../src/base/durable-files.ts';
 import { digestKeys } from '../../../../src/engines/digest-member.ts';
 import { etcdProfile } from '../../../../src/engines/etcd/etcd-profile.ts';
 import { methods } from '../../../../src/etcd/methods.ts';
-import { cutDatabase } from '../../../../src/tools/jobs/prepare/cut-database.ts';
 import { makeMember } from '../../../../src/tools/jobs/prepare/new-member.ts';
 import { expectRecords, hashRecords } from '../../../../src/tools/jobs/prepare/renew-member.ts';
 import { leaseSeconds, writeHistory } from '../../../archives/state/random-history.ts';

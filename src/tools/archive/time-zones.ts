@@ -1,5 +1,5 @@
 /** Time zones as people write them, and times that are shown in a zone and in UTC. */
-import { UsageError } from './usage.ts';
+import { UsageError } from './flag-table.ts';
 
 export interface Zone {
   readonly name: string;

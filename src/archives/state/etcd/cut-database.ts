@@ -1,12 +1,12 @@
 import type { FileHandle } from 'node:fs/promises';
-import { type LeaseEntry, leaseEntry, revisionKey, writeLeases } from '../../../archives/format/etcd/backend-writer.ts';
-import { Bolt, type Bucket, mostLeasePages } from '../../../archives/format/etcd/bolt.ts';
-import { BoltWriter } from '../../../archives/format/etcd/bolt-writer.ts';
-import { readAt } from '../../../archives/format/file.ts';
-import { expectRevision, unknownLeaseSeconds } from '../../../archives/format/moment.ts';
-import { inTurns } from '../../../archives/state/digest/digest-file.ts';
-import { openEtcdHistory } from '../../../archives/state/etcd/etcd-history.ts';
-import type { StateHistory } from '../../../archives/state/state-history.ts';
+import { type LeaseEntry, leaseEntry, revisionKey, writeLeases } from '../../format/etcd/backend-writer.ts';
+import { Bolt, type Bucket, mostLeasePages } from '../../format/etcd/bolt.ts';
+import { BoltWriter } from '../../format/etcd/bolt-writer.ts';
+import { readAt } from '../../format/file.ts';
+import { expectRevision, unknownLeaseSeconds } from '../../format/moment.ts';
+import { inTurns } from '../digest/digest-file.ts';
+import type { StateHistory } from '../state-history.ts';
+import { openEtcdHistory } from './etcd-history.ts';
 
 /**
  * Takes etcd's database file back to an earlier revision, in place: removes the changes after `until`. Users, members and alarms stay as they
