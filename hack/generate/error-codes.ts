@@ -45,6 +45,8 @@ export const families: Vocabulary['families'] = [
         'The archive is not the one that was verified, or whose checksum you gave. Check the checksum, and what writes to the store.',
       ARCHIVE_MOMENT_MISSING:
         'The history does not contain the moment that you asked for: it was compacted, or has not happened. Choose a revision that the message allows, or an older or newer archive: see [undo](../recover/undo.md).',
+      ARCHIVE_HISTORY_AMBIGUOUS:
+        'The store has several [histories](../recover/histories.md) of this cluster that fit, such as a lost one and its empty successor. Name one from the message with `clusterId` or `--cluster-id`.',
       ARCHIVE_KUBERNETES_MISSING:
         'You selected objects, but the data hold no Kubernetes, or none below the etcd prefix that you named. Select keys, or use a prefix from the message.',
       ARCHIVE_KUBERNETES_AMBIGUOUS:

@@ -32,6 +32,10 @@ export const jobFlags = {
   'not-after': { type: 'string' },
   proven: { type: 'boolean' },
   restores: { type: 'string' },
+  'cluster-id': { type: 'string' },
+  'created-at': { type: 'string' },
+  safe: { type: 'string' },
+  origin: { type: 'string' },
   'earlier-than': { type: 'string' },
   note: { type: 'string' },
   rebuild: { type: 'boolean' },
@@ -65,6 +69,8 @@ export type Flag = keyof typeof jobFlags;
 /** How members are reached. */
 const access = ['tls-dir', 'credentials-dir', 'root-password-file', 'server-name'] as const;
 const login = ['login-role', 'login-token', 'login-path'] as const;
+/** What is known of a cluster's histories beside its store. */
+const hints = ['restores', 'cluster-id', 'created-at', 'safe'] as const;
 export const moments = ['revision', 'time', 'before-deletion-of', 'last'] as const;
 
 /** A whole archive of the largest embedded state takes minutes. */
@@ -148,13 +154,14 @@ const rows = {
     readsArchive: true,
     deadlineSeconds: HOUR,
     required: ['prefix'],
-    optional: ['engine', 'newest', 'not-after', 'proven', 'restores'],
+    optional: ['engine', 'newest', 'not-after', 'proven', 'restores', 'cluster-id'],
     help: `verify the archive PREFIX????????.snap (eight hexadecimal digits). If there is none, the result has an empty key
              --prefix PREFIX
              --engine TYPE              fail if the data are of another engine (default: any engine)
              --newest                   find the newest good archive below PREFIX instead, and tell how far archived changes go
                                         behind it
              --not-after TIME           ignore archives that were taken later (RFC 3339)
+             --cluster-id ID            the history that is meant, if several fit
              --proven                   ignore archives that were never verified before
              --restores LIST            when the cluster was created (milliseconds since 1970), then NAME:RESTORED:REPLACED with
                                         the revisions of each of its restores. Archives that these gave up are ignored`,
@@ -164,12 +171,15 @@ const rows = {
     readsArchive: true,
     deadlineSeconds: HOUR,
     required: [],
-    optional: ['prefix', 'endpoints', 'engine', ...access, ...moments, 'times', 'aside', 'volume', 'restores'],
+    optional: ['prefix', 'endpoints', 'engine', ...access, ...moments, 'times', 'aside', 'volume', ...hints],
     exactlyOneOf: [['prefix', 'endpoints'], moments],
     help: `find a moment in the past of a cluster, and verify the data as they were then
              --prefix PREFIX            the prefix of the cluster's archives. The first one that contains the moment is verified,
                                         with the archived changes that lead from it to the moment
              --restores LIST            with --prefix, as for find: --last ignores what these restores gave up
+             --cluster-id ID            with --prefix: the history that is meant, if several fit
+             --created-at TIME          with --prefix: of several that fit, take that of the RaftCluster that was created then
+             --safe FOLDER,N,MS         with --prefix: until this time, the history in FOLDER had no revision above N
              --endpoints URL[,URL...]   instead of --prefix: the URLs of the members for clients, with the flags that save has for
                                         them. One of them sends a snapshot, which is not stored
              --engine TYPE              with --prefix: the engine that the data are for (default Embedded)
@@ -190,7 +200,7 @@ const rows = {
     required: ['endpoints', 'selection'],
     optional: [
       ...(['engine', ...access, 'key', 'checksum', 'prefix', ...moments, 'times', 'aside', 'volume'] as const),
-      ...(['changes', 'restores', 'acknowledge', 'base', 'undo', 'before'] as const),
+      ...(['changes', ...hints, 'acknowledge', 'base', 'undo', 'before'] as const),
     ],
     help: `put keys, or objects of Kubernetes, back into a running cluster as they were at a moment. Without --acknowledge, only plan
              --endpoints URL[,URL...]   the members that are written to, with --engine and the flags that save has for them
@@ -201,6 +211,7 @@ const rows = {
              --prefix PREFIX            the source: the archives of a cluster. Without --key and --prefix: the members' history
              --revision, --time, --before-deletion-of, --last, --times, --aside, --volume, --restores   as for moment. With
                                         objects, --before-deletion-of also takes KIND/NAME
+             --cluster-id, --created-at, --safe   as for moment
              --acknowledge HASH         write the plan that has this hash, and check the result after 10 s
              --base N                   with --acknowledge: the live revision at which that plan was made
              --undo N                   undo the put-back of the same keys and source whose base was N
@@ -238,11 +249,14 @@ const rows = {
     writesStore: true,
     readsArchive: false,
     deadlineSeconds: HOUR,
-    required: ['key', 'facts'],
-    optional: [],
+    required: [],
+    optional: ['key', 'facts', 'prefix', 'origin'],
+    exactlyOneOf: [['key', 'origin']],
     help: `add facts to those beside an archive, such as that it was verified
              --key KEY                  the key of the archive
-             --facts JSON               the facts, with version 1 and sizeBytes`,
+             --facts JSON               the facts, with version 1 and sizeBytes
+             --origin JSON              instead of these: record where a history began, and from what
+             --prefix PREFIX            with --origin: the prefix of the cluster's archives`,
   },
   check: {
     writesStore: true,

@@ -73,10 +73,11 @@ export function restoresOf(cluster: Cluster | undefined): Restores | undefined {
 /** For the Job that finds the newest archive of this cluster. */
 export function restoresFlag(cluster: Cluster | undefined): string[] {
   const restores = restoresOf(cluster);
-  if (restores === undefined) return [];
-  const each = restores.all.map(({ name, restored, replaced }) => `${name}:${restored}:${replaced}`);
-  return [`--restores=${[restores.since, ...each].join(',')}`];
+  return restores === undefined ? [] : [`--restores=${formatRestores(restores)}`];
 }
+
+export const formatRestores = ({ since, all }: Restores): string =>
+  [since, ...all.map(({ name, restored, replaced }) => `${name}:${restored}:${replaced}`)].join(',');
 
 /** Reads the value of that flag. Undefined if it has another form. */
 export function parseRestores(text: string): Restores | undefined {

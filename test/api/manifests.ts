@@ -387,13 +387,21 @@ export const examples: readonly Example[] = [
     title: 'a restore of the newest archive',
     manifest: restore({
       source: {
-        newest: { storeName: 'archives', clusterName: 'demo', notAfter: '2026-12-21T03:00:00Z', verified: true },
+        newest: {
+          storeName: 'archives',
+          clusterName: 'demo',
+          clusterId: '8e9e',
+          notAfter: '2026-12-21T03:00:00Z',
+          verified: true,
+        },
       },
     }),
   },
   {
     title: 'a restore of a revision',
-    manifest: restore({ source: { moment: { storeName: 'archives', clusterName: 'demo', revision: 812_344 } } }),
+    manifest: restore({
+      source: { moment: { storeName: 'archives', clusterName: 'demo', clusterId: '8e9e-2', revision: 812_344 } },
+    }),
   },
   {
     title: 'a restore of a time',

@@ -5,6 +5,8 @@ export interface NearMoment {
   readonly revision: number;
   /** In milliseconds. Absent or 0 if it is not known. */
   readonly time?: number | undefined;
+  /** Its ID, if the message is about several. */
+  readonly history?: string;
 }
 
 export interface Nearest {
@@ -12,8 +14,8 @@ export interface Nearest {
   readonly after?: NearMoment | undefined;
 }
 
-export const formatMoment = ({ revision, time }: NearMoment): string =>
-  `revision ${revision}${time ? ` (${new Date(time).toISOString()})` : ''}`;
+export const formatMoment = ({ revision, time, history }: NearMoment): string =>
+  `revision ${revision}${time ? ` (${new Date(time).toISOString()})` : ''}${history ? ` of history ${history}` : ''}`;
 
 /** One sentence, without its full stop. */
 export function describeNearest({ before, after }: Nearest): string {

@@ -10,8 +10,8 @@ export interface History {
 /** The point in a cluster's past that a user names. */
 export type Moment =
   | { readonly kind: 'revision'; readonly revision: number }
-  /** In milliseconds. */
-  | { readonly kind: 'time'; readonly time: number }
+  /** In milliseconds. `reached`: another archive has told that the cluster had this revision by then. */
+  | { readonly kind: 'time'; readonly time: number; readonly reached?: number }
   /** Deletions that began before the revision `notBefore` do not count. */
   | { readonly kind: 'beforeDeletion'; readonly key: string; readonly notBefore?: number }
   | { readonly kind: 'last' };
@@ -21,11 +21,20 @@ export const momentMissing = (message: string): ArchiveError => new ArchiveError
 /** A key whose lease is unknown gets one of this many seconds. Without a lease, it would never expire. */
 export const unknownLeaseSeconds = 60;
 
-export function expectRevision(revision: number, { oldest, newest }: History): void {
-  if (revision < oldest)
-    throw momentMissing(
+export class CompactedRevision extends ArchiveError {
+  readonly revision: number;
+
+  constructor(revision: number, oldest: number) {
+    super(
+      'ARCHIVE_MOMENT_MISSING',
       `revision ${revision} is not in this archive: it was compacted before the archive was taken. The oldest revision here is ${oldest}. An older archive may have revision ${revision}`,
     );
+    this.revision = revision;
+  }
+}
+
+export function expectRevision(revision: number, { oldest, newest }: History): void {
+  if (revision < oldest) throw new CompactedRevision(revision, oldest);
   if (revision > newest)
     throw momentMissing(
       `revision ${revision} is not in this archive: its newest revision is ${newest}. A newer archive may have revision ${revision}`,

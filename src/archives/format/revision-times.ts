@@ -20,6 +20,9 @@ export const reachedAt = (times: RevisionTimes, time: number): RevisionTime | un
 export const firstSeen = (times: RevisionTimes, revision: number): RevisionTime | undefined =>
   times.find((one) => one.revision >= revision);
 
+/** The operator asks members every 3 seconds, and rounds times up. A sample that is so near to a time stands for it. */
+export const POLL_MS = 4_000;
+
 /** How long before a requested time the nearest sample may have been taken. */
 const NEAR_MS = 600_000;
 

@@ -215,6 +215,8 @@ export type ArchiveErrorCode =
   | 'ARCHIVE_CHANGED'
   /** A good archive, but its history does not contain the requested moment. */
   | 'ARCHIVE_MOMENT_MISSING'
+  /** The store has several histories under a cluster's name, and more than one fits. */
+  | 'ARCHIVE_HISTORY_AMBIGUOUS'
   /** A good archive, but it holds no Kubernetes, or none below the prefix that the user named. */
   | 'ARCHIVE_KUBERNETES_MISSING'
   | 'ARCHIVE_KUBERNETES_AMBIGUOUS'

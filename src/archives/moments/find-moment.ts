@@ -1,7 +1,7 @@
 /** Finds the revision that a user means by a moment, in a state that has it in its history. */
 import { timestamp } from '../../api/conditions.ts';
-import { expectRevision, type History, type Moment, momentMissing } from '../format/moment.ts';
-import { firstSeen, type RevisionTimes, resolveTime } from '../format/revision-times.ts';
+import { CompactedRevision, expectRevision, type History, type Moment, momentMissing } from '../format/moment.ts';
+import { firstSeen, POLL_MS, type RevisionTimes, resolveTime } from '../format/revision-times.ts';
 import { ArchiveError } from '../format/types.ts';
 import type { MomentResult } from '../job-result.ts';
 import { type DigestOptions, inTurns } from '../state/digest/digest-file.ts';
@@ -22,8 +22,6 @@ export type MomentFacts = Omit<MomentResult, 'key'>;
 
 /** The most revisions that a message names. */
 const mostNamed = 5;
-/** The operator asks members every 3 seconds, and rounds times up. A result mentions a longer gap between samples. */
-const POLL_MS = 4_000;
 
 export interface FoundRevision {
   readonly revision: number;
@@ -89,8 +87,11 @@ export async function findRevision(
       return moment;
     case 'last':
       return { revision: history.newest };
-    case 'time':
-      return findAtTime(times, moment.time);
+    case 'time': {
+      const { time, reached = 0 } = moment;
+      const found = findAtTime(times, time);
+      return found.revision < reached ? { revision: reached } : found;
+    }
     case 'beforeDeletion':
       return findBeforeDeletion(history, moment, signal);
   }
@@ -144,8 +145,9 @@ class CompactedDeletion extends ArchiveError {
   }
 }
 
-/** The moment to look for in older histories after this refusal. They may have an earlier deletion of the key, which is not the one meant. */
+/** The moment to look for in older histories after this refusal. They may end before that time, or have an earlier deletion of the key. */
 export function narrowMoment(moment: Moment, refusal: Error): Moment {
+  if (moment.kind === 'time' && refusal instanceof CompactedRevision) return { ...moment, reached: refusal.revision };
   const isNarrowed = moment.kind === 'beforeDeletion' && refusal instanceof CompactedDeletion;
   return isNarrowed ? { ...moment, notBefore: refusal.created } : moment;
 }

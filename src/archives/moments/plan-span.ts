@@ -1,9 +1,12 @@
-/** Plans the histories that a user looks at without naming one moment. Unlike the moment `last`, they skip and refuse nothing. */
+/** Plans the histories that a user looks at without naming one moment. Unlike the moment `last`, they skip nothing, and take the newest history if two fit. */
+
 import { formatMoment } from '../changes/nearest-moments.ts';
 import type { MomentPlan } from '../state/open-history.ts';
 import type { Store } from '../stores/store.ts';
 import { survey } from '../stores/survey-archives.ts';
-import { type Candidate, ClusterPast, type PastOptions } from './cluster-past.ts';
+import { chooseHistory, findNamed, type HistoryHints } from './choose-history.ts';
+import { type ClusterPast, type PastOptions, readPast } from './cluster-past.ts';
+import type { Candidate, ClusterHistory } from './histories.ts';
 import { findEnd, planBehind } from './plans.ts';
 
 type Bound = { readonly revision: number } | { readonly time: number };
@@ -25,26 +28,46 @@ export async function planSpan(
   store: Store,
   prefix: string,
   { since, until }: Span,
-  options: PastOptions,
+  options: PastOptions & HistoryHints,
 ): Promise<MomentPlan | undefined> {
-  const past = await ClusterPast.open(store, prefix, options);
-  const plan = past.folders.length === 0 ? undefined : await planWithChanges(past, { since, until });
-  if (plan !== undefined) return plan;
+  const past = await readPast(store, prefix, options);
+  const readable = past.histories.filter(({ snapshots }) => snapshots.length > 0);
+  const named = findNamed(readable, options.clusterId);
+  const history = named ?? findHistory(readable, until);
+  const others = readable.filter((one) => one !== history).map(({ id }) => id);
+  const notes = [...past.notes];
+  if (history && !named && others.length > 0)
+    notes.push(
+      `this is history ${history.id}. To see another one, add --cluster-id with ${others.slice(0, 5).join(' or ')}`,
+    );
+  const { folder, snapshots } = past.histories[0] ?? {};
+  if (!named && until === undefined && folder && snapshots?.length === 0)
+    notes.push(`no snapshot leads to the newest changes, in ${folder.folder}`);
+  if (history && (others.length > 0 || past.histories.some((one) => one.folder)))
+    return planWithin(past, history, { since, until }, notes);
   const [newest] = (await survey(store, { prefix, most: 1, signal: options.signal })).newest;
-  return newest && { objects: [newest.key], notes: past.notes };
+  return newest && { objects: [newest.key], notes };
 }
 
-async function planWithChanges(past: ClusterPast, { since, until }: Span): Promise<MomentPlan | undefined> {
-  const known = await past.readUntil((some) => until === undefined || isBefore(some.at(-1)!, until));
-  let base = known.at(-1);
-  const folder = base && past.findHome(base);
-  if (base === undefined) return undefined;
-  const [newest = folder] = past.folders;
-  const notes =
-    until === undefined && newest !== undefined && newest !== folder && newest.start.time > base.time
-      ? [`no snapshot leads to the newest changes, in ${newest.folder}`]
-      : [];
-  if (folder === undefined) return { objects: [base.key], notes };
+function findHistory(all: readonly ClusterHistory[], until: Bound | undefined): ClusterHistory | undefined {
+  if (until === undefined || all.length === 0) return all[0];
+  if ('time' in until) return all.find(({ first }) => first.time <= until.time) ?? all.at(-1);
+  return chooseHistory(all, { kind: 'revision', ...until }, {})[0]!.history;
+}
+
+async function planWithin(
+  past: ClusterPast,
+  { snapshots, folder }: ClusterHistory,
+  { since, until }: Span,
+  notes: string[],
+): Promise<MomentPlan> {
+  if (folder === undefined)
+    return { objects: [(snapshots.findLast((one) => until && !isBefore(one, until)) ?? snapshots[0]!).key], notes };
+  /** The newest snapshots, down to the first one before the bound. */
+  const downTo = (bound: Bound | undefined) =>
+    snapshots.slice(0, snapshots.findIndex((one) => bound === undefined || isBefore(one, bound)) + 1 || undefined);
+  const known = downTo(until);
+  let base = known.at(-1)!;
   const isEnough = ({ last, safeUntil }: { last: number; safeUntil: number }) =>
     until !== undefined && ('time' in until ? safeUntil >= until.time : last >= until.revision);
   let reach = await past.reach(folder, base, isEnough);
@@ -55,9 +78,9 @@ async function planWithChanges(past: ClusterPast, { since, until }: Span): Promi
       `the archived changes have a gap after ${formatMoment(findEnd(base, reach))}, so later ones are left out`,
     );
   if (since !== undefined && !isBefore(base, since)) {
-    const all = await past.readUntil((some) => isBefore(some.at(-1)!, since));
+    const all = downTo(since);
     const { revision } = base;
-    const older = all.slice(known.length).filter((one) => past.fits(one, folder) && one.revision <= revision);
+    const older = all.slice(known.length).filter((one) => one.revision <= revision);
     // From the oldest on, and past each gap.
     for (let from = 0; older.length > 0; ) {
       const candidate = older.pop()!;

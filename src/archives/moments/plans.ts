@@ -2,7 +2,7 @@
 import type { Reach } from '../changes/find-reach.ts';
 import type { Nearest } from '../changes/nearest-moments.ts';
 import type { MomentPlan } from '../state/open-history.ts';
-import type { Candidate } from './cluster-past.ts';
+import type { Candidate } from './histories.ts';
 
 /** Why the archived changes lack a moment. */
 export interface Shortfall extends Nearest {

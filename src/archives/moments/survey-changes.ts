@@ -4,7 +4,7 @@ import { listChanges, listNames } from '../changes/list-changes.ts';
 import type { RevisionTime } from '../format/revision-times.ts';
 import { changesRoot } from '../stores/archive-key.ts';
 import type { Store } from '../stores/store.ts';
-import { ClusterPast, type PastOptions } from './cluster-past.ts';
+import { type PastOptions, readPast } from './cluster-past.ts';
 
 export interface SurveyedRun {
   readonly first: number;
@@ -43,10 +43,10 @@ export async function* surveyChanges(
   for (const namespace of wanted.namespace === undefined ? found : [wanted.namespace])
     for (const cluster of await listNames(store, changesRoot(namespace), { signal })) {
       if (wanted.cluster !== undefined && cluster !== wanted.cluster) continue;
-      const past = await ClusterPast.open(store, `${namespace}/${cluster}/`, options);
-      const snapshots = (await past.readUntil(() => false)).toReversed();
-      for (const folder of past.folders.toReversed()) {
-        const bases = snapshots.filter((one) => past.findHome(one) === folder);
+      const { histories } = await readPast(store, `${namespace}/${cluster}/`, options);
+      for (const { folder, snapshots } of histories.toReversed()) {
+        if (folder === undefined) continue;
+        const bases = snapshots.toReversed();
         const runs = findRuns(await listChanges(store, folder.folder, { signal }));
         const gaps = findGaps(runs).map((gap) => ({
           ...gap,

@@ -1,31 +1,86 @@
 /** Goes through the archives of a cluster that may have a moment, until one of them has it. */
+
 import { describeNearest, MissingChanges } from '../changes/nearest-moments.ts';
 import { type Moment, momentMissing } from '../format/moment.ts';
+import { ArchiveError } from '../format/types.ts';
 import type { MomentPlan } from '../state/open-history.ts';
 import type { Store } from '../stores/store.ts';
+import {
+  type ChosenHistory,
+  chooseHistory,
+  describeHistories,
+  type HistoryHints,
+  refuseBetween,
+} from './choose-history.ts';
+import { type ClusterPast, type PastOptions, readPast } from './cluster-past.ts';
 import { narrowMoment } from './find-moment.ts';
 import { isBadArchive, mostRead } from './newest-first.ts';
-import { type PlanOptions, planMoment } from './plan-moment.ts';
-import type { Shortfall } from './plans.ts';
+import { planMoment, type SafePoint } from './plan-moment.ts';
+import type { Plans, Shortfall } from './plans.ts';
 
-export interface ClusterArchives extends PlanOptions {
+export interface ClusterArchives extends PastOptions, HistoryHints {
+  readonly safe?: SafePoint | undefined;
   readonly store: Store;
   /** `namespace/cluster/`. */
   readonly prefix: string;
 }
 
+type Attempt<T> = (plan: MomentPlan, moment: Moment) => Promise<T>;
+
 /**
  * `attempt` opens the history of a plan, and looks for the moment that it is given. If it finds that the archive is bad or lacks the moment, the
  * next plan is tried. `refusals` says why, for the plans before the one that served, and what else is in doubt. Throws `ARCHIVE_MOMENT_MISSING`
- * if none serves.
+ * if none serves, and `ARCHIVE_HISTORY_AMBIGUOUS` if the moment may be in two histories.
  */
 export async function tryPlans<T>(
   archives: ClusterArchives,
   moment: Moment,
-  attempt: (plan: MomentPlan, moment: Moment) => Promise<T>,
+  attempt: Attempt<T>,
 ): Promise<{ readonly found: T; readonly refusals: readonly string[] }> {
+  const { store, prefix } = archives;
+  const past = await readPast(store, prefix, archives);
+  const { histories } = past;
+  if (histories.every(({ snapshots }) => snapshots.length === 0))
+    throw momentMissing(`${store.location} has no archive of ${prefix.slice(0, -1)}`);
+  const chosen = chooseHistory(histories, moment, archives);
+  const { history, revision } = chosen[0]!;
+  const wanted: Moment = revision === undefined ? moment : { kind: 'revision', revision };
+  try {
+    return await tryInTurn(planEach(past, chosen, wanted, archives), wanted, attempt);
+  } catch (error) {
+    const isMissing = error instanceof ArchiveError && error.code === 'ARCHIVE_MOMENT_MISSING';
+    if (!isMissing || histories.length === 1 || chosen.length > 1) throw error;
+    if (moment.kind === 'time' && moment.time < history.first.time && archives.clusterId === undefined)
+      throw refuseBetween(histories, moment.time);
+    // The revisions that it names may mean other data in another history.
+    throw momentMissing(`in history ${history.id}, ${error.message}. ${describeHistories(histories)}`);
+  }
+}
+
+async function* planEach(
+  past: ClusterPast,
+  chosen: readonly ChosenHistory[],
+  moment: Moment,
+  { safe, clusterId }: ClusterArchives,
+): Plans {
+  let shortfall: Shortfall | undefined;
+  for (const one of chosen) {
+    const { history, revision } = one;
+    const notes = [...past.notes];
+    if (revision !== undefined) notes.push(`a restore has given up all changes after revision ${revision}`);
+    else if (clusterId === undefined && history !== past.histories[0])
+      notes.push(`these data are of an earlier history of this cluster, ${history.id}`);
+    const plans = planMoment(past, one, moment, safe);
+    let next = await plans.next();
+    for (; next.done !== true; next = await plans.next())
+      yield { ...next.value, notes: [...notes, ...(next.value.notes ?? [])] };
+    shortfall = next.value;
+  }
+  return shortfall;
+}
+
+async function tryInTurn<T>(plans: Plans, moment: Moment, attempt: Attempt<T>) {
   const refusals: string[] = [];
-  const plans = planMoment(archives.store, archives.prefix, moment, archives);
   let wanted = moment;
   let missing: MissingChanges | undefined;
   let next = await plans.next();

@@ -11,8 +11,8 @@ import { ChangeRange, type RangeOptions, type ReadingStore } from '../changes/re
 import { momentMissing } from '../format/moment.ts';
 import type { RevisionTime } from '../format/revision-times.ts';
 import type { Keys } from '../format/types.ts';
-import { appendChanges } from './rebuild/append-changes.ts';
-import { findMismatch } from './same-history.ts';
+import { appendChanges, openForChanges } from './rebuild/append-changes.ts';
+import { compareHistories } from './same-history.ts';
 import { stateForms } from './state-forms.ts';
 
 export interface PlannedChanges {
@@ -47,7 +47,7 @@ export interface AppliedChanges {
 const mostProbed = 1000;
 
 /**
- * Changes `file` in place; after a failure it is useless. Does nothing if the state has the revision `until` already. Throws
+ * Changes `file` in place; after a failure it is useless. Changes nothing if the state has the revision `until` already. Throws
  * `ARCHIVE_MOMENT_MISSING` if a revision is missing, or if the changes are of another history.
  */
 export async function applyChanges(
@@ -59,13 +59,13 @@ export async function applyChanges(
   const after = base.newest;
   if (parseFolder(folder)?.clusterId !== clusterId)
     throw momentMissing(`${folder} is no folder of changes of the cluster ${clusterId}, which the snapshot is of`);
-  if (until <= after) return { folder, after, count: 0, times: [] };
+  if (until < after || (until === after && planned === undefined)) return { folder, after, count: 0, times: [] };
   const isEnough = ({ last }: { readonly last: number }) => last >= until;
   const objects = planned ?? (await findReach(store, folder, after, { isEnough, signal })).objects;
 
   const probe: Change[] = [];
   // The last revision of the snapshot must come again as it is, if an object has it.
-  const overlaps = (findRunFrom(findRuns(objects), after)?.first ?? until) <= after;
+  const overlaps = (findRunFrom(findRuns(objects), after)?.first ?? after + 1) <= after;
   if (overlaps)
     try {
       const overlap = new ChangeRange(store, folder, { after: after - 1, until: after, objects, keys, signal });
@@ -78,16 +78,19 @@ export async function applyChanges(
   const pieces = range[Symbol.asyncIterator]();
   try {
     const first = (await pieces.next()).value ?? [];
-    const mismatch = await findMismatch(base, probe, first.slice(0, mostProbed), signal);
+    const { note, findMismatch } = compareHistories(base, probe, first.slice(0, mostProbed));
+    const opened = await openForChanges(file, engine, note, signal);
+    const mismatch = findMismatch();
     if (mismatch !== undefined)
       throw momentMissing(
         `the changes in ${folder} are of another history than this snapshot: they differ at revision ${mismatch}. The cluster was probably restored by other means, and kept its ID`,
       );
+    if (until === after) return { folder, after, count: 0, times: [] };
     async function* all() {
       yield first;
       yield* pieces;
     }
-    const { count } = await appendChanges(file, engine, all(), range.leases, signal);
+    const { count } = await appendChanges(opened, all(), range.leases, signal);
     return { folder, after, count, times: range.times };
   } finally {
     await pieces.return();

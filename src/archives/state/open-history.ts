@@ -1,23 +1,20 @@
 /** Verifies an archive, or a snapshot of another tool, and keeps its state in a temporary file to read its history. */
+
 import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import type { EngineType } from '../../api/engine.ts';
 import { writeAll } from '../../base/durable-files.ts';
 import type { RangeOptions, ReadingStore } from '../changes/read-range.ts';
 import { expectArchive, expectEngine, timesIn } from '../format/check.ts';
-import { openNameless, withPlace } from '../format/file.ts';
-import { joinTimes, type RevisionTime, type RevisionTimes } from '../format/revision-times.ts';
+import { openNameless, readMeta, withPlace } from '../format/file.ts';
+import { joinTimes, type RevisionTimes } from '../format/revision-times.ts';
 import type { ArchiveSummary, Keys } from '../format/types.ts';
 import { type AppliedChanges, applyChanges, type PlannedChanges } from './apply-changes.ts';
 import { expectOneRevision, findLag, findLead } from './clock-skew.ts';
 import { stateForms } from './state-forms.ts';
 import type { StateHistory } from './state-history.ts';
+import { fillUndated, findUndated } from './undated-changes.ts';
 import { detectForm, verifyAnyForm } from './verify-any-form.ts';
-
-/** A cluster that was created again has the same prefix, but another ID and other revisions. */
-export interface Sample extends RevisionTime {
-  readonly clusterId: string | undefined;
-}
 
 /** What a moment is read from. */
 export interface MomentPlan {
@@ -25,8 +22,10 @@ export interface MomentPlan {
   readonly objects: readonly [string];
   /** The archived changes that lead from that archive to the moment. Absent if the archive itself has the moment. */
   readonly changes?: PlannedChanges;
-  /** When revisions were reached, as other archives of the cluster tell. */
-  readonly samples?: readonly Sample[];
+  /** When revisions were reached, as other archives of the same history tell. */
+  readonly samples?: RevisionTimes;
+  /** The key of a later archive of that history. Its times date changes that the pod received late. */
+  readonly datedBy?: string | undefined;
   /** The time that the changes were chosen for. They are refused if the clocks leave in doubt which revision it means. */
   readonly time?: number;
   /** What a user has to know if this plan serves. */
@@ -48,6 +47,8 @@ export interface HistoryOptions extends Pick<RangeOptions, 'timesFor'> {
   /** For archives that are encrypted. */
   readonly keys?: Keys | undefined;
   readonly signal: AbortSignal;
+  /** What the operator has seen of the cluster that has this name now. That may be another history. */
+  readonly seen?: RevisionTimes;
   /** The engine that the data will be restored into. Without it they are only looked at, and the summary has no checksum. */
   readonly restoreInto?: string;
   /** For reading some keys of an archive that is named by its checksum: the summary has that, and the keys are not hashed. */
@@ -60,27 +61,46 @@ export async function openHistory(
   plan: MomentPlan,
   { onProgress, ...options }: HistoryOptions & { readonly onProgress?: (bytes: number, totalBytes: number) => void },
 ): Promise<OpenedHistory> {
-  const { objects, changes, samples } = plan;
+  const { objects, changes, samples = [], time } = plan;
   const { sizeBytes, chunks } = await store.get(objects[0], { signal: options.signal });
   onProgress?.(0, sizeBytes);
   const opened = await unpackHistory(chunks, options, (bytes) => onProgress?.(bytes, sizeBytes));
-  if (changes !== undefined)
-    return withChanges(store, opened, { ...plan, changes }, options).catch(async (error: unknown) => {
-      await opened.close();
-      throw withPlace(error, `the archived changes in ${tmpdir()}`);
-    });
-  if (samples === undefined) return opened;
-  const { clusterId } = expectEngine(opened.summary.meta, 'Etcd');
-  const own = samples.filter((one) => one.clusterId === clusterId);
-  return { ...opened, times: joinTimes([...own, ...opened.times], opened.history.newest) };
+  try {
+    const applied = changes && (await withChanges(store, opened, { ...plan, changes }, options));
+    const found = applied ?? withSamples(opened, samples, options);
+    return time === undefined ? found : { ...found, times: await dateMoment(store, found, time, plan, options) };
+  } catch (error) {
+    await opened.close();
+    throw withPlace(error, `the archived changes in ${tmpdir()}`);
+  }
 }
 
+function withSamples(opened: OpenedHistory, samples: RevisionTimes, { seen = [] }: HistoryOptions): OpenedHistory {
+  const own = [...samples, ...opened.times];
+  // Later samples may be of a cluster that was created again.
+  const end = own.reduce((latest, { time }) => Math.max(latest, time), 0);
+  return { ...opened, times: joinTimes([...own, ...seen.filter(({ time }) => time < end)], opened.history.newest) };
+}
+
+async function dateMoment(
+  store: ReadingStore,
+  { times, history }: OpenedHistory,
+  time: number,
+  { datedBy }: MomentPlan,
+  { seen = [], keys, signal }: HistoryOptions,
+): Promise<RevisionTimes> {
+  if (findUndated(times, time) === undefined) return times;
+  const meta = datedBy === undefined ? undefined : await readMeta((await store.get(datedBy, { signal })).chunks, keys);
+  return fillUndated(times, time, joinTimes([...seen, ...(meta ? timesIn(meta) : [])], history.newest));
+}
+
+/** Undefined if no change follows the archive. */
 async function withChanges(
   store: ReadingStore,
   base: OpenedHistory,
   { changes, time }: MomentPlan & { readonly changes: PlannedChanges },
   { keys, signal, timesFor }: HistoryOptions,
-): Promise<OpenedHistory> {
+): Promise<OpenedHistory | undefined> {
   const { clusterId, createdAt, ...facts } = expectEngine(base.summary.meta, 'Etcd');
   const engine = facts.engine as EngineType;
   const { times, ...applied } = await applyChanges(store, base.file, {
@@ -91,7 +111,7 @@ async function withChanges(
     signal,
     timesFor,
   });
-  if (applied.count === 0) return base;
+  if (applied.count === 0) return undefined;
   const history = await stateForms[engine].openHistory(base.file);
   if (time !== undefined) {
     const taken = { time: Date.parse(createdAt) || 0, revision: applied.after };
@@ -103,7 +123,10 @@ async function withChanges(
     (least, one) => (one.revision > applied.after ? Math.min(least, one.time) : least),
     Number.POSITIVE_INFINITY,
   );
-  const own = base.times.map((one) => ({ ...one, time: Math.min(one.time, next - 1) }));
+  const own = [...base.times, ...timesIn({ ...base.summary.meta, times: undefined })].map((one) => ({
+    ...one,
+    time: Math.min(one.time, next - 1),
+  }));
   return { ...base, history, times: joinTimes([...own, ...times], history.newest), changes: applied };
 }
 

@@ -101,6 +101,7 @@ export const jobNames = {
   look: (restore: string) => `${restore}-look`,
   send: (restore: string) => `${restore}-send`,
   compare: (restore: string) => `${restore}-compare`,
+  origin: (restore: string, number = 1) => `${restore}-note-${number}`,
   putBack: (restore: string, number = 1) => `${restore}-put-${number}`,
 } as const;
 

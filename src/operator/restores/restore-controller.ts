@@ -204,6 +204,11 @@ async function observe(
     target,
     newestOf: newest && anyCluster(views, keyBeside(restore, newest.clusterName)),
     changesStoreName: findChangesPolicy(views, targetKey)?.spec.storeName,
+    changesStores: isInPlace ? listChangesStores(views, target) : [],
+    report:
+      source.moment &&
+      deps.changes.inStores(keyBeside(restore, source.moment.clusterName)).find((one) => one.storeName === storeName)
+        ?.report,
     disks: views.disks.byIndex('cluster', targetKey),
     // The Job reads the archive, and later each member fetches it.
     progress: own.progress(key, mine ? memberPods.filter(isFetching) : hasEnded(restore) ? [] : runningPods(jobs, now)),
@@ -332,4 +337,12 @@ export function findChangesPolicy({ policies }: Pick<Views, 'policies'>, cluster
     .byIndex('cluster', cluster)
     .filter(({ spec }) => spec.changes !== undefined)
     .sort((a, b) => keepDays(b) - keepDays(a) || a.metadata.name.localeCompare(b.metadata.name))[0];
+}
+
+function listChangesStores({ policies, stores }: Views, cluster: Live<RaftCluster>) {
+  const names = policies
+    .byIndex('cluster', keyOf(cluster))
+    .flatMap(({ spec }) => (spec.changes ? [spec, ...(spec.copies ?? [])] : []))
+    .map(({ storeName }) => storeName);
+  return [...new Set(names)].sort().flatMap((name) => stores.get(keyBeside(cluster, name)) ?? []);
 }

@@ -5,6 +5,7 @@ import type { Product } from '../../api/external.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
+import type { ClusterReport } from '../../archives/follow-report.ts';
 import type { Progress } from '../../archives/job-result.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Live, Manifest } from '../../kube/objects.ts';
@@ -32,6 +33,10 @@ export interface RestoreObserved extends JobsObserved {
   readonly newestOf?: Live<AnyCluster> | undefined;
   /** The store in which a policy archives the changes of the target. */
   readonly changesStoreName?: string | undefined;
+  /** All stores that have its changes or get copies of them, also of suspended policies. */
+  readonly changesStores?: readonly Live<RaftSnapshotStore>[];
+  /** From the pod that archives the changes of the source's cluster in the source's store. */
+  readonly report?: ClusterReport | undefined;
 }
 
 export type RestoreAction =

@@ -20,6 +20,9 @@ export interface Kept {
   /** The ID of the cluster whose data it has. Another cluster may have the same name later. */
   readonly of?: string | undefined;
   readonly revision?: number | undefined;
+  /** How often restores and recoveries have raised the revision of these data. */
+  readonly raises?: number | undefined;
+  readonly keys?: number | undefined;
   /** Whether a proof found everything in it that should be. */
   readonly proven?: boolean | undefined;
   /** Whether archived changes may have no other snapshot to build on: it was the first of its data, or came after a gap. */
@@ -216,15 +219,33 @@ function newestOfPeriods(good: readonly Kept[], rule: PeriodRule, { periods }: R
     .map(([, one]) => one);
 }
 
+/** How many lost histories keep their last snapshot, also if `last` is lower. */
+const MIN_LOST_HISTORIES = 7;
+
 /**
- * The last good snapshot of each earlier cluster of this name, up to `most`. If a lost cluster is created again, empty, its
- * snapshots would otherwise push out all those of the old one, run by run.
+ * The last good snapshot of each earlier history of this name, up to `most`. If a lost cluster is created again, empty, its
+ * snapshots would otherwise push out all those of the old one, run by run. Neither do further empty or restored clusters.
  */
 function lastOfEarlier(good: readonly Kept[], most: number): ReadonlySet<Kept> {
-  const last = new Map<string, Kept>();
-  for (const one of good) if (one.of !== undefined && !last.has(one.of)) last.set(one.of, one);
+  const [ends, lost]: [Kept[], Kept[]] = [[], []];
+  const next = new Map<string, Kept>();
+  for (const [at, one] of good.entries()) {
+    if (one.of === undefined) continue;
+    // An etcd can begin again under its ID.
+    const isEnd = !next.has(one.of) || (next.get(one.of)!.revision ?? Number.POSITIVE_INFINITY) < (one.revision ?? 0);
+    next.set(one.of, one);
+    if (!isEnd) continue;
+    ends.push(one);
+    const isContinued = (good[at - 1]?.raises ?? 0) > (one.raises ?? 0);
+    // Archived changes may build on an empty snapshot.
+    if (at > 0 && !isContinued && (one.keys || one.isBase)) lost.push(one);
+  }
   // The newest snapshot is of the present cluster, whose snapshots the rules keep. If it does not name its cluster, that may
   // be the last one known here, or a later one.
   const isKnown = good[0]?.of !== undefined;
-  return new Set([...last.values()].slice(isKnown ? 1 : 0, most + 1));
+  const withKeysFirst = [...lost.filter(({ keys }) => keys), ...lost.filter(({ keys }) => !keys)];
+  return new Set([
+    ...ends.slice(isKnown ? 1 : 0, most + 1),
+    ...withKeysFirst.slice(0, Math.max(most, MIN_LOST_HISTORIES)),
+  ]);
 }

@@ -11,7 +11,7 @@ export type Flags = { readonly [F in Flag]?: (typeof jobFlags)[F]['type'] extend
 
 const options = { ...jobFlags, help: { type: 'boolean', short: 'h' } } as const;
 
-const times = ['not-after', 'earlier-than', 'time'] as const;
+const times = ['not-after', 'earlier-than', 'time', 'created-at'] as const;
 
 const known = `use ${Object.keys(jobVerbs).join(', ')} or prepare`;
 
@@ -47,6 +47,7 @@ export function parseJob(argv: readonly string[]): { verb: Verb; given: Flags } 
   }
   checkValues(given);
   if (verb === 'put-back') checkPutBack(given);
+  if (verb === 'note') checkNeeds(given, { key: 'facts', facts: 'key', origin: 'prefix', prefix: 'origin' });
   if (verb === 'fetch') checkNeeds(given, { changes: 'until', until: 'changes' });
   return { verb: verb as Verb, given };
 }
@@ -64,6 +65,8 @@ function checkValues(given: Flags): void {
   }
   if (given.restores !== undefined && parseRestores(given.restores) === undefined)
     throw new UsageError(`--restores must be a list such as 1797876000000,oops:700:900, not "${given.restores}"`);
+  if (given.safe !== undefined && !/^[^,]+,\d{1,16},\d{1,15}$/.test(given.safe))
+    throw new UsageError(`--safe must be FOLDER,REVISION,MILLISECONDS, not "${given.safe}"`);
   const days = given['lock-days'];
   if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days))
     throw new UsageError(`--lock-days must be a number of days, not "${days}"`);

@@ -4,22 +4,17 @@ import { piecesOf } from '../../archives/format/file.ts';
 import type { Moment } from '../../archives/format/moment.ts';
 import type { ArchiveResult } from '../../archives/job-result.ts';
 import { findFacts } from '../../archives/moments/find-moment.ts';
-import { tryPlans } from '../../archives/moments/try-plans.ts';
+import { type ClusterArchives, tryPlans } from '../../archives/moments/try-plans.ts';
 import { changeFor } from '../../archives/state/convert-state.ts';
 import { type MomentPlan, type OpenedHistory, openHistory } from '../../archives/state/open-history.ts';
-import type { Restores } from '../../base/given-up.ts';
 import { findApplied } from './applied-changes.ts';
 import { toArchiveResult } from './archive-result.ts';
 import { HeldState } from './held-state.ts';
 import type { Work } from './job.ts';
 
-export interface MomentWork extends Omit<Work, 'key'> {
-  /** `namespace/cluster/`. */
-  readonly prefix: string;
+export interface MomentWork extends Omit<Work, 'key'>, Omit<ClusterArchives, keyof Work> {
   /** The engine that the data are restored to. */
   readonly engine: string;
-  /** What the cluster remembers, if it still exists. */
-  readonly restores?: Restores | undefined;
 }
 
 /** The result has revision, keys and hash of the moment, and not those of the whole archive. */

@@ -1,28 +1,49 @@
 /** Finds the newest good archive of a cluster in the list of its store. It is used only once it has been read whole. */
+import { isProduct } from '../../api/external.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
-import type { ArchiveResult, DeleteResult } from '../../archives/job-result.ts';
+import type { ArchiveResult, ChangesReach, DeleteResult } from '../../archives/job-result.ts';
+import {
+  type ChosenHistory,
+  chooseHistory,
+  findGivingUp,
+  type HistoryHints,
+} from '../../archives/moments/choose-history.ts';
+import { type ClusterPast, findHistoryOf, readPast } from '../../archives/moments/cluster-past.ts';
 import { isBadArchive, MARGIN_MS, mostRead, mostSeen, newestFirst } from '../../archives/moments/newest-first.ts';
 import { survey } from '../../archives/stores/survey-archives.ts';
-import { givenUpBy, type Restores } from '../../base/given-up.ts';
+import { givenUpBy } from '../../base/given-up.ts';
+import type { Log } from '../../base/log.ts';
 import type { Work } from './job.ts';
 import { verifyKnown } from './verify-unchanged.ts';
 
-export interface Wanted {
+export interface Wanted extends HistoryHints {
   /** `namespace/cluster/`. */
   readonly prefix: string;
   readonly engine: string | undefined;
   readonly notAfter?: Date | undefined;
   /** Only an archive that was proven before. */
   readonly proven: boolean;
-  /** What the cluster remembers, if it still exists. The facts beside its archives may lag behind that. */
-  readonly restores?: Restores | undefined;
 }
 
 /** `notes` says which archives were skipped, and why. The key is empty if there is none. */
-export async function findNewest(work: Omit<Work, 'key'>, wanted: Wanted): Promise<ArchiveResult | DeleteResult> {
+export async function findNewest(
+  work: Omit<Work, 'key'>,
+  wanted: Wanted,
+  log: Log,
+): Promise<ArchiveResult | DeleteResult> {
   const { store, signal } = work;
   const { prefix, engine, notAfter, proven, restores } = wanted;
   const latest = notAfter?.getTime() ?? Number.POSITIVE_INFINITY;
+  // Vault, Nomad and Consul have no revisions, which tell whether one history continues another.
+  const past = isProduct(engine) ? undefined : await readPast(store, prefix, { ...work, skipsEncrypted: true });
+  const chosen = past?.histories.length
+    ? chooseHistory(past.histories, { kind: 'newest', notAfter: latest }, wanted)
+    : [];
+  const findChosen = (key: string) => chosen.find(({ history }) => history.snapshots.some((one) => one.key === key));
+  const isOfOther = (key: string, clusterId: string | undefined): boolean =>
+    past && findHistoryOf(past, key)
+      ? !findChosen(key)
+      : wanted.clusterId !== undefined && clusterId?.replaceAll('-', '') !== wanted.clusterId;
   const found = await survey(store, {
     prefix,
     most: mostSeen,
@@ -33,7 +54,7 @@ export async function findNewest(work: Omit<Work, 'key'>, wanted: Wanted): Promi
   let [unproven, bad] = [0, 0];
   const givenUp: GivenUp[] = [];
   const skipIfGivenUp = (key: string, archive: Parameters<typeof givenUpBy>[1]): boolean => {
-    const restore = givenUpBy(restores, archive);
+    const restore = givenUpBy(findChosen(key)?.restores ?? restores, archive);
     if (restore !== undefined) givenUp.push({ key, restore });
     return restore !== undefined;
   };
@@ -45,6 +66,7 @@ export async function findNewest(work: Omit<Work, 'key'>, wanted: Wanted): Promi
   for await (const { held, facts, stranger } of newestFirst(store, found.newest, { signal })) {
     if (facts && held.takenAt.getTime() > latest) continue;
     if (facts && skipIfGivenUp(held.key, facts)) continue;
+    if (isOfOther(held.key, facts?.clusterId)) continue;
     if (proven && !facts?.verification) {
       unproven += 1;
       continue;
@@ -61,7 +83,14 @@ export async function findNewest(work: Omit<Work, 'key'>, wanted: Wanted): Promi
       const result = await verifyKnown({ ...work, key: held.key, expected: engine ? { engine } : {} }, noted);
       const taken = Date.parse(result.createdAt ?? '');
       if (taken > latest || skipIfGivenUp(held.key, result)) continue;
-      return { ...result, notes: describeSkipped() };
+      const own = findChosen(held.key);
+      const changesReach =
+        own &&
+        (await findChangesReach(past!, own, held.key).catch((error: unknown) => {
+          if (signal.aborted) throw error;
+          log.warn('the archive is good, but the changes behind it cannot be listed', { key: held.key, error });
+        }));
+      return { ...result, notes: describeSkipped(), ...(changesReach && { changesReach }) };
     } catch (error) {
       if (!isBadArchive(error) || (error.code === 'ARCHIVE_FOREIGN' && facts?.engine !== undefined)) throw error;
       notes.push(`${held.key} ${error instanceof ArchiveError ? 'is bad' : 'is gone'}: ${error.message}`);
@@ -74,6 +103,23 @@ export async function findNewest(work: Omit<Work, 'key'>, wanted: Wanted): Promi
     }
   }
   return { key: '', notes: describeSkipped() };
+}
+
+/**
+ * How far archived changes go behind an archive, so that a user who restores it learns of the later moments. Undefined if
+ * no change follows it, or if a restore has given the last one up.
+ */
+async function findChangesReach(
+  past: ClusterPast,
+  { history, restores }: ChosenHistory,
+  key: string,
+): Promise<ChangesReach | undefined> {
+  if (history.folder === undefined) return undefined;
+  const base = history.snapshots.find((one) => one.key === key)!;
+  const { folder, last, safeUntil } = await past.reach(history.folder, base);
+  if (last === base.revision || findGivingUp(restores, { revision: last, time: base.time })) return undefined;
+  // Objects have no safe time while their pod catches up.
+  return { folder, revision: last, safeUntil: new Date(Math.max(safeUntil, base.time)).toISOString() };
 }
 
 interface GivenUp {

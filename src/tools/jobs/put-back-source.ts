@@ -1,7 +1,7 @@
 /** Opens the history that `raftsman job put-back` reads: an archive or the archives of a cluster, with the changes behind them, or the members' own. */
 import { expectArchive } from '../../archives/format/check.ts';
 import { expectRevision, type Moment, momentMissing } from '../../archives/format/moment.ts';
-import { joinTimes } from '../../archives/format/revision-times.ts';
+import type { RevisionTimes } from '../../archives/format/revision-times.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import type { AppliedChanges } from '../../archives/job-result.ts';
 import { findObject } from '../../archives/kubernetes/find-object.ts';
@@ -12,13 +12,12 @@ import { type MomentPlan, type OpenedHistory, openHistory } from '../../archives
 import { readKeysAt } from '../../archives/state/records-at.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
 import { environmentOf, type StorePart } from '../../archives/stores/source-and-target.ts';
-import { parseRestores } from '../../base/given-up.ts';
 import type { LiveKeys } from '../../engines/live-keys.ts';
 import type { Selection } from '../put-back/selection.ts';
 import { findApplied } from './applied-changes.ts';
 import { type Job, type Work, withStore } from './job.ts';
 import { parseTimes } from './job-flags.ts';
-import { parseMoment } from './moment-flags.ts';
+import { parseHints, parseMoment } from './moment-flags.ts';
 import { type OpenedMoment, openMomentInMembers } from './moment-of-members.ts';
 import { withNearKeys } from './suggest-keys.ts';
 
@@ -65,9 +64,10 @@ function readArchive(
   { store, keys, signal, tracker }: Work,
   plan: MomentPlan,
   timesFor?: Moment,
+  seen?: RevisionTimes,
 ): Promise<OpenedHistory> {
   const onProgress = (bytes: number, totalBytes: number) => tracker.at('Planning', bytes, totalBytes);
-  return openHistory(store, plan, { keys, signal, checksumOnly: true, onProgress, timesFor });
+  return openHistory(store, plan, { keys, signal, checksumOnly: true, onProgress, timesFor, seen });
 }
 
 async function openNamed(request: SourceRequest, work: Work, plan: MomentPlan): Promise<Source> {
@@ -82,7 +82,7 @@ async function openNamed(request: SourceRequest, work: Work, plan: MomentPlan): 
 
 async function openAmongArchives(request: SourceRequest, work: Work, prefix: string): Promise<Source> {
   const { given } = request.job;
-  const archives = { ...work, prefix, restores: parseRestores(given.restores ?? '') };
+  const archives = { ...work, prefix, ...parseHints(given) };
   const { found, refusals } = await tryPlans(archives, parseMoment(given), (plan, moment) =>
     openPlan(request, work, plan, moment),
   );
@@ -100,7 +100,7 @@ async function openPlan(
   const { job, live } = request;
   const { given, signal } = job;
   const [key] = plan.objects;
-  const { history, summary, close, ...opened } = await readArchive(work, plan, typed);
+  const { history, summary, close, times, ...opened } = await readArchive(work, plan, typed, parseTimes(given));
   let source: Source | undefined;
   try {
     expectArchive(summary, { checksum: given.checksum });
@@ -111,7 +111,6 @@ async function openPlan(
           ? `key ${JSON.stringify(moment.key)} was deleted after revision ${history.newest}, where the archived changes behind "${key}" end. Name that revision, or use the members' history`
           : `key ${JSON.stringify(moment.key)} was deleted after the archive "${key}" was taken, so no archive has that deletion. Name the last moment of that archive, revision ${history.newest}, or use the members' history`,
       );
-    const times = joinTimes([...parseTimes(given), ...opened.times], history.newest);
     const found = await findRevision(history, times, moment, signal);
     expectRevision(found.revision, history);
     const changes = await findApplied({ history, changes: opened.changes }, found.revision, signal);

@@ -3,39 +3,27 @@ import { tmpdir } from 'node:os';
 import { MissingChanges } from '../../archives/changes/nearest-moments.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import type { ArchiveResult, Rebuilt } from '../../archives/job-result.ts';
-import { type Candidate, CLOCKS_APART_MS, ClusterPast, type Folder } from '../../archives/moments/cluster-past.ts';
+import { findHistoryOf, readPast } from '../../archives/moments/cluster-past.ts';
 import { openHistory } from '../../archives/state/open-history.ts';
 import { heldAs } from '../../archives/stores/survey-archives.ts';
 import type { Work } from './job.ts';
 
-/** A folder's first object tells when it began. Once its hour is merged, that time is late by up to an hour. */
-const BEGINNING_KNOWN_MS = 3_600_000 + CLOCKS_APART_MS;
-
 /** `archive`: as its verification has found it. Throws if the store, a key or the snapshot before it fails. */
 export async function rebuildSnapshot(work: Work, archive: ArchiveResult): Promise<Rebuilt> {
   const { store, keys, signal } = work;
-  const { clusterId, revision, compactedRevision = 0, createdAt = '', hash } = archive;
+  const { revision, compactedRevision = 0, hash } = archive;
   const held = heldAs(archive);
   if (held === undefined || revision === undefined || hash === undefined) return { verdict: 'NoChanges' };
-  const past = await ClusterPast.open(store, `${held.namespace}/${held.cluster}/`, { keys, signal });
-  const time = Date.parse(createdAt);
-  const folder = past.findHome({ clusterId, time, revision });
+  const past = await readPast(store, `${held.namespace}/${held.cluster}/`, { keys, signal });
+  const { id = '', folder, origin, snapshots = [] } = findHistoryOf(past, archive.key) ?? {};
   if (folder === undefined) return { verdict: 'NoChanges' };
-  const base = await findBase(past, folder, { key: archive.key, clusterId, time, revision });
-  if (base === undefined) return { verdict: 'NoBase' };
+  const earlier = snapshots.slice(snapshots.findIndex(({ key }) => key === archive.key) + 1);
+  const base = earlier.find((one) => one.revision <= revision);
+  if (base === undefined || base.revision < folder.after) return { verdict: 'NoBase' };
   // An etcd's snapshot names its newest record, which a compaction may have removed.
   const rebuilt = await compareStates(work, base.key, folder.folder, archive, Math.max(revision, compactedRevision));
-  const mayBeOfNext = past.isBegunAgain(folder, time + BEGINNING_KNOWN_MS);
-  return rebuilt.verdict === 'Different' && mayBeOfNext ? { verdict: 'NoBase' } : rebuilt;
-}
-
-/** The newest earlier snapshot of the same history, if the changes reach back to it. */
-async function findBase(past: ClusterPast, folder: Folder, snapshot: Candidate): Promise<Candidate | undefined> {
-  for await (const one of past.snapshots()) {
-    const isEarlier = one.key !== snapshot.key && one.time <= snapshot.time && one.revision <= snapshot.revision;
-    if (isEarlier && past.findHome(one) === folder) return one.revision >= folder.start.revision ? one : undefined;
-  }
-  return undefined;
+  const mayBeOfEarlier = id.includes('-') && origin === undefined && base.time < folder.opening.time;
+  return rebuilt.verdict === 'Different' && mayBeOfEarlier ? { verdict: 'NoBase' } : rebuilt;
 }
 
 async function compareStates(

@@ -1,4 +1,5 @@
 /** A cluster whose snapshots and changes a test writes into a volume, at times that it chooses. Its data are a store of the embedded engine. */
+
 import { rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatChangeKey } from '../../../src/archives/changes/change-keys.ts';
@@ -7,9 +8,11 @@ import type { RevisionTime } from '../../../src/archives/format/revision-times.t
 import type { Packing } from '../../../src/archives/format/types.ts';
 import { writeArchive } from '../../../src/archives/format/write.ts';
 import { writeFacts } from '../../../src/archives/stores/archive-facts.ts';
+import { type HistoryOrigin, writeOrigin } from '../../../src/archives/stores/history-origins.ts';
 import { VolumeStore } from '../../../src/archives/stores/volume/volume.ts';
 import { KeyValue } from '../../../src/etcd/gen/kv.ts';
 import { MvccStore } from '../../../src/member/mvcc/store.ts';
+import type { KeyRecord } from '../../../src/member/mvcc/types.ts';
 import { del, one, put } from '../../member/mvcc/operations.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { sampleMeta, stream } from '../format/samples.ts';
@@ -46,16 +49,38 @@ export class ArchivedCluster {
   /** What snapshots say about themselves in place of the truth. */
   told: { readonly revision?: number; readonly compactedRevision?: number } = {};
   readonly #bucket: Bucket;
-  readonly #name: string;
+  readonly name: string;
   readonly #changes: Change[] = [];
   readonly #times: RevisionTime[] = [];
+  readonly #records = new Map<number, readonly KeyRecord[]>([[1, []]]);
   #archived = 1;
 
   /** `name`: of its folder. */
   constructor(bucket: Bucket, name = 'c1') {
     this.#bucket = bucket;
-    this.#name = name;
+    this.name = name;
     this.fingerprints.set(1, fingerprintAt(this.data, 1));
+  }
+
+  /** Another history, which begins with the data of a revision of this one. `raised`: their revision there. */
+  restore(name: string, revision: number, raised = revision): ArchivedCluster {
+    const next = new ArchivedCluster(this.#bucket, name);
+    const records = this.#records.get(revision)!;
+    for (const { key, modRevision, createRevision, version, lease, value } of records.toSorted(
+      (a, b) => a.modRevision - b.modRevision,
+    ))
+      next.data.restoreChange(key, modRevision, 0, createRevision, version, lease, value);
+    next.data.restoreRevisions(raised, raised);
+    next.fingerprints.clear();
+    next.fingerprints.set(raised, this.fingerprints.get(revision)!);
+    next.#records.set(raised, records);
+    next.now = this.now + 2;
+    return next.skip();
+  }
+
+  async noteOrigin(more: Partial<HistoryOrigin> = {}): Promise<void> {
+    const origin = { id: this.name, time: new Date(minute(this.now)).toISOString(), revision: this.data.revision };
+    await writeOrigin(this.#bucket.store, 'prod.changes/demo/', { ...origin, ...more });
   }
 
   /** Makes one revision each minute. `key=value` puts, and `key` deletes. */
@@ -77,6 +102,7 @@ export class ArchivedCluster {
     const time = minute(this.now + this.skew);
     this.#times.push({ time: time - 1000, revision: before }, { time, revision });
     this.fingerprints.set(revision, fingerprintAt(this.data, revision));
+    this.#records.set(revision, this.data.page('', revision, 1_000).records);
     const page = this.data.history.since(revision, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
     for (const { key, value, sub, modRevision, createRevision, version, lease } of page.changes) {
       const fields = { key: Buffer.from(key, 'latin1'), value, modRevision, createRevision, version, lease };
@@ -91,21 +117,30 @@ export class ArchivedCluster {
     return this;
   }
 
-  /** Stores the changes since the last call, or a marker. */
-  async archive(first = this.#archived + 1): Promise<string> {
+  /** Stores the changes since the last call, or a marker. `isLate`: the pod has received them only now. */
+  async archive(first = this.#archived + 1, isLate = false): Promise<string> {
     const last = this.data.revision;
     const head = { first, last, safeUntil: minute(this.now + this.skew) };
     const changes = this.#changes.filter(({ revision }) => revision >= first);
-    const times = changes.length === 0 ? [] : this.#times.slice(2 * (first - 2));
+    const exact = this.#times.slice(-2 * (last - first + 1));
+    const times = changes.length === 0 ? [] : isLate ? [{ time: head.safeUntil, revision: last }] : exact;
     const batch = { ...head, clusterId: this.#clusterId, engine: 'Embedded', changes, leases: new Map(), times };
-    const key = formatChangeKey({ ...head, folder: `prod.changes/demo/${this.#name}/`, random: this.#nextRandom() });
+    const key = formatChangeKey({ ...head, folder: `prod.changes/demo/${this.name}/`, random: this.#nextRandom() });
     await this.#put(key, writeChanges(batch, this.packing).chunks);
     this.#archived = last;
     return key;
   }
 
-  /** `compact`: its own history has only its last revision. */
-  async snapshot({ compact = true, givenUpBy }: { compact?: boolean; givenUpBy?: string } = {}): Promise<string> {
+  /** `compact`: its own history has only its last revision. `isDated`: it has the operator's times. */
+  async snapshot({
+    compact = true,
+    isDated = false,
+    givenUpBy,
+  }: {
+    compact?: boolean;
+    isDated?: boolean;
+    givenUpBy?: string;
+  } = {}): Promise<string> {
     const { data } = this;
     const { revision } = data;
     if (compact && revision > Math.max(1, data.compactRevision)) data.compact(revision);
@@ -115,15 +150,25 @@ export class ArchivedCluster {
     const facts = { engine: 'Embedded', clusterId: this.#clusterId, revision, createdAt: modifiedAt.toISOString() };
     const raftsman = { ...facts, ...fingerprintAt(data, revision), engineVersion: '1', cluster: 'demo', ...this.told };
     const key = `prod/demo/at${revision}-${this.#nextRandom()}.snap`;
-    const meta = sampleMeta(state.length, { raftsman });
+    const meta = sampleMeta(state.length, {
+      raftsman,
+      ...(isDated && { times: [...this.#times, { time: minute(this.now), revision }] }),
+    });
     const sizeBytes = await this.#put(key, writeArchive(meta, stream(state), { ...this.packing, modifiedAt }).chunks);
     const compactedRevision = Math.max(1, data.compactRevision);
-    await writeFacts(this.#bucket.store, key, { ...facts, sizeBytes, compactedRevision, givenUpBy, ...this.told });
+    await writeFacts(this.#bucket.store, key, {
+      ...facts,
+      keys: data.keys,
+      sizeBytes,
+      compactedRevision,
+      givenUpBy,
+      ...this.told,
+    });
     return key;
   }
 
   get #clusterId(): string {
-    return this.#name.split('-')[0]!;
+    return this.name.split('-')[0]!;
   }
 
   #nextRandom(): string {

@@ -1,41 +1,15 @@
 /** Moments from snapshots and archived changes in a volume, against the store that had these data. Revision N is written in minute N − 1. */
-import { tmpdir } from 'node:os';
+
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { formatChangeKey } from '../../../src/archives/changes/change-keys.ts';
-import { expectRevision, type Moment } from '../../../src/archives/format/moment.ts';
-import { findRevision } from '../../../src/archives/moments/find-moment.ts';
-import { type ClusterArchives, tryPlans } from '../../../src/archives/moments/try-plans.ts';
-import { openHistory } from '../../../src/archives/state/open-history.ts';
+import type { Moment } from '../../../src/archives/format/moment.ts';
 import { type Store, StoreError } from '../../../src/archives/stores/store.ts';
 import { ArchivedCluster, Bucket, minute } from '../changes/archived-cluster.ts';
 import { sampleKey, sampleKeys } from '../changes/samples.ts';
 import { stream } from '../format/samples.ts';
 import { anyChange, applyChanges } from '../state/random-store.ts';
-
-const { signal } = new AbortController();
-const atRevision = (revision: number): Moment => ({ kind: 'revision', revision });
-const atMinute = (number: number): Moment => ({ kind: 'time', time: minute(number) });
-const last: Moment = { kind: 'last' };
-const near = (revision: number, number: number) => `revision ${revision} (${new Date(minute(number)).toISOString()})`;
-
-async function find({ store }: { store: Store }, moment: Moment, more: Partial<ClusterArchives> = {}) {
-  const archives = { store, prefix: 'prod/demo/', signal, ...more };
-  const { found, refusals } = await tryPlans(archives, moment, async (plan, wanted) => {
-    const { history, times, close } = await openHistory(store, plan, archives);
-    try {
-      const { revision, notes = [] } = await findRevision(history, times, wanted, signal);
-      expectRevision(revision, history);
-      const { keys, hash } = await history.fingerprint(revision, { folder: tmpdir() });
-      return { revision, notes, base: plan.objects[0], data: { keys, hash } };
-    } finally {
-      await close();
-    }
-  });
-  return { ...found, notes: [...found.notes, ...refusals] };
-}
-
-const whole = (cluster: ArchivedCluster, revision: number) => ({ revision, data: cluster.fingerprints.get(revision) });
+import { atMinute, atRevision, find, last, near, whole } from './find.ts';
 
 /** A snapshot of revision 3, and objects of revisions 2 to 3, 4 to 5, 6 to 7 and 8 to 9. */
 async function begin(skew = 0) {
@@ -227,17 +201,22 @@ describe('an etcd that its owner has restored under the same ID', () => {
     return again;
   }
 
-  test('gives each history its own snapshot, and a revision means the newer one', async () => {
+  test('gives each history its own snapshot, and a revision of both needs a name', async () => {
     const { bucket, cluster } = await begin();
     const again = restore(bucket, 'c1-2');
     await again.write('x=1', 'x=2').archive();
     await again.snapshot();
     await again.write('x=3', 'x=4').archive();
-    for (const moment of [last, atRevision(6), atMinute(24)])
-      expect(await find(bucket, moment)).toMatchObject(whole(again, 6));
+    expect(await find(bucket, atMinute(24))).toMatchObject(whole(again, 6));
+    for (const moment of [last, atRevision(6)]) {
+      await expect(find(bucket, moment)).rejects.toMatchObject({ code: 'ARCHIVE_HISTORY_AMBIGUOUS' });
+      expect(await find(bucket, moment, { clusterId: 'c1-2' })).toMatchObject(whole(again, 6));
+    }
     for (const moment of [atRevision(8), atMinute(7)])
       expect(await find(bucket, moment)).toMatchObject(whole(cluster, 8));
-    await expect(find(bucket, atMinute(15))).rejects.toThrow(`${near(9, 8)} and ${near(4, 22)}`);
+    await expect(find(bucket, atMinute(15))).rejects.toThrow(
+      `${near(9, 8)} of history c1 and ${near(4, 22)} of history c1-2`,
+    );
   });
 
   test.each([
@@ -249,7 +228,9 @@ describe('an etcd that its owner has restored under the same ID', () => {
       .write(...steps, 'x=2', 'x=3')
       .archive(first);
     for (const moment of [last, atRevision(5), atMinute(23)])
-      await expect(find(bucket, moment)).rejects.toMatchObject({ code: 'ARCHIVE_MOMENT_MISSING' });
+      await expect(find(bucket, moment, { clusterId: 'c1-2' })).rejects.toMatchObject({
+        code: 'ARCHIVE_MOMENT_MISSING',
+      });
   });
 
   test('is its newest snapshot alone if no pod has followed it since', async () => {
@@ -289,7 +270,7 @@ describe('last', () => {
     );
     await next.snapshot();
     await next.write('x=2').archive();
-    expect(await find(bucket, last)).toMatchObject(whole(next, 3));
+    expect(await find(bucket, last, { clusterId: 'c2' })).toMatchObject(whole(next, 3));
   });
 
   test.each([true, false])(

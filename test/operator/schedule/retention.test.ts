@@ -387,3 +387,13 @@ describe('snapshots that archived changes build on', () => {
     fc.assert(property, { seed: 48, numRuns: 20 });
   });
 });
+
+test.each<[string, Partial<Kept>[]]>([
+  ['empty clusters', ['b', 'c', 'd'].map((of) => ({ of, revision: 1, keys: 0 }))],
+  ['an empty etcd with its ID', [1, 2, 3].map(() => ({ of: 'a', revision: 1, keys: 0 }))],
+  ['restores of its successor', [0, 1, 2].map((raises) => ({ of: `b${raises}`, raises, keys: 1 }))],
+])('the last snapshot of a lost history is not pushed out by %s', (_, later) => {
+  const lost = [8, 9].map((revision) => snapshot(`2026-12-0${revision}`, { of: 'a', revision, keys: 5 }));
+  const kept = stay([...lost, ...later.map((one, at) => snapshot(`2026-12-1${at}`, one))], rules({}));
+  expect(kept.at(-1)).toBe('2026-12-09 earlier');
+});

@@ -1,4 +1,5 @@
 /** Converts specs and runs for retention (operator/schedule/retention.ts). Pure. */
+
 import { fillChangesDefaults } from '../../../api/changes.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
@@ -6,6 +7,7 @@ import type { RetentionSpec } from '../../../api/retention.ts';
 import type { ScheduledRun } from '../../../api/scheduled.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
+import { revisionStep } from '../../../base/lineage.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { BASE, SCHEDULED_AT } from '../../resources/labels.ts';
@@ -55,6 +57,8 @@ export function keptOf(snapshot: Live<RaftSnapshot>): Kept {
     sizeBytes: status?.sizeBytes,
     of: status?.clusterId,
     revision: status?.revision,
+    raises: Math.floor((status?.revision ?? 0) / revisionStep),
+    keys: status?.keys,
     isBase: metadata.annotations?.[BASE] !== undefined,
     proven: proof === 'True',
     // The archive is being proven.

@@ -6,17 +6,24 @@
 import type { RaftClusterStatus } from '../../../api/cluster.ts';
 import type { Replacement } from '../../../api/restore.ts';
 import { targetName } from '../../../api/restore.ts';
-import { expiries } from '../../resources/job-state.ts';
+import { currentJob, expiries } from '../../resources/job-state.ts';
 import { undoTime } from '../../resources/kept-aside.ts';
 import { isAbandonRecorded, isGivenUp, recordAbandon } from '../../resources/lock.ts';
+import { jobNames } from '../../resources/names.ts';
+import { storeFor } from '../../resources/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
-import { note } from '../../runtime/event-words.ts';
+import { note, warning } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { cureOfFull, isFull } from '../replacement/replaced-members.ts';
-import { describeChanges, planEnd, restoreStatus } from '../restore-status.ts';
+import { describeChanges, planEnd, planProgress, restoreStatus } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
+import { originJob } from '../source/source-jobs.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
-import { rollBack } from './replacement-steps.ts';
+import { listBeginners, rollBack } from './replacement-steps.ts';
+
+/** How long the result waits for the stores. Clients do not wait for them. */
+const NOTE_MS = 60_000;
+
 /**
  * Whether clients may be let in. The cluster's controller may be about to take up data that were given up. It writes the cluster's status
  * first, and is refused if that has changed. So the lock is written once more: then it either has taken them up, or never will.
@@ -42,7 +49,7 @@ export function letClientsIn(underway: Underway): RestorePlan | Pending {
       isHopeless: replaced !== undefined && isFull(replaced),
     };
   }
-  if (failure === undefined) return replacement.compared === 0 ? endUncompared(underway) : succeed(underway);
+  if (failure === undefined) return replacement.compared === 0 ? endUncompared(underway) : recordOrigin(underway);
   return planEnd(
     underway,
     'Failed',
@@ -99,7 +106,41 @@ function describeUndo({ restore, replacement }: Underway, undoUntil: string): st
   return `What was there before (up to revision ${replacement.before?.revision}) stays on their volumes until ${undoUntil}. To have it back, create a RaftRestore with spec: {source: {undoOf: ${restore.metadata.name}}, target: {cluster: {name: ${targetName(restore)}}}}`;
 }
 
-function succeed(underway: Underway): RestorePlan {
+/** The cluster may be lost before its next snapshot. Its stores must then know which of their changes were given up. */
+function recordOrigin(underway: Underway): RestorePlan {
+  const { restore, changesStores = [], refused, ageMs, now } = underway;
+  const id = listBeginners(underway).find(({ status }) => status?.clusterId)?.status?.clusterId;
+  const left = changesStores.flatMap((store, at) => {
+    const name = jobNames.origin(restore.metadata.name, at + 1);
+    const [job, state] = currentJob(underway, [name], now);
+    const mayWork = job
+      ? state.kind !== 'failed'
+      : refused === undefined && !storeFor('write', store, store.metadata).reason;
+    return state?.kind === 'succeeded' || state?.kind === 'lost' ? [] : [{ store, name, job, mayWork }];
+  });
+  const awaited = left.filter(({ mayWork }) => mayWork);
+  const missing =
+    id === undefined ? [] : awaited.flatMap((one) => (one.job ? [] : [originJob(underway, { ...one, id })]));
+  if (awaited.length === 0 || (ageMs >= NOTE_MS && missing.length === 0) || restore.metadata.deletionTimestamp)
+    return succeed(
+      underway,
+      left.map(({ store }) => store.metadata.name),
+    );
+  const { actions } = planProgress(
+    underway,
+    'Opening',
+    'the cluster takes writes, and the store records the restore',
+    now,
+    {},
+  );
+  return {
+    actions: [...actions, ...missing.map((job) => ({ kind: 'createJob', job }) as const)],
+    requeueAfterMs: 1_000,
+  };
+}
+
+/** `uninformed`: the stores that have no record of this restore. */
+function succeed(underway: Underway, uninformed: readonly string[]): RestorePlan {
   const { restore, target, replacement, jobs, userChanges = [], now } = underway;
   const name = targetName(restore);
   const undoUntil = undoTime(restore, now);
@@ -111,11 +152,16 @@ function succeed(underway: Underway): RestorePlan {
   const who = compared === size ? all : `${compared} of the ${size} members`;
   const [hold, take] = compared === 1 ? ['holds', 'takes'] : ['hold', 'take'];
   const what = keys === undefined ? 'the data' : `the ${counted(keys, 'key')}`;
+  const doubts = uninformed.map(
+    (store) =>
+      `RaftSnapshotStore "${store}" has not recorded this restore. Until it has a new snapshot, its last moment has the data that were given up`,
+  );
   const message = [
     `${who} of RaftCluster "${name}" ${hold} ${what} of revision ${restored}, which is revision ${revision} now, and ${take} writes`,
     ...(compared === size ? [] : ['The others join them']),
     ...describeChanges(restore.status?.archive),
     ...(userChanges.length === 0 ? [] : [`As to users, ${userChanges.join(', and ')}`]),
+    ...doubts,
     describeUndo(underway, undoUntil),
   ].join('. ');
   const status = restoreStatus(restore, [{ type: 'Complete', status: 'True', reason: 'Succeeded', message }], now, {
@@ -125,6 +171,15 @@ function succeed(underway: Underway): RestorePlan {
     replacement: { ...replacement, undoUntil },
     ...(keys === undefined ? {} : { restored: { revision, keys, hash } }),
   });
-  const event = note('RestoreCompleted', 'CompareData', message);
-  return { actions: [{ kind: 'status', status }, { kind: 'event', event }, ...expiries(jobs, now)] };
+  const events = [
+    note('RestoreCompleted', 'CompareData', message),
+    ...doubts.map((text) => warning('RestoreMayNeedYou', 'CompareData', text)),
+  ];
+  return {
+    actions: [
+      { kind: 'status', status },
+      ...events.map((event) => ({ kind: 'event', event }) as const),
+      ...expiries(jobs, now),
+    ],
+  };
 }

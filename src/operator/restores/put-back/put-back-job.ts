@@ -5,7 +5,6 @@ import { isTrue } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import { baseKeyOf, type RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { restoresFlag } from '../../../base/given-up.ts';
 import { changesFlag, checksumFlag, keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
 import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
 import { clientUrls } from '../../resources/client-urls.ts';
@@ -15,7 +14,7 @@ import { jobNames } from '../../resources/names.ts';
 import { isReadable } from '../../resources/store-readiness.ts';
 import type { Archive } from '../restore-types.ts';
 import { asideToRead } from '../source/named-archive.ts';
-import { momentFlag, prefixFlag } from '../source/source-jobs.ts';
+import { historyFlags, momentFlag, prefixFlag } from '../source/source-jobs.ts';
 import { isWriting } from './put-back-status.ts';
 import type { Putting } from './put-back-types.ts';
 
@@ -72,7 +71,8 @@ function formatSelection({ spec: { target } }: RaftRestore): string {
 }
 
 /** Once a Job has found the archive and the revision, all later ones read exactly these. */
-function sourceFlags({ restore, cluster, revisions, newestOf }: Putting, archive: Archive | undefined): string[] {
+function sourceFlags(putting: Putting, archive: Archive | undefined): string[] {
+  const { restore, cluster, revisions } = putting;
   const { moment } = restore.spec.source;
   const found = restore.status?.moment;
   const key = baseKeyOf(archive);
@@ -80,7 +80,7 @@ function sourceFlags({ restore, cluster, revisions, newestOf }: Putting, archive
     key !== undefined
       ? [keyFlag(key), ...checksumFlag(archive?.checksum), ...changesFlag(archive?.changes?.folder)]
       : archive && moment
-        ? [prefixFlag(restore, moment.clusterName), ...restoresFlag(newestOf)]
+        ? [prefixFlag(restore, moment.clusterName), ...historyFlags(putting)]
         : [];
   if (found) return [...where, `--revision=${found.revision}`];
   if (!moment) return where;

@@ -39,6 +39,7 @@ export interface ReplacedMember {
   readonly isReady?: boolean;
   /** Absent while it does not answer. */
   readonly status?: Pick<MemberStatus, 'memberId' | 'revision'> & {
+    readonly clusterId?: string;
     /** It has applied that clients are kept out, and so all that they wrote before. */
     readonly isShut: boolean;
     /** How many members vote, as it knows. */
@@ -217,9 +218,10 @@ function hasCrashed({ status }: Live<Pod>): boolean {
 /** Only the fields that matter here: the others change every time, and would wake the controller for nothing. */
 async function look(engine: Engine, endpoint: Endpoint, signal: AbortSignal): Promise<Look> {
   const status = await engine.status(endpoint, { signal, timeoutMs: CALL_TIMEOUT_MS });
-  const { memberId, revision, isLearner, alarms, members } = status;
+  const { memberId, clusterId, revision, isLearner, alarms, members } = status;
   return {
     memberId,
+    clusterId,
     revision,
     isShut: !isLearner && alarms.some(({ type }) => type === 'Shut'),
     voters: members.filter((member) => !member.isLearner).length,

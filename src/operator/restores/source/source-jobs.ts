@@ -1,23 +1,24 @@
-/** The Jobs that read the source of a restore: an archive, or the history that members have. */
+/** The Jobs that read the source of a restore, in a store or from members, and the one that records it in a store. */
 
-import type { AnyCluster, RaftCluster } from '../../../api/cluster.ts';
+import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RevisionSample } from '../../../api/compaction.ts';
-import type { Moment, RaftRestore } from '../../../api/restore.ts';
+import { type Moment, type RaftRestore, storeNameOf } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { restoresFlag } from '../../../base/given-up.ts';
+import { formatOrigin } from '../../../archives/stores/history-origins.ts';
+import { formatRestores, restoresFlag, restoresOf } from '../../../base/given-up.ts';
 import { checksumFlag, keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
-import type { Live, Manifest, OwnerReference } from '../../../kube/objects.ts';
+import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../../kube/objects.ts';
 import { clientUrls } from '../../resources/client-urls.ts';
 import { type JobInput, jobManifest } from '../../resources/job-manifest.ts';
 import { LINEAGE, RESTORE } from '../../resources/labels.ts';
 import type { PodSettings } from '../../resources/restricted.ts';
-import type { RestoreTarget } from '../restore-types.ts';
+import type { RestoreObserved, RestoreTarget } from '../restore-types.ts';
 
-export interface VerifyInput {
+type HistoryFacts = Pick<RestoreObserved, 'newestOf' | 'target' | 'report'> & { readonly restore: RaftRestore };
+
+export interface VerifyInput extends HistoryFacts {
   readonly name: string;
-  readonly restore: RaftRestore;
   readonly receiver: RestoreTarget;
-  readonly newestOf?: Live<AnyCluster> | undefined;
   readonly owner: OwnerReference;
   readonly store: RaftSnapshotStore;
   /** Absent if the Job looks for the archive. */
@@ -90,18 +91,19 @@ export function membersJob({
   });
 }
 
-function taskOf({ restore, key, newestOf }: VerifyInput): Pick<JobInput, 'verb' | 'args'> {
+function taskOf(input: VerifyInput): Pick<JobInput, 'verb' | 'args'> {
+  const { restore, key } = input;
   const { newest, moment } = restore.spec.source;
   // Even if the archive is known by now, only `moment` reads the data of the moment.
   if (moment)
     return {
       verb: 'moment',
-      args: [prefixFlag(restore, moment.clusterName), momentFlag(moment), ...restoresFlag(newestOf)],
+      args: [prefixFlag(restore, moment.clusterName), momentFlag(moment), ...historyFlags(input)],
     };
   if (key !== undefined || !newest) return { verb: 'verify', args: [keyFlag(key ?? '')] };
   const { clusterName, notAfter, verified } = newest;
   const only = [...(notAfter === undefined ? [] : [`--not-after=${notAfter}`]), ...(verified ? ['--proven'] : [])];
-  return { verb: 'find', args: ['--newest', prefixFlag(restore, clusterName), ...only, ...restoresFlag(newestOf)] };
+  return { verb: 'find', args: ['--newest', prefixFlag(restore, clusterName), ...only, ...historyFlags(input)] };
 }
 
 /** For the Job that looks among the archives of a cluster. */
@@ -113,4 +115,56 @@ export function momentFlag({ revision, time, before }: Moment): string {
   if (revision !== undefined) return `--revision=${revision}`;
   if (time !== undefined) return `--time=${time}`;
   return before === undefined ? '--last' : literal(`--before-deletion-of=${before.deletionOf}`);
+}
+
+/** For a Job that chooses among the histories of a cluster: what the user has said, and what only the operator knows. */
+export function historyFlags({ restore, newestOf, target, report }: HistoryFacts): string[] {
+  const { moment, newest } = restore.spec.source;
+  const { clusterId } = moment ?? newest ?? {};
+  const { folder, archivedRevision, safeUntil = '' } = report ?? {};
+  const isSafe = folder && archivedRevision && Date.parse(safeUntil) >= Date.parse(moment?.time ?? '');
+  return [
+    ...restoresFlag(newestOf),
+    ...(clusterId === undefined ? [] : [`--cluster-id=${clusterId}`]),
+    // Without a store, the user has asked for the cluster's own past.
+    ...(moment && !moment.storeName && target ? [`--created-at=${target.metadata.creationTimestamp}`] : []),
+    ...(isSafe ? [`--safe=${folder},${archivedRevision},${Date.parse(safeUntil)}`] : []),
+  ];
+}
+
+/** The Job that tells a store which data a restore has given to a cluster. `id`: the cluster's new ID. */
+export function originJob(
+  { restore, target, settings }: RestoreObserved & { readonly target: Live<RaftCluster> },
+  { name, store, id }: { readonly name: string; readonly store: RaftSnapshotStore; readonly id: string },
+): Manifest {
+  const { archive = {}, replacement } = restore.status!;
+  const { since: time, lineage, before } = replacement!;
+  const { revision: restored = before!.revision, changes, clusterId } = archive;
+  const own = { name: restore.metadata.name, restored, replaced: before!.revision };
+  const all = [...(restoresOf(target)?.all ?? []), own];
+  const { moment, newest } = restore.spec.source;
+  const sourceId = changes?.folder.split('/').at(-2) ?? (moment ?? newest)?.clusterId?.toLowerCase() ?? clusterId;
+  // A file of another tool may not name its cluster.
+  const isKnown = storeNameOf(archive) === undefined || Boolean(sourceId);
+  const origin = formatOrigin({
+    id,
+    time,
+    revision: lineage!.revision!,
+    from: isKnown ? { id: sourceId, revision: restored } : undefined,
+    restores: formatRestores({ since: Date.parse(target.metadata.creationTimestamp), all }),
+  });
+  return jobManifest({
+    name,
+    namespace: restore.metadata.namespace ?? 'default',
+    owner: ownedBy(restore),
+    cluster: target.metadata.name,
+    component: 'restore',
+    labels: { [RESTORE]: restore.metadata.name },
+    verb: 'note',
+    args: [prefixFlag(restore, target.metadata.name), `--origin=${origin}`],
+    store: store.spec,
+    storeName: store.metadata.name,
+    worksFor: target.spec,
+    settings,
+  });
 }

@@ -266,6 +266,8 @@ function jobOf(
     restore,
     receiver,
     newestOf: observed.newestOf,
+    target: observed.target,
+    report: observed.report,
     owner: ownedBy(restore),
     store,
     key,

@@ -1,13 +1,11 @@
 /** `raftsman job find`: finds an archive by the name of its snapshot, or the newest good one of a cluster. */
-import { isProduct } from '../../../api/external.ts';
 import type { Expectation } from '../../../archives/format/check.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
-import { type ArchiveResult, type DeleteResult, isArchiveResult } from '../../../archives/job-result.ts';
+import type { ArchiveResult, DeleteResult } from '../../../archives/job-result.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
-import { parseRestores } from '../../../base/given-up.ts';
 import { findOnlyNamed } from '../archives-by-name.ts';
-import { findChangesReach } from '../changes-reach.ts';
 import { parseEngine, type RunVerb, type Work, withStore } from '../job.ts';
+import { parseHints } from '../moment-flags.ts';
 import { findNewest } from '../newest-archive.ts';
 import { withNoted } from '../note-facts.ts';
 import { verifyStored } from '../verify-stored.ts';
@@ -16,17 +14,12 @@ export const run: RunVerb = (job) => {
   const { given, log } = job;
   const { prefix = '', proven = false } = given;
   const engine = given.engine === undefined ? undefined : parseEngine(given);
-  const [notAfter, restores] = [timeOf(given['not-after']), parseRestores(given.restores ?? '')];
+  const notAfter = timeOf(given['not-after']);
   return withStore(job, async (work) => {
     const result = await (given.newest === true
-      ? findNewest(work, { prefix, engine, notAfter, proven, restores })
+      ? findNewest(work, { prefix, engine, notAfter, proven, ...parseHints(given) }, log)
       : findByName({ ...work, prefix, expected: { engine } }));
-    if (given.newest !== true || !isArchiveResult(result) || isProduct(result.engine)) return withNoted(work, result);
-    const changesReach = await findChangesReach(work, prefix, result, restores).catch((error: unknown) => {
-      if (work.signal.aborted) throw error;
-      log.warn('the archive is good, but the changes behind it cannot be listed', { key: result.key, error });
-    });
-    return { ...result, ...(changesReach && { changesReach }) };
+    return withNoted(work, result);
   });
 };
 

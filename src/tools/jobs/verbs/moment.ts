@@ -1,8 +1,7 @@
 /** `raftsman job moment`: finds a moment in the past of a cluster, in its archives or with its members, and verifies the data as they were then. */
 
-import { parseRestores } from '../../../base/given-up.ts';
 import { parseEngine, type RunVerb, withStore } from '../job.ts';
-import { parseMoment } from '../moment-flags.ts';
+import { parseHints, parseMoment } from '../moment-flags.ts';
 import { findMomentInArchives } from '../moment-in-archives.ts';
 
 export const run: RunVerb = async (job) => {
@@ -10,8 +9,7 @@ export const run: RunVerb = async (job) => {
   // Only this way needs the engines.
   if (given.endpoints !== undefined) return (await import('../moment-of-members.ts')).findMomentInMembers(job);
   const engine = parseEngine(given);
-  const restores = parseRestores(given.restores ?? '');
   return withStore(job, (work) =>
-    findMomentInArchives({ ...work, prefix: given.prefix ?? '', engine, restores }, parseMoment(given)),
+    findMomentInArchives({ ...work, prefix: given.prefix ?? '', engine, ...parseHints(given) }, parseMoment(given)),
   );
 };

@@ -1,10 +1,23 @@
-/** `raftsman job note`: adds new facts to those beside an archive, such as that it was proven. */
+/** `raftsman job note`: adds new facts to those beside an archive, such as that it was proven. Or it records where a history began. */
+import { toChangesPrefix } from '../../../archives/changes/change-keys.ts';
 import type { DeleteResult } from '../../../archives/job-result.ts';
 import { type ArchiveFacts, parseFacts, readFacts, writeFacts } from '../../../archives/stores/archive-facts.ts';
+import { parseOrigin, writeOrigin } from '../../../archives/stores/history-origins.ts';
 import { StoreError } from '../../../archives/stores/store.ts';
 import { type RunVerb, type Work, withStore } from '../job.ts';
 
-export const run: RunVerb = (job) => withStore(job, (work) => note(work, job.given.facts ?? ''));
+export const run: RunVerb = (job) => {
+  const { facts = '', prefix = '', origin } = job.given;
+  return withStore(job, (work) => (origin === undefined ? note(work, facts) : noteOrigin(work, prefix, origin)));
+};
+
+async function noteOrigin({ store, signal }: Work, prefix: string, json: string): Promise<DeleteResult> {
+  const origin = parseOrigin(json);
+  if (origin === undefined)
+    throw new StoreError('STORE_SPEC_INVALID', '--origin takes JSON, with version 1, id, time and revision');
+  await writeOrigin(store, toChangesPrefix(prefix), origin, { signal });
+  return { key: '' };
+}
 
 /** An empty `givenUpBy` takes that fact back. The key is empty if the archive no longer exists. */
 async function note({ store, key, signal, tracker }: Work, json: string): Promise<DeleteResult> {

@@ -1,0 +1,226 @@
+/** Chooses the history that a user means, before any moment is looked for in it. If two fit, it refuses. Pure. */
+import { givenUpBy, parseRestores, type Restores } from '../../base/given-up.ts';
+import { revisionStep } from '../../base/lineage.ts';
+import { describeNearest } from '../changes/nearest-moments.ts';
+import { type Moment, momentMissing } from '../format/moment.ts';
+import type { RevisionTime } from '../format/revision-times.ts';
+import { ArchiveError } from '../format/types.ts';
+import { type ClusterHistory, clusterIdIn } from './histories.ts';
+
+export interface HistoryHints {
+  /** The history that the user has named. */
+  readonly clusterId?: string | undefined;
+  /** What the cluster remembers, if it still exists. */
+  readonly restores?: Restores | undefined;
+  /** When the RaftCluster was created, if the user has asked for its own past. */
+  readonly createdAt?: number | undefined;
+}
+
+/** A whole archive in place of a moment. `notAfter` is in milliseconds. */
+export interface NewestArchive {
+  readonly kind: 'newest';
+  readonly notAfter: number;
+}
+
+export interface ChosenHistory {
+  readonly history: ClusterHistory;
+  /** Those that may have given up a part of it. */
+  readonly restores: Restores | undefined;
+  /** For `last`: the revision that a restore has brought back, after which the store has nothing. */
+  readonly revision?: number;
+}
+
+type Histories = readonly ClusterHistory[];
+
+/** The result of a Job has little room. */
+const MAX_LISTED = 8;
+/** A restore raises the revision by at least this much above all that the replaced data had. */
+const RAISED_BY = revisionStep / 2;
+
+/**
+ * `all`: as `groupHistories` gives them, with at least one snapshot. A time, a revision and `last` get one history. The
+ * search for a deletion or a good archive may get several, to try in their order. Throws `ARCHIVE_HISTORY_AMBIGUOUS` or
+ * `ARCHIVE_MOMENT_MISSING`.
+ */
+export function chooseHistory(all: Histories, wanted: Moment | NewestArchive, hints: HistoryHints): ChosenHistory[] {
+  const named = findNamed(all, hints.clusterId);
+  const choose = (history: ClusterHistory) => ({ history, restores: findRestores(all, history, hints) });
+  if (wanted.kind === 'last') return [chooseLast(all, named, choose)];
+  if (named !== undefined || all.length === 1) return [choose(named ?? all[0]!)];
+  switch (wanted.kind) {
+    case 'beforeDeletion':
+      return all.map(choose);
+    case 'newest':
+      return listForNewest(all, wanted).map(choose);
+    case 'revision': {
+      const begun = all.filter(({ first }) => wanted.revision > first.revision - RAISED_BY);
+      const reached = begun.filter(({ last }) => wanted.revision <= last.revision);
+      return [choose(pickOnly(reached, `revision ${wanted.revision}`, hints) ?? begun[0] ?? all.at(-1)!)];
+    }
+    case 'time': {
+      const { time } = wanted;
+      const running = all.filter(({ first, last }) => first.time <= time && time <= last.time);
+      return [choose(pickOnly(running, new Date(time).toISOString(), hints) ?? findNext(all, time))];
+    }
+  }
+}
+
+export function findNamed(all: Histories, id: string | undefined): ClusterHistory | undefined {
+  const named = all.find((one) => one.id === id?.toLowerCase());
+  if (id === undefined || named !== undefined) return named;
+  throw momentMissing(`the store has no history ${JSON.stringify(id)} of this cluster. ${describeHistories(all)}`);
+}
+
+function pickOnly(fitting: Histories, what: string, { createdAt }: HistoryHints): ClusterHistory | undefined {
+  const own = fitting.filter(({ last }) => createdAt !== undefined && last.time >= createdAt);
+  if (own.length === 1) return own[0];
+  if (fitting.length > 1) throw ambiguous(`${what} is in ${fitting.length} histories of this cluster`, fitting);
+  return fitting[0];
+}
+
+/** For a time between two histories. The next one may have begun by then, which only the times in its snapshots tell. */
+function findNext(all: Histories, time: number): ClusterHistory {
+  const next = all.findLast(({ first }) => first.time > time) ?? all[0]!;
+  // Under one ID, those times may be of either history.
+  if (next.first.time > time && all.some((one) => one.last.time < time && clusterIdIn(one) === clusterIdIn(next)))
+    throw refuseBetween(all, time);
+  return next;
+}
+
+export function refuseBetween(all: Histories, time: number): ArchiveError {
+  const readable = all.filter(({ snapshots }) => snapshots.length > 0);
+  const [before, after] = [
+    readable.find(({ last }) => last.time < time),
+    readable.findLast(({ first }) => first.time > time),
+  ];
+  const nearest = describeNearest({
+    before: before && { ...before.last, history: before.id },
+    after: after && { ...after.snapshots.at(-1)!, history: after.id },
+  });
+  return momentMissing(
+    `${new Date(time).toISOString()} is in no history that the store has. ${nearest}. ${describeHistories(all)}`,
+  );
+}
+
+function chooseLast(
+  all: Histories,
+  named: ClusterHistory | undefined,
+  choose: (history: ClusterHistory) => ChosenHistory,
+): ChosenHistory {
+  const newest = named ?? all.find((one) => one.snapshots.length > 0 || !isBlank(one))!;
+  const line = listAncestry(all, newest);
+  if (named === undefined && newest.snapshots.length > 0) expectNoRival(all, newest);
+  let restored: number | undefined;
+  for (const history of line) {
+    const { snapshots, folder, origin, first, last } = history;
+    const chosen = choose(history);
+    const isKept = (one: RevisionTime) => findGivingUp(chosen.restores, one) === undefined;
+    if (snapshots.length > 0) {
+      if (restored !== undefined) return { ...chosen, revision: restored };
+      if (named !== undefined || history === line.at(-1) || snapshots.some(isKept)) return chosen;
+      continue;
+    }
+    // Without a change of its own, it has the data that the restore brought back.
+    const isUnchanged = origin ? (restored ?? last.revision) <= origin.revision : !folder?.end?.hasChanges;
+    if (origin?.from && isUnchanged) restored = origin.from.revision;
+    else if (restored !== undefined || chosen.restores === undefined || (!isUnchanged && isKept(first))) break;
+  }
+  const other = [...line, ...all].find(({ snapshots }) => snapshots.length > 0)!;
+  const { revision } = line[line.indexOf(other) - 1]?.origin?.from ?? other.last;
+  const nearest = { ...(revision < other.last.revision ? { revision } : other.last), history: other.id };
+  const what = newest.folder ? `changes, in ${newest.folder.folder}` : `data, those of history ${newest.id}`;
+  throw momentMissing(
+    `no snapshot leads to the newest ${what}. ${describeNearest({ before: nearest })}. ${describeHistories(all)}`,
+  );
+}
+
+function listForNewest(all: Histories, { notAfter }: NewestArchive): Histories {
+  const [newest] = all
+    .flatMap((history) => history.snapshots.flatMap((one) => (one.time <= notAfter ? [{ ...one, history }] : [])))
+    .sort((a, b) => b.time - a.time);
+  if (newest === undefined) return [];
+  const restored = all.find(({ origin, snapshots }) => origin?.from && snapshots.length === 0);
+  if (restored === all[0] && restored!.first.time <= notAfter) return listAncestry(all, restored!);
+  // A time names a history. But a user who gets no key has probably named too late a time.
+  if (notAfter === Number.POSITIVE_INFINITY || newest.keys === 0) expectNoRival(all, newest.history);
+  return listAncestry(all, newest.history);
+}
+
+/** No client has written to it. */
+const isBlank = ({ last }: ClusterHistory): boolean => last.revision <= 1;
+
+const hasData = (one: ClusterHistory): boolean =>
+  !isBlank(one) && (one.snapshots.length > 0 || one.origin?.from !== undefined);
+
+const listEarlier = (all: Histories, history: ClusterHistory): Histories =>
+  all.slice(all.indexOf(history) + 1).filter(hasData);
+
+function expectNoRival(all: Histories, newest: ClusterHistory): void {
+  const [before] = listEarlier(all, newest);
+  // A user who restores into a cluster has said which data it is to have.
+  if (before === undefined || newest.origin?.restores !== undefined || findParent(all, newest) !== undefined) return;
+  throw ambiguous(
+    `the newest history of this cluster, ${newest.id}, does not continue ${before.id}: the cluster was created again, or restored by other means`,
+    all,
+  );
+}
+
+function listAncestry(all: Histories, history: ClusterHistory): Histories {
+  const parent = findParent(all, history);
+  return [history, ...(parent ? listAncestry(all, parent) : [])];
+}
+
+/** The history that a restore took its data from. Without an origin: the one before it, if the revision was raised above that. */
+function findParent(all: Histories, history: ClusterHistory): ClusterHistory | undefined {
+  const { from, restores } = history.origin ?? {};
+  if (restores === undefined) {
+    const [before] = listEarlier(all, history);
+    return before && history.first.revision >= before.last.revision + RAISED_BY ? before : undefined;
+  }
+  if (from === undefined) return undefined;
+  const since = parseRestores(restores)?.since ?? 0;
+  const fitting = all.slice(all.indexOf(history) + 1).filter(({ id, first, last }) => {
+    if (from.id !== undefined) return id === from.id;
+    // The revisions of one RaftCluster only grow.
+    return (
+      last.time >= since && first.revision - RAISED_BY < from.revision && from.revision < last.revision + RAISED_BY
+    );
+  });
+  return fitting.length === 1 ? fitting[0] : undefined;
+}
+
+/** The last that is known of the RaftCluster which had this history: from itself, or else from the store. */
+function findRestores(all: Histories, { first, last }: ClusterHistory, hints: HistoryHints): Restores | undefined {
+  const recorded = all.flatMap(({ origin }) =>
+    origin?.restores !== undefined && first.time <= Date.parse(origin.time) ? [parseRestores(origin.restores)] : [],
+  );
+  return [hints.restores, ...recorded].find((one) => one !== undefined && one.since <= last.time);
+}
+
+/** The name of the restore that gave up the data of that revision. */
+export const findGivingUp = (restores: Restores | undefined, one: RevisionTime): string | undefined =>
+  givenUpBy(restores, { ...one, createdAt: new Date(one.time).toISOString() });
+
+const ambiguous = (why: string, fitting: Histories): ArchiveError =>
+  new ArchiveError('ARCHIVE_HISTORY_AMBIGUOUS', `${why}. ${describeHistories(fitting)}`);
+
+/** Without its full stop. */
+export function describeHistories(all: Histories): string {
+  const listed = (all.length > MAX_LISTED ? all.filter((one, at) => at === 0 || hasData(one)) : all).slice(
+    0,
+    MAX_LISTED,
+  );
+  const more = listed.length < all.length ? `; and ${all.length - listed.length} more, which a time can name` : '';
+  return `Name a history with clusterId in spec.source.moment or spec.source.newest, or with --cluster-id: ${listed.map(describeHistory).join('; ')}${more}`;
+}
+
+function describeHistory({ id, first, last, snapshots: [newest], origin }: ClusterHistory): string {
+  const { keys } = newest ?? {};
+  const facts = [
+    `${new Date(first.time).toISOString()} to ${new Date(last.time).toISOString()}`,
+    `up to revision ${last.revision}`,
+    ...(keys === undefined ? [] : [`${keys} ${keys === 1 ? 'key' : 'keys'} in its last snapshot`]),
+    ...(origin?.from ? [`restored from revision ${origin.from.revision}`] : newest ? [] : ['no snapshot']),
+  ];
+  return `${id} (${facts.join(', ')})`;
+}

@@ -1,0 +1,40 @@
+/** Asks a store for a moment as a Job does, and tells the data. */
+import { tmpdir } from 'node:os';
+import { expectRevision, type Moment } from '../../../src/archives/format/moment.ts';
+import { findRevision } from '../../../src/archives/moments/find-moment.ts';
+import { type ClusterArchives, tryPlans } from '../../../src/archives/moments/try-plans.ts';
+import { type HistoryOptions, openHistory } from '../../../src/archives/state/open-history.ts';
+import type { Store } from '../../../src/archives/stores/store.ts';
+import { type ArchivedCluster, minute } from '../changes/archived-cluster.ts';
+
+export const { signal } = new AbortController();
+export const atRevision = (revision: number): Moment => ({ kind: 'revision', revision });
+export const atMinute = (number: number): Moment => ({ kind: 'time', time: minute(number) });
+export const last: Moment = { kind: 'last' };
+export const near = (revision: number, number: number) =>
+  `revision ${revision} (${new Date(minute(number)).toISOString()})`;
+
+export async function find(
+  { store }: { store: Store },
+  moment: Moment,
+  more: Partial<ClusterArchives & HistoryOptions> = {},
+) {
+  const archives = { store, prefix: 'prod/demo/', signal, ...more };
+  const { found, refusals } = await tryPlans(archives, moment, async (plan, wanted) => {
+    const { history, times, close } = await openHistory(store, plan, archives);
+    try {
+      const { revision, notes = [] } = await findRevision(history, times, wanted, signal);
+      expectRevision(revision, history);
+      const { keys, hash } = await history.fingerprint(revision, { folder: tmpdir() });
+      return { revision, notes, base: plan.objects[0], data: { keys, hash } };
+    } finally {
+      await close();
+    }
+  });
+  return { ...found, notes: [...found.notes, ...refusals] };
+}
+
+export const whole = (cluster: ArchivedCluster, revision: number) => ({
+  revision,
+  data: cluster.fingerprints.get(revision),
+});
