@@ -1,21 +1,28 @@
 /** Tells whether archived changes are of the same history as a state. An etcd that its owner restores may keep its ID, and use revisions again. */
 import type { Change } from '../changes/change-object.ts';
 import { RecordView } from '../format/etcd/record-view.ts';
-import { type DigestedRecord, inTurns } from './digest/digest-file.ts';
-import type { StateHistory } from './state-history.ts';
+import type { History } from '../format/moment.ts';
+import type { DigestedRecord } from './digest/digest-file.ts';
+import type { OnChange } from './state-history.ts';
 
 type Numbers = Pick<DigestedRecord, 'createRevision' | 'version'>;
 
+export interface HistoryComparison {
+  /** To be called for each change in the state. */
+  readonly note: OnChange;
+  /** After that: a revision at which they contradict each other, or undefined. */
+  findMismatch(): number | undefined;
+}
+
 /**
- * A revision at which they contradict each other, or undefined. `overlap`: all changes of the state's last revision, or none. `next`: the
- * first changes behind it, each of which must go on from the version that its key has.
+ * `overlap`: all changes of the state's last revision, or none. `next`: the first changes after it,
+ * each of which must go on from the version that its key has.
  */
-export async function findMismatch(
-  state: StateHistory,
+export function compareHistories(
+  state: History,
   overlap: readonly Change[],
   next: readonly Change[],
-  signal: AbortSignal | undefined,
-): Promise<number | undefined> {
+): HistoryComparison {
   const view = new RecordView();
   const readKey = ({ record }: Change) => {
     view.read(record, 0, record.length);
@@ -28,7 +35,7 @@ export async function findMismatch(
   // An equal revision is proof enough, and saves a look at each key of the state.
   const versions = new Map<string, Numbers | undefined>(isCompared ? [] : next.map((one) => [readKey(one), undefined]));
   let [count, isEqual] = [0, true];
-  const changes = state.changes((buffer, record, revision, isDeletion, readValue) => {
+  const note: OnChange = (buffer, record, revision, isDeletion, readValue) => {
     if (isCompared && revision !== newest) return;
     const key = buffer.toString('latin1', record.keyAt, record.keyEnd);
     const { createRevision, version } = record;
@@ -41,16 +48,18 @@ export async function findMismatch(
       view.createRevision === createRevision &&
       view.version === version &&
       readValue().equals(other!.record.subarray(view.valueAt, view.valueEnd));
-  });
-  await inTurns(changes, signal);
-  if (!isEqual || (isCompared && count !== overlap.length)) return newest;
-  if (isCompared) return undefined;
-  return next.find((change) => {
-    const key = readKey(change);
-    const before = versions.get(key);
-    const { createRevision, version } = view;
-    versions.set(key, change.isDeletion ? undefined : { createRevision, version });
-    if (change.isDeletion) return before === undefined;
-    return version !== (before?.version ?? 0) + 1 || createRevision !== (before?.createRevision ?? change.revision);
-  })?.revision;
+  };
+  const findMismatch = () => {
+    if (!isEqual || (isCompared && count !== overlap.length)) return newest;
+    if (isCompared) return undefined;
+    return next.find((change) => {
+      const key = readKey(change);
+      const before = versions.get(key);
+      const { createRevision, version } = view;
+      versions.set(key, change.isDeletion ? undefined : { createRevision, version });
+      if (change.isDeletion) return before === undefined;
+      return version !== (before?.version ?? 0) + 1 || createRevision !== (before?.createRevision ?? change.revision);
+    })?.revision;
+  };
+  return { note, findMismatch };
 }

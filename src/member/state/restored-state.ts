@@ -72,7 +72,7 @@ async function takeOurs(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
   const { archive, attachment, until, revision, values, path, write } = taking;
   const form = meta.isSaved !== true ? 'archive' : isSealed(meta.size) ? 'stream' : 'snapshot';
   const pieces = piecesOf({ path: archive, size: meta.size, form });
-  if (until !== undefined || taking.endLeases !== undefined) {
+  if ((until !== undefined && until !== facts.revision) || taking.endLeases !== undefined) {
     await using scratch = values?.openScratch(meta.size);
     const state = await restoreStore(pieces, { isAlone: true, values: scratch });
     expectSaid(state.header, meta, facts);

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { type EngineType, engineTypes } from '../../../src/api/engine.ts';
 import type { Change } from '../../../src/archives/changes/change-entries.ts';
 import { EtcdFile } from '../../../src/archives/state/embedded/etcd-file.ts';
-import { appendChanges } from '../../../src/archives/state/rebuild/append-changes.ts';
+import { appendChanges, openForChanges } from '../../../src/archives/state/rebuild/append-changes.ts';
 import { sealDatabase } from '../../../src/archives/state/rebuild/etcd-end.ts';
 import { stateForms } from '../../../src/archives/state/state-forms.ts';
 import { writeAll } from '../../../src/base/durable-files.ts';
@@ -81,7 +81,10 @@ describe.each(engineTypes)('a state of %s', (engine) => {
         await using file = await openBase(base, engine);
         const { revision } = store;
         const leases = new Map([7n, -8n].map((id) => [id, 300]));
-        expect(await appendChanges(file, engine, pieces, leases)).toEqual({ revision, count: changes.length });
+        expect(await appendChanges(await openForChanges(file, engine), pieces, leases)).toEqual({
+          revision,
+          count: changes.length,
+        });
 
         const history = await stateForms[engine].openHistory(file);
         expect(history).toMatchObject({ oldest: Math.max(1, store.compactRevision), newest: revision });
@@ -110,7 +113,7 @@ describe.each(engineTypes)('a state of %s', (engine) => {
     for (const lease of [renewed, granted, unknown]) store.put(put(lease, '', { lease }));
     await using file = await openBase(base, engine);
     const leases = new Map([renewed, granted, ended].map((id) => [BigInt(id), 900]));
-    await appendChanges(file, engine, [watch(store, baseRevision)], leases);
+    await appendChanges(await openForChanges(file, engine), [watch(store, baseRevision)], leases);
     expect(listLeases((await readBack(engine, store.revision)).store)).toEqual({
       [old]: { ttl: 300, keys: [old] },
       [renewed]: { ttl: 900, keys: [renewed] },
@@ -128,7 +131,7 @@ describe.each(engineTypes)('a state of %s', (engine) => {
       const after = store.revision;
       for (let at = 0; at < count; at++) store.put(put(`key ${at}`, 'x'.repeat(at < 3 ? 1_200_000 : at)));
       if (count === 0) store.deleteRange(del(all));
-      await appendChanges(file, engine, [watch(store, after)], new Map());
+      await appendChanges(await openForChanges(file, engine), [watch(store, after)], new Map());
       const { store: rebuilt } = await readBack(engine, store.revision);
       expect([rebuilt.keys, hashOf(rebuilt)]).toEqual([store.keys, hashOf(store)]);
     }
@@ -137,7 +140,7 @@ describe.each(engineTypes)('a state of %s', (engine) => {
   test('stays as it is without changes', async () => {
     await using file = await openBase(stateOf(storeOf([put('a', '1')], true)), engine);
     const before = readFileSync(path);
-    expect(await appendChanges(file, engine, [[]], new Map())).toEqual({ revision: 2, count: 0 });
+    expect(await appendChanges(await openForChanges(file, engine), [[]], new Map())).toEqual({ revision: 2, count: 0 });
     expect(readFileSync(path)).toEqual(before);
   });
 
@@ -157,7 +160,7 @@ describe.each(engineTypes)('a state of %s', (engine) => {
     ['a put is called a deletion', [{ ...b, isDeletion: true }], 'CHANGES_INVALID', 'an impossible record'],
   ])('is refused if %s', async (_, changes, code, message) => {
     await using file = await openBase(base, engine);
-    await expect(appendChanges(file, engine, [changes], new Map())).rejects.toMatchObject({
+    await expect(appendChanges(await openForChanges(file, engine), [changes], new Map())).rejects.toMatchObject({
       code: `ARCHIVE_${code}`,
       message: expect.stringContaining(message),
     });
@@ -167,7 +170,7 @@ describe.each(engineTypes)('a state of %s', (engine) => {
 describe('the file for a member', () => {
   const appendPut = async (base: Buffer, engine: EngineType, value = '') => {
     const file = await openBase(base, engine);
-    await appendChanges(file, engine, [watch(storeOf([put('a', value)], true), 1)], new Map());
+    await appendChanges(await openForChanges(file, engine), [watch(storeOf([put('a', value)], true), 1)], new Map());
     return file;
   };
 
@@ -177,6 +180,17 @@ describe('the file for a member', () => {
     const { header, sections } = await restoreStore([readFileSync(path)]);
     expect(header).toMatchObject({ index: 7, term: 2, attachment: { kept: true } });
     expect([...sections]).toEqual([['users', users]]);
+  });
+
+  test('of the embedded engine keeps its records in place when its revision gains a digit', async () => {
+    const store = storeOf([put('a', 'a value')], true);
+    const attachment = { members: { '1': { peerUrls: ['http://a:2380'] } } };
+    const base = Buffer.concat([...store.snapshot({ index: 7, term: 2, attachment }).slices()]);
+    for (let at = 0; at < 10; at++) store.put(put(`key ${at}`, ''));
+    await using file = await openBase(base, 'Embedded');
+    await appendChanges(await openForChanges(file, 'Embedded'), [watch(store, 2)], new Map());
+    expect(readFileSync(path).indexOf('a value')).toBe(base.indexOf('a value'));
+    expect(keysAt((await readBack('Embedded', 12)).store, 0)).toEqual(keysAt(store, 0));
   });
 
   test('of the embedded engine never has the size of one that ends with a SHA-256', async () => {
@@ -194,7 +208,7 @@ describe('the file for a member', () => {
     base[base.indexOf('a value')] = 0;
     store.put(put('b', ''));
     await using file = await openBase(base, 'Embedded');
-    await appendChanges(file, 'Embedded', [watch(store, 2)], new Map());
+    await appendChanges(await openForChanges(file, 'Embedded'), [watch(store, 2)], new Map());
     await expect(restoreStore([readFileSync(path)])).rejects.toThrow('the checksum is not that of the bytes');
   });
 

@@ -16,7 +16,7 @@ import {
   type ReadRecords,
 } from '../digest/digest-file.ts';
 import { Positions } from '../digest/positions.ts';
-import type { StateHistory } from '../state-history.ts';
+import type { OnChange, StateHistory } from '../state-history.ts';
 import { headerLengthAt, preambleBytes, recordMarker, type StateHeader } from './state-reader.ts';
 
 /** Magic, version and two lengths. Then comes the header, as long as the second length says, and then the records. */
@@ -49,15 +49,14 @@ export async function openEmbeddedHistory(file: FileHandle): Promise<StateHistor
   const state = { fd: file.fd, sizeBytes: (await file.stat()).size };
   const { compactRevision, revision: newest } = headerIn(file.fd).fields;
   const record = new StateRecord();
-  /** `at` and `position`: where the record begins in the buffer and in the file. */
-  const readValue = (at: number, position: number) =>
-    readWhole(state.fd, Buffer.allocUnsafe(record.valueEnd - record.valueAt), position + record.valueAt - at);
   return {
     oldest: Math.max(1, compactRevision),
     newest,
     changes: (onChange) =>
       readRecords(state, record, (buffer, at, position) =>
-        onChange(buffer, record, record.modRevision, record.version === 0, () => readValue(at, position)),
+        onChange(buffer, record, record.modRevision, record.version === 0, () =>
+          record.readValue(state.fd, position - at),
+        ),
       ),
     fingerprint: async (revision, options) => ({ revision, ...(await digestState(file, options, revision)) }),
     places: () => new Positions(state.sizeBytes, leastBytes),
@@ -65,7 +64,7 @@ export async function openEmbeddedHistory(file: FileHandle): Promise<StateHistor
       let crc = crc32c(0, Buffer.from('key'));
       const onRecord = (buffer: Buffer, at: number, position: number) => {
         if (!live.has(position)) return;
-        for (const part of asInEtcd(record, buffer, readValue(at, position))) crc = crc32c(crc, part);
+        for (const part of asInEtcd(record, buffer, record.readValue(state.fd, position - at))) crc = crc32c(crc, part);
       };
       await inTurns(readRecords(state, record, onRecord, revision), signal);
       return crc;
@@ -84,17 +83,13 @@ function asInEtcd(record: StateRecord, buffer: Buffer, value: Buffer): readonly 
   return [revisionKey(modRevision, sub), head.finish(), value, ...tail];
 }
 
-/** Calls back for each record, without its value. Resolves to where the records end in the file. */
-export async function walkRecords(
-  file: FileHandle,
-  onRecord: (buffer: Buffer, record: DigestedRecord) => void,
-  signal?: AbortSignal,
-): Promise<number> {
+/** Calls back for each change. Resolves to where the records end in the file. */
+export async function walkRecords(file: FileHandle, onChange: OnChange, signal?: AbortSignal): Promise<number> {
   const state = { fd: file.fd, sizeBytes: (await file.stat()).size };
   const record = new StateRecord();
   let { end } = headerIn(file.fd);
   const reading = readRecords(state, record, (buffer, at, position) => {
-    onRecord(buffer, record);
+    onChange(buffer, record, record.modRevision, record.version === 0, () => record.readValue(state.fd, position - at));
     end = position + record.valueEnd - at;
   });
   await inTurns(reading, signal);
@@ -121,25 +116,42 @@ class StateRecord implements DigestedRecord {
   sub = 0;
   version = 0;
   lease: string | bigint = '0';
+  #at = 0;
 
   /** Throws when the bytes end before the value begins. */
   read(buffer: Buffer, from: number, length: number): void {
-    const reader = new BinaryReader(buffer.subarray(from, from + length));
-    const number = () => Number(reader.uint64());
-    reader.pos = 1;
-    this.modRevision = number();
-    this.sub = number();
-    const keyLength = number();
-    this.keyAt = from + reader.pos;
+    const end = from + length;
+    this.#at = from + 1;
+    this.modRevision = this.#number(buffer, end);
+    this.sub = this.#number(buffer, end);
+    const keyLength = this.#number(buffer, end);
+    this.keyAt = this.#at;
     this.keyEnd = this.keyAt + keyLength;
-    reader.pos += keyLength;
-    this.version = number();
+    this.#at = this.keyEnd;
+    this.version = this.#number(buffer, end);
     const isDeletion = this.version === 0;
-    this.createRevision = isDeletion ? 0 : number();
-    this.lease = isDeletion ? '0' : reader.int64();
-    const valueLength = isDeletion ? 0 : number();
-    this.valueAt = from + reader.pos;
+    this.createRevision = isDeletion ? 0 : this.#number(buffer, end);
+    const leaseAt = this.#at;
+    const hasLease = !isDeletion && this.#number(buffer, end) !== 0;
+    this.lease = hasLease ? new BinaryReader(buffer.subarray(leaseAt, this.#at)).int64() : 0n;
+    const valueLength = isDeletion ? 0 : this.#number(buffer, end);
+    this.valueAt = this.#at;
     this.valueEnd = this.valueAt + valueLength;
+  }
+
+  /** `bufferAt`: where in the file the buffer begins that the record was read from. */
+  readValue(fd: number, bufferAt: number): Buffer {
+    return readWhole(fd, Buffer.allocUnsafe(this.valueEnd - this.valueAt), bufferAt + this.valueAt);
+  }
+
+  /** The library's reader makes a bigint of each number, which is slow for millions of records. */
+  #number(buffer: Buffer, end: number): number {
+    for (let value = 0, scale = 1; this.#at < end && scale < 2 ** 64; scale *= 128) {
+      const byte = buffer[this.#at++]!;
+      value += (byte & 0x7f) * scale;
+      if (byte < 0x80) return value;
+    }
+    throw new RangeError('a number in a record has no end');
   }
 }
 

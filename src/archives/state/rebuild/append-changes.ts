@@ -8,9 +8,11 @@ import type { Change, Leases } from '../../changes/change-entries.ts';
 import { RecordView } from '../../format/etcd/record-view.ts';
 import { momentMissing, unknownLeaseSeconds } from '../../format/moment.ts';
 import { ArchiveError } from '../../format/types.ts';
+import type { OnChange } from '../state-history.ts';
 import { openEmbeddedEnd } from './embedded-end.ts';
 import { openEtcdEnd } from './etcd-end.ts';
 import { LeasedKeys } from './leased-keys.ts';
+import type { StateEnd } from './state-end.ts';
 
 export interface Appended {
   /** The state's revision now. */
@@ -23,8 +25,28 @@ const openEnd = { Embedded: openEmbeddedEnd, Etcd: openEtcdEnd } satisfies Recor
 /** Bytes of records that wait in memory. */
 const flushBytes = 1024 * 1024;
 
+interface OpenedForChanges {
+  readonly end: StateEnd;
+  readonly leased: LeasedKeys;
+}
+
+/** Walks the records of a state once, and shows them to `onChange` too. `engine`: whose form the file has. */
+export async function openForChanges(
+  file: FileHandle,
+  engine: EngineType,
+  onChange?: OnChange,
+  signal?: AbortSignal,
+): Promise<OpenedForChanges> {
+  const leased = new LeasedKeys();
+  const note: OnChange = (buffer, record, revision, isDeletion, readValue) => {
+    leased.note(buffer, record);
+    onChange?.(buffer, record, revision, isDeletion, readValue);
+  };
+  return { end: await openEnd[engine](file, note, signal), leased };
+}
+
 /**
- * Changes `file` in place; after a failure it is useless. `engine`: whose form the file has. Changes of either engine fit both forms. The file
+ * Changes the file in place; after a failure it is useless. Changes of either engine fit both forms. The file
  * loses the SHA-256 that follows a snapshot, since that would take another pass over it: `sealDatabase` adds it.
  *
  * `changes`: whole revisions, beginning with the one after the state's, in pieces of any size. A piece is not used once the next was asked for.
@@ -34,14 +56,11 @@ const flushBytes = 1024 * 1024;
  * that it still holds a lock. So the new state has exactly the leases that have keys.
  */
 export async function appendChanges(
-  file: FileHandle,
-  engine: EngineType,
+  { end, leased }: OpenedForChanges,
   changes: AsyncIterable<Iterable<Change>> | Iterable<Iterable<Change>>,
   leases: Leases,
   signal?: AbortSignal,
 ): Promise<Appended> {
-  const leased = new LeasedKeys();
-  const end = await openEnd[engine](file, leased, signal);
   const fields = new RecordView();
   let { revision } = end;
   // The state's own last revision is whole.

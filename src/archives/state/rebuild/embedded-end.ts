@@ -19,7 +19,7 @@ import {
   sectionMarker,
   trailerMarker,
 } from '../embedded/state-reader.ts';
-import type { LeasedKeys } from './leased-keys.ts';
+import type { OnChange } from '../state-history.ts';
 import type { GrantedLease, StateEnd } from './state-end.ts';
 
 const [formatAt, sizeAt] = [8, 9];
@@ -30,11 +30,11 @@ const checksumBytes = 4;
 const recordOverhead = 1 + 7 * 10;
 const movedBytes = 4 * 1024 * 1024;
 
-/** `leased` learns the keys that the file has. */
-export async function openEmbeddedEnd(file: FileHandle, leased: LeasedKeys, signal?: AbortSignal): Promise<StateEnd> {
+/** `onChange` gets the changes that the file has. */
+export async function openEmbeddedEnd(file: FileHandle, onChange: OnChange, signal?: AbortSignal): Promise<StateEnd> {
   const { fields: header, end: recordsAt } = headerIn(file.fd);
   const head = readWhole(file.fd, Buffer.alloc(recordsAt), 0);
-  const recordsEnd = await walkRecords(file, leased.note, signal);
+  const recordsEnd = await walkRecords(file, onChange, signal);
   const tail = readWhole(file.fd, Buffer.alloc(Number(head.readBigUInt64LE(sizeAt)) - recordsEnd), recordsEnd);
   const sections = readSections(head, tail);
   const leases = JSON.parse(sections.get('leases')?.toString() ?? '[]') as [id: string, ttl: number][];
@@ -102,7 +102,10 @@ function setLeases(sections: Map<string, Buffer>, granted: readonly GrantedLease
 
 /** Never shorter than the old head: spaces at the end change nothing in JSON. `bodyBytes`: what follows, without the checksum. */
 function encodeHead(old: Buffer, header: StateHeader, hasSections: boolean, bodyBytes: number): Buffer {
-  const json = Buffer.from(JSON.stringify(header));
+  let json = Buffer.from(JSON.stringify(header));
+  // A longer head would move the whole file. The old members make room: each restore replaces them.
+  if (preambleBytes + json.length > old.length && header.attachment?.members !== undefined)
+    json = Buffer.from(JSON.stringify({ ...header, attachment: { ...header.attachment, members: {} } }));
   const head = Buffer.alloc(Math.max(old.length, preambleBytes + json.length), ' ');
   old.copy(head, 0, 0, formatAt);
   head[formatAt] = hasSections ? formats.withSections : formats.plain;

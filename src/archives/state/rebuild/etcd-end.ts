@@ -9,20 +9,20 @@ import { BoltWriter } from '../../format/etcd/bolt-writer.ts';
 import { piecesOf, readAt } from '../../format/file.ts';
 import { inTurns } from '../digest/digest-file.ts';
 import { openEtcdHistory } from '../etcd/etcd-history.ts';
-import type { LeasedKeys } from './leased-keys.ts';
+import type { OnChange } from '../state-history.ts';
 import type { StateEnd } from './state-end.ts';
 
 const keyTag = 0x0a;
 const ttlField = 2;
 
-/** `leased` learns the keys that the file has. */
-export async function openEtcdEnd(file: FileHandle, leased: LeasedKeys, signal?: AbortSignal): Promise<StateEnd> {
+/** `onChange` gets the changes that the file has. */
+export async function openEtcdEnd(file: FileHandle, onChange: OnChange, signal?: AbortSignal): Promise<StateEnd> {
   const history = await openEtcdHistory(file);
   const bolt = await Bolt.open((position, length) => readAt(file, position, length));
   const leases = new Map<string, number>();
   for await (const [id, lease] of (await bolt.bucket('lease'))?.entries(mostLeasePages) ?? [])
     leases.set(String(Buffer.from(id).readBigInt64BE()), readTtl(lease));
-  if (leases.size > 0) await inTurns(history.changes(leased.note), signal);
+  await inTurns(history.changes(onChange), signal);
   const writer = new BoltWriter(file, bolt);
   const records = await writer.extend('key');
   return {
