@@ -29,6 +29,8 @@ export interface StateHistory extends History {
    * compacted: see `EngineProfile.raisedHash`. `live`: as `fingerprint` of this revision has filled it.
    */
   recordsHash(revision: number, live: Positions, signal?: AbortSignal): Promise<number>;
+  /** The most bytes that the file of a member takes once it is taken back to this earlier revision. Only for etcd, whose quota counts them. */
+  measureAt?(revision: number, signal?: AbortSignal): Promise<number>;
 }
 
 /** Enough to list changes. It can be made of several states. */

@@ -8,6 +8,7 @@ import { readAt } from '../../format/file.ts';
 import { inTurns } from '../digest/digest-file.ts';
 import { Positions } from '../digest/positions.ts';
 import type { StateHistory } from '../state-history.ts';
+import { measureShrunk } from './shrink-database.ts';
 import { digestBackend } from './snapshot-file.ts';
 
 /** The shortest record, with its revision. */
@@ -35,6 +36,7 @@ export async function openEtcdHistory(file: FileHandle): Promise<StateHistory> {
       revision,
       ...(await digestBackend(read, place, options, revision)),
     }),
+    measureAt: (revision, signal) => measureShrunk(file, revision, signal),
     places: () => new Positions(place.sizeBytes, leastBytes),
     recordsHash: async (revision, live, signal) => {
       let crc = crc32c(0, Buffer.from('key'));

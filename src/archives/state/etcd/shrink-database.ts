@@ -11,6 +11,8 @@ import { inTurns } from '../digest/digest-file.ts';
 
 /** If more than this share of a file would remain, a plain copy is better: it is much faster. */
 const MAX_SHARE = 0.9;
+/** For the pages that a restore adds afterwards: members, alarms and leases. */
+const SPARE_BYTES = 128 * 1024;
 const FLUSH_BYTES = 1024 * 1024;
 
 /** Fills the empty file `target`. Resolves to false, and writes nothing, if that would save little. */
@@ -27,7 +29,7 @@ export async function shrinkDatabase(
 
 /** No database with this history is larger after `shrinkDatabase`, however many free pages it had. In bytes. */
 export async function measureShrunk(source: FileHandle, until: number, signal?: AbortSignal): Promise<number> {
-  return Math.ceil((await rewrite(source, undefined, until, signal)) / MAX_SHARE);
+  return Math.ceil((await rewrite(source, undefined, until, signal)) / MAX_SHARE) + SPARE_BYTES;
 }
 
 /** Resolves to the new size. Without `target`, it only counts. */

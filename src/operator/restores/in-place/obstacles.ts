@@ -11,6 +11,7 @@ import { lastLineageOf } from '../../resources/kept-aside.ts';
 import { CONFIRMED } from '../../resources/labels.ts';
 import { lockedAgainst } from '../../resources/lock.ts';
 import { diskOf, memberNames } from '../../resources/names.ts';
+import { isReading } from '../../resources/outcome.ts';
 import { storeFor } from '../../resources/store-readiness.ts';
 import { inUnits } from '../../resources/units.ts';
 import { wantsUsers } from '../../resources/users-state.ts';
@@ -85,7 +86,13 @@ export function suspensionOf(target: Live<RaftCluster>): Obstacle | undefined {
 
 /** Why the members could not start with these data, or could take no writes with them. */
 export function goalObstacle(observed: WithCluster, goal: Goal): Obstacle | undefined {
-  return storeObstacle(observed, goal) ?? quotaObstacle(observed, goal) ?? roomObstacle(observed, goal);
+  const found = storeObstacle(observed, goal) ?? quotaObstacle(observed, goal) ?? roomObstacle(observed, goal);
+  if (found === undefined || !isReading(observed.restore)) return found;
+  // First, since a message may end with a command.
+  return {
+    ...found,
+    message: `compactions of the cluster wait until this restore ends or is deleted, and ${found.message}`,
+  };
 }
 
 function storeObstacle({ restore, store }: WithCluster, { origin: { archive } }: Goal): Obstacle | undefined {
@@ -95,14 +102,15 @@ function storeObstacle({ restore, store }: WithCluster, { origin: { archive } }:
   );
 }
 
-/** etcd counts the size of its file, which a restore does not make smaller. An archive was checked when it was verified. */
-function quotaObstacle({ target }: WithCluster, { origin, sizeBytes }: Goal): Obstacle | undefined {
+/** etcd counts the size of its file, which shrinks if the moment has much less data. An archive was checked when it was verified. */
+function quotaObstacle({ restore, target }: WithCluster, { origin, sizeBytes: present }: Goal): Obstacle | undefined {
+  const sizeBytes = Math.min(present, restore.status?.archive?.stateBytes ?? present);
   const quota = quotaOf(target);
   if (origin.archive || profileOf(target.spec.engine.type).quotaBounds !== 'sizeBytes' || sizeBytes < quota)
     return undefined;
   return {
     reason: 'QuotaTooSmall',
-    message: `the restored database would take ${inUnits(sizeBytes)}, as the one that it is made of, and the quota is ${inUnits(quota)}: every write would be refused. Set spec.engine.quotaBytes of RaftCluster "${target.metadata.name}" to more, and the restore goes on`,
+    message: `the restored database would take up to ${inUnits(sizeBytes)}, and the quota is ${inUnits(quota)}: every write would be refused. Set spec.engine.quotaBytes of RaftCluster "${target.metadata.name}" to more, and the restore goes on`,
   };
 }
 

@@ -16,7 +16,7 @@ import { planEnd, planProgress } from '../restore-status.ts';
 import type { RestoreObserved, RestorePlan } from '../restore-types.ts';
 export interface SafetyFacts {
   readonly safety?: Live<RaftSnapshot> | undefined;
-  /** An earlier restore of this name has left its snapshot. */
+  /** An earlier restore of this name has left its snapshot, or the archive of it. */
   readonly isSafetyNameTaken?: boolean;
   readonly safetyStore?: Live<RaftSnapshotStore> | undefined;
 }
@@ -25,7 +25,10 @@ export function observeSafety(views: Views, restore: Live<RaftRestore>): SafetyF
   const { name, uid } = restore.metadata;
   const names = [safetyName(name), secondName(restore)];
   const found = names.map((one) => views.snapshots.get(keyBeside(restore, one)));
-  const safety = found.find((one) => one?.metadata.annotations?.[RESTORE_UID] === uid);
+  const [first, second] = found.map((one) => (one?.metadata.annotations?.[RESTORE_UID] === uid ? one : undefined));
+  // Only its Job can tell that the store still has an archive of that name.
+  const isRejected = findCondition(first?.status?.conditions, 'Complete')?.reason === 'Rejected';
+  const safety = second ?? (isRejected ? undefined : first);
   return {
     safety,
     isSafetyNameTaken: found[0] !== undefined && found[0] !== safety,

@@ -1,5 +1,5 @@
 /** Makes the data of an etcd member out of those that it had in an earlier lineage. */
-import { constants, copyFile, open } from 'node:fs/promises';
+import { constants, copyFile, type FileHandle, open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { historyIn } from '../../../archives/format/etcd/backend-facts.ts';
 import { Bolt, CorruptBoltError, mostLeasePages, type ReadAt } from '../../../archives/format/etcd/bolt.ts';
@@ -7,6 +7,7 @@ import { readRecords, revisionBytes, type StoredRecord } from '../../../archives
 import { readAt } from '../../../archives/format/file.ts';
 import { restoredRevision } from '../../../archives/format/restored-revision.ts';
 import { inTurns } from '../../../archives/state/digest/digest-file.ts';
+import { shrinkDatabase } from '../../../archives/state/etcd/shrink-database.ts';
 import { readHeldFacts } from '../../../archives/state/etcd/users-and-alarms.ts';
 import { syncedMeanwhile } from '../../../base/durable-files.ts';
 import { type BegunWith, shutId } from '../../../base/lineage.ts';
@@ -30,8 +31,13 @@ export async function renewMember(
   const revision = member.revision ?? restoredRevision(until);
   // What is cut has to be read: that is spared where nothing is.
   const cut = until < newest ? until : undefined;
+  const fill = async (database: FileHandle) => {
+    await using source = await open(databaseIn(from));
+    if (cut !== undefined && (await shrinkDatabase(source, database, cut))) return;
+    await copyFile(databaseIn(from), databaseIn(into), constants.COPYFILE_FICLONE);
+  };
   const making = makeMember(into, { ...member, revision, until: cut }, (database) =>
-    syncedMeanwhile(database, copyFile(databaseIn(from), databaseIn(into), constants.COPYFILE_FICLONE)),
+    syncedMeanwhile(database, fill(database)),
   );
   // Several members are compared with each other once they run.
   const isAlone = !member.initialCluster.includes(',');

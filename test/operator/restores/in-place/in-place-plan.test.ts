@@ -7,8 +7,9 @@ import { CONFIRMED, LINEAGE } from '../../../../src/operator/resources/labels.ts
 import { goalOf } from '../../../../src/operator/restores/in-place/goal.ts';
 import type { AnyRestoreObserved } from '../../../../src/operator/restores/restore-plan.ts';
 import { planRestore } from '../../../../src/operator/restores/restore-plan.ts';
-import { safetyName } from '../../../../src/operator/restores/source/safety-snapshot.ts';
+import { observeSafety, safetyName } from '../../../../src/operator/restores/source/safety-snapshot.ts';
 import { hashOf } from '../../../../src/operator/runtime/manifests.ts';
+import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import {
   clusterOf,
   completeJob,
@@ -26,6 +27,7 @@ import {
   restoreOf,
   settings,
   snapshotOf,
+  view,
 } from '../../resources/objects.ts';
 
 const serving: RaftClusterStatus = {
@@ -228,6 +230,37 @@ describe('before the data of a cluster are replaced', () => {
     expect(completeIn(look({ restore, safety }))).toMatchObject({
       reason: 'Failed',
       message: expect.stringMatching(/disk full/),
+    });
+  });
+
+  test('the snapshot gets another name if the store has an archive of the first, and that only once', () => {
+    const restore = restoreInto(moment, verified, { safetyStoreName: 's' });
+    const annotations = { 'raftsman.dev/restore-uid': restore.metadata.uid };
+    const rejected = { completionTime: 'x', conditions: [condition('Complete', 'False', 'Rejected', 'taken before')] };
+    const first = snapshotOf('r-before', {}, rejected, { annotations });
+    const lookWith = (...all: (typeof first)[]) =>
+      look({ restore, ...observeSafety(fakeDependencies({ views: { snapshots: view(...all) } }).views, restore) });
+    const name = actionsOf(lookWith(first)).find((one) => one.kind === 'createSnapshot')?.snapshot.metadata.name ?? '';
+    expect(name).toMatch(/^r-before-\w{5}$/);
+    const complete = { completionTime: 'x', conditions: [condition('Complete', 'True', 'Succeeded')] };
+    expect(actionsOf(lookWith(first, snapshotOf(name, {}, complete, { annotations }))).map(({ kind }) => kind)).toEqual(
+      actionsOf(look({ restore: restoreInto(moment, verified) })).map(({ kind }) => kind),
+    );
+    expect(completeIn(lookWith(first, snapshotOf(name, {}, rejected, { annotations })))?.reason).toBe('Failed');
+  });
+
+  test('a full etcd waits only if the moment does not fit either, and then says that compactions wait too', () => {
+    const lookWith = (stateBytes: number) =>
+      completeIn(
+        look({
+          restore: restoreInto(moment, { ...verified, startTime: before, archive: { revision: 41, stateBytes } }),
+          ...target({ engine: { type: 'Etcd', quotaBytes: 20_000_000 } }, { ...serving, sizeBytes: 21_000_000 }),
+        }),
+      );
+    expect(lookWith(100_000)?.reason).not.toBe('QuotaTooSmall');
+    expect(lookWith(20_500_000)).toMatchObject({
+      reason: 'QuotaTooSmall',
+      message: expect.stringContaining('compactions of the cluster wait'),
     });
   });
 
