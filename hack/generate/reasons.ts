@@ -336,7 +336,7 @@ export const reasons: Vocabulary['reasons'] = {
       'The cluster has no majority. [Recover it](../recover/lost-majority.md) first, or restore into a new cluster.',
     VolumesTooSmall: '[Make the disks larger](../run/disks.md#making-disks-larger). The message says how large.',
     QuotaTooSmall:
-      'Raise `spec.engine.quotaBytes` of the cluster. etcd counts the size of its file, which a restore to a moment does not reduce.',
+      'Raise `spec.engine.quotaBytes` of the cluster. etcd counts the size of its file, and that of this moment may not fit. Or delete the RaftRestore, and restore an earlier moment. Compactions wait meanwhile.',
     Saving: 'A snapshot of the present data is being taken first.',
     Shutting: 'Members begin to refuse writes. No data have changed yet.',
     Replacing: 'The members are starting with the [restored data](../recover/restore.md#if-it-stops-in-the-middle).',

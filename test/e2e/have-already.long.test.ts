@@ -7,8 +7,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { s3, s3Address } from '../../hack/kubernetes/s3.ts';
-import { openStore } from '../../src/archives/stores/open-store.ts';
 import { patientClient } from '../etcd/client.ts';
+import { mainFile } from '../setup/program.ts';
 import { differences, readData, type Written, writeData } from './data.ts';
 import { bringEtcd } from './etcd-images.ts';
 import { operatorMetrics } from './install.ts';
@@ -29,7 +29,8 @@ beforeAll(() => bringEtcd(['3.5.36']), patienceMs);
 
 /** Runs `work` for a reader who has told the operator where `theirs` is, as the page says. */
 async function withReader(theirs: Theirs, page: string, work: (reader: Reader) => Promise<void>): Promise<void> {
-  const reader = await Reader.of(kubeconfig(), theirs.places, theirs.files);
+  const places = { ...theirs.places, 'raftsman archive': `${process.execPath} ${mainFile} archive` };
+  const reader = await Reader.of(kubeconfig(), places, theirs.files);
   try {
     await reader.follow(page, 'Tell Raftsman where it is');
     await work(reader);
@@ -77,7 +78,7 @@ async function kubeadm(): Promise<void> {
     await reader.follow(page, 'When certificates are renewed');
     const { labels } = (await kubectl.get('secret', 'etcd-access'))!.metadata;
     expect(labels).toEqual({ 'raftsman.dev/cluster-credentials': 'true' });
-    await downloadNewestArchive('demo/etcd-backup/theirs/', join(reader.folder, 'ARCHIVE'));
+    await saveStore(join(reader.folder, 'store.yaml'));
     await reader.follow(page, 'When this Kubernetes is lost');
     const anew = await onData(theirs.places[DATA]!, readData);
     expect(differences(written.expected, anew.items)).toEqual([]);
@@ -217,20 +218,10 @@ async function defragmented(kubectl: Kubectl): Promise<void> {
   );
 }
 
-/** Downloads the newest archive below `prefix` from the bucket of the node's S3 server. */
-async function downloadNewestArchive(prefix: string, file: string): Promise<void> {
-  const endpoint = `http://${s3Address(localNode(kubeconfig()).addresses)}:${s3.port}`;
-  const store = openStore(
-    { s3: { bucket: s3.bucket, endpoint, region: 'us-east-1', forcePathStyle: true } },
-    { environment: { AWS_ACCESS_KEY_ID: s3.accessKeyId, AWS_SECRET_ACCESS_KEY: s3.secretAccessKey } },
-  );
-  try {
-    let newest = '';
-    for await (const { key } of store.list(prefix)) newest = key;
-    await writeFile(file, (await store.get(newest)).chunks);
-  } finally {
-    store.close();
-  }
+/** The reader's store with its Secret, at the address that it has outside of the Kubernetes. */
+function saveStore(file: string): Promise<void> {
+  const address = `${s3Address(localNode(kubeconfig()).addresses)}:${s3.port}`;
+  return writeFile(file, pageOf('examples/store-s3.yaml').replace('s3.s3.svc:7070', address));
 }
 
 test.concurrent(
