@@ -55,6 +55,9 @@ export const changesStatus = Type.Object(
   {
     storeName: Type.Optional(text('The RaftSnapshotStore that these figures describe.', 63)),
     clusterId: Type.Optional(text('The ID of the cluster whose changes are being archived.', 64)),
+    historyId: Type.Optional(
+      text('The folder of the changes, such as ID-2, if an external etcd was restored and has kept its ID.', 80),
+    ),
     archivedRevision: Type.Optional(count('The newest revision in the store.')),
     safeUntil: Type.Optional(time('All writes until this time are in the store.')),
     atRiskSeconds: Type.Optional(
@@ -73,6 +76,25 @@ export const changesStatus = Type.Object(
     needsSnapshotAfter: Type.Optional(
       count(
         'The policy is about to take a snapshot, because the changes need one of at least this revision to build on.',
+      ),
+    ),
+    wantsSnapshotFor: Type.Optional(
+      text(
+        'The policy is about to take a snapshot for what the changes lack: Users, or the Times of undated changes.',
+        32,
+      ),
+    ),
+    undated: Type.Optional(
+      listOf(
+        Type.Object(
+          { from: time('The last time before the period.'), until: time('The first time after it.') },
+          { description: 'A period whose changes were archived late.' },
+        ),
+        {
+          description:
+            'The periods whose moments can be restored by revision, but not by time, because no snapshot has their times.',
+          maxItems: MOST_GAPS,
+        },
       ),
     ),
     updateTime: Type.Optional(time('The time when these figures were written.')),
@@ -97,10 +119,18 @@ export function describeRisk(atRiskSeconds: number): Pick<ChangesStatus, 'atRisk
   return { atRiskSeconds, atRisk: `${Math.floor(atRiskSeconds / size)}${unit}` };
 }
 
+const series = {
+  firstTime: time('The time of the first snapshot in the present series.'),
+  lastTime: time('The time of the last one.'),
+};
+
 export const snapshotsForChanges = Type.Object(
   {
-    firstTime: time('The time of the first snapshot in the present series.'),
-    lastTime: time('The time of the last one.'),
+    ...series,
+    historyId: Type.Optional(text('The history of the cluster that they were for. A new one begins a new series.', 80)),
+    wanted: Type.Optional(
+      Type.Object(series, { description: 'The separate series for status.changes.wantsSnapshotFor.' }),
+    ),
   },
   {
     description:

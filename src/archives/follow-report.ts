@@ -83,6 +83,12 @@ const clusterSchema = Type.Object({
   gaps: Type.Array(gapSchema),
   /** A snapshot of at least this revision is needed: the changes have no base, or there is a gap to close. */
   needsSnapshotAfter: Type.Optional(count),
+  /** The newest moment can be restored, but the snapshots lack the present users, or the times of `undated`. */
+  wantsSnapshotFor: Type.Optional(Type.Enum(['Users', 'Times'])),
+  /** The changes of these stretches are archived, but nothing tells when they happened. */
+  undated: Type.Optional(Type.Array(Type.Object({ from: time, until: time }))),
+  /** What the last `GET /changes?CLUSTER=STAMP` said. A new one makes the pod list the snapshots. Older pods have none. */
+  snapshotsStamp: Type.Optional(Type.String()),
   /** Received, and not in the store yet. */
   waitingBytes: count,
   /** How far the pod's clock is ahead of the store's, or behind it if negative. Absent below 30 s. Moments by time are off by that much. */

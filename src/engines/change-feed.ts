@@ -10,6 +10,20 @@ export interface WatchedChange extends Change {
 export interface Position {
   readonly clusterId: string;
   readonly revision: number;
+  /** Behind a proxy, each call may reach another member. */
+  readonly memberId: string;
+}
+
+/** How far a member's Raft log is committed. */
+export interface LogPosition {
+  readonly memberId: string;
+  readonly index: number;
+}
+
+export interface UsersStamp {
+  readonly isOn: boolean;
+  /** Changes with users and roles, as far as the member tells them. Empty while authentication is off. */
+  readonly digest: string;
 }
 
 export interface WatchOptions {
@@ -17,6 +31,8 @@ export interface WatchOptions {
   readonly clusterId: string;
   /** Lifts the limit of 64 MiB for one answer. etcd takes quadratic time to split an answer, so use it only after `ENGINE_TOO_LARGE`. */
   readonly inFragments: boolean;
+  /** The revision `after` is the present one, and may be too large to fetch. */
+  readonly isFromNow?: boolean;
   /** Until the watch has begun. */
   readonly timeoutMs: number;
 }
@@ -37,6 +53,9 @@ export interface ChangeFeed {
   isLeader(timeoutMs: number): Promise<boolean>;
   /** Linearizable: a member that is cut off does not answer. */
   readPosition(timeoutMs: number): Promise<Position>;
+  /** Undefined if the member does not tell it to this user, or is no etcd. */
+  readLog(timeoutMs: number): Promise<LogPosition | undefined>;
+  readUsers(timeoutMs: number): Promise<UsersStamp>;
   /** The key's record at a revision, or at the present one for 0. `ENGINE_REVISION_UNAVAILABLE` if that is compacted. */
   readRecord(key: Uint8Array, revision: number, timeoutMs: number): Promise<Buffer | undefined>;
   /** For how many seconds the lease was granted. Undefined if it has ended. */

@@ -11,10 +11,13 @@ import {
   type ChangeFeed,
   type ChangeWatch,
   CompactedError,
+  type LogPosition,
   type Position,
+  type UsersStamp,
   type WatchedChange,
   type WatchOptions,
 } from './change-feed.ts';
+import { UsersStamps } from './users-stamp.ts';
 import { WholeRevisions } from './whole-revisions.ts';
 
 /** One zero byte is the smallest key, and as the end of a range it means all keys. */
@@ -25,8 +28,13 @@ export class EtcdFeed implements ChangeFeed {
   readonly #client: EtcdClient;
   readonly #translate: (error: unknown) => unknown;
   readonly #closed = new AbortController();
+  readonly #users: UsersStamps;
+  readonly #hasEtcdLog: boolean;
 
-  constructor(client: EtcdClient, translate: (error: unknown) => unknown, mostBehind: number) {
+  /** `hasEtcdLog`: each revision, and each question about users, takes an entry of the member's log. */
+  constructor(client: EtcdClient, translate: (error: unknown) => unknown, mostBehind: number, hasEtcdLog: boolean) {
+    this.#hasEtcdLog = hasEtcdLog;
+    this.#users = new UsersStamps(client, hasEtcdLog);
     this.mostBehind = mostBehind;
     this.#client = client;
     this.#translate = translate;
@@ -41,7 +49,27 @@ export class EtcdFeed implements ChangeFeed {
   async readPosition(timeoutMs: number): Promise<Position> {
     const { header } = await this.#ask(timeoutMs, (limits) => this.#client.readHeader(limits));
     if (header === undefined) throw new EngineError('ENGINE_REFUSED', 'the member answers without a header');
-    return { clusterId: hexId(header.clusterId), revision: header.revision };
+    return { clusterId: hexId(header.clusterId), revision: header.revision, memberId: header.memberId };
+  }
+
+  async readLog(timeoutMs: number): Promise<LogPosition | undefined> {
+    if (!this.#hasEtcdLog) return undefined;
+    try {
+      const { header, raftIndex } = await this.#ask(timeoutMs, (limits) => this.#client.status(limits));
+      return header && raftIndex > 0 ? { memberId: header.memberId, index: raftIndex } : undefined;
+    } catch (error) {
+      if (error instanceof EngineError && error.code !== 'ENGINE_UNAVAILABLE') return undefined;
+      throw error;
+    }
+  }
+
+  async readUsers(timeoutMs: number): Promise<UsersStamp> {
+    try {
+      return await this.#ask(timeoutMs, (limits) => this.#users.read(limits));
+    } catch (error) {
+      if (error instanceof EngineError && error.code === 'ENGINE_FORBIDDEN') return { isOn: true, digest: '' };
+      throw error;
+    }
   }
 
   async readRecord(key: Uint8Array, revision: number, timeoutMs: number): Promise<Buffer | undefined> {
@@ -58,8 +86,9 @@ export class EtcdFeed implements ChangeFeed {
    * Begins with the revision `after` itself, and leaves that out. So no revision counts at which the history was compacted: up to 3.5.17,
    * etcd sends that one without its deletions.
    */
-  async watch(after: number, { clusterId, inFragments, timeoutMs }: WatchOptions): Promise<ChangeWatch> {
-    const request = { key: zero, rangeEnd: zero, startRevision: Math.max(1, after), fragment: inFragments };
+  async watch(after: number, { clusterId, inFragments, isFromNow, timeoutMs }: WatchOptions): Promise<ChangeWatch> {
+    const startRevision = isFromNow ? after + 1 : Math.max(1, after);
+    const request = { key: zero, rangeEnd: zero, startRevision, fragment: inFragments };
     const call = await this.#ask(timeoutMs, (limits) =>
       this.#client.watch(request, { ...limits, metadata: { hasleader: 'true' } }),
     );

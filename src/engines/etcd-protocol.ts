@@ -306,6 +306,7 @@ export abstract class EtcdProtocol implements Engine {
         new EtcdClient({ endpoints: [url], tls, user, quietMs: feedQuietMs }),
         translate,
         this.mostBehind,
+        this.type === 'Etcd',
       );
     } catch (error) {
       throw translate(error);

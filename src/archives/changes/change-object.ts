@@ -36,6 +36,8 @@ export interface ChangesHead extends Pick<ChangeName, 'first' | 'last' | 'safeUn
   readonly clusterId: string;
   /** The engine of the cluster: `Etcd` or `Embedded`. */
   readonly engine: string;
+  /** What one follower leaves for the next, as JSON. No restore needs it. */
+  readonly notes?: unknown;
 }
 
 export interface ChangeBatch extends ChangesHead {
@@ -63,7 +65,7 @@ export function writeChanges(batch: ChangeBatch, packing: Packing = {}): Archive
 
 /** Puts an archive around the entries that `writer` has encoded. */
 export function packEntries(
-  { clusterId, engine, first, last, safeUntil }: ChangesHead,
+  { clusterId, engine, first, last, safeUntil, notes }: ChangesHead,
   writer: EntryWriter,
   state: Pick<Spool, 'sizeBytes' | 'pieces'>,
   packing: Packing,
@@ -87,7 +89,14 @@ export function packEntries(
       keys: 0,
       hash: '',
       createdAt: '',
-      changes: { version: changesVersion, engine, first, count: writer.count, safeUntil: modifiedAt.toISOString() },
+      changes: {
+        version: changesVersion,
+        engine,
+        first,
+        count: writer.count,
+        safeUntil: modifiedAt.toISOString(),
+        notes,
+      },
     },
   };
   return writeArchive(meta, state.pieces(), { ...packing, modifiedAt });
@@ -185,5 +194,6 @@ function readHead({ raftsman: facts }: ArchiveMeta): ChangesHead & { readonly co
   const [first, safeUntil] = [fields.safe('first'), Date.parse(fields.string('safeUntil'))];
   if (first < 1 || !(safeUntil >= 0)) throw invalidChangesError('meta.json has no first revision, or no safe time');
   const { clusterId, revision: last } = facts;
-  return { clusterId, engine: fields.string('engine'), first, last, safeUntil, count: fields.safe('count') };
+  const { notes } = facts.changes as Pick<ChangesHead, 'notes'>;
+  return { clusterId, engine: fields.string('engine'), first, last, safeUntil, count: fields.safe('count'), notes };
 }

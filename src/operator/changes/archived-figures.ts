@@ -2,6 +2,7 @@
 import { type ChangesStatus, MOST_GAPS } from '../../api/changes.ts';
 import { timestamp, upTo } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
+import { parseFolder } from '../../archives/changes/change-keys.ts';
 import type { ClusterReport } from '../../archives/follow-report.ts';
 import { timeOf } from '../../archives/stores/parse-answers.ts';
 import { keyOf } from '../../kube/objects.ts';
@@ -13,7 +14,7 @@ import type { Wanted } from './wanted-changes.ts';
 /** What stays true of a store while no pod reports. */
 export type Figures = Pick<
   ChangesStatus,
-  'clusterId' | 'archivedRevision' | 'safeUntil' | 'anyMomentSince' | 'gaps' | 'lastGaps'
+  'clusterId' | 'archivedRevision' | 'safeUntil' | 'anyMomentSince' | 'gaps' | 'lastGaps' | 'undated' | 'historyId'
 >;
 
 export function pickFigures({
@@ -23,8 +24,10 @@ export function pickFigures({
   anyMomentSince,
   gaps,
   lastGaps,
+  undated,
+  historyId,
 }: Figures = {}): Figures {
-  return { clusterId, archivedRevision, safeUntil, anyMomentSince, gaps, lastGaps };
+  return { clusterId, archivedRevision, safeUntil, anyMomentSince, gaps, lastGaps, undated, historyId };
 }
 
 /** Undefined if the policy had another store when it was written. */
@@ -86,7 +89,14 @@ function readFigures(report: ClusterReport): Figures {
     from: formatTime(from),
     until: formatTime(until, Math.ceil),
   }));
+  const undated = report.undated?.slice(-MOST_GAPS).flatMap((one) => {
+    const [from, until] = [formatTime(one.from), formatTime(one.until, Math.ceil)];
+    return from && until ? [{ from, until }] : [];
+  });
+  const { clusterId, beginning = 1 } = parseFolder(report.folder ?? '') ?? {};
   return {
+    undated,
+    historyId: beginning === 1 ? undefined : upTo(80, `${clusterId}-${beginning}`),
     clusterId: report.clusterId && upTo(64, report.clusterId),
     archivedRevision: report.archivedRevision,
     safeUntil: formatTime(report.safeUntil),

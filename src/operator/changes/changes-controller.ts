@@ -15,6 +15,7 @@ import { runningPods } from '../resources/job-state.ts';
 import { CHANGES, isMember } from '../resources/labels.ts';
 import { PodRefusals, withoutPods } from '../resources/refused-pods.ts';
 import { carryOut } from '../runtime/carry-out.ts';
+import { hashOf } from '../runtime/manifests.ts';
 import { Polls, type Question } from '../runtime/polls.ts';
 import { Refusals } from '../runtime/refusals.ts';
 import {
@@ -34,6 +35,8 @@ const POLL_EVERY_MS = 2_000;
 const POLL_TIMEOUT_MS = 5_000;
 /** A report takes about a kilobyte for each cluster. */
 const MOST_REPORT_BYTES = 1 << 20;
+/** In one URL. The next poll has the rest. */
+const MAX_STAMPS = 50;
 /** Policies come by the hundred from one that selects clusters, and each new set of clusters is another Job. */
 const REST_MS = 1_000;
 
@@ -68,7 +71,10 @@ export function changesController(deps: Dependencies): ChangesController {
     const own = [...jobKeys].flatMap((each) => (each && views.jobs.get(each)) || []);
     if (own.length === 0) created.delete(key);
     const theirPods = views.pods.byIndex('changes', key);
-    reports.ask(key, runningPods({ jobs: own, pods: theirPods }, now).flatMap(makeQuestion));
+    reports.ask(
+      key,
+      runningPods({ jobs: own, pods: theirPods }, now).flatMap((pod) => makeQuestion(key, pod)),
+    );
     return {
       namespace,
       storeName,
@@ -91,13 +97,19 @@ export function changesController(deps: Dependencies): ChangesController {
     };
   }
 
-  function makeQuestion({ metadata: { name }, status }: Live<Pod>): Question<FollowReport>[] {
+  function makeQuestion(store: Key, { metadata: { name }, status }: Live<Pod>): Question<FollowReport>[] {
     const ip = status?.podIP;
     if (ip === undefined) return [];
     const url = `http://${ip.includes(':') ? `[${ip}]` : ip}:${progressPort}${REPORT_PATH}`;
     const ask = async (signal: AbortSignal) => {
       const report = parseFollowReport(await deps.fetchProgress(url, signal, MOST_REPORT_BYTES));
       if (!report) throw new Error('its answer is no report');
+      const news = report.clusters.flatMap(({ name: cluster, snapshotsStamp: known }): [string, string][] => {
+        const stamp = known === undefined ? undefined : stampSnapshots(deps, store, cluster);
+        return stamp === undefined || stamp === known ? [] : [[cluster, stamp]];
+      });
+      if (news.length > 0)
+        await deps.fetchProgress(`${url}?${new URLSearchParams(news.slice(0, MAX_STAMPS))}`, signal, MOST_REPORT_BYTES);
       return report;
     };
     return [{ id: name, of: url, ask }];
@@ -184,6 +196,15 @@ export function changesController(deps: Dependencies): ChangesController {
       refusedPods.close();
     },
   };
+}
+
+/** Changes when a snapshot of the cluster begins, ends, or is gone with its archive. The pod then looks at the store at once. */
+function stampSnapshots({ views }: Dependencies, store: Key, cluster: string): string {
+  const { namespace, name } = refOf(store);
+  const own = views.snapshots.cache
+    .byIndex('cluster', keyOf({ namespace, name: cluster }))
+    .filter(({ spec }) => spec.storeName === name);
+  return hashOf(own.map(({ metadata, status }) => `${metadata.uid} ${status?.completionTime}`).sort()).slice(0, 16);
 }
 
 /** Whether the policy has `spec.changes`, or its status still tells of them. */

@@ -77,9 +77,15 @@ function planCluster(
   // One snapshot serves all policies.
   const taking = policies.find(({ status }) => findCondition(status?.conditions, 'Ready')?.status !== 'False');
   const needed = verdict.reason === 'NeedsSnapshot' ? (recorded.report?.needsSnapshotAfter ?? 0) : undefined;
+  const wantsSnapshotFor = recorded.report?.state === 'Following' ? recorded.report.wantsSnapshotFor : undefined;
   const facts = { ...pickFigures(recorded), job: recorded.job, atRiskSeconds };
   const actions = policies.flatMap((policy) =>
-    planStatus(policy, verdict, { ...facts, needsSnapshotAfter: policy === taking ? needed : undefined }, now),
+    planStatus(
+      policy,
+      verdict,
+      { ...facts, ...(policy === taking && { needsSnapshotAfter: needed, wantsSnapshotFor }) },
+      now,
+    ),
   );
   return { recorded, actions };
 }

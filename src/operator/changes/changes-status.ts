@@ -50,8 +50,25 @@ function pickNews({ conditions, changes = {} }: RaftSnapshotPolicyStatus = {}): 
   const { clusterId, job, gaps, lastGaps, anyMomentSince, needsSnapshotAfter, atRiskSeconds } = changes;
   // The text of an error may differ at every try.
   const settings = reason === 'Archiving' ? message : undefined;
-  const has = [anyMomentSince, needsSnapshotAfter, atRiskSeconds].map((one) => one !== undefined);
-  return [status, reason, observedGeneration, settings, clusterId, job, gaps, lastGaps?.at(-1)?.afterRevision, has];
+  const has = [needsSnapshotAfter, atRiskSeconds].map((one) => one !== undefined);
+  const offered = [
+    changes.historyId,
+    anyMomentSince,
+    changes.wantsSnapshotFor,
+    changes.undated?.map(({ from }) => from),
+  ];
+  return [
+    offered,
+    status,
+    reason,
+    observedGeneration,
+    settings,
+    clusterId,
+    job,
+    gaps,
+    lastGaps?.at(-1)?.afterRevision,
+    has,
+  ];
 }
 
 function reportVerdict(old: RaftSnapshotPolicyStatus | undefined, { status, reason, message }: Verdict): EventInput[] {

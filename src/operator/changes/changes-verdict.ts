@@ -59,7 +59,7 @@ function describeNeed({ anyMomentSince }: ClusterReport): string {
 function judgeArchiving(
   situation: Situation,
   { job }: Follower,
-  { copies = [], clockAheadSeconds }: ClusterReport,
+  { copies = [], clockAheadSeconds, undated, wantsSnapshotFor }: ClusterReport,
 ): Verdict {
   const { observed, wanted } = situation;
   const names = wanted.policies.map(({ metadata }) => metadata.name);
@@ -71,7 +71,10 @@ function judgeArchiving(
     clockAheadSeconds === undefined
       ? ''
       : ". The clock of the pod's node differs from the store's by 30 s or more, so moments by time may be wrong: set that clock";
-  const usual = `changes are archived in RaftSnapshotStore "${observed.storeName}" every ${wanted.everySeconds} s${shared}${clock}`;
+  const users =
+    wantsSnapshotFor === 'Users' ? '. Users or roles have changed: a restore has them after the next snapshot' : '';
+  const times = undated ? '. Moments in status.changes.undated can be restored only by revision' : '';
+  const usual = `changes are archived in RaftSnapshotStore "${observed.storeName}" every ${wanted.everySeconds} s${shared}${clock}${users}${times}`;
   const outdated = situation.job?.metadata.name === job.metadata.name ? undefined : findJobObstacle(situation);
   if (outdated?.reason === 'JobNotStarting') {
     const message = `Job "${job.metadata.name}" archives changes with earlier settings, because ${outdated.message}. If there is room for only one pod, delete Job "${job.metadata.name}"`;

@@ -1,4 +1,4 @@
-/** Decides when a policy takes a snapshot outside of its schedule, because its archived changes need one to build on. Pure. */
+/** Decides when a policy takes a snapshot outside of its schedule, because its archived changes need one. Pure. */
 import { CHANGES_ARCHIVED } from '../../api/changes.ts';
 import { findCondition, isTrue, timestamp } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/policy.ts';
@@ -8,11 +8,14 @@ const MINUTE_MS = 60_000;
 const [LEAST_PAUSE_MS, MOST_PAUSE_MS] = [MINUTE_MS, 60 * MINUTE_MS];
 /** The pod finds a new archive in the store within this time. */
 const NOTICED_MS = 3 * MINUTE_MS;
+/** The same for a pod that is told of it, or whose need is younger than the archive. */
+const TOLD_MS = 15_000;
 /** A series has ended if no snapshot was needed for this long after its pause. */
 const CALM_MS = 30 * MINUTE_MS;
 
 export interface SnapshotForChanges {
   readonly notBefore: Date;
+  readonly why: string;
   /** Written once it has started. */
   readonly status: Pick<RaftSnapshotPolicyStatus, 'snapshotsForChanges'>;
 }
@@ -24,26 +27,47 @@ export function planSnapshotForChanges(
   now: Date,
 ): SnapshotForChanges | undefined {
   if (spec.changes === undefined) return undefined;
-  const { snapshotsForChanges: series, changes: { needsSnapshotAfter, clusterId } = {} } = status ?? {};
-  const { status: holds, reason } = findCondition(status?.conditions, CHANGES_ARCHIVED) ?? {};
+  const { snapshotsForChanges: series, changes = {} } = status ?? {};
+  const { needsSnapshotAfter, wantsSnapshotFor, clusterId, historyId = clusterId } = changes;
+  const { status: holds, reason, lastTransitionTime = '' } = findCondition(status?.conditions, CHANGES_ARCHIVED) ?? {};
+  const complete = runs
+    .flatMap((run) => run.status ?? [])
+    .filter((run) => isTrue(run.conditions, 'Complete') && run.clusterId === clusterId);
   // Changes may begin on an earlier snapshot, which retention does not know as their base. And a silent pod cannot ask for one.
   const isFirst = series === undefined && (holds === 'True' || reason === 'PodNotAnswering');
-  if (needsSnapshotAfter === undefined && !isFirst) return undefined;
-  const elapsed = (time: string | undefined) =>
-    time === undefined ? Number.POSITIVE_INFINITY : Math.abs(now.getTime() - Date.parse(time));
+  if (needsSnapshotAfter !== undefined || isFirst) {
+    const unnoticed = complete
+      .filter(({ revision = -1 }) => revision >= (needsSnapshotAfter ?? Number.POSITIVE_INFINITY))
+      .map(({ completionTime: time = '' }) => (time < lastTransitionTime ? TOLD_MS : NOTICED_MS) - elapsed(time, now));
+    const own = (series?.historyId ?? historyId) === historyId ? series : undefined;
+    const { notBefore, next } = continueSeries(own, unnoticed, now);
+    const why = 'the archived changes need a snapshot to build on';
+    return { notBefore, why, status: { snapshotsForChanges: { ...own, ...next, historyId } } };
+  }
+  if (wantsSnapshotFor === undefined || series === undefined) return undefined;
+  // A series of its own: users that change all day must not delay the snapshot after a gap.
+  const unnoticed = complete.map(({ completionTime }) => TOLD_MS - elapsed(completionTime, now));
+  const { notBefore, next } = continueSeries(series.wanted, unnoticed, now);
+  const why = wantsSnapshotFor === 'Users' ? 'users or roles have changed' : 'some archived changes lack their times';
+  return { notBefore, why, status: { snapshotsForChanges: { ...series, wanted: next } } };
+}
+
+interface Series {
+  readonly firstTime: string;
+  readonly lastTime: string;
+}
+
+const elapsed = (time: string | undefined, now: Date): number =>
+  time ? Math.abs(now.getTime() - Date.parse(time)) : Number.POSITIVE_INFINITY;
+
+function continueSeries(series: Series | undefined, waitsMs: readonly number[], now: Date) {
   // As long as the series has lasted, so that the pauses double.
   const lastedMs = series ? Date.parse(series.lastTime) - Date.parse(series.firstTime) : 0;
   const pauseMs = Math.min(MOST_PAUSE_MS, Math.max(LEAST_PAUSE_MS, lastedMs));
-  const unnoticed = runs
-    .filter((run) => isTrue(run.status?.conditions, 'Complete') && run.status?.clusterId === clusterId)
-    .filter((run) => (run.status?.revision ?? -1) >= (needsSnapshotAfter ?? Number.POSITIVE_INFINITY))
-    .map((run) => NOTICED_MS - elapsed(run.status?.completionTime));
-  const waitMs = Math.max(0, pauseMs - elapsed(series?.lastTime), ...unnoticed);
-  const goesOn = series !== undefined && elapsed(series.lastTime) < pauseMs + CALM_MS;
+  const sinceMs = elapsed(series?.lastTime, now);
+  const continues = series !== undefined && sinceMs < pauseMs + CALM_MS;
   return {
-    notBefore: new Date(now.getTime() + waitMs),
-    status: {
-      snapshotsForChanges: { firstTime: goesOn ? series.firstTime : timestamp(now), lastTime: timestamp(now) },
-    },
+    notBefore: new Date(now.getTime() + Math.max(0, pauseMs - sinceMs, ...waitsMs)),
+    next: { firstTime: continues ? series.firstTime : timestamp(now), lastTime: timestamp(now) },
   };
 }

@@ -1,12 +1,13 @@
 /** Finds in the store where a follower goes on. */
 import { formatFolder, isMarker, parseFolder } from '../../archives/changes/change-keys.ts';
 import { readChanges } from '../../archives/changes/change-object.ts';
-import { eachChangeObject, listFolders, type StoredChanges } from '../../archives/changes/list-changes.ts';
+import { listChanges, listFolders } from '../../archives/changes/list-changes.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import { StoreError } from '../../archives/stores/store.ts';
 import type { Log } from '../../base/log.ts';
 import type { Position } from '../../engines/change-feed.ts';
-import type { KeptStore } from './keeping/keeping.ts';
+import { type HistoryNotes, limitNotes, parseNotes } from './history-notes.ts';
+import { DAY_MS, type KeptStore } from './keeping/kept-store.ts';
 import type { Tail } from './ledger.ts';
 import { pickWitnesses, type Witness } from './witnesses.ts';
 
@@ -18,34 +19,56 @@ interface Search {
   readonly log: Log;
 }
 
+/** A new pod compares more than a running one has in memory: a script may have been repeated after a restore. */
+const MAX_WITNESSES = 128;
+const MAX_OBJECTS = 12;
+
 /** Of the newest folder of this cluster ID. Undefined if there is none. */
 export async function findTail(search: Search): Promise<Tail | undefined> {
   const { home, prefix, clusterId, signal } = search;
   const folders = await listFolders(home.store, prefix, { signal });
   for (const { folder } of folders.filter((one) => one.clusterId === clusterId).reverse()) {
-    let [revision, safeUntil] = [-1, 0];
-    let newest: StoredChanges | undefined;
-    for await (const object of eachChangeObject(home.store, folder, { signal })) {
-      revision = Math.max(revision, object.last);
-      safeUntil = Math.max(safeUntil, object.safeUntil);
-      if (!isMarker(object) && object.last > (newest?.last ?? 0)) newest = object;
+    const objects = (await listChanges(home.store, folder, { signal })).sort(
+      (a, b) => b.last - a.last || b.safeUntil - a.safeUntil,
+    );
+    const [newest] = objects;
+    if (newest === undefined) continue;
+    const safeUntil = objects.reduce((latest, one) => Math.max(latest, one.safeUntil), 0);
+    const { witnesses, notes } = await readEnd(search, newest.key, MAX_WITNESSES);
+    let reached = newest.first;
+    for (const { key, first, last } of objects.filter((one) => !isMarker(one)).slice(0, MAX_OBJECTS)) {
+      if (witnesses.length === MAX_WITNESSES) break;
+      if (last >= reached) continue;
+      witnesses.push(...(await readEnd(search, key, MAX_WITNESSES - witnesses.length)).witnesses);
+      reached = first;
     }
-    if (revision < 0) continue;
-    const witnesses = newest === undefined ? [] : await readWitnesses(search, newest.key);
-    // A time in the future is of a clock that was ahead, and says nothing.
-    return { clusterId, folder, revision, safeUntil: safeUntil > Date.now() ? 0 : safeUntil, witnesses };
+    const now = Date.now();
+    return {
+      clusterId,
+      folder,
+      revision: newest.last,
+      // A time in the future is of a clock that was ahead, and says nothing.
+      safeUntil: safeUntil > now ? 0 : safeUntil,
+      witnesses,
+      notes: limitNotes(notes, { from: now - home.keepDays * DAY_MS, until: now }),
+    };
   }
   return undefined;
 }
 
-async function readWitnesses({ home, signal, log }: Search, key: string): Promise<Witness[]> {
+async function readEnd(
+  { home, signal, log }: Search,
+  key: string,
+  max: number,
+): Promise<{ readonly witnesses: Witness[]; readonly notes: HistoryNotes }> {
   try {
     const { chunks } = await home.store.get(key, { signal });
     const object = await readChanges(chunks, { keys: home.keys, signal });
     try {
       let witnesses: Witness[] = [];
-      for await (const changes of object.changes()) witnesses = pickWitnesses(changes, witnesses);
-      return witnesses;
+      for await (const changes of object.changes())
+        if (changes.at(-1)!.revision > object.last - max) witnesses = pickWitnesses(changes, witnesses, max);
+      return { witnesses, notes: parseNotes(object.notes) };
     } finally {
       await object.close();
     }
@@ -54,7 +77,7 @@ async function readWitnesses({ home, signal, log }: Search, key: string): Promis
     if (error.cause instanceof StoreError) throw error.cause;
     // A bad object must not keep all later changes out of the store.
     log.warn('the last archived changes cannot be read, so they are not compared with the cluster', { key, error });
-    return [];
+    return { witnesses: [], notes: {} };
   }
 }
 

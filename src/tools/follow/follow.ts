@@ -3,7 +3,8 @@ import { setMaxListeners } from 'node:events';
 import { type FollowedCluster, type FollowReport, SPOOL_BYTES } from '../../archives/follow-report.ts';
 import type { Log } from '../../base/log.ts';
 import { Follower } from './follower.ts';
-import { Keeping, type KeptStore } from './keeping/keeping.ts';
+import { Keeping, type KeptStore, type KeyChange } from './keeping/keeping.ts';
+import { watchKeys } from './keeping/watch-keys.ts';
 import type { Limits } from './session.ts';
 import { SpoolFolder } from './spool-folder.ts';
 import { StoreClock } from './store-clock.ts';
@@ -22,7 +23,8 @@ export interface FollowOptions {
 }
 
 export interface Following {
-  report(): FollowReport;
+  /** `stamps`: new values for `snapshotsStamp`, by the names of clusters. */
+  report(stamps?: URLSearchParams): FollowReport;
   /** Resolves after `stop`, to the names of the clusters whose last changes could not be stored. */
   readonly ended: Promise<readonly string[]>;
 }
@@ -36,6 +38,10 @@ const usualLimits: Limits = {
   // Kubernetes kills a pod 30 s after SIGTERM.
   stopMs: 25_000,
 };
+
+/** Any pod may reach the port, and a new stamp costs a list of the store. The operator repeats one that is not taken. */
+const STAMP_EVERY_MS = 2_000;
+const MAX_STAMP_LENGTH = 64;
 
 const parseTime = (text: string | undefined) => (text === undefined ? undefined : Date.parse(text));
 
@@ -65,10 +71,23 @@ export async function follow(options: FollowOptions): Promise<Following> {
     const keeping = new Keeping({ prefix, home, copies, heldFolders, log });
     const follower = new Follower({ cluster, home, keeping, spool, clock, shared, stop, giveUp: giveUp.signal, log });
     const ended = Promise.all([follower.run(), keeping.run(stop)]).then(([isStored]) => (isStored ? [] : [name]));
-    return { follower, ended };
+    let [snapshotsStamp, stampedAt] = ['', Number.NEGATIVE_INFINITY];
+    const report = (stamps?: URLSearchParams) => {
+      const stamp = stamps?.get(name)?.slice(0, MAX_STAMP_LENGTH) ?? snapshotsStamp;
+      if (stamp !== snapshotsStamp && performance.now() - stampedAt >= STAMP_EVERY_MS) {
+        [snapshotsStamp, stampedAt] = [stamp, performance.now()];
+        keeping.noteSnapshotsChanged();
+      }
+      return { ...follower.report(), snapshotsStamp };
+    };
+    return { keeping, report, ended };
   });
+  const noteKeys = (change: KeyChange) => {
+    for (const { keeping } of running) keeping.noteKeysChanged(change);
+  };
+  if (options.home.keys) void watchKeys(options.home.keys, noteKeys, stop);
   return {
-    report: () => ({ clusters: running.map(({ follower }) => follower.report()) }),
+    report: (stamps) => ({ clusters: running.map(({ report }) => report(stamps)) }),
     ended: Promise.all(running.map(({ ended }) => ended))
       .then((names) => names.flat())
       .finally(() => {

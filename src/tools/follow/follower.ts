@@ -1,5 +1,6 @@
 /** Archives the changes of one cluster: chooses the member, finds where to go on, and says how far it is. */
 import type { ClusterReport, FollowedCluster } from '../../archives/follow-report.ts';
+import { writeOrigin } from '../../archives/stores/history-origins.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Log } from '../../base/log.ts';
 import type { ChangeFeed, Position } from '../../engines/change-feed.ts';
@@ -8,6 +9,7 @@ import type { Endpoint } from '../../engines/engine.ts';
 import { whoIsRefused } from '../../engines/missing-rights.ts';
 import { openEngine } from '../../engines/register.ts';
 import { beginTail, findTail } from './find-tail.ts';
+import { withSurplus, withUsers } from './history-notes.ts';
 import type { Keeping, KeptStore } from './keeping/keeping.ts';
 import { type Instant, Ledger, type Reading, type Tail } from './ledger.ts';
 import { type Delivered, Outbox } from './outbox.ts';
@@ -37,6 +39,8 @@ const callMs = { least: 3_000, most: 15_000 };
 const longestPauseMs = 5_000;
 /** After a session of this length, earlier failures do not count any more. */
 const steadyMs = 5_000;
+/** Users and the log are read at least this often. */
+const INSPECT_MS = 30_000;
 
 const now = (): Instant => ({ time: Date.now(), at: performance.now() });
 
@@ -54,6 +58,8 @@ export class Follower {
   #callMs = callMs.least;
   #stallMs: number;
   #needsFragments = false;
+  /** An answer was too large even so: etcd's gRPC proxy sends no fragments. */
+  #mustSkip = false;
 
   constructor(options: FollowerOptions) {
     const { cluster, home, spool, shared, giveUp, log } = options;
@@ -99,7 +105,7 @@ export class Follower {
 
   report(): ClusterReport {
     const { cluster, keeping, clock } = this.#options;
-    const kept = keeping.report();
+    const kept = keeping.report(this.#hasStored ? this.#ledger?.notes : undefined);
     const trouble = this.#outbox.trouble ?? this.#trouble;
     const working = kept.needsSnapshotAfter === undefined ? 'Following' : 'NeedsSnapshot';
     const away = this.#outbox.trouble ? 'StoreAway' : 'ClusterAway';
@@ -144,8 +150,8 @@ export class Follower {
       if (error instanceof StalledError) this.#stallMs *= 2;
       else if (error instanceof EngineError && error.reason === 'timeout')
         this.#callMs = Math.min(callMs.most, 2 * this.#callMs);
-      if (error instanceof EngineError && error.code === 'ENGINE_TOO_LARGE' && !this.#needsFragments) {
-        this.#needsFragments = true;
+      if (error instanceof EngineError && error.code === 'ENGINE_TOO_LARGE' && !this.#mustSkip) {
+        [this.#mustSkip, this.#needsFragments] = [this.#needsFragments, !this.#needsFragments];
         return undefined;
       }
       // In Raftsman's own clusters, the operator takes care of the rights.
@@ -161,14 +167,30 @@ export class Follower {
   async #begin(feed: ChangeFeed, { url }: Endpoint): Promise<() => Promise<void>> {
     const { cluster, shared, stop, log } = this.#options;
     const ledger = await this.#chooseLedger(feed);
-    const read = () => this.#readSame(feed, ledger);
+    const inspectMs = Math.min(INSPECT_MS, 3000 * cluster.everySeconds);
+    let inspectAt = 0;
+    const inspect = async () => {
+      inspectAt = Number.POSITIVE_INFINITY;
+      await this.#inspect(feed, ledger).catch((error: unknown) => log.debug('users or log cannot be read', { error }));
+      inspectAt = performance.now() + inspectMs;
+    };
+    const read = () => {
+      if (performance.now() >= inspectAt) void inspect();
+      return this.#readSame(feed, ledger);
+    };
+    await inspect();
     const first = await read();
-    if (first.revision - ledger.revision > feed.mostBehind) {
+    const isFromNow = this.#mustSkip;
+    this.#mustSkip = false;
+    if (isFromNow && first.revision > ledger.revision) {
+      this.#noteGap(ledger.revision, first.revision + 1, 'the endpoint sends them in an answer that is too large');
+      ledger.skipTo(first.revision);
+    } else if (first.revision - ledger.revision > feed.mostBehind) {
       this.#noteGap(ledger.revision, first.revision, 'a snapshot costs the members less than catching up');
       ledger.skipTo(first.revision - 1);
     }
     const [{ clusterId, folder }, inFragments] = [ledger, this.#needsFragments];
-    const watch = await feed.watch(ledger.revision, { clusterId, inFragments, timeoutMs: this.#callMs });
+    const watch = await feed.watch(ledger.revision, { clusterId, inFragments, isFromNow, timeoutMs: this.#callMs });
     log.info('following', { endpoint: url, folder, afterRevision: ledger.revision, inFragments });
     this.#trouble = undefined;
     const session = new Session({
@@ -193,6 +215,20 @@ export class Follower {
     };
   }
 
+  /** Notes what the watch does not carry. */
+  async #inspect(feed: ChangeFeed, ledger: Ledger): Promise<void> {
+    try {
+      const users = await feed.readUsers(this.#callMs);
+      ledger.notes = withUsers(ledger.notes, users, Date.now());
+    } finally {
+      // The revision is read after the index, so that the surplus is never too high.
+      const log = await feed.readLog(this.#callMs);
+      const position = log && (await feed.readPosition(this.#callMs));
+      if (log && position?.clusterId === ledger.clusterId && position.memberId === log.memberId)
+        ledger.notes = withSurplus(ledger.notes, log.index - position.revision);
+    }
+  }
+
   /** The present ledger while the cluster has its history. Else one that goes on where the store ends, or begins a folder. */
   async #chooseLedger(feed: ChangeFeed): Promise<Ledger> {
     const { cluster, home, stop, log } = this.#options;
@@ -207,23 +243,35 @@ export class Follower {
       return findTail({ home, prefix, clusterId, signal: stop, log });
     }, stop);
     // Another pod may have stored later revisions meanwhile.
+    const asked = now();
     const present = await this.#readPosition(feed);
+    const time = new Date().toISOString();
     if (present.clusterId !== clusterId) throw otherHistoryError();
     const isSame =
       stored !== undefined && stored.folder !== known?.folder && (await this.#hasHistory(feed, present, stored));
     const tail = isSame ? stored : beginTail(prefix, present, stored);
     if (!isSame && (stored ?? known) !== undefined)
       log.warn('the cluster has another history: a new folder begins', { folder: tail.folder });
+    if (!isSame && stored !== undefined) {
+      const origin = { id: tail.folder.slice(prefix.length, -1), time, revision: present.revision };
+      await this.#outbox.persist(() => writeOrigin(home.store, prefix, origin, { signal: stop }), stop);
+    }
     this.#archivedRevision = isSame ? tail.revision : undefined;
     if (known === undefined && tail.safeUntil > 0)
       this.#safe = { time: tail.safeUntil, at: performance.now() - Math.max(0, Date.now() - tail.safeUntil) };
     this.#hasStored = false;
     this.#ledger = new Ledger(tail);
+    // The cluster was quiet until now, also if it changes before the watch begins.
+    if (present.revision === tail.revision) this.#ledger.noteReading({ ...asked, revision: tail.revision });
     return this.#ledger;
   }
 
   async #hasHistory(feed: ChangeFeed, position: Position, tail: Omit<Tail, 'safeUntil'>): Promise<boolean> {
     if (position.clusterId !== tail.clusterId || position.revision < tail.revision) return false;
+    const { surplus = Number.NEGATIVE_INFINITY } = tail.notes ?? {};
+    // The member that told `position` has all that was committed before, so its surplus is never too low.
+    const log = await feed.readLog(this.#callMs);
+    if (log?.memberId === position.memberId && log.index - position.revision < surplus) return false;
     return agreesWithWitnesses(feed, tail.witnesses, this.#callMs);
   }
 

@@ -1,6 +1,7 @@
 /** What a follower has received of one history, and until when that is known to be all. Pure: times are arguments. */
 import type { Change, ChangeBatch } from '../../archives/changes/change-object.ts';
 import type { RevisionTime } from '../../archives/format/revision-times.ts';
+import { type HistoryNotes, MAX_LATE_MS, withUndated } from './history-notes.ts';
 import { pickWitnesses, type Witness } from './witnesses.ts';
 
 /** One moment by two clocks, in milliseconds. `time` goes into objects and reports. `at` never jumps, so it measures how long things take. */
@@ -22,6 +23,7 @@ export interface Tail {
   /** 0 if none is known. */
   readonly safeUntil: number;
   readonly witnesses: readonly Witness[];
+  readonly notes?: HistoryNotes;
 }
 
 export interface Cut extends Omit<ChangeBatch, 'engine' | 'leases'> {
@@ -40,6 +42,7 @@ export class Ledger {
   revision: number;
   /** As of the last cut. */
   witnesses: readonly Witness[];
+  notes: HistoryNotes;
   /** The newest reading whose revision was received. */
   safe: Reading | undefined;
   /** The memory of the changes since the last cut. */
@@ -52,7 +55,8 @@ export class Ledger {
   /** The safe time of the last cut. Undefined until the store has been told of this ledger, and of its last skip. */
   #toldAt: number | undefined;
 
-  constructor({ clusterId, folder, revision, safeUntil, witnesses }: Tail) {
+  constructor({ clusterId, folder, revision, safeUntil, witnesses, notes = {} }: Tail) {
+    this.notes = notes;
     this.clusterId = clusterId;
     this.folder = folder;
     this.revision = revision;
@@ -62,13 +66,17 @@ export class Ledger {
 
   /** `changes` are whole revisions, and follow `revision`. */
   add(changes: readonly Change[], time: number): void {
-    if (this.safe?.revision === this.revision) this.#noteTime(this.safe.time);
+    const from = this.safe?.time ?? this.#earlierSafeUntil;
+    if (from > 0 && time - from > MAX_LATE_MS) this.notes = withUndated(this.notes, { from, until: time });
+    const wasQuiet = this.safe?.revision === this.revision;
+    if (wasQuiet) this.#noteTime(from);
     for (const change of changes) {
       this.#changes.push(change);
       this.bytes += changeBytes + change.record.length;
     }
     this.revision = changes.at(-1)!.revision;
-    this.#noteTime(time);
+    // A sample of the same millisecond would replace the one that ends the quiet time.
+    this.#noteTime(wasQuiet ? Math.max(time, from + 1) : time);
     this.#catchUp();
   }
 
@@ -97,7 +105,7 @@ export class Ledger {
    * `markerMs`.
    */
   cut(markerMs: number): Cut | undefined {
-    const { clusterId, folder, revision: last, safe } = this;
+    const { clusterId, folder, revision: last, safe, notes } = this;
     const [changes, times] = [this.#changes, this.#times];
     const isMarkerDue = safe?.revision === last && (this.#toldAt === undefined || safe.at - this.#toldAt > markerMs);
     if (changes.length === 0 && !isMarkerDue) return undefined;
@@ -105,7 +113,7 @@ export class Ledger {
     this.#toldAt = safe?.at;
     this.witnesses = pickWitnesses(changes, this.witnesses);
     const safeUntil = safe?.time ?? this.#earlierSafeUntil;
-    return { clusterId, folder, first: changes[0]?.revision ?? last + 1, last, safeUntil, safe, changes, times };
+    return { clusterId, folder, first: changes[0]?.revision ?? last + 1, last, safeUntil, safe, changes, times, notes };
   }
 
   #catchUp(): void {

@@ -36,19 +36,22 @@ function readFacts(record: Buffer): RecordFacts {
 }
 
 /** The newest first. They hold on to no memory of `changes`. */
-export function pickWitnesses(changes: readonly Change[], older: readonly Witness[]): Witness[] {
-  const lastPut = changes.findLast(({ isDeletion }) => !isDeletion)?.revision ?? 0;
+export function pickWitnesses(changes: readonly Change[], older: readonly Witness[], max = mostWitnesses): Witness[] {
+  const lastPut = changes.findLast(({ isDeletion }) => !isDeletion)?.revision ?? older[0]?.revision ?? 0;
   const picked: Witness[] = [];
-  for (const { revision, isDeletion, record } of changes.slice(-mostWitnesses).reverse()) {
+  const isReplaced = ({ key, revision }: Pick<Witness, 'key' | 'revision'>) =>
+    picked.some((later) => later.revision === revision && later.key.equals(key));
+  for (const { revision, isDeletion, record } of changes.slice(-max).reverse()) {
     view.read(record, 0, record.length);
     const key = Buffer.allocUnsafeSlow(view.keyEnd - view.keyAt);
     record.copy(key, 0, view.keyAt, view.keyEnd);
     // A transaction may change a key twice, and a read sees only the result.
-    if (picked.some((later) => later.revision === revision && later.key.equals(key))) continue;
+    if (isReplaced({ key, revision })) continue;
     const put = isDeletion ? undefined : readFacts(record);
     picked.push({ key, revision, put, existedBefore: isDeletion && revision > lastPut });
   }
-  return [...picked, ...older].slice(0, mostWitnesses);
+  // A revision may begin in the older changes.
+  return [...picked, ...older.filter((one) => !isReplaced(one))].slice(0, max);
 }
 
 /** Whether the key can have this record at the witness's revision or later. */
@@ -82,5 +85,7 @@ export async function agreesWithWitnesses(
     if (put !== undefined) return then !== undefined && canFollow(witness, then);
     return then === undefined && !(existedBefore && (await read(key, revision - 1)) === undefined);
   };
-  return (await Promise.all(witnesses.map(agrees))).every(Boolean);
+  for (let at = 0; at < witnesses.length; at += mostWitnesses)
+    if ((await Promise.all(witnesses.slice(at, at + mostWitnesses).map(agrees))).includes(false)) return false;
+  return true;
 }

@@ -16,7 +16,7 @@ import type { Log } from '../../base/log.ts';
 export class Tracker {
   #progress: Progress = { phase: 'Starting', bytes: 0 };
   /** Only `follow` sets it. */
-  reportChanges: (() => FollowReport) | undefined;
+  reportChanges: ((query: URLSearchParams) => FollowReport) | undefined;
 
   get progress(): Progress {
     return this.#progress;
@@ -41,8 +41,10 @@ export class Tracker {
 /** Serves `GET /progress`. A job without it still does its work, so a port in use is a warning. */
 export async function serveProgress(tracker: Tracker, port: number, log: Log): Promise<Server | undefined> {
   const server = createServer((request, response) => {
-    const isChanges = request.url === REPORT_PATH;
-    const answer = request.url === '/progress' ? tracker.progress : isChanges && tracker.reportChanges?.();
+    const [path, query] = (request.url ?? '').split('?');
+    const isChanges = path === REPORT_PATH;
+    const answer =
+      request.url === '/progress' ? tracker.progress : isChanges && tracker.reportChanges?.(new URLSearchParams(query));
     const found = answer && (request.method === 'GET' || request.method === 'HEAD');
     const body = found ? JSON.stringify(answer) : '{"error":"only GET /progress is here"}';
     response.writeHead(found ? 200 : 404, { 'content-type': 'application/json', connection: 'close' }).end(body);

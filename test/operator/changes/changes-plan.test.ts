@@ -293,6 +293,15 @@ describe('the status', () => {
     expect([changes?.atRiskSeconds, condition?.message]).toEqual([4, expect.stringContaining('set that clock')]);
   });
 
+  test.each<[Partial<ClusterReport>, object?]>([
+    [{ anyMomentSince: ago(60) }],
+    [{ wantsSnapshotFor: 'Users' }],
+    [{ undated: [{ from: ago(90), until: ago(30) }] }],
+    [{ folder: 'default.changes/c/cafe-2/' }, { historyId: 'cafe-2' }],
+  ])('what a restore can have is written at once: %j', (...[more, expected = more]) => {
+    expect(plan(change(settle(running()), 0, [report(more)])).changes).toMatchObject(expected);
+  });
+
   test('changes do not count as archived before the pod has found their snapshot', () => {
     const { condition } = plan(running([report({ anyMomentSince: undefined })]));
     expect(condition).toMatchObject({ status: 'Unknown', reason: 'Starting' });

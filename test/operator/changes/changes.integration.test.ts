@@ -2,7 +2,9 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { BASE } from '../../../src/operator/resources/labels.ts';
 import { until } from '../../setup/until.ts';
+import { everythingOf } from '../resources/data.ts';
 import { kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
+import { afterArchivedMistake, last, newCluster, restore } from '../restores/changes/archiving.ts';
 import { archiving, createCluster, waitForJobs, waitForReason, waitForRevision, write } from './archiving.ts';
 
 let server: Plane;
@@ -39,4 +41,26 @@ test('a new policy gets a Job and one snapshot, shows how far changes are archiv
     );
     expect(after?.status?.conditions?.map(({ type }) => type)).toEqual(['Ready']);
     await until(async () => (await on.events('p')).includes('ChangesStopped'));
+  }));
+
+test('when its snapshots are deleted, a policy says so and takes another, and the last moment can be restored', () =>
+  server.on('deleted', async (on) => {
+    const { client, namespace } = on;
+    const archived = await afterArchivedMistake(on, {});
+    archived.client.close();
+    await waitForReason(on, 'p', 'Archiving');
+    for (const { metadata } of (await client.listAll(kinds.snapshot, { namespace })).items)
+      await client.delete(kinds.snapshot, { namespace, name: metadata.name });
+    const { status } = await waitForReason(on, 'p', 'NeedsSnapshot');
+    expect(status?.changes?.anyMomentSince).toBeUndefined();
+    // A policy takes one snapshot a minute at most.
+    on.clock.aheadMs += 61_000;
+    await client.patch(kinds.policy, { namespace, name: 'p' }, { spec: { failedHistoryLimit: 2 } });
+    await waitForReason(on, 'p', 'Archiving');
+    await write(on, 'c', 'later');
+    await waitForRevision(on, 'p', archived.bad.revision + 1);
+    const { reason, conditions } = await restore(on, 'r', last, newCluster('back', {}));
+    expect(reason).toBe('Succeeded');
+    expect(await everythingOf(on, 'back-0')).toEqual({ ...archived.bad.data, later: 'value @7' });
+    expect(conditions?.find(({ type }) => type === 'Verified')?.message).toContain('authentication is off');
   }));

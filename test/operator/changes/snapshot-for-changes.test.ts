@@ -102,3 +102,37 @@ test('the copy of a base is a base', () => {
   const copy = copyManifest(policyOf(), taken(5, {}, { [BASE]: 'true' }), { storeName: 'away' });
   expect(copy.metadata.annotations).toHaveProperty([BASE]);
 });
+
+test.each([
+  [{}, undefined],
+  [{ clusterId: 'beef' }, 'base'],
+  [{ historyId: 'cafe-2' }, 'base'],
+])('a new history gets its base without a pause: %j', (more, made) => {
+  const series = {
+    ...(plan(needs).status as RaftSnapshotPolicyStatus).snapshotsForChanges,
+    firstTime: ago(1800),
+    lastTime: ago(120),
+  };
+  expect(plan({ ...needs, changes: { ...needs.changes, ...more }, snapshotsForChanges: series }).made).toBe(made);
+});
+
+test('a snapshot from before the need, whose key may be gone, does not hold up the next', () => {
+  const conditions = [{ ...needs.conditions[0]!, lastTransitionTime: ago(1) }];
+  expect(plan({ ...needs, conditions }, {}, [taken(100)]).made).toBe('base');
+});
+
+test('users that change all the time cause pauses that double, which do not hold up the snapshot after a gap', () => {
+  let status: RaftSnapshotPolicyStatus = {
+    ...says('True', 'Archiving'),
+    ...longAgo,
+    changes: { wantsSnapshotFor: 'Users' },
+  };
+  const minutes: number[] = [];
+  for (let minute = 0; minute < 130; minute++) {
+    const next = plan(status, {}, [], new Date(now.getTime() + minute * 60_000));
+    if (next.made === 'base') minutes.push(minute);
+    status = next.status;
+  }
+  expect(minutes).toEqual([0, 1, 2, 4, 8, 16, 32, 64, 124]);
+  expect(plan({ ...status, ...needs }, {}, [], new Date(now.getTime() + 130 * 60_000)).made).toBe('base');
+});

@@ -390,8 +390,8 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
     kill: (member, signal = 'SIGKILL') => void running.get(member)?.child?.kill(signal),
     output: (pod) => outputs.get(pod) ?? '',
     async fetchProgress(url, signal) {
-      const { hostname: ip, pathname } = new URL(url);
-      const own = `http://127.0.0.1:${progressPorts.get(ip)}${pathname}`;
+      const { hostname: ip, pathname, search } = new URL(url);
+      const own = `http://127.0.0.1:${progressPorts.get(ip)}${pathname}${search}`;
       const answer = await fetch(podNetwork === undefined ? own : url, { signal });
       return answer.text();
     },

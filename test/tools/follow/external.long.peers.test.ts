@@ -1,5 +1,5 @@
 /** An etcd that others run: they restore it, and replace its certificates and passwords. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
@@ -8,8 +8,9 @@ import { versions } from '../../../hack/kubernetes/parts.ts';
 import { SecuredEtcd } from '../../engines/etcd/secured.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { freePort } from '../../setup/ports.ts';
 import { until } from '../../setup/until.ts';
-import { atEnd, clientOf, placeFor, put, putMany, useStore } from './following.ts';
+import { all, atEnd, clientOf, placeFor, put, putMany, useStore } from './following.ts';
 
 useStore();
 
@@ -138,3 +139,33 @@ test('a cluster whose users are turned on is followed as root, once its password
   await follower.archives(last);
   await place.expectWhole(client);
 });
+
+test.each(['many revisions', 'the last revision'])(
+  "%s that etcd's proxy sends in too large an answer: a gap",
+  async (what) => {
+    const etcd = await SecuredEtcd.start({ isSecure: false });
+    atEnd(() => etcd.close());
+    const address = `127.0.0.1:${await freePort()}`;
+    const flags = [
+      `--endpoints=${etcd.urls}`,
+      `--listen-addr=${address}`,
+      `--advertise-client-url=${address}`,
+      `--data-dir=${newFolder()}`,
+    ];
+    const proxy = spawn(etcd.tools.etcd, ['grpc-proxy', 'start', ...flags], { stdio: 'ignore' });
+    atEnd(() => proxy.kill('SIGKILL'));
+    const client = clientOf(etcd.urls);
+    const place = await placeFor({ engine: 'Etcd', endpoints: [`http://${address}`] });
+    const first = await place.follow();
+    await first.archives(await put(client, 'before'));
+    await first.stop();
+    let after = 0;
+    for (let at = 0; at < 70; at++) after = await put(client, `${at}`.padEnd(1_000_000, 'k'), '');
+    await client.deleteRange(all);
+    after = what === 'many revisions' ? await put(client, 'small') : after + 1;
+    const second = await place.follow();
+    expect(await second.says('the need', (one) => one.needsSnapshotAfter === after)).toMatchObject({ gapCount: 1 });
+    await second.archives(await putMany(client, 5));
+    await place.expectWhole(client, { after });
+  },
+);

@@ -25,6 +25,7 @@ import { newFolder } from '../../setup/folder.ts';
 import { freePort } from '../../setup/ports.ts';
 import { compiled, mainFile } from '../../setup/program.ts';
 import { until } from '../../setup/until.ts';
+import { jobsOf } from '../jobs/store-jobs.ts';
 
 export const engines = ['Embedded', 'Etcd'] as const;
 export const all = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
@@ -144,6 +145,13 @@ export async function placeFor(members: Pick<FollowedCluster, 'engine' | 'endpoi
     objects: () => listChanges(store, prefix),
     /** As `[first, last]`. */
     runs: async (folder = prefix) => findRuns(await listChanges(store, folder)).map(({ first, last }) => [first, last]),
+    /** Takes a snapshot, as its Job does. */
+    async save(...flags: readonly string[]) {
+      const key = `${prefix.replace('.changes', '')}s${++count}-0123abcd.snap`;
+      const job = jobsOf(specOf(s3.endpoint), environment, newFolder());
+      const outcome = await job('save', `--key=${key}`, `--endpoints=${endpoints}`, `--engine=${engine}`, ...flags);
+      expect(outcome).toMatchObject({ status: 0 });
+    },
     /** In this process. */
     async follow(more: Partial<FollowedCluster> = {}, options: Partial<FollowOptions> = {}) {
       const lines: string[] = [];
@@ -167,7 +175,13 @@ export async function placeFor(members: Pick<FollowedCluster, 'engine' | 'endpoi
         expect(parseFollowReport(JSON.stringify(following.report()))).toBeDefined();
         expect(reporting.output() + JSON.stringify(following.report())).not.toContain(secret);
       });
-      return { ...reporting, ...waitFor(reporting), reports: () => following.report().clusters, spool, stop };
+      return {
+        ...reporting,
+        ...waitFor(reporting),
+        reports: (stamps?: URLSearchParams) => following.report(stamps).clusters,
+        spool,
+        stop,
+      };
     },
     /** As a process. `before`: arguments for Node. */
     async pod(more: Partial<FollowedCluster> = {}, before: readonly string[] = [], env: NodeJS.ProcessEnv = {}) {

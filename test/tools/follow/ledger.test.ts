@@ -84,3 +84,23 @@ test('of a key that one transaction writes and deletes, only its absence is a wi
     { key: Buffer.from('k'), revision: 10, put: undefined, existedBefore: false },
   ]);
 });
+
+test('a change in the millisecond of a reading keeps the end of the quiet time', () => {
+  const ledger = newLedger();
+  ledger.noteReading(readingAt(500, 1));
+  ledger.add([changeAt(2)], 500);
+  expect(ledger.cut(0)!.times.map(({ revision }) => revision)).toEqual([1, 2]);
+});
+
+test.each([
+  ['was quiet', 1, { time: 300_000, revision: 1 }, undefined],
+  ['has changed', 3, { time: 300_001, revision: 2 }, [{ from: 1000, until: 300_002 }]],
+])(
+  'a new pod notes an undated stretch only for what it catches up on: the cluster %s',
+  (_, revision, sample, undated) => {
+    const ledger = new Ledger({ clusterId: 'a', folder: 'f/', revision: 1, safeUntil: 1000, witnesses: [] });
+    ledger.noteReading(readingAt(300_000, revision));
+    for (const at of [1, 2, 3]) ledger.add([changeAt(1 + at)], 300_000 + at);
+    expect([ledger.cut(0)!.times[0], ledger.notes.undated]).toEqual([sample, undated]);
+  },
+);

@@ -11,7 +11,6 @@ import { collect, stream } from '../../archives/format/samples.ts';
 import { losesTheAnswer, type Mood, says, saysNothing } from '../../archives/stores/moody-front.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
-import { jobsOf } from '../jobs/store-jobs.ts';
 import { atEnd, engines, placeFor, put, putMany, s3Server, startMember, useStore } from './following.ts';
 
 useStore();
@@ -177,22 +176,11 @@ describe.each(engines)('pods of %s', (engine) => {
   });
 
   test('tell a gap and ask for a snapshot, which closes it back to the compaction', async () => {
-    const { client, member, place } = await begin(engine);
-    const { endpoint, bucket, credentials } = s3Server();
-    const environment = {
-      AWS_ACCESS_KEY_ID: credentials.accessKeyId,
-      AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
-    };
-    const job = jobsOf({ s3: { bucket, endpoint, forcePathStyle: true } }, environment, newFolder());
-    const save = async (name: string) => {
-      const key = `${place.cluster.prefix.replace('.changes', '')}${name}-0123abcd.snap`;
-      const flags = [`--key=${key}`, `--endpoints=${member.endpoints}`, `--engine=${engine}`];
-      expect(await job('save', ...flags)).toMatchObject({ status: 0 });
-    };
+    const { client, place } = await begin(engine);
     await putMany(client, 10);
     const first = await place.pod();
     expect((await first.is('NeedsSnapshot')).anyMomentSince).toBeUndefined();
-    await save('first');
+    await place.save();
     expect((await first.is('Following')).anyMomentSince).toBeDefined();
     const afterRevision = await putMany(client, 10);
     await first.end('SIGTERM');
@@ -203,7 +191,7 @@ describe.each(engines)('pods of %s', (engine) => {
     const second = await place.pod();
     const told = await second.is('NeedsSnapshot');
     expect(told).toMatchObject({ gapCount: 1, gaps: [{ afterRevision }] });
-    await save('second');
+    await place.save();
     expect(await second.is('Following')).toMatchObject({
       gapCount: 1,
       gaps: [{ afterRevision, nextRevision: compacted }],

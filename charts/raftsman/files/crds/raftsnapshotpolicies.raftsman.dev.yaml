@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "142"
+    raftsman.dev/extent: "152"
 spec:
   group: raftsman.dev
   names:
@@ -843,6 +843,10 @@ spec:
                       description: The ID of the cluster whose changes are being archived.
                       type: string
                       maxLength: 64
+                    historyId:
+                      description: The folder of the changes, such as ID-2, if an external etcd was restored and has kept its ID.
+                      type: string
+                      maxLength: 80
                     archivedRevision:
                       description: The newest revision in the store.
                       type: integer
@@ -913,6 +917,31 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    wantsSnapshotFor:
+                      description: "The policy is about to take a snapshot for what the changes lack: Users, or the Times of undated changes."
+                      type: string
+                      maxLength: 32
+                    undated:
+                      description: The periods whose moments can be restored by revision, but not by time, because no snapshot has their
+                        times.
+                      type: array
+                      maxItems: 5
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A period whose changes were archived late.
+                        type: object
+                        required:
+                          - from
+                          - until
+                        properties:
+                          from:
+                            description: The last time before the period.
+                            type: string
+                            format: date-time
+                          until:
+                            description: The first time after it.
+                            type: string
+                            format: date-time
                     updateTime:
                       description: The time when these figures were written.
                       type: string
@@ -937,5 +966,24 @@ spec:
                       description: The time of the last one.
                       type: string
                       format: date-time
+                    historyId:
+                      description: The history of the cluster that they were for. A new one begins a new series.
+                      type: string
+                      maxLength: 80
+                    wanted:
+                      description: The separate series for status.changes.wantsSnapshotFor.
+                      type: object
+                      required:
+                        - firstTime
+                        - lastTime
+                      properties:
+                        firstTime:
+                          description: The time of the first snapshot in the present series.
+                          type: string
+                          format: date-time
+                        lastTime:
+                          description: The time of the last one.
+                          type: string
+                          format: date-time
               default:
                 observedGeneration: 0

@@ -63,8 +63,11 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
       annotations: {
         [SCHEDULED_AT]: timestamp(scheduled),
         [MADE_AT]: timestamp(now),
-        // It may be the first snapshot after a gap.
-        ...(spec.changes && !isTrue(status?.conditions, CHANGES_ARCHIVED) && { [BASE]: 'true' }),
+        // It may be the first snapshot after a gap, or the first with some users or times.
+        ...(spec.changes &&
+          (!isTrue(status?.conditions, CHANGES_ARCHIVED) || status?.changes?.wantsSnapshotFor !== undefined) && {
+            [BASE]: 'true',
+          }),
       },
     },
     spec: {
@@ -114,8 +117,7 @@ function snapshotForChanges(
   now: Date,
 ): ExtraRun | undefined {
   const due = planSnapshotForChanges(policy, runs, now);
-  const why = 'the archived changes need a snapshot to build on';
-  return due && { ...due, isDue: true, why, annotations: { [BASE]: 'true' } };
+  return due && { ...due, isDue: true, annotations: { [BASE]: 'true' } };
 }
 
 function restoredIdOf(cluster: Live<AnyCluster> | undefined): string | undefined {

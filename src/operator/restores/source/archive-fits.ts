@@ -24,6 +24,8 @@ export interface Holdings {
   readonly stateBytes?: number;
   readonly dbSizeInUse?: number;
   readonly users?: { readonly enabled: boolean; readonly root: readonly string[] };
+  /** Set if archived changes are added to it. */
+  readonly changes?: unknown;
 }
 
 /**
@@ -88,6 +90,7 @@ export function listDoubts(target: RestoreTarget, held: Holdings, isRestoreTest 
     isRestoreTest ? undefined : quotaDoubt(target, held),
     diskDoubt(target, held),
     usersDoubt(target, held),
+    isRestoreTest ? undefined : authenticationDoubt(target, held),
   ].filter((doubt) => doubt !== undefined);
 }
 
@@ -120,6 +123,17 @@ function usersDoubt({ name: cluster, spec: { tls }, phrases }: RestoreTarget, { 
   const knows = tls.mode === 'Managed' ? [OPERATOR_USER, 'root'] : [OPERATOR_USER];
   if (users.root.some((name) => knows.includes(name))) return undefined;
   return `users are enabled in the archive, and ${OPERATOR_USER} is not one with all rights: the operator cannot compare the data until it is. Put root's password into Secret "${rootSecretName(cluster)}" (username root, password), or run as root once members serve: ${lettingIn(OPERATOR_USER)}`;
+}
+
+/** Changes do not carry users, so they may have keys that were written only after authentication was turned on. */
+function authenticationDoubt(
+  { name, spec, takesPart }: RestoreTarget,
+  { users, changes }: Holdings,
+): string | undefined {
+  const settings = spec.engine.type === 'Etcd' ? 'etcd' : 'embedded';
+  const isDecided = spec.engine[settings]?.users?.enabled !== undefined;
+  if (changes === undefined || users?.enabled !== false || takesPart || isDecided) return undefined;
+  return `authentication is off in the archive, so clients read all restored keys without a login. If it was turned on after that snapshot, set spec.engine.${settings}.users.enabled of RaftCluster "${name}" to true, and create its users again`;
 }
 
 function roomFor(bytes: number): number {

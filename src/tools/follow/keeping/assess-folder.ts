@@ -41,17 +41,20 @@ function findOpening(run: Run): Link {
   return run.objects.reduce((best, one) => (one.safeUntil > 0 && one.safeUntil < best.safeUntil ? one : best), run);
 }
 
-/** `folders`: the links of all folders of the cluster. `keptSince`: gaps that ended before it are past. */
+/** `folders`: the links of all folders of the cluster. `keptSince`: gaps that ended before it are past. `originTime`: see `selectBases`. */
 export function assessFolder(
   folder: string,
   folders: ReadonlyMap<string, readonly Link[]>,
   allBases: readonly Base[],
   keptSince: number,
+  originTime?: number,
 ): Assessment {
   const runs = findRuns(folders.get(folder) ?? []);
   const [firstRun, lastRun] = [runs[0], runs.at(-1)];
   if (firstRun === undefined || lastRun === undefined) return { gaps: [] };
-  const bases = selectBases(folder, folders, allBases).filter(({ revision }) => revision >= firstRun.first - 1);
+  const bases = selectBases(folder, folders, allBases, originTime).filter(
+    ({ revision }) => revision >= firstRun.first - 1,
+  );
   // A snapshot that is ahead of the changes counts too: the follower catches up with it.
   const hasBase = bases.some(({ revision }) => revision >= lastRun.first - 1);
   const restorable = bases.filter(({ oldest }) => oldest <= lastRun.last + 1).map((base) => spanBase(base, runs));
@@ -78,8 +81,16 @@ function findOpenGap({ newest, until: from }: Span, lastRun: Run, bases: readonl
   return [{ afterRevision: newest, nextRevision: next.oldest, from, until: Math.max(from, next.takenAt) }];
 }
 
-/** The snapshots of the folder's history. An etcd that its owner restores may keep its ID, and use revisions again. */
-function selectBases(folder: string, folders: ReadonlyMap<string, readonly Link[]>, bases: readonly Base[]): Base[] {
+/**
+ * The snapshots of the folder's history. An etcd that its owner restores may keep its ID, and use revisions again.
+ * `originTime`: when such a further history began, if the store tells it.
+ */
+export function selectBases(
+  folder: string,
+  folders: ReadonlyMap<string, readonly Link[]>,
+  bases: readonly Base[],
+  originTime?: number,
+): Base[] {
   const { clusterId, beginning = 1 } = parseFolder(folder) ?? {};
   const links = folders.get(folder) ?? [];
   const earlier = [...folders].flatMap(([name, others]) => {
@@ -87,12 +98,20 @@ function selectBases(folder: string, folders: ReadonlyMap<string, readonly Link[
     return other !== undefined && other.clusterId === clusterId && other.beginning < beginning ? others : [];
   });
   const earlierEnd = Math.max(0, ...earlier.map(({ safeUntil }) => safeUntil));
+  const hasSuccessor = [...folders.keys()]
+    .map(parseFolder)
+    .some((other) => other !== undefined && other.clusterId === clusterId && other.beginning > beginning);
+  const end = hasSuccessor ? Math.max(...links.map(({ safeUntil }) => safeUntil)) : Number.POSITIVE_INFINITY;
   const reached = Math.max(...links.map(({ last }) => last));
   const isRefuted = ({ revision, writtenAt }: Base) =>
     links.some(({ last, safeUntil }) => last < revision && safeUntil > writtenAt + SKEW_MS);
   // A snapshot of the earlier history may have been taken after the last object of that folder.
-  const isLater = ({ revision, takenAt }: Base) => beginning === 1 || (takenAt > earlierEnd && revision <= reached);
-  return bases.filter((base) => base.clusterId === clusterId && isLater(base) && !isRefuted(base));
+  const isLater = ({ revision, takenAt }: Base) =>
+    beginning === 1 ||
+    (takenAt > earlierEnd && (originTime === undefined ? revision <= reached : takenAt >= originTime));
+  return bases.filter(
+    (base) => base.clusterId === clusterId && isLater(base) && base.takenAt <= end && !isRefuted(base),
+  );
 }
 
 function spanBase({ oldest, revision, takenAt }: Base, runs: readonly Run[]): Span {

@@ -1,6 +1,7 @@
 /** Copies a cluster's changes to a further store as they are stored, and keeps them there by that store's own rules. */
 import type { StoredChanges } from '../../../archives/changes/list-changes.ts';
 import type { ReportedCopy } from '../../../archives/follow-report.ts';
+import { formatOrigin, readOrigins, writeOrigin } from '../../../archives/stores/history-origins.ts';
 import { HOUR_MS, type KeptStore } from './kept-store.ts';
 import { planCopies, type Trouble } from './plan-keeping.ts';
 import { type Clock, Rounds } from './rounds.ts';
@@ -21,6 +22,7 @@ const codes: Readonly<Record<Trouble, string>> = {
 export class CopyKeeper {
   readonly #copy: CopyStore;
   readonly #home: StoreKeeper;
+  readonly #homeStore: KeptStore['store'];
   readonly #keeper: StoreKeeper;
   readonly #options: KeeperOptions;
   readonly #copying: Rounds;
@@ -30,6 +32,7 @@ export class CopyKeeper {
   #comparedAt: number | undefined;
   /** The highest revision that the store has of each folder. */
   #reached = new Map<string, number>();
+  #areOriginsDue = false;
   #failure: string | undefined;
   /** Why an object was left out. */
   #skipped: string | undefined;
@@ -42,6 +45,7 @@ export class CopyKeeper {
     };
     this.#copy = copy;
     this.#home = homeKeeper;
+    this.#homeStore = home.store;
     this.#keeper = new StoreKeeper({ ...copy, keys: copy.keys ?? home.keys, packing }, options);
     this.#options = options;
     this.#copying = new Rounds(clock);
@@ -50,6 +54,12 @@ export class CopyKeeper {
 
   noteStored(object: StoredChanges): void {
     if (this.#waiting.push(object) > MOST_WAITING) this.#forgetWaiting();
+    this.#copying.wake();
+  }
+
+  /** A restore may have written an origin. */
+  lookForOrigins(): void {
+    this.#areOriginsDue = true;
     this.#copying.wake();
   }
 
@@ -85,7 +95,11 @@ export class CopyKeeper {
     const { now } = this.#options;
     // Comparing also finds what either store has merged or lost.
     if (this.#comparedAt === undefined || Math.abs(now() - this.#comparedAt) >= HOUR_MS) await this.#compare(signal);
-    for (let next = this.#waiting.shift(); next; next = this.#waiting.shift()) await this.#copyOne(next, signal);
+    for (let next = this.#waiting.shift(); next; next = this.#waiting.shift()) {
+      if (!this.#reached.has(next.folder)) await this.#copyOrigins(signal);
+      await this.#copyOne(next, signal);
+    }
+    if (this.#areOriginsDue) await this.#copyOrigins(signal);
     this.#failure = undefined;
     return this.#comparedAt === undefined ? 0 : Math.min(HOUR_MS, this.#comparedAt + HOUR_MS - now());
   }
@@ -101,8 +115,20 @@ export class CopyKeeper {
     this.#reached = new Map();
     for (const object of copy.objects) this.#noteReached(object);
     this.#skipped = undefined;
+    await this.#copyOrigins(signal);
     for (const object of missing) await this.#copyOne(object, signal);
     if (missing.length > 0 || copy.objects.length > 0) this.#tidying.wake();
+  }
+
+  /** Before the changes of a folder: without its origin, a restore may take a snapshot of another history for them. */
+  async #copyOrigins(signal: AbortSignal): Promise<void> {
+    const [{ store }, { prefix }] = [this.#copy, this.#options];
+    this.#areOriginsDue = false;
+    const origins = await readOrigins(this.#homeStore, prefix, { signal });
+    if (origins.size === 0) return;
+    const copied = [...(await readOrigins(store, prefix, { signal })).values()].map(formatOrigin);
+    for (const origin of origins.values())
+      if (!copied.includes(formatOrigin(origin))) await writeOrigin(store, prefix, origin, { signal });
   }
 
   async #copyOne(object: StoredChanges, signal: AbortSignal): Promise<void> {

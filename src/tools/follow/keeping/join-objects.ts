@@ -61,7 +61,8 @@ export async function joinObjects<T>(
           for (const sample of listTimes(opened)) if (sample.revision >= reached) times.push(sample);
         const { clusterId, engine, first } = head ?? opened;
         const safeUntil = Math.max(head?.safeUntil ?? 0, object.safeUntil);
-        head = { clusterId, engine, first, last: writer.last, safeUntil };
+        const notes = object.safeUntil === safeUntil ? opened.notes : head?.notes;
+        head = { clusterId, engine, first, last: writer.last, safeUntil, notes };
       } finally {
         await opened.close();
       }

@@ -1,12 +1,15 @@
 /** Looks after the stored changes of one cluster, beside its follower, and tells which moments they can restore. */
 import { MOST_GAPS } from '../../../api/changes.ts';
 import type { Link } from '../../../archives/changes/change-chain.ts';
-import { isMarker, parseChangeKey } from '../../../archives/changes/change-keys.ts';
+import { isMarker, parseChangeKey, parseFolder } from '../../../archives/changes/change-keys.ts';
 import type { StoredChanges } from '../../../archives/changes/list-changes.ts';
 import type { ClusterReport } from '../../../archives/follow-report.ts';
+import { readOrigins } from '../../../archives/stores/history-origins.ts';
 import type { StoredObject } from '../../../archives/stores/store.ts';
 import type { Log } from '../../../base/log.ts';
-import { type Assessment, assessFolder, condenseLinks } from './assess-folder.ts';
+import type { HistoryNotes, Stretch } from '../history-notes.ts';
+import { type Assessment, assessFolder, condenseLinks, selectBases } from './assess-folder.ts';
+import { assessNotes } from './assess-notes.ts';
 import { CopyKeeper, type CopyStore } from './copy-keeper.ts';
 import { DAY_MS, HOUR_MS, type KeptStore, MINUTE_MS } from './kept-store.ts';
 import type { Base } from './list-bases.ts';
@@ -30,7 +33,7 @@ export interface KeepingOptions {
 
 export type KeepingReport = Pick<
   ClusterReport,
-  'anyMomentSince' | 'gapCount' | 'gaps' | 'needsSnapshotAfter' | 'copies'
+  'anyMomentSince' | 'gapCount' | 'gaps' | 'needsSnapshotAfter' | 'wantsSnapshotFor' | 'undated' | 'copies'
 >;
 
 /** How often the store is listed while the cluster's data change. At rest, it is once an hour. */
@@ -38,17 +41,29 @@ const BUSY_MS = 15 * MINUTE_MS;
 /** How often a snapshot is looked for while one is needed: a quarter of the time that it has been needed, within these limits. */
 const BASE_POLL = { leastMs: 2_000, mostMs: 5 * MINUTE_MS } as const;
 
+export type KeyChange = 'added' | 'lost' | 'unknown';
+
 export class Keeping {
   readonly #options: KeepingOptions;
   readonly #clock: Clock;
   readonly #home: StoreKeeper;
   readonly #copies: readonly CopyKeeper[];
+  readonly #keeping: Rounds;
   readonly #awaitingBase: Rounds;
   /** The folder that the follower writes to. */
   #folder: string | undefined;
   /** What each folder has. Undefined until the store has been listed. */
   #folders: Map<string, Link[]> | undefined;
   #bases: readonly Base[] = [];
+  /** Those that a restore can use for the follower's folder. */
+  #ownBases: readonly Base[] = [];
+  /** When further histories under one ID began, by their folders. Undefined for a folder without an origin. */
+  readonly #originTimes = new Map<string, number | undefined>();
+  /** The last list of the snapshots. Each waits for the one before, so that the newest counts. */
+  #listingBases: Promise<unknown> = Promise.resolve();
+  #areBasesStale = false;
+  /** What has happened to the encryption keys since the objects were last checked against them. */
+  readonly #keyChanges: KeyChange[] = ['unknown'];
   /** What the follower has stored in its folder since the last list began. */
   #noted: Link[] = [];
   /** The first object that this pod has seen in that folder. */
@@ -66,6 +81,7 @@ export class Keeping {
     this.#clock = clock;
     this.#home = new StoreKeeper(home, shared);
     this.#copies = copies.map((copy) => new CopyKeeper(copy, home, this.#home, shared, clock));
+    this.#keeping = new Rounds(clock);
     this.#awaitingBase = new Rounds(clock);
   }
 
@@ -81,21 +97,41 @@ export class Keeping {
     for (const copy of this.#copies) copy.noteStored({ ...name, key, sizeBytes });
   }
 
+  /** A snapshot was taken or deleted. */
+  noteSnapshotsChanged(): void {
+    this.#areBasesStale = true;
+    this.#awaitingBase.wake();
+    for (const copy of this.#copies) copy.lookForOrigins();
+  }
+
+  noteKeysChanged(change: KeyChange): void {
+    this.#keyChanges.push(change);
+    this.#listingBases = this.#listingBases.then(() => this.#home.bases.forget());
+    this.noteSnapshotsChanged();
+    this.#keeping.wake();
+  }
+
   /** Works until the signal fires, and never throws. */
   async run(signal: AbortSignal): Promise<void> {
     const warn = (message: string) => (error: unknown) => this.#options.log.warn(message, { error });
     await Promise.all([
-      new Rounds(this.#clock).run(() => this.#keep(signal), warn('the stored changes cannot be listed'), signal),
+      this.#keeping.run(() => this.#keep(signal), warn('the stored changes cannot be listed'), signal),
       this.#awaitingBase.run(() => this.#lookForBase(signal), warn('the snapshots cannot be listed'), signal),
       ...this.#copies.map((copy) => copy.run(signal)),
     ]);
   }
 
-  /** Makes no request. */
-  report(): KeepingReport {
+  /** Makes no request. `notes`: of the follower's folder. */
+  report(notes: HistoryNotes = {}): KeepingReport {
     const { anyMomentSince, gaps, needsSnapshotAfter } = this.#assessment;
     const format = (time: number) => new Date(time).toISOString();
+    const { undated, ...wanted } =
+      anyMomentSince === undefined ? { undated: [] } : assessNotes(notes, this.#ownBases, anyMomentSince);
     return {
+      ...wanted,
+      ...(undated.length > 0 && {
+        undated: shorten(undated).map(({ from, until }) => ({ from: format(from), until: format(until) })),
+      }),
       ...(anyMomentSince !== undefined && { anyMomentSince: format(anyMomentSince) }),
       gapCount: gaps.length,
       gaps: gaps.slice(-MOST_GAPS).map((gap) => ({ ...gap, from: format(gap.from), until: format(gap.until) })),
@@ -107,26 +143,74 @@ export class Keeping {
   async #keep(signal: AbortSignal): Promise<number> {
     const now = this.#clock.now();
     const isFirst = this.#listedAt === undefined;
-    if (!this.#hasChanged && Math.abs(now - (this.#listedAt ?? 0)) < HOUR_MS - MINUTE_MS) return BUSY_MS;
+    const keyChanges = [...this.#keyChanges];
+    if (!this.#hasChanged && keyChanges.length === 0 && Math.abs(now - (this.#listedAt ?? 0)) < HOUR_MS - MINUTE_MS)
+      return BUSY_MS;
     this.#noted = this.#noted.slice(-1).map(markEnd);
     const holdings = await this.#home.list(signal);
-    this.#bases = await this.#home.bases.list(signal);
+    await this.#listBases(
+      Map.groupBy(holdings.objects, ({ folder }) => folder),
+      signal,
+    );
+    if (keyChanges.length > 0) await this.#findSealed(holdings, keyChanges.includes('lost'), signal);
+    this.#keyChanges.splice(0, keyChanges.length);
     [this.#listedAt, this.#hasChanged] = [now, false];
     this.#takeList(holdings);
+    const unreadable = new Set(holdings.objects.filter((one) => isUnreadable(holdings, one)));
     await this.#home.tidy(holdings.objects, this.#bases, signal);
     // Tidying reads objects, and may have found damaged ones.
-    if (holdings.objects.some(({ key }) => holdings.troubles.get(key) === 'damaged'))
+    if (holdings.objects.some((one) => unreadable.has(one) || isUnreadable(holdings, one)))
       this.#takeList(await this.#home.list(signal));
     // Spreads the clusters of a pod over the time.
     return isFirst ? (0.5 + Math.random()) * BUSY_MS : BUSY_MS;
   }
 
+  #listBases(folders: ReadonlyMap<string, readonly Link[]>, signal: AbortSignal): Promise<void> {
+    const { home, prefix } = this.#options;
+    const isNeeded = ({ clusterId, revision }: Base) =>
+      [...folders].some(
+        ([folder, links]) =>
+          parseFolder(folder)?.clusterId === clusterId && links.some(({ first }) => first <= revision + 1),
+      );
+    const listing = this.#listingBases.then(async () => {
+      const further = [...folders.keys()].filter(isFurther);
+      const origins = further.length === 0 ? undefined : await readOrigins(home.store, prefix, { signal });
+      for (const folder of further) {
+        const origin = origins?.get(folder.slice(prefix.length, -1));
+        this.#originTimes.set(folder, origin && Date.parse(origin.time));
+      }
+      this.#bases = await this.#home.bases.list(signal, isNeeded);
+    });
+    this.#listingBases = listing.catch(() => {});
+    return listing;
+  }
+
+  /** Unless a key is known to be lost, a few objects stand for all: the newest, and the first after each snapshot. */
+  async #findSealed({ objects, troubles }: Holdings, isKeyLost: boolean, signal: AbortSignal): Promise<void> {
+    const opened = this.#bases.filter(({ opens }) => opens !== undefined);
+    if (this.#options.home.keys === undefined && opened.every(({ opens }) => opens)) return;
+    const changes = objects.filter((one) => !isMarker(one)).sort((a, b) => a.safeUntil - b.safeUntil);
+    const samples = changes.filter(
+      (one) =>
+        one === changes.at(-1) || opened.some(({ revision }) => one.first <= revision + 1 && revision < one.last),
+    );
+    if (isKeyLost || [...troubles.values()].includes('sealed') || (await this.#home.findSealed(samples, signal)))
+      await this.#home.findSealed(objects, signal);
+  }
+
   /** Adds where the folder began and ended, so that the loss of its first or last objects shows as a gap too. */
-  #takeList({ objects, troubles }: Holdings): void {
-    const whole = objects.filter(({ key }) => troubles.get(key) !== 'damaged');
+  #takeList(holdings: Holdings): void {
+    const { objects, troubles } = holdings;
+    const whole = objects.filter((one) => !isUnreadable(holdings, one));
+    // Without an old key, the moments only begin later.
+    const lacksKey = objects.some(({ key, folder }) => folder === this.#folder && troubles.get(key) === 'sealed');
     const folders = new Map<string, readonly Link[]>(Map.groupBy(whole, ({ folder }: StoredChanges) => folder));
     if (this.#folder !== undefined)
-      folders.set(this.#folder, [...this.#markBeginning(), ...(folders.get(this.#folder) ?? []), ...this.#noted]);
+      folders.set(this.#folder, [
+        ...(lacksKey ? [] : this.#markBeginning()),
+        ...(folders.get(this.#folder) ?? []),
+        ...this.#noted,
+      ]);
     this.#folders = new Map([...folders].map(([folder, links]) => [folder, condenseLinks(links)]));
     this.#assess();
   }
@@ -142,7 +226,12 @@ export class Keeping {
   #assess(): void {
     if (this.#folder === undefined || this.#folders === undefined) return;
     const before = this.#assessment;
-    this.#assessment = assessFolder(this.#folder, this.#folders, this.#bases, this.#findKeptSince());
+    // No snapshot counts for a further history until its origin has been looked for.
+    const isKnown = !isFurther(this.#folder) || this.#originTimes.has(this.#folder);
+    const usable = this.#bases.filter(({ opens }) => isKnown && opens);
+    const originTime = this.#originTimes.get(this.#folder);
+    this.#ownBases = selectBases(this.#folder, this.#folders, usable, originTime);
+    this.#assessment = assessFolder(this.#folder, this.#folders, usable, this.#findKeptSince(), originTime);
     const { gaps, needsSnapshotAfter } = this.#assessment;
     for (const { afterRevision, nextRevision } of gaps)
       if (!before.gaps.some((gap) => gap.afterRevision === afterRevision))
@@ -156,8 +245,12 @@ export class Keeping {
 
   /** A snapshot is asked for only after a new list of the archives: the last one may be an hour old. */
   async #lookForBase(signal: AbortSignal): Promise<number> {
-    if (this.#assessment.needsSnapshotAfter !== undefined) {
-      this.#bases = await this.#home.bases.list(signal);
+    if (this.#areBasesStale || this.#assessment.needsSnapshotAfter !== undefined) {
+      this.#areBasesStale = false;
+      await this.#listBases(this.#folders ?? new Map(), signal).catch((error: unknown) => {
+        this.#areBasesStale = true;
+        throw error;
+      });
       this.#assess();
     }
     const { needsSnapshotAfter: revision } = this.#assessment;
@@ -173,3 +266,12 @@ export class Keeping {
 }
 
 const markEnd = ({ last, safeUntil }: Link): Link => ({ first: last + 1, last, safeUntil });
+
+/** The first one stands for all that have no room. */
+const shorten = (all: readonly Stretch[]): Stretch[] =>
+  all.slice(-MOST_GAPS).map((one, at) => (at === 0 ? { ...one, from: all[0]!.from } : one));
+
+const isUnreadable = ({ troubles }: Holdings, { key }: StoredChanges): boolean =>
+  troubles.get(key) === 'damaged' || troubles.get(key) === 'sealed';
+
+const isFurther = (folder: string): boolean => parseFolder(folder)?.beginning !== 1;

@@ -5,8 +5,10 @@ import type { Keys } from '../../../archives/format/types.ts';
 import { isBadArchive } from '../../../archives/moments/newest-first.ts';
 import { readFacts } from '../../../archives/stores/archive-facts.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
-import type { Store } from '../../../archives/stores/store.ts';
+import { type Store, StoreError } from '../../../archives/stores/store.ts';
 import { type Held, survey } from '../../../archives/stores/survey-archives.ts';
+import type { Stretch } from '../history-notes.ts';
+import { findDated } from './assess-notes.ts';
 import { isSealed } from './join-objects.ts';
 
 /** Times are in milliseconds. */
@@ -19,6 +21,10 @@ export interface Base {
   readonly takenAt: number;
   /** By the store's clock. */
   readonly writtenAt: number;
+  /** Whether its beginning can be read with the present keys. Undefined if that was not tried. */
+  readonly opens?: boolean;
+  /** The stretches whose times it has, if it opens. */
+  readonly dated?: readonly Stretch[];
 }
 
 /** Reads the facts of each archive once, so that a further list is one request. */
@@ -36,12 +42,19 @@ export class BaseList {
     this.#keys = keys;
   }
 
-  async list(signal: AbortSignal): Promise<Base[]> {
+  /** For when the keys have changed. */
+  forget(): void {
+    this.#known = new Map();
+  }
+
+  /** The facts beside an archive are not encrypted. So the archives that `isNeeded` selects are also opened, once. */
+  async list(signal: AbortSignal, isNeeded: (base: Base) => boolean = () => false): Promise<Base[]> {
     const { newest } = await survey(this.#store, { prefix: this.#prefix, most: Number.MAX_SAFE_INTEGER, signal });
     const found = new Map<string, Base | undefined>();
     for (const held of newest) {
       const id = `${held.key} ${held.sizeBytes}`;
-      const base = this.#known.has(id) ? this.#known.get(id) : await this.#read(held, signal);
+      let base = this.#known.has(id) ? this.#known.get(id) : await this.#read(held, signal);
+      if (base && base.opens === undefined && isNeeded(base)) base = { ...base, ...(await this.#open(held, signal)) };
       this.#known.set(id, base);
       found.set(id, base);
     }
@@ -63,9 +76,24 @@ export class BaseList {
 
   /** The facts beside an archive are written after it, and only if the credentials allow that. */
   async #readOwnFacts(key: string, signal: AbortSignal) {
+    const facts = (await this.#readMeta(key, signal))?.raftsman;
+    return facts && isTaken(facts) ? facts : undefined;
+  }
+
+  async #open({ key }: Held, signal: AbortSignal): Promise<Pick<Base, 'opens' | 'dated'>> {
     try {
-      const facts = (await readMeta((await this.#store.get(key, { signal })).chunks, this.#keys))?.raftsman;
-      return facts && isTaken(facts) ? facts : undefined;
+      const meta = await this.#readMeta(key, signal);
+      return { opens: meta !== undefined, dated: findDated(meta?.times ?? []) };
+    } catch (error) {
+      // An archive that the store refuses, as in a cold storage class, must not hide the others.
+      if (error instanceof StoreError && error.code !== 'STORE_UNREACHABLE') return {};
+      throw error;
+    }
+  }
+
+  async #readMeta(key: string, signal: AbortSignal) {
+    try {
+      return await readMeta((await this.#store.get(key, { signal })).chunks, this.#keys);
     } catch (error) {
       if (isBadArchive(error) || isSealed(error)) return undefined;
       throw error;

@@ -3,14 +3,24 @@ import { formatChangeKey, toArchivesPrefix } from '../../../archives/changes/cha
 import type { OpenedChanges } from '../../../archives/changes/change-object.ts';
 import { listChanges, type StoredChanges } from '../../../archives/changes/list-changes.ts';
 import { openChanges } from '../../../archives/changes/read-range.ts';
+import { readMeta } from '../../../archives/format/file.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
+import { isBadArchive } from '../../../archives/moments/newest-first.ts';
 import { type Store, StoreError } from '../../../archives/stores/store.ts';
 import type { Log } from '../../../base/log.ts';
 import { isSealed, type Joined, joinObjects } from './join-objects.ts';
 import { type KeptStore, lockMergedUntil, lockSmallUntil } from './kept-store.ts';
 import { type Base, BaseList } from './list-bases.ts';
 import { drawMergedRandom, isMerged } from './merged-names.ts';
-import { type Holdings, type Merge, planExpiry, planMerges, planReplacements, type Trouble } from './plan-keeping.ts';
+import {
+  type Holdings,
+  type Merge,
+  planExpiry,
+  planMerges,
+  planReplacements,
+  type Replacement,
+  type Trouble,
+} from './plan-keeping.ts';
 
 export interface KeeperOptions {
   /** The cluster's `changesPrefix`. */
@@ -90,6 +100,20 @@ export class StoreKeeper {
     }
   }
 
+  /** Reads only the beginnings of objects, and notes which lack their key. Resolves to whether any does. */
+  async findSealed(objects: readonly StoredChanges[], signal: AbortSignal): Promise<boolean> {
+    const { store, keys } = this.#kept;
+    for (const { key } of objects)
+      try {
+        await readMeta((await store.get(key, { signal })).chunks, keys);
+        if (this.troubles.get(key) === 'sealed') this.troubles.delete(key);
+      } catch (error) {
+        if (isSealed(error)) this.troubles.set(key, 'sealed');
+        else if (isAway(error) || !(error instanceof StoreError || isBadArchive(error))) throw error;
+      }
+    return objects.some(({ key }) => this.troubles.get(key) === 'sealed');
+  }
+
   /** Stores an object of another store under the same key. Resolves to undefined if it cannot be read there. */
   copyFrom(source: StoreKeeper, object: StoredChanges, signal: AbortSignal): Promise<StoredChanges | undefined> {
     const copy = async () =>
@@ -120,21 +144,27 @@ export class StoreKeeper {
     if (refusals.length > 0) throw refusals[0];
   }
 
+  /** A store may refuse to delete its old objects, or its young ones. So after refusals, the other end is tried. */
   async #replace(objects: Set<StoredChanges>, signal: AbortSignal): Promise<void> {
+    const due = planReplacements(this.#hold(objects), this.#kept, this.#options.now());
+    const ofNewest = await this.#replaceUntilRefused(objects, due, signal);
+    await this.#replaceUntilRefused(objects, due.reverse(), signal);
+    if (ofNewest.length > 0) throw ofNewest[0];
+  }
+
+  /** Takes what it tries out of `due`, and resolves to the refusals. */
+  async #replaceUntilRefused(objects: Set<StoredChanges>, due: Replacement[], signal: AbortSignal): Promise<unknown[]> {
     const refusals: unknown[] = [];
-    for (const { merged, objects: replaced } of planReplacements(
-      this.#hold(objects),
-      this.#kept,
-      this.#options.now(),
-    )) {
+    for (let next = due.shift(); next; next = due.shift()) {
+      const { merged, objects: replaced } = next;
       if (!(await this.#takeTurn(() => this.#isGood(merged, signal)))) continue;
       for (const object of replaced) {
         const isRead = this.#merged.has(merged.key) && !isMerged(object);
         if (isRead || !(await this.#isNewer(object, signal))) await this.#delete(objects, object, refusals, signal);
-        if (refusals.length === MOST_REFUSALS) throw refusals[0];
+        if (refusals.length === MOST_REFUSALS) return refusals;
       }
     }
-    if (refusals.length > 0) throw refusals[0];
+    return refusals;
   }
 
   async #merge(objects: Set<StoredChanges>, signal: AbortSignal): Promise<void> {

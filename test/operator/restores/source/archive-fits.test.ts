@@ -123,3 +123,15 @@ test('a cluster without a version in its spec runs one that can read the archive
   expect(versionOf(etcd())).toBeUndefined();
   expect(versionOf(embedded(), '3.6.0')).toBeUndefined();
 });
+
+test('warns that authentication is off if changes are added to the archive, unless the spec decides that', () => {
+  const held = { users: { enabled: false, root: [] }, changes: { folder: 'f/', count: 1 } };
+  expect(listDoubts(into(embedded()), held)).toEqual([
+    expect.stringMatching(/^authentication is off.* spec\.engine\.embedded\.users\.enabled of RaftCluster "c2"/),
+  ]);
+  for (const enabled of [true, false])
+    expect(listDoubts(into(etcd({ etcd: { users: { enabled } } })), held)).toEqual([]);
+  expect(listDoubts(into(etcd()), { users: held.users })).toEqual([]);
+  expect(listDoubts({ ...into(etcd()), takesPart: true }, held)).toEqual([]);
+  expect(listDoubts(into(etcd()), held, true)).toEqual([]);
+});

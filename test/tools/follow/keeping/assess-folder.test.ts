@@ -65,6 +65,7 @@ test('after a restore under the same ID, snapshots of the earlier history are no
   ]);
   const need = (...bases: Base[]) => assessFolder(second, folders, bases, 0).needsSnapshotAfter;
   expect([need(base(25)), need(base(52)), need(baseOf(25, at(55)))]).toEqual([20, 20, undefined]);
+  expect(assessFolder(folder, folders, [baseOf(25, at(55))], 0).anyMomentSince).toBeUndefined();
 });
 
 test('from the first base on, a revision is in a gap exactly if nothing restores it', () => {

@@ -1,8 +1,9 @@
 /** Hours and days beside a follower, in volumes: what the report says, what is copied, and how many requests it takes. */
 import { expect, test } from '@jest/globals';
+import { readOrigins, writeOrigin } from '../../../../src/archives/stores/history-origins.ts';
 import { StoreError } from '../../../../src/archives/stores/store.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
-import { prefix } from './names.ts';
+import { prefix, start } from './names.ts';
 import { beginPod, minute } from './pod.ts';
 
 test('a snapshot is asked for at first, after a gap and in a new folder, and is seen within seconds', async () => {
@@ -131,4 +132,111 @@ test.each([true, false])('a copy of encrypted changes is encrypted (its store ha
   expect(await copy.describe()).toBe('[2-5]');
   await copy.expectWhole(1, 5, hasKey ? second : first);
   await expect(copy.expectWhole(1, 5)).rejects.toMatchObject({ code: 'ARCHIVE_KEY_MISSING' });
+});
+
+test('a busy hour takes 361 writes, 362 reads, 360 deletions and 8 lists', async () => {
+  const { clock, home, pod, store } = beginPod();
+  await home.snapshot(1);
+  await pod();
+  await store(2, 2, 10_000);
+  home.calls = [];
+  for (let revision = 3; revision < 362; revision++) await store(revision, revision, 10_000);
+  const lists = home.calls.filter((verb) => verb === 'list').length;
+  await clock.pass(3 * HOUR_MS);
+  const count = (verb: string) => home.calls.filter((one) => one === verb).length;
+  expect([360 + count('put'), count('get'), count('delete')]).toEqual([361, 362, 360]);
+  expect(lists).toBeLessThanOrEqual(8);
+});
+
+function holdKeys() {
+  const held = new Map<string, Buffer>();
+  const add = (id: string, byte: number) => {
+    held.set(id, Buffer.alloc(32, byte));
+    return { key: { id, key: held.get(id)! } };
+  };
+  return { held, add, keys: { place: 'a Secret', held: async () => held } };
+}
+
+test.each([
+  ['is replaced', 'new', false],
+  ['gets another value', 'old', false],
+  ['is replaced between two pods', 'new', true],
+  ['is no longer named by the store', undefined, true],
+])('if the key %s, a snapshot is asked for, and the moments begin with it', async (_, id, isNewPod) => {
+  const { clock, home, pod, store, report, keeping } = beginPod();
+  const { held, add, keys } = holdKeys();
+  home.packing = add('old', 1);
+  await home.snapshot(1);
+  await pod({ keys });
+  await store(2, 4);
+  expect(report().anyMomentSince).toBe(minute(0));
+  held.clear();
+  home.packing = id ? add(id, 2) : {};
+  if (isNewPod) await pod(id ? { keys } : {});
+  else keeping().noteKeysChanged('lost');
+  await store(5, 6);
+  expect(report()).toEqual({ gapCount: 0, gaps: [], needsSnapshotAfter: 4 });
+  await home.snapshot(6);
+  await clock.pass(20 * MINUTE_MS);
+  expect(report()).toEqual({ gapCount: 0, gaps: [], anyMomentSince: minute(2) });
+});
+
+test.each([true, false])('changes without their key are missing until it is back (a new pod: %s)', async (isNewPod) => {
+  const { clock, home, pod, store, report, keeping } = beginPod();
+  const { held, add, keys } = holdKeys();
+  home.packing = add('new', 2);
+  await home.snapshot(1);
+  await pod({ keys });
+  // A running pod sees a new Secret later than the Job of a snapshot does.
+  home.packing = add('old', 1);
+  await store(2, 4);
+  held.delete('old');
+  home.packing = add('new', 2);
+  if (isNewPod) await pod({ keys });
+  else keeping().noteKeysChanged('lost');
+  await store(5, 6);
+  expect(report().needsSnapshotAfter).toBe(4);
+  add('old', 1);
+  keeping().noteKeysChanged('added');
+  await clock.pass();
+  expect(report()).toEqual({ gapCount: 0, gaps: [], anyMomentSince: minute(0) });
+});
+
+test('a snapshot from before the origin of a further history is no base, and copies get all origins', async () => {
+  const { clock, home, copy, pod, store, report, keeping } = beginPod();
+  await pod({}, {});
+  await store(2, 9);
+  await home.snapshot(9);
+  await clock.pass(MINUTE_MS);
+  await writeOrigin(home.real, prefix, { id: 'c1-2', time: minute(2), revision: 8 });
+  await store(8, 12, MINUTE_MS, `${prefix}c1-2/`);
+  expect(report().needsSnapshotAfter).toBe(7);
+  expect([...(await readOrigins(copy.real, prefix)).keys()]).toEqual(['c1-2']);
+  await home.snapshot(13);
+  await writeOrigin(home.real, prefix, { id: 'c2', time: minute(3), revision: 99 });
+  keeping().noteSnapshotsChanged();
+  await clock.pass();
+  expect(report().anyMomentSince).toBe(minute(3));
+  await clock.pass(10 * 24 * HOUR_MS);
+  await store(100, 100, 2 * HOUR_MS, `${prefix}c2/`);
+  expect(await home.describe()).not.toContain('8-12');
+  for (const { real } of [home, copy]) expect([...(await readOrigins(real, prefix)).keys()]).toEqual(['c1-2', 'c2']);
+});
+
+test.each([
+  ['all of it', 0, undefined],
+  ['its end', 120, [{ from: minute(1), until: minute(2) }]],
+  ['none of it', 300, [{ from: minute(1), until: minute(4) }]],
+])('an undated stretch asks for one snapshot, which here dates %s', async (_, since, undated) => {
+  const { clock, home, pod, store, keeping } = beginPod();
+  await home.snapshot(1);
+  await pod();
+  await store(2, 200, 5 * MINUTE_MS);
+  const report = () => keeping().report({ undated: [{ from: start + MINUTE_MS, until: start + 4 * MINUTE_MS }] });
+  expect(report()).toMatchObject({ wantsSnapshotFor: 'Times', undated: [{ from: minute(1), until: minute(4) }] });
+  const times = Array.from({ length: 101 }, (_, at) => ({ time: start + 3000 * at, revision: 1 + at }));
+  await home.snapshot(200, 1, 'c1', times.slice(since / 3));
+  keeping().noteSnapshotsChanged();
+  await clock.pass();
+  expect(report()).toEqual({ gapCount: 0, gaps: [], anyMomentSince: minute(0), undated });
 });

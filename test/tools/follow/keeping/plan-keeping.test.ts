@@ -116,6 +116,12 @@ describe('expiry', () => {
     expect(plan([...days(5), present(14)], bases, {}, day(14))).toBe('1-10 11-20 21-30 31-40 41-50');
   });
 
+  test("a lost history keeps its changes for keepDays, whatever its successor's snapshots under the same ID are", () => {
+    const present = objectOf(2, 99, day(12), { folder: `${prefix}c1-2/` });
+    for (const revision of [1, 45, 99])
+      expect(plan([...days(5), present], [baseOf(5, day(0.5)), baseOf(revision, day(5) + 1)])).toBe('');
+  });
+
   test('a clock that is a year ahead, and a cluster that is away for a year, delete no more', () => {
     expect(plan(days(12), daily, {}, day(400))).toBe('1-10 11-20 21-30');
   });

@@ -24,6 +24,7 @@ export function beginPod() {
     clock,
     home,
     copy,
+    keeping: () => keeping,
     report: () => keeping.report(),
     /** Replaces the pod. */
     async pod(rules: Partial<KeptStore> = {}, copyRules?: Partial<KeptStore>) {

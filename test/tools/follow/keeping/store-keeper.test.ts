@@ -137,3 +137,26 @@ test('encrypted changes wait for their key, and are merged with the present one'
   await home.expectWhole(1, 9, keys);
   await expect(home.expectWhole(1, 9)).rejects.toMatchObject({ code: 'ARCHIVE_KEY_MISSING' });
 });
+
+test('a store that refuses to delete young objects loses the old ones', async () => {
+  const { home, pod, twice, clock, keys } = await storeHour();
+  for (let revision = 10; revision < 14; revision++) await home.write(revision, revision);
+  clock.time += HOUR_MS;
+  home.onCall = (verb, key) => {
+    if (verb === 'delete' && !keys.includes(key)) throw new StoreError('STORE_ACCESS_DENIED', 'locked');
+  };
+  await twice(pod());
+  expect(await home.describe()).toBe('[2-9] 10-10 11-11 12-12 [10-13] 13-13');
+});
+
+test('a merged object has the notes of its newest part', async () => {
+  const { home, pod, twice, clock } = await storeHour();
+  for (const surplus of [1, 2]) {
+    clock.time += MINUTE_MS;
+    await home.write(10, 9, { notes: { surplus } });
+  }
+  clock.time += HOUR_MS;
+  await twice(pod());
+  const { key } = (await home.objects()).find(({ first }) => first === 10)!;
+  expect((await readChanges((await home.real.get(key)).chunks)).notes).toEqual({ surplus: 2 });
+});

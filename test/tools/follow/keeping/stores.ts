@@ -6,6 +6,7 @@ import { formatChangeKey } from '../../../../src/archives/changes/change-keys.ts
 import { type Change, writeChanges } from '../../../../src/archives/changes/change-object.ts';
 import { listChanges } from '../../../../src/archives/changes/list-changes.ts';
 import { ChangeRange } from '../../../../src/archives/changes/read-range.ts';
+import type { RevisionTimes } from '../../../../src/archives/format/revision-times.ts';
 import type { Keys, Packing, TakenFacts } from '../../../../src/archives/format/types.ts';
 import { verifyArchive } from '../../../../src/archives/format/verify.ts';
 import { writeArchive } from '../../../../src/archives/format/write.ts';
@@ -115,11 +116,15 @@ export class TestStore {
   }
 
   /** As a follower does. Revision N names the lease N, and is received a second before the object is written. */
-  async write(first: number, last: number, { into = folder, lockUntil }: { into?: string; lockUntil?: Date } = {}) {
+  async write(
+    first: number,
+    last: number,
+    { into = folder, lockUntil, notes }: { into?: string; notes?: unknown; lockUntil?: Date } = {},
+  ) {
     const safeUntil = this.#clock.now();
     const revisions = Array.from({ length: last - first + 1 }, (_, at) => first + at);
     const batch = {
-      ...{ clusterId: into.split('/')[2]!, engine: 'Etcd', first, last, safeUntil },
+      ...{ clusterId: into.split(/[/-]/)[2]!, engine: 'Etcd', first, last, safeUntil, notes },
       changes: revisions.map(changeAt),
       leases: new Map(revisions.map((revision) => [BigInt(revision), 60])),
       times: revisions.map((revision) => ({ time: safeUntil - 1000, revision })),
@@ -131,9 +136,27 @@ export class TestStore {
   }
 
   /** Only its facts are true. */
-  async snapshot(revision: number, compactedRevision = revision, clusterId = 'c1'): Promise<void> {
+  async snapshot(
+    revision: number,
+    compactedRevision = revision,
+    clusterId = 'c1',
+    times: RevisionTimes = [],
+  ): Promise<void> {
     const [key, now] = [`ns/demo/s-${(++count).toString(16).padStart(8, '0')}.snap`, new Date(this.#clock.now())];
-    const { sizeBytes } = await this.real.put(key, Readable.from([Buffer.from('state')]));
+    const raftsman = {
+      engine: 'Etcd',
+      engineVersion: '',
+      clusterId,
+      cluster: '',
+      revision,
+      keys: 0,
+      hash: '',
+      createdAt: '',
+    };
+    const raft = { version: 1, id: 's', index: 1n, term: 1n, configuration: { servers: [] }, configurationIndex: 0n };
+    const state = Readable.from([Buffer.from('state')]);
+    const { chunks } = writeArchive({ ...raft, size: 5, raftsman, times }, state, { ...this.packing, modifiedAt: now });
+    const { sizeBytes } = await this.real.put(key, chunks);
     this.#dates.set(key, now);
     await writeFacts(this.real, key, {
       sizeBytes,
