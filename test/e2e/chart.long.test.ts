@@ -58,7 +58,7 @@ test('uninstalling keeps the CRDs and every RaftCluster, and removes the finaliz
       '--set=replicas=0',
       '--set=watchNamespace=e2e-chart',
       // The Job that runs before the chart is uninstalled uses this image.
-      `--set=image.repository=${image.split(':')[0]},image.tag=${image.split(':')[1]}`,
+      `--set-string=image.repository=${image.split(':')[0]},image.tag=${image.split(':')[1]}`,
     ]);
     await namespace.apply(`apiVersion: raftsman.dev/v1alpha1
 kind: RaftCluster

@@ -53,7 +53,7 @@ export async function upgrade(installation: Installation, withinMs = 60_000): Pr
     chart,
     '--create-namespace',
     `--set=image.repository=${image.slice(0, colon)}`,
-    `--set=image.tag=${image.slice(colon + 1)}`,
+    `--set-string=image.tag=${image.slice(colon + 1)}`,
     ...values.map((value) => `--set=${value}`),
   ]);
   await kubectl.run([
