@@ -10,7 +10,7 @@ import { MissingChanges } from '../changes/nearest-moments.ts';
 import { ChangeRange, type RangeOptions, type ReadingStore } from '../changes/read-range.ts';
 import { momentMissing } from '../format/moment.ts';
 import type { RevisionTime } from '../format/revision-times.ts';
-import type { Keys } from '../format/types.ts';
+import { ArchiveError, type Keys } from '../format/types.ts';
 import { appendChanges, openForChanges } from './rebuild/append-changes.ts';
 import { compareHistories } from './same-history.ts';
 import { stateForms } from './state-forms.ts';
@@ -71,8 +71,9 @@ export async function applyChanges(
       const overlap = new ChangeRange(store, folder, { after: after - 1, until: after, objects, keys, signal });
       for await (const changes of overlap) for (const change of changes) probe.push(change);
     } catch (error) {
-      // The moment does not need that object.
-      if (!(error instanceof MissingChanges)) throw error;
+      // The moment does not need that object. It is older than the snapshot, and may have a key that was replaced since.
+      const isSealed = error instanceof ArchiveError && error.code.startsWith('ARCHIVE_KEY_');
+      if (!(error instanceof MissingChanges || isSealed)) throw error;
     }
   const range = new ChangeRange(store, folder, { after, until, objects, keys, signal, timesFor });
   const pieces = range[Symbol.asyncIterator]();

@@ -3,13 +3,16 @@
 import { expect, test } from '@jest/globals';
 import type { Moment } from '../../../src/archives/format/moment.ts';
 import { ArchiveError } from '../../../src/archives/format/types.ts';
+import { createLog } from '../../../src/base/log.ts';
+import { Keeping } from '../../../src/tools/follow/keeping/keeping.ts';
 import { Chance } from '../../stress/soak/random.ts';
+import { TestClock } from '../../tools/follow/keeping/stores.ts';
 import { minute } from '../changes/archived-cluster.ts';
 import { Disasters, type TrueHistory, type TrueState } from './disasters.ts';
 import { atMinute, atRevision, find, last } from './find.ts';
 
 const dataOf = ({ history, revision }: Omit<TrueState, 'at'>) => history.cluster.fingerprints.get(revision);
-const tally = { answered: 0, ambiguous: 0, advised: 0 };
+const tally = { answered: 0, ambiguous: 0, advised: 0, offered: 0 };
 
 async function ask(world: Disasters, moment: Moment, clusterId?: string) {
   world.story.push(`asked for ${JSON.stringify({ ...moment, clusterId })}`);
@@ -29,6 +32,8 @@ async function ask(world: Disasters, moment: Moment, clusterId?: string) {
 /** The newest revision of a history that the store knows of. 0 if it knows none. */
 const storedOf = ({ snapshots }: Disasters, history: TrueHistory): number =>
   Math.max(history.stored, ...snapshots.filter((one) => one.history === history).map(({ revision }) => revision!));
+
+const toMinutes = (time: string): number => (Date.parse(time) - minute(0)) / 60_000;
 
 const stateAt = ({ states }: Disasters, time: number) => states.findLast(({ at }) => at <= time)!;
 
@@ -52,7 +57,7 @@ async function followAdvice(world: Disasters, { message }: Error): Promise<void>
       await followAdvice(world, refusal);
       continue;
     }
-    const { history } = stateAt(world, (Date.parse(time!) - minute(0)) / 60_000);
+    const { history } = stateAt(world, toMinutes(time!));
     expect(found?.data).toEqual(dataOf({ history, revision: Number(revision) }));
     tally.advised++;
   }
@@ -90,9 +95,37 @@ async function checkLast(world: Disasters): Promise<void> {
   }
 }
 
+/** What the pod reports, from which the operator makes the status. */
+async function readReport({ bucket: { store }, keys, present: { cluster, tail, undated } }: Disasters) {
+  const clock = Object.assign(new TestClock(), { time: minute(cluster.now), loops: 2 });
+  const home = { store, keys, keepDays: 7, packing: async () => cluster.packing };
+  const keeping = new Keeping({ prefix: 'prod.changes/demo/', home, clock, log: createLog({ write: () => {} }) });
+  const stopping = new AbortController();
+  keeping.noteStored({ key: tail!.key, sizeBytes: 1 });
+  const running = keeping.run(stopping.signal);
+  await clock.pass(5_000);
+  stopping.abort();
+  await running;
+  return keeping.report({ undated });
+}
+
+async function checkOffered(world: Disasters, chance: Chance): Promise<void> {
+  if (world.isSuspended) return;
+  const report = await readReport(world);
+  const { anyMomentSince, needsSnapshotAfter, gaps = [], undated = [] } = report;
+  if (anyMomentSince === undefined || needsSnapshotAfter !== undefined) return;
+  world.story.push(`asked the pod: ${JSON.stringify(report)}`);
+  const [since, { now }] = [toMinutes(anyMomentSince), world.present.cluster];
+  for (const time of [since, now, ...[1, 2, 3].map(() => Math.min(now, since + chance.below(now - since + 1) + 0.5))]) {
+    if ([...gaps, ...undated].some(({ from, until }) => toMinutes(from) < time && time < toMinutes(until))) continue;
+    expect((await ask(world, atMinute(time))).found?.data).toEqual(dataOf(stateAt(world, time)));
+    tally.offered++;
+  }
+}
+
 const first = Array.from({ length: Number(process.env['SEEDS'] || 30) }, (_, at) => at + 1);
 /** These have found faults. */
-const seeds = [...new Set([...first, 100, 140, 150])];
+const seeds = [...new Set([...first, 84, 100, 140, 150])];
 
 test.each(seeds)('seed %d', async (seed) => {
   const chance = new Chance(seed);
@@ -100,6 +133,7 @@ test.each(seeds)('seed %d', async (seed) => {
   await world.run(10 + chance.below(20));
   try {
     await checkLast(world);
+    await checkOffered(world, chance);
     for (let left = 6; left > 0; left--) {
       await checkTime(world, chance.below(world.present.cluster.now) + 0.5);
       await checkRevision(world, chance.pick(world.states));

@@ -13,6 +13,9 @@ export interface TrueHistory {
   /** The newest revision in its folder or its origin. */
   stored: number;
   isFollowed: boolean;
+  /** The pod's last object, and its pauses in which clients wrote. */
+  tail?: { readonly key: string; readonly time: number };
+  readonly undated: { from: number; until: number }[];
 }
 
 /** From this minute on, the name had these data. */
@@ -84,7 +87,7 @@ export class Disasters {
   #begin(cluster: ArchivedCluster, began: TrueHistory['began']): void {
     cluster.now = this.histories.length === 0 ? 0 : this.present.cluster.now + 2;
     cluster.packing = { key: this.#key };
-    this.histories.push({ cluster, began, since: this.#restores.since, stored: 0, isFollowed: false });
+    this.histories.push({ cluster, began, since: this.#restores.since, stored: 0, isFollowed: false, undated: [] });
     this.#remember();
   }
 
@@ -105,7 +108,10 @@ export class Disasters {
     if (this.isSuspended) return;
     if (!present.isFollowed) cluster.skip();
     if (!present.isFollowed && present.began === 'byOwner') await cluster.noteOrigin();
-    await cluster.archive(undefined, isLate);
+    const time = minute(cluster.now);
+    if (isLate && present.tail && present.stored < cluster.data.revision)
+      present.undated.push({ from: present.tail.time, until: time });
+    present.tail = { key: await cluster.archive(undefined, isLate), time };
     Object.assign(present, { isFollowed: true, stored: cluster.data.revision });
   }
 
