@@ -216,7 +216,8 @@ export const reasons: Vocabulary['reasons'] = {
     JobOutdated:
       'Changes are archived with earlier settings, because the new Job does not start. The message says why.',
     Starting: 'The cluster or the Job that archives its changes is starting. Wait.',
-    NeedsSnapshot: 'The changes have no snapshot to build on, at their beginning or after a gap. The policy takes one.',
+    NeedsSnapshot:
+      'The changes have no snapshot to build on: at their beginning, after a gap, or after it or its key was deleted. The policy takes one.',
     NotSupported: 'Vault, Nomad and Consul do not send their changes. Remove `spec.changes`. Snapshots continue.',
     JobNotStarting: 'The Job that archives changes has no running pod. The message says why.',
     PodNotAnswering:

@@ -132,7 +132,8 @@ function authenticationDoubt(
 ): string | undefined {
   const settings = spec.engine.type === 'Etcd' ? 'etcd' : 'embedded';
   const isDecided = spec.engine[settings]?.users?.enabled !== undefined;
-  if (changes === undefined || users?.enabled !== false || takesPart || isDecided) return undefined;
+  // An embedded cluster that never had users tells none.
+  if (changes === undefined || users?.enabled || takesPart || isDecided) return undefined;
   return `authentication is off in the archive, so clients read all restored keys without a login. If it was turned on after that snapshot, set spec.engine.${settings}.users.enabled of RaftCluster "${name}" to true, and create its users again`;
 }
 

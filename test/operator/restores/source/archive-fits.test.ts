@@ -129,6 +129,7 @@ test('warns that authentication is off if changes are added to the archive, unle
   expect(listDoubts(into(embedded()), held)).toEqual([
     expect.stringMatching(/^authentication is off.* spec\.engine\.embedded\.users\.enabled of RaftCluster "c2"/),
   ]);
+  expect(listDoubts(into(embedded()), { changes: held.changes })).toHaveLength(1);
   for (const enabled of [true, false])
     expect(listDoubts(into(etcd({ etcd: { users: { enabled } } })), held)).toEqual([]);
   expect(listDoubts(into(etcd()), { users: held.users })).toEqual([]);

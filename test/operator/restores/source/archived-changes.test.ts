@@ -90,7 +90,7 @@ describe('a new cluster', () => {
     expect(status?.archive).toMatchObject(recorded);
     for (const field of ['storeName', 'key']) expect(status?.archive).not.toHaveProperty(field);
     expect(verified).toBe(
-      `archive "${key}" and 34 archived changes after it are whole, and lead to revision 41, with 5 keys; users and roles are those of the archive`,
+      `archive "${key}" and 34 archived changes after it are whole, and lead to revision 41, with 5 keys; users and roles are those of the archive. Note: authentication is off in the archive, so clients read all restored keys without a login. If it was turned on after that snapshot, set spec.engine.embedded.users.enabled of RaftCluster "c2" to true, and create its users again`,
     );
   });
 
