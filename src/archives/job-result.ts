@@ -173,6 +173,8 @@ export interface MomentResult extends MomentFacts {
   readonly key: string;
   /** The earlier lineage whose data have the moment. Absent: the members' present one. */
   readonly lineage?: number;
+  /** For etcd: the most bytes that the restored file takes. Absent: as many as the file that it is made of. */
+  readonly stateBytes?: number;
 }
 
 /** The result of `put-back`. It has counts, and neither names nor values. The key is empty if the source is the members' history. */
@@ -272,7 +274,7 @@ export function parseOutcome(message: string | undefined): Outcome | undefined {
     const contents = value['contents'];
     const moment = momentIn(value);
     if (moment.recordsHash !== undefined)
-      return { key, ...(moment as MomentFacts), ...pickNumbers(value, ['lineage']), ...notesIn(value) };
+      return { key, ...(moment as MomentFacts), ...pickNumbers(value, ['lineage', 'stateBytes']), ...notesIn(value) };
     return { key, ...notesIn(value), ...(contents === undefined ? {} : { contents: contents as PackedContents }) };
   }
   const { index, term, sizeBytes } = value;

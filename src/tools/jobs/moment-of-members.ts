@@ -34,14 +34,19 @@ export interface OpenedMoment extends FoundRevision {
 export async function findMomentInMembers(job: Job): Promise<MomentResult> {
   job.tracker.at('Verifying', 0);
   const opened = await openMomentInMembers(job, findRevision);
-  const { history, times, lineage } = opened;
-  const facts = await collectFacts(history, times, opened, { folder: tmpdir(), signal: job.signal }).finally(
-    opened.close,
-  );
+  const { lineage } = opened;
+  const facts = await examineMoment(opened, job.signal).finally(opened.close);
   if (lineage === undefined) return toMomentResult(facts, `${countChanges(facts)} taken out`);
   const source = `it is of lineage ${lineage}, which the members keep aside`;
   const note = `${source}: ${countChanges(facts)} taken out there, and all that was written in later lineages`;
   return { ...toMomentResult(facts, note), lineage };
+}
+
+async function examineMoment(opened: OpenedMoment, signal: AbortSignal): Promise<MomentFacts> {
+  const { history, times, revision } = opened;
+  const facts = await collectFacts(history, times, opened, { folder: tmpdir(), signal });
+  // Members copy their file as it is if nothing is taken out.
+  return { ...facts, stateBytes: revision < history.newest ? await history.measureAt?.(revision, signal) : undefined };
 }
 
 export async function openMomentInMembers(job: Job, find: typeof findRevision): Promise<OpenedMoment> {

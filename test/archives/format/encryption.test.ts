@@ -105,7 +105,11 @@ describe('an encrypted archive', () => {
         'ARCHIVE_KEY_WRONG',
         'another key than the "2026-12" in Secret "backup-keys"',
       ],
-      [keysOf({ id: key.id, key: Buffer.from('password') }), 'ARCHIVE_KEY_INVALID', 'openssl rand -base64 32'],
+      [
+        keysOf({ id: key.id, key: Buffer.from('password') }),
+        'ARCHIVE_KEY_INVALID',
+        'Use the saved key that the archive was encrypted with',
+      ],
     ];
     for (const [given, code, words] of cases)
       await expect(verify(bytes, { keys: given })).rejects.toMatchObject({

@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import type { MomentResult } from '../../../../src/archives/job-result.ts';
 import { shutId } from '../../../../src/base/lineage.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../../src/etcd/methods.ts';
@@ -10,6 +11,7 @@ import { renewMember } from '../../../../src/tools/jobs/prepare/renew-member.ts'
 import { startEtcd } from '../../../compat/real-etcd.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { readKeys } from '../rebuilt-moments.ts';
+import { jobsOf } from '../store-jobs.ts';
 
 test('the restored file has the size of its data, and the member takes writes again', async () => {
   const [from, into] = [join(newFolder(), 'data'), join(newFolder(), 'data')];
@@ -17,7 +19,9 @@ test('the restored file has the size of its data, and the member takes writes ag
   const value = Buffer.alloc(300_000);
   const shut = { alarm: AlarmType.CORRUPT, memberID: String(BigInt(`0x${shutId}`)) };
   const full = await startEtcd({ ...quota, 'data-dir': from });
+  const job = jobsOf({ volume: { claimName: 'none' } }, {}, newFolder());
   let keys: string[];
+  let found: MomentResult;
   try {
     for (const key of ['a', 'b']) await full.client.put({ key: Buffer.from(key), value: Buffer.from(key) });
     keys = await readKeys(full.client);
@@ -25,6 +29,7 @@ test('the restored file has the size of its data, and the member takes writes ag
       for (;;) await full.client.put({ key: Buffer.from('a'), value });
     };
     await expect(fill()).rejects.toThrow(/space/);
+    found = (await job('moment', `--endpoints=${full.url}`, '--engine=Etcd', '--revision=3')).outcome as MomentResult;
     await full.client.call(methods.alarm, { ...shut, action: AlarmRequest_AlarmAction.ACTIVATE });
     // Writes the alarm into the database.
     await full.client.defragment();
@@ -35,6 +40,8 @@ test('the restored file has the size of its data, and the member takes writes ag
   const member = { name: 'real', initialCluster: 'real=http://127.0.0.1:1', token: 't', isShut: true };
   expect(await renewMember(into, from, 3, member)).toBeUndefined();
   expect(statSync(databaseIn(into)).size).toBeLessThan(200_000);
+  expect(found.stateBytes).toBeGreaterThanOrEqual(statSync(databaseIn(into)).size);
+  expect(found.stateBytes).toBeLessThan(300_000);
   const { client, stop } = await startEtcd({ ...quota, 'data-dir': into });
   try {
     await client.call(methods.alarm, { ...shut, action: AlarmRequest_AlarmAction.DEACTIVATE });
