@@ -122,6 +122,8 @@ export const families: Vocabulary['families'] = [
     codes: {
       PUT_BACK_NOTHING_SELECTED:
         "The selection matches nothing at that moment. Check the spelling, and name a moment before the deletion. The Job's log has a similar name, if there is one.",
+      PUT_BACK_OBJECT_EXISTS:
+        "The named object exists. The Job's log has the command that gives it its earlier content.",
       PUT_BACK_NOTHING:
         'All that is selected is there already, or is left out. `status.putBack.leftOut` has the reasons.',
       PUT_BACK_TOO_LARGE:

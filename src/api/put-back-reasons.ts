@@ -11,6 +11,9 @@ export const leftOutReasons = {
   MadeAgain:
     'A new object has this name. To get the old one, pause the tool that made the new one, delete the new one, and name the earlier time.',
   DeletedLater: 'The object was deleted after the end of the selected time.',
+  DeletedBefore:
+    'The object was deleted shortly before that moment. To get it too, select the deletions since an earlier one.',
+  Expired: 'The Job had finished, and its time to live has run out. Kubernetes would delete it again at once.',
   Generated: 'Kubernetes makes these again. The old ones belong to pods that are gone.',
   PodWithoutOwner: 'No controller makes this pod again. Create it from the output of `raftsman archive get --clean`.',
   DescribesPresent: 'The object describes the state of the cluster at that moment, which has changed since.',
@@ -47,6 +50,10 @@ export const warningReasons = {
     'The object needs a webhook or an API server in a pod. Requests that need that pod fail until it runs.',
   PerhapsDeletedLater:
     'The source has no revision for the end of the selected time, so the object may have been deleted after it.',
+  DeletionNotInSource:
+    'The source ends before the deletion. The object may have been changed since, or deleted after the end of the selected time.',
+  DeletedTwice:
+    'The object was deleted more than once in the selected time. It comes back as it was before the first deletion.',
   NamespaceTerminating: 'The namespace is still being deleted. Its deletion is stopped, and what is left in it stays.',
   NamespaceMadeAgain:
     'The namespace was made again. Objects come back into the new one, where controllers may be quicker and make empty ones.',

@@ -59,7 +59,14 @@ export const objectsTarget = Type.Object(
       'Selects objects of these kinds.',
     ),
     names: someOf(nonEmpty('NAME or KIND/NAME, such as deployment/web.', 571), 'Selects objects with these names.'),
-    deletedUntil: Type.Optional(time('Selects objects whose deletion began by this time.')),
+    deletedUntil: Type.Optional(
+      time(
+        'Selects objects whose deletion began after the moment of the source, and by this time. Each comes back as it was right before its deletion. Default: the objects of that moment, as they were then.',
+      ),
+    ),
+    deletedUntilRevision: Type.Optional(
+      count('The same as deletedUntil, with a revision. If both are set, the revision counts.'),
+    ),
     etcdPrefix: Type.Optional(
       nonEmpty(
         'The --etcd-prefix of the API server, such as /registry. Required if the cluster holds more than one Kubernetes. Default: that of the only one.',
@@ -71,8 +78,9 @@ export const objectsTarget = Type.Object(
     description:
       'Deleted objects of the Kubernetes that keeps its data in an existing RaftCluster. They come back with their UIDs, and objects that exist stay as they are. An object must match all selectors that are set.',
     ...rules({
-      rule: 'has(self.namespaces) || has(self.kinds) || has(self.names) || has(self.deletedUntil)',
-      message: 'spec.target.objects must have at least one of namespaces, kinds, names, deletedUntil',
+      rule: 'has(self.namespaces) || has(self.kinds) || has(self.names) || has(self.deletedUntil) || has(self.deletedUntilRevision)',
+      message:
+        'spec.target.objects must have at least one of namespaces, kinds, names, deletedUntil, deletedUntilRevision',
     }),
   },
 );
@@ -96,6 +104,27 @@ export const putBack = Type.Object(
     undoBase: Type.Optional(count('For an undo: the base of the restore that is taken back.')),
     plan: Type.Optional(text('The hash of the plan.', 128)),
     base: Type.Optional(count('The revision of the cluster that the source was compared with.')),
+    period: Type.Optional(
+      Type.Object(
+        {
+          until: count('The last revision whose deletions count.'),
+          readUntil: count('The last revision that is read from the source. It is lower if the source ends earlier.'),
+        },
+        { description: 'The end of the selected deletions, as the first plan has fixed it.' },
+      ),
+    ),
+    deletedBefore: Type.Optional(count('The revision of the first deletion that is left out as DeletedBefore.')),
+    olderSnapshot: Type.Optional(
+      Type.Object(
+        {
+          name: text('The name of the RaftSnapshot.', 253),
+          time: time('The time when it was taken.'),
+          tried: count('How many snapshots have been tried, with this one.'),
+        },
+        { description: 'The snapshot that the objects come from, since no history has the requested moment.' },
+      ),
+    ),
+    difference: Type.Optional(text('How this plan differs from the one before it, in counts.', 1024)),
     isAtomic: Type.Optional(flag('Whether one transaction writes all of the plan.')),
     comesBack: Type.Optional(
       listOf(Type.Object({ kind, count: howMany }, { description: 'The count for one kind.' }), {

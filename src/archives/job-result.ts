@@ -198,6 +198,10 @@ export interface PutBackFacts {
   readonly reachedAt?: string;
   /** The live revision at which the plan was made. It is newer than `--base` if that was compacted. An undo needs it. */
   readonly base: number;
+  /** A later Job gets `until` as `deletedUntilRevision` and `readUntil` as `--until`, so that it selects the same deletions. */
+  readonly period?: { readonly until: number; readonly readUntil: number };
+  /** The revision of the first deletion that is left out as `DeletedBefore`. */
+  readonly deletedBefore?: number;
   /** The hash of the plan. */
   readonly acknowledge: string;
   /** One transaction holds all changes. */

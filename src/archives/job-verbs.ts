@@ -200,14 +200,15 @@ const rows = {
     required: ['endpoints', 'selection'],
     optional: [
       ...(['engine', ...access, 'key', 'checksum', 'prefix', ...moments, 'times', 'aside', 'volume'] as const),
-      ...(['changes', ...hints, 'acknowledge', 'base', 'undo', 'before'] as const),
+      ...(['changes', 'until', ...hints, 'acknowledge', 'base', 'undo', 'before'] as const),
     ],
     help: `put keys, or objects of Kubernetes, back into a running cluster as they were at a moment. Without --acknowledge, only plan
              --endpoints URL[,URL...]   the members that are written to, with --engine and the flags that save has for them
              --selection JSON           {"keys":{"prefix" or "names","mode"}}, or
-                                        {"objects":{"namespaces","kinds","names","deletedUntil","etcdPrefix"}}
+                                        {"objects":{"namespaces","kinds","names","deletedUntil","deletedUntilRevision","etcdPrefix"}}
              --key KEY                  the source: this archive, with --checksum as for verify. Default moment: its newest revision
              --changes FOLDER           with --key and --revision: the archived changes that lead from the archive to the revision
+             --until N                  for the deletions of a period: read the source, and its changes, until this revision
              --prefix PREFIX            the source: the archives of a cluster. Without --key and --prefix: the members' history
              --revision, --time, --before-deletion-of, --last, --times, --aside, --volume, --restores   as for moment. With
                                         objects, --before-deletion-of also takes KIND/NAME

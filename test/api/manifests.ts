@@ -444,6 +444,7 @@ export const examples: readonly Example[] = [
           kinds: ['deploy'],
           names: ['deployment/web'],
           deletedUntil: '2026-07-01T14:05:00Z',
+          deletedUntilRevision: 900,
           etcdPrefix: '/registry',
         },
       },

@@ -5,7 +5,7 @@ import type { MomentPlan } from '../state/open-history.ts';
 import type { Store } from '../stores/store.ts';
 import { survey } from '../stores/survey-archives.ts';
 import { chooseHistory, findNamed, type HistoryHints } from './choose-history.ts';
-import { type ClusterPast, type PastOptions, readPast } from './cluster-past.ts';
+import { type ClusterPast, findHistoryOf, type PastOptions, readPast } from './cluster-past.ts';
 import type { Candidate, ClusterHistory } from './histories.ts';
 import { findEnd, planBehind } from './plans.ts';
 
@@ -47,6 +47,25 @@ export async function planSpan(
     return planWithin(past, history, { since, until }, notes);
   const [newest] = (await survey(store, { prefix, most: 1, signal: options.signal })).newest;
   return newest && { objects: [newest.key], notes };
+}
+
+/** The plan of a moment, with the archived changes after it as far as they are unbroken, up to `until`. Undefined if there are none. */
+export async function extendPlan(
+  store: Store,
+  prefix: string,
+  { objects: [key], changes }: MomentPlan,
+  until: Bound,
+  options: PastOptions,
+): Promise<MomentPlan | undefined> {
+  const past = await readPast(store, prefix, options);
+  const { folder, snapshots = [] } = findHistoryOf(past, key) ?? {};
+  const base = snapshots.find((one) => one.key === key);
+  if (!folder || !base) return undefined;
+  const reach = await past.reach(folder, base, ({ last, safeUntil }) =>
+    'time' in until ? safeUntil >= until.time : last >= until.revision,
+  );
+  const last = 'time' in until ? reach.last : Math.min(reach.last, until.revision);
+  return last > (changes?.until ?? base.revision) ? planBehind(base, reach, last) : undefined;
 }
 
 function findHistory(all: readonly ClusterHistory[], until: Bound | undefined): ClusterHistory | undefined {

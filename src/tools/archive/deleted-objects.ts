@@ -21,8 +21,9 @@ export interface DeletedObject extends ObjectName {
   readonly ended: number | undefined;
   /** Of `began`. */
   readonly time: ChangeTime | undefined;
-  /** False if its last value cannot be read. */
-  readonly hasOwner: boolean;
+  /** Undefined if its last value cannot be read. */
+  readonly uid: string | undefined;
+  readonly ownerUids: readonly string[];
   /** An object of that name exists again. */
   readonly isBack: boolean;
 }
@@ -61,9 +62,10 @@ export async function listDeletedObjects(
       const { began, ended } = all.at(-1)!;
       const value = lastValues.get(key);
       const stored = value && decodeObject(value, { key });
-      const hasOwner = stored?.kind === 'object' && (stored.object.metadata.ownerReferences ?? []).length > 0;
+      const metadata = stored?.kind === 'object' ? stored.object.metadata : undefined;
+      const ids = { uid: metadata?.uid, ownerUids: (metadata?.ownerReferences ?? []).map(({ uid = '' }) => uid) };
       const { resource } = parseObjectKey(kubernetes.prefix, key)!;
-      return { ...nameObject(kubernetes, key, stored), key, resource, began, ended, hasOwner, isBack: back.has(key) };
+      return { ...nameObject(kubernetes, key, stored), key, resource, began, ended, ...ids, isBack: back.has(key) };
     })
     .sort((a, b) => a.began - b.began || compareObjectNames(a, b))
     .map((one) => ({ ...one, time: lookUpTime(one.began) }));

@@ -59,8 +59,8 @@ const modes = ['Missing', 'Overwrite', 'Exact'] as const;
 export interface PutBackCommand extends SelectingCommand {
   readonly verb: 'put-back';
   readonly at: When;
-  /** A time in milliseconds. Objects that were deleted later stay deleted. */
-  readonly until: number | undefined;
+  /** Objects that were deleted later stay deleted. */
+  readonly until: Bound | undefined;
   readonly into: MembersNamed;
   readonly mode: (typeof modes)[number] | undefined;
   /** The revision that the target had before the keys were put back. */
@@ -136,11 +136,7 @@ export function parsePutBack(values: FlagValues, words: readonly string[], now: 
     user: values['into-user'] ?? user,
   };
   const until = parseBound('until', values, now);
-  if (until !== undefined && !('time' in until))
-    throw new UsageError(
-      `--until is "${values.until}": put-back takes a time there, such as 2026-12-21T18:00:00Z or 30m`,
-    );
-  const moments = { at: parseWhen('at', values, now), until: until?.time };
+  const moments = { at: parseWhen('at', values, now), until };
   return { verb: 'put-back', ...selecting, ...moments, into, mode, undo: undo ? Number(undo) : undefined, isConfirmed };
 }
 

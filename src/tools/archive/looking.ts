@@ -1,7 +1,9 @@
 /** What `get`, `diff` and `put-back` share: a source, a selection in it, and the keys that decrypt objects. */
+
 import { firstSeen } from '../../archives/format/revision-times.ts';
 import { readEncryptionConfig } from '../../archives/kubernetes/encryption-config.ts';
 import { decodeObject, type StoredObject } from '../../archives/kubernetes/stored-object.ts';
+import type { Span } from '../../archives/moments/plan-span.ts';
 import type { StoredKey } from '../../archives/state/records-at.ts';
 import { timeText } from './change-lines.ts';
 import type { SelectingCommand, When } from './history-flags.ts';
@@ -20,8 +22,8 @@ export interface View {
 export interface Looking {
   readonly io: Terminal;
   readonly signal: AbortSignal;
-  /** Tells the user the revision and the archive, unless the user has named both. */
-  open(when: When): Promise<View>;
+  /** Tells the user the revision and the archive, unless the user has named both. `until`: later changes are needed too. */
+  open(when: When, until?: Span['until']): Promise<View>;
   readonly decode: Decode;
   /** A line beside the output. */
   note(text: string): void;
@@ -42,8 +44,9 @@ export async function withLooking<T>(
   const selection = new Selection(command.selection, signal);
   const note = noteTo(io);
   return withSource(command, io, signal, (source) => {
-    const open = async (when: When) => {
-      const past = await source.at(when, selection.findKey);
+    const open = async (when: When, until?: Span['until']) => {
+      const found = await source.at(when, selection.findKey);
+      const past = until ? await source.withLaterChanges(found, until) : found;
       const isFound = typeof when === 'string' || (when !== undefined && 'time' in when);
       if (isFound || kind === 'cluster') note(`reading ${describePast(past)}`);
       return { past, selected: await selection.in(past.history) };

@@ -1,11 +1,13 @@
 /** Opens the history that `log`, `get`, `diff`, `put-back` and `export` read: of an archive, or of a snapshot that a running cluster sends. */
+
 import { open } from 'node:fs/promises';
 import { readBytes } from '../../archives/format/file.ts';
 import { expectRevision, type Moment, momentMissing } from '../../archives/format/moment.ts';
 import { type RevisionTimes, resolveTime } from '../../archives/format/revision-times.ts';
 import type { Keys } from '../../archives/format/types.ts';
 import { describeSpan, expectPast, findRevision } from '../../archives/moments/find-moment.ts';
-import { planSpan, type Span } from '../../archives/moments/plan-span.ts';
+import { isBadArchive } from '../../archives/moments/newest-first.ts';
+import { extendPlan, planSpan, type Span } from '../../archives/moments/plan-span.ts';
 import { tryPlans } from '../../archives/moments/try-plans.ts';
 import { type MomentPlan, type OpenedHistory, openHistory, unpackHistory } from '../../archives/state/open-history.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
@@ -96,10 +98,30 @@ export class OpenedSource {
   async withoutLaterChanges(past: Past): Promise<Past> {
     const { plan, revision, history, times } = past;
     if (plan?.changes === undefined || revision === history.newest) return past;
-    await this.#opened.get(namePlan(plan))?.close();
-    this.#opened.delete(namePlan(plan));
+    await this.#closePlan(plan);
     const opened = await this.#openPlan({ objects: plan.objects, changes: { ...plan.changes, until: revision } });
     return { ...opened, times, revision };
+  }
+
+  /** Replaces a history by one with the archived changes up to `until`, as far as a cluster has them. */
+  async withLaterChanges(past: Past, until: NonNullable<Span['until']>): Promise<Past> {
+    const { plan, revision } = past;
+    if (plan === undefined || this.#source.kind !== 'cluster') return past;
+    const options = { keys: this.#keys, signal: this.#signal };
+    const longer = await extendPlan(this.#store!, `${this.#source.cluster}/`, plan, until, options);
+    if (longer === undefined) return past;
+    await this.#closePlan(plan);
+    const opened = await this.#openPlan(longer).catch((error) => {
+      if (!isBadArchive(error)) throw error;
+      noteTo(this.#io)(error.message);
+      return this.#openPlan(plan);
+    });
+    return { ...opened, revision };
+  }
+
+  async #closePlan(plan: MomentPlan): Promise<void> {
+    await this.#opened.get(namePlan(plan))?.close();
+    this.#opened.delete(namePlan(plan));
   }
 
   async close(): Promise<void> {

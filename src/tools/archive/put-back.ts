@@ -17,7 +17,7 @@ import { formatCommand, toFlags, toSourceWords, withoutPassword } from './typed-
 
 export const putBack = (command: PutBackCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
   withLooking(command, io, signal, async (looking) => {
-    const view = await looking.open(command.at);
+    const view = await looking.open(command.at, command.until);
     const { undo } = command;
     const selection = toSelection(command, view.selected);
     const way = await openWay(selection, signal, undo === undefined ? undefined : { base: undo });
@@ -44,7 +44,10 @@ function toSelection({ mode, undo, until }: PutBackCommand, selected: Selected):
       namespaces: listOrNone(namespaces),
       kinds: listOrNone(kinds),
       names: listOrNone(names),
-      deletedUntil: until === undefined ? undefined : new Date(until).toISOString(),
+      ...(until &&
+        ('time' in until
+          ? { deletedUntil: new Date(until.time).toISOString() }
+          : { deletedUntilRevision: until.revision })),
       etcdPrefix: selected.kubernetes.prefix,
     },
   };
@@ -63,6 +66,11 @@ async function planAndWrite(
   const head =
     command.undo === undefined ? `From revision ${view.past.revision}:` : `To undo, from revision ${command.undo}:`;
   say(head, formatRows(describePreview(countPreview(preview), listPlanned(preview))));
+  const { deletedBefore } = planned.plan;
+  if (deletedBefore !== undefined)
+    say(
+      `To get the objects that were deleted shortly before, too, use --at ${deletedBefore - 1} --until ${planned.base}.`,
+    );
   if (steps.length === 0) return say('There is nothing to write.');
   if (!command.isConfirmed) {
     const pause = view.selected.of === 'objects' ? ' Pause Argo CD or Flux first if they would delete this again.' : '';

@@ -82,7 +82,7 @@ also accept an object of archived changes.
   -o, --output FORM          list, log: json. get, diff: json or yaml. get: also value, for the bytes of one key
   --prefix KEY               only keys that begin with this
   --since WHEN, --until WHEN   log: only these changes. diff: the two moments (default of --until: the newest revision).
-                             put-back: --until TIME selects objects whose deletion began by then
+                             put-back: --until selects the objects deleted between --at and then, each as it was before its deletion
   --at WHEN                  get, put-back: the moment (default: the newest revision). export: the same (default: last)
   --in NAMESPACE[,NAMESPACE]   only objects in these namespaces
   --etcd-prefix PREFIX       the Kubernetes whose keys begin with this, such as /registry. Needed if the data hold several

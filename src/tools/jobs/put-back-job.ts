@@ -42,7 +42,7 @@ async function planAndWrite(way: PutBackWay, request: SourceRequest): Promise<Pu
   const { given, env, signal, tracker, log } = job;
   const source = await openSource(request);
   try {
-    const planned = await planPutBack(way, source, live, toNumber(given.base));
+    const planned = await planPutBack(way, { ...source, readUntil: toNumber(given.until) }, live, toNumber(given.base));
     const { preview } = planned.plan;
     if (planned.hash !== given.acknowledge) {
       logNames(log, listPlanned(preview));

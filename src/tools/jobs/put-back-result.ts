@@ -11,7 +11,7 @@ const longestNote = 300;
 
 export function toPutBackResult(
   { archive, lineage, notes = [], times, revision }: Omit<Source, 'history' | 'close'>,
-  { plan: { preview }, base, hash }: Planned,
+  { plan: { preview, period, deletedBefore }, base, hash }: Planned,
   done?: Done,
 ): PutBackResult {
   const reached = firstSeen(times, revision);
@@ -26,6 +26,8 @@ export function toPutBackResult(
       revision,
       ...(reached && { reachedAt: new Date(reached.time).toISOString() }),
       base,
+      ...(period && { period }),
+      ...(deletedBefore !== undefined && { deletedBefore }),
       acknowledge: hash,
       ...countPreview({ ...preview, warnings }, mostKinds),
       ...(done && { written: countDone(done) }),

@@ -1,19 +1,25 @@
 /** Opens the history that `raftsman job put-back` reads: an archive or the archives of a cluster, with the changes behind them, or the members' own. */
+
 import { expectArchive } from '../../archives/format/check.ts';
 import { expectRevision, type Moment, momentMissing } from '../../archives/format/moment.ts';
 import type { RevisionTimes } from '../../archives/format/revision-times.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import type { AppliedChanges } from '../../archives/job-result.ts';
-import { findObject } from '../../archives/kubernetes/find-object.ts';
+import { type FoundObject, findObject } from '../../archives/kubernetes/find-object.ts';
 import { classifyValue } from '../../archives/kubernetes/kubernetes-value.ts';
+import { crdResource, namespaceResource } from '../../archives/kubernetes/object-keys.ts';
 import { findRevision } from '../../archives/moments/find-moment.ts';
+import { findDeletions } from '../../archives/moments/key-deletions.ts';
+import { isBadArchive } from '../../archives/moments/newest-first.ts';
+import { extendPlan } from '../../archives/moments/plan-span.ts';
 import { tryPlans } from '../../archives/moments/try-plans.ts';
 import { type MomentPlan, type OpenedHistory, openHistory } from '../../archives/state/open-history.ts';
 import { readKeysAt } from '../../archives/state/records-at.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
 import { environmentOf, type StorePart } from '../../archives/stores/source-and-target.ts';
 import type { LiveKeys } from '../../engines/live-keys.ts';
-import type { Selection } from '../put-back/selection.ts';
+import { PutBackError } from '../put-back/put-back-way.ts';
+import { findDeletionsEnd, type Selection } from '../put-back/selection.ts';
 import { findApplied } from './applied-changes.ts';
 import { type Job, type Work, withStore } from './job.ts';
 import { parseTimes } from './job-flags.ts';
@@ -34,13 +40,13 @@ export interface SourceRequest {
 
 export async function openSource(request: SourceRequest): Promise<Source> {
   const { job } = request;
-  const { key, changes: folder, revision, prefix, before } = job.given;
-  const changes = folder === undefined ? undefined : { folder, until: Number(revision) };
+  const { key, changes: folder, revision, until = revision, prefix, before } = job.given;
+  const changes = folder === undefined ? undefined : { folder, until: Number(until) };
   if (key !== undefined) return inStore(job, 'source', (work) => openNamed(request, work, { objects: [key], changes }));
   if (prefix !== undefined) return inStore(job, 'source', (work) => openAmongArchives(request, work, prefix));
   try {
     return await openMomentInMembers(job, async (history, times, moment, signal) =>
-      findRevision(history, times, await resolveName(moment, history, request), signal),
+      findRevision(history, times, await resolveName(moment, history, request, expectDeleted), signal),
     );
   } catch (error) {
     const isCompacted = error instanceof ArchiveError && error.code === 'ARCHIVE_MOMENT_MISSING';
@@ -83,9 +89,25 @@ async function openNamed(request: SourceRequest, work: Work, plan: MomentPlan): 
 async function openAmongArchives(request: SourceRequest, work: Work, prefix: string): Promise<Source> {
   const { given } = request.job;
   const archives = { ...work, prefix, ...parseHints(given) };
-  const { found, refusals } = await tryPlans(archives, parseMoment(given), (plan, moment) =>
-    openPlan(request, work, plan, moment),
-  );
+  const { found, refusals } = await tryPlans(archives, parseMoment(given), async (plan, moment) => {
+    const end = findDeletionsEnd(request.selection.objects);
+    const longer = end && (await extendPlan(work.store, prefix, plan, end, work));
+    const source = await openPlan(request, work, plan, moment);
+    if (!longer || source instanceof Error) return source;
+    // Each history takes as much temporary space as the cluster has data.
+    await source.close();
+    const reopen = async (one: MomentPlan, ...notes: string[]) => {
+      const opened = await openPlan(
+        request,
+        work,
+        one,
+        { kind: 'revision', revision: source.revision },
+        'time' in end ? { kind: 'time', ...end } : undefined,
+      );
+      return opened instanceof Error ? opened : { ...opened, notes: [...(source.notes ?? []), ...notes] };
+    };
+    return reopen(longer).catch((error) => (isBadArchive(error) ? reopen(plan, error.message) : Promise.reject(error)));
+  });
   if (found instanceof Error) throw found;
   return { ...found, notes: [...(found.notes ?? []), ...refusals] };
 }
@@ -96,11 +118,12 @@ async function openPlan(
   work: Work,
   plan: MomentPlan,
   typed: Moment,
+  timesFor = typed,
 ): Promise<Source | ArchiveError> {
   const { job, live } = request;
   const { given, signal } = job;
   const [key] = plan.objects;
-  const { history, summary, close, times, ...opened } = await readArchive(work, plan, typed, parseTimes(given));
+  const { history, summary, close, times, ...opened } = await readArchive(work, plan, timesFor, parseTimes(given));
   let source: Source | undefined;
   try {
     expectArchive(summary, { checksum: given.checksum });
@@ -113,7 +136,8 @@ async function openPlan(
       );
     const found = await findRevision(history, times, moment, signal);
     expectRevision(found.revision, history);
-    const changes = await findApplied({ history, changes: opened.changes }, found.revision, signal);
+    const last = findDeletionsEnd(request.selection.objects) ? history.newest : found.revision;
+    const changes = await findApplied({ history, changes: opened.changes }, last, signal);
     const archive = { key, checksum: summary.checksum, ...(changes && { changes }) };
     source = { ...found, history, times, close, archive };
     return source;
@@ -142,18 +166,22 @@ const fields = { etcdPrefix: 'spec.target.objects.etcdPrefix', namespace: 'spec.
 async function resolveName(
   moment: Moment,
   history: StateHistory,
-  { job: { signal, log }, selection: { objects } }: SourceRequest,
+  request: SourceRequest,
+  check?: typeof expectDeleted,
 ): Promise<Moment> {
+  const { signal, log } = request.job;
+  const { objects } = request.selection;
   if (objects === undefined || moment.kind !== 'beforeDeletion' || moment.key.startsWith('/')) return moment;
   const { namespaces = [], etcdPrefix } = objects;
   const namespace = namespaces.length === 1 ? namespaces[0] : undefined;
   try {
-    const { key } = await findObject(history, moment.key, { namespace, etcdPrefix, fields, signal });
-    return { ...moment, key: Buffer.from(key, 'latin1').toString() };
+    const found = await findObject(history, moment.key, { namespace, etcdPrefix, fields, signal });
+    await check?.(moment.key, found, history, request);
+    return { ...moment, key: Buffer.from(found.key, 'latin1').toString() };
   } catch (error) {
     if (!(error instanceof ArchiveError) || !error.code.startsWith('ARCHIVE_OBJECT_')) throw error;
     // This message names other objects, which a status must not.
-    log.warn('cannot find the object', { error });
+    log.warn('cannot find the object', { hint: error.message });
     if (error.code === 'ARCHIVE_OBJECT_AMBIGUOUS')
       throw new ArchiveError(
         error.code,
@@ -161,5 +189,37 @@ async function resolveName(
       );
     // An older history may have the object.
     throw momentMissing(`this history has no ${moment.key}. The log of the Job has similar names`);
+  }
+}
+
+/**
+ * Ends the search for an object that exists: no older data could bring it back. A Namespace or a CRD may have been
+ * created again without its objects, so the search for their deletion continues.
+ */
+async function expectDeleted(
+  typed: string,
+  { key, resource, namespace }: FoundObject,
+  history: StateHistory,
+  { job: { given, signal }, live, selection }: SourceRequest,
+): Promise<void> {
+  const { names, etcdPrefix } = selection.objects!;
+  if (resource === namespaceResource || resource === crdResource || names?.join() !== typed) return;
+  if ((await findDeletions(history, 0, (one) => one === key, signal)).size > 0) return;
+  for await (const { value, version, modRevision } of live.read({ key })) {
+    if (classifyValue(value) === 'terminating') return;
+    const isInMembers = version > 1 && modRevision > history.oldest;
+    const tls = given.endpoints?.includes('https:') ? ' --tls-dir FOLDER' : '';
+    const words = [
+      isInMembers ? `--endpoints ${given.endpoints}${tls}` : '--store STORE.yaml --cluster NAMESPACE/CLUSTER',
+      typed,
+      namespace && `--in ${namespace}`,
+      etcdPrefix && `--etcd-prefix ${etcdPrefix}`,
+      `--at ${version > 1 ? modRevision - 1 : 'before-deletion'}`,
+    ];
+    throw new PutBackError(
+      'PUT_BACK_OBJECT_EXISTS',
+      `${typed} exists, and was ${version > 1 ? 'last changed' : 'created'} at revision ${modRevision}. The log of the Job has the command that gives it its earlier content`,
+      { hint: `raftsman archive get ${words.filter(Boolean).join(' ')} --clean | kubectl replace -f -` },
+    );
   }
 }

@@ -1,4 +1,5 @@
 /** `undelete` without an object: lists what Kubernetes has deleted since the last compaction, or with archived changes in the last day, with the command for each. */
+
 import { ArchiveError } from '../../archives/format/types.ts';
 import { findKubernetes } from '../../archives/kubernetes/find-object.ts';
 import { crdKeyOf, crdResource, namespaceResource } from '../../archives/kubernetes/object-keys.ts';
@@ -6,6 +7,7 @@ import { pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { timeText } from '../archive/change-lines.ts';
 import { type DeletedObject, listDeletedObjects } from '../archive/deleted-objects.ts';
 import { DAY_MS } from '../archive/time-zones.ts';
+import { formatCommand, toFlags } from '../archive/typed-command.ts';
 import { formatUndelete } from './object-words.ts';
 import { formatHistoryFlags } from './plugin-flags.ts';
 import { tabled } from './screen.ts';
@@ -42,7 +44,8 @@ export async function listDeleted(session: Session, name: string): Promise<void>
   } finally {
     await opened.close();
   }
-  const rows = chooseListed(all, namespace !== undefined).map((one) => ({
+  const listed = chooseListed(all, namespace !== undefined);
+  const rows = listed.map((one) => ({
     time: timeText(one.time),
     revision: one.began,
     kind: one.kind,
@@ -52,15 +55,32 @@ export async function listDeleted(session: Session, name: string): Promise<void>
     command: screen.formatCommand(formatUndelete(ref, { ...one, etcdPrefix }) + ofHistory),
   }));
   if (output) return screen.data(rows, output);
-  const cells = rows.map((row) => [row.time, row.kind, row.namespace ?? '-', row.name, row.state]);
+  const cells = rows.map((row) => [
+    row.time,
+    String(row.revision),
+    row.kind,
+    row.namespace ?? '-',
+    row.name,
+    row.state,
+  ]);
   const [head = '', ...lines] = tabled(
-    [['TIME', 'KIND', 'NAMESPACE', 'NAME', 'STATE'], ...cells],
+    [['DELETED BY', 'REVISION', 'KIND', 'NAMESPACE', 'NAME', 'STATE'], ...cells],
     Number.POSITIVE_INFINITY,
   );
   if (rows.length === 0)
     screen.tell(`${opened.store === undefined ? "The members' history" : 'The history'} has no deleted object.`);
   else screen.print([head, ...lines.flatMap((line, at) => [line, `  ${screen.toned('cyan', rows[at]!.command)}`])]);
   const { oldest } = opened.history;
+  const commands = findBursts(listed.filter(({ began }) => began > oldest)).map(
+    (burst) =>
+      pluginCommand('undelete', ref, formatCommand(toFlags({ in: namespace, ...burst, 'etcd-prefix': etcdPrefix }))) +
+      ofHistory,
+  );
+  if (commands.length > 0)
+    screen.tell(
+      'A deletion may be earlier than its time, so give --since a revision. For all that was deleted together:',
+      ...commands,
+    );
   if (oldest <= 1) return;
   const where = opened.changesStore === undefined ? 'the snapshots' : 'the archived changes';
   screen.tell(
@@ -70,6 +90,20 @@ export async function listDeleted(session: Session, name: string): Promise<void>
   if (opened.changesStore === undefined) await adviseArchiving(session, name);
 }
 
+/** A longer pause lies between two commands, or two prunes. */
+const BURST_PAUSE_MS = 10_000;
+
+/** The first and the last revision of each run of deletions without a known pause. */
+export function findBursts(all: readonly Pick<DeletedObject, 'began' | 'time'>[]): { since: number; until: number }[] {
+  const bursts: { since: number; until: number }[] = [];
+  for (const [at, { began, time }] of all.entries()) {
+    const pauseMs = (time?.after ?? 0) - (all[at - 1]?.time?.by ?? 0);
+    if (at === 0 || pauseMs > BURST_PAUSE_MS) bursts.push({ since: began, until: began });
+    else bursts.at(-1)!.until = began;
+  }
+  return bursts;
+}
+
 /** Leaves out what comes back with its owner, its CRD or its namespace. `--in` lists what was in a deleted namespace too. */
 function chooseListed(all: readonly DeletedObject[], isInside: boolean): DeletedObject[] {
   const beginnings = (resource: string) =>
@@ -77,9 +111,10 @@ function chooseListed(all: readonly DeletedObject[], isInside: boolean): Deleted
   const [namespaces, definitions] = [beginnings(namespaceResource), beginnings(crdResource)];
   const wentWith = ({ began }: DeletedObject, whole: DeletedObject | undefined) =>
     whole !== undefined && whole.began <= began && began <= (whole.ended ?? began);
+  const byUid = new Map(all.map((one) => [one.uid, one]));
   return all.filter(
     (one) =>
-      !one.hasOwner &&
+      !one.ownerUids.some((uid) => (byUid.get(uid)?.began ?? Number.POSITIVE_INFINITY) <= one.began) &&
       !PASSING.test(one.resource) &&
       !wentWith(one, definitions.get(crdKeyOf(one)?.name ?? '')) &&
       (isInside || !wentWith(one, namespaces.get(one.namespace ?? ''))),

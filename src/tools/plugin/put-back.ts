@@ -1,21 +1,28 @@
 /** What `undelete` and `restore --prefix` share: a RaftRestore plans, the user sees its preview and agrees, and it writes. */
+
 import { type AnyCluster, isExternal, productOf } from '../../api/cluster.ts';
+import { findCondition } from '../../api/conditions.ts';
 import { raftRestore } from '../../api/kinds.ts';
-import { isPutBack, type RaftRestore, targetName } from '../../api/restore.ts';
+import { isPutBack, type RaftRestore, storeNameOf, targetName } from '../../api/restore.ts';
 import type { Live } from '../../kube/objects.ts';
 import { kubectlCommand, pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { formatResume } from '../../operator/overview/put-back-words.ts';
-import { describeSource, outcomeOf } from '../../operator/overview/rows.ts';
+import { describeSource, outcomeOf, runRow } from '../../operator/overview/rows.ts';
+import { fromNow } from '../../operator/overview/time-words.ts';
+import { jobNames } from '../../operator/resources/names.ts';
 import { notFound } from '../../operator/resources/not-found.ts';
 import { counted } from '../../operator/resources/units.ts';
 import { formatTime } from '../archive/time-zones.ts';
-import { describePreview, describeWritten } from '../put-back/preview-lines.ts';
+import type { NameList } from '../put-back/name-list.ts';
+import { describeChangedNames, describePreview, describeWritten } from '../put-back/preview-lines.ts';
 import { askToGoOn, describeTime, type Fact, tellFacts } from './consent.ts';
-import { readNames } from './put-back-log.ts';
+import { formatHistoryFlags } from './plugin-flags.ts';
+import { readHint, readNames } from './put-back-log.ts';
 import { expectPutBackSupport } from './put-back-support.ts';
 import { awaitedValue, follow, report } from './runs.ts';
 import { explained } from './screen.ts';
 import { Failure, type Session } from './session.ts';
+import { formatDirectPutBack, formatEarlierUndelete } from './undelete-advice.ts';
 import { UsageError } from './usage.ts';
 
 /** The cluster, if a part of its data can be put back. */
@@ -43,9 +50,47 @@ export async function planPutBack(session: Session, manifest: RaftRestore): Prom
   return followPutBack(session, await session.client.create(raftRestore, manifest));
 }
 
+/** Something to tell the user once, as soon as it is known. */
+interface Notice {
+  isDue(run: RaftRestore): boolean;
+  tell(session: Session, run: RaftRestore): Promise<void>;
+}
+
+/** A mistyped name must not wait for the search through older data. */
+const firstRefusal: Notice = {
+  isDue: (run) => !run.status?.putBack?.plan && (outcomeOf(run) === 'Failed' || Boolean(run.status?.putBack?.round)),
+  async tell(session, { metadata, status }) {
+    const hint = await readHint(session, jobNames.putBack(metadata.name));
+    if (hint === undefined) return;
+    if (status?.failureCode === 'PUT_BACK_OBJECT_EXISTS')
+      session.screen.tell('The object exists. To give it its earlier content:', hint);
+    else session.screen.tell(capitalize(hint));
+  },
+};
+
+const refusedJob: Notice = {
+  isDue: ({ status }) => findCondition(status?.conditions, 'Complete')?.reason === 'JobRefused',
+  async tell(session, run) {
+    session.screen.tell(
+      'Kubernetes refuses the Job or its pod. On a machine that reaches the members, this needs neither:',
+      formatDirectPutBack(run, await session.cluster(targetName(run))),
+    );
+  },
+};
+
+const capitalize = (text: string) => text.replace(/^./, (one) => one.toUpperCase());
+
 async function followPutBack(session: Session, run: Live<RaftRestore>): Promise<Live<RaftRestore>> {
   try {
-    return await follow(session, raftRestore, run, asks);
+    const notices = new Set(run.spec.target.objects ? [firstRefusal, refusedJob] : []);
+    const findDue = (one: RaftRestore) => [...notices].find(({ isDue }) => isDue(one));
+    for (let seen = run; ; ) {
+      seen = await follow(session, raftRestore, seen, (one) => asks(one) || findDue(one) !== undefined);
+      const due = findDue(seen);
+      if (due === undefined) return seen;
+      notices.delete(due);
+      await due.tell(session, seen);
+    }
   } catch (error) {
     if (!session.signal.aborted) throw error;
     const state = run.spec.acknowledge === undefined ? 'writes nothing until you agree' : 'goes on';
@@ -56,15 +101,17 @@ async function followPutBack(session: Session, run: Live<RaftRestore>): Promise<
 export interface Offer {
   /** Where the data come from. */
   readonly data: string;
-  /** Set if these are other data than the user has asked for. Then `--yes` is no consent. */
-  readonly doubt?: string;
 }
 
 /** Takes a RaftRestore from its question to its end. */
 export async function finishPutBack(session: Session, planned: Live<RaftRestore>, offer: Offer): Promise<void> {
   let run = planned;
-  for (let { doubt } = offer; outcomeOf(run) === 'Running'; doubt = 'The plan has changed since you agreed.') {
-    await tellPlan(session, run, offer.data);
+  let before: NameList | undefined;
+  const older = run.status?.putBack?.olderSnapshot;
+  // `--yes` is no consent to other data than the user has asked for. With `--resume`, the user names this very plan.
+  let doubt = older && session.flags.resume === undefined ? 'These are older data than you have asked for.' : undefined;
+  for (; outcomeOf(run) === 'Running'; doubt = 'The plan has changed since you agreed.') {
+    before = await tellPlan(session, run, offer.data, before);
     run = await passOnConsent(session, run, doubt);
     if (session.flags['no-wait']) return reportAccepted(session, run);
     run = await followPutBack(session, run);
@@ -118,7 +165,21 @@ async function passOnConsent(
   return client.patch(raftRestore, ref, { spec: { acknowledge: awaitedValue(run) } });
 }
 
-async function tellPlan(session: Session, run: RaftRestore, data: string): Promise<void> {
+/** Undefined if the data are those that the user has named. */
+function describeData(session: Session, { status }: RaftRestore): string | undefined {
+  const { olderSnapshot: older, period } = status?.putBack ?? {};
+  if (older)
+    return `those in snapshot ${older.name}, taken ${fromNow(older.time, session.now)}, since no archive has the moment that you have named. Later changes to them are lost, and what was deleted on purpose since then comes back too`;
+  return period && `each object as it was right before its deletion, for deletions until revision ${period.until}`;
+}
+
+/** Returns the names of this plan. `before`: those of the plan that the user has agreed to. */
+async function tellPlan(
+  session: Session,
+  run: RaftRestore,
+  data: string,
+  before?: NameList,
+): Promise<NameList | undefined> {
   const { keys, objects } = run.spec.target;
   const { moment, putBack, archive } = run.status ?? {};
   const isUndo = run.spec.source.undoOf !== undefined;
@@ -129,16 +190,18 @@ async function tellPlan(session: Session, run: RaftRestore, data: string): Promi
     : `This ${isUndo ? 'takes back the writes of a restore' : 'puts keys back'}. All other keys stay as they are.`;
   const facts: Fact[] = [
     ['Selects', describeSelection(run)],
-    ['Data', data],
+    ['Data', describeData(session, run) ?? data],
     [
       'Found in',
-      archive?.changes &&
-        `store ${archive.changes.storeName}: a snapshot and ${counted(archive.changes.count, 'archived change')}`,
+      archive?.changes
+        ? `store ${archive.changes.storeName}: a snapshot and ${counted(archive.changes.count, 'archived change')}`
+        : storeNameOf(archive) && `store ${storeNameOf(archive)}`,
     ],
     // The moment of an undo is that of the restore that it takes back.
     ['Revision', moment && !isUndo ? `${moment.revision}${reached}` : undefined],
-    ...describePreview(putBack ?? {}, names).map(
-      ([term, text]): Fact => [term.replace(/^./, (one) => one.toUpperCase()), text],
+    ['Changed', putBack?.difference],
+    ...[...(before && names ? describeChangedNames(before, names) : []), ...describePreview(putBack ?? {}, names)].map(
+      ([term, text]): Fact => [capitalize(term), text],
     ),
     [
       'Undo',
@@ -150,6 +213,13 @@ async function tellPlan(session: Session, run: RaftRestore, data: string): Promi
   ];
   tellFacts(session, heading, targetName(run), facts);
   if (objects) session.screen.tell('Pause Argo CD or Flux first if they would delete this again.');
+  tellEarlier(session, run);
+  return names;
+}
+
+function tellEarlier({ screen }: Session, run: RaftRestore): void {
+  const command = formatEarlierUndelete(run);
+  if (command !== undefined) screen.tell('To get the objects that were deleted shortly before, too:', command);
 }
 
 function reportAccepted({ screen, flags: { output } }: Session, run: RaftRestore): void {
@@ -171,11 +241,22 @@ async function reportEnd(session: Session, run: Live<RaftRestore>): Promise<void
       : [];
   const tellRest = () => {
     if (!flags.output && rows.length > 0) screen.print(explained(rows, screen.columns, '  '));
+    tellEarlier(session, run);
     if (putBack?.written ? putBack.written.count + putBack.written.alreadyThere > 0 : putBack?.mayHaveWritten)
       tellUndo(session, run);
   };
   // The cause of a failure comes last, where a terminal shows it.
   if (outcomeOf(run) === 'Failed') tellRest();
+  if (
+    run.spec.target.objects &&
+    /^(ARCHIVE_(MOMENT|OBJECT)_MISSING|PUT_BACK_NOTHING_SELECTED)$/.test(run.status?.failureCode ?? '') &&
+    !flags.output
+  )
+    throw new Failure(
+      `RaftRestore ${run.metadata.name} has failed: ${runRow(run).message.replace(/\.$/, '')}. Check the name in the list of what was deleted, or name an older snapshot in --at:`,
+      pluginCommand('undelete', session.ref(targetName(run))) + formatHistoryFlags(flags),
+      pluginCommand('snapshots', session.ref(targetName(run))),
+    );
   // The operator's message would repeat the rows and the undo.
   if (outcomeOf(run) === 'Succeeded' && putBack?.written && !flags.output)
     screen.print([`RaftRestore ${run.metadata.name} is done.`]);

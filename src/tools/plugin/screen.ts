@@ -47,6 +47,8 @@ export class Screen {
   /** Whether the last line of a terminal is a progress bar. */
   #hasBar = false;
   #lastStep = '';
+  /** The messages of that step, without their numbers. */
+  readonly #told = new Set<string>();
 
   /** The user's `--context`. Without it, a command that the plugin advises would go to another Kubernetes. */
   context: string | undefined;
@@ -102,10 +104,13 @@ export class Screen {
     process.stderr.write([...lines, ...commands.map((line) => `  ${this.formatCommand(line)}`), ''].join('\n'));
   }
 
-  /** A terminal gets one line that changes. A log gets a line for each step. Without `percent`, the bar only shows that time passes. */
+  /** A terminal gets one line that changes. A log gets a line for each step, and for each message that differs in more than numbers. Without `percent`, the bar only shows that time passes. */
   progress(step: string, message: string, percent?: number): void {
     const { isTTY, columns } = process.stderr;
-    if (step !== this.#lastStep && message !== '') this.tell(isTTY ? message : `${step}: ${message}`);
+    if (step !== this.#lastStep) this.#told.clear();
+    const gist = message.replace(/\d[\d.,]*( ?([KMGT]i?B|bytes?|B)\b)?/g, '');
+    if (message !== '' && !this.#told.has(gist)) this.tell(isTTY ? message : `${step}: ${message}`);
+    this.#told.add(gist);
     this.#lastStep = step;
     if (!isTTY) return;
     const moving = Math.floor(performance.now() / 250) % BAR;

@@ -45,11 +45,11 @@ export function parseUndeletion(
   const namespaces = whole.length > 0 || namespace === undefined ? whole : [namespace];
   const names = whole.length > 0 ? [] : objects.map((one) => one.join('/'));
   const selectors = Object.entries({ namespaces, kinds, names }).filter(([, list]) => list.length > 0);
-  // The API asks for one selector at least.
-  const end = until === undefined ? (selectors.length === 0 ? now : undefined) : parseUntil(until, moment, now);
+  // An end selects the deletions of a period. The API also asks for one selector at least.
+  const isPeriod = since !== undefined || selectors.length === 0;
   const selection = {
     ...Object.fromEntries(selectors),
-    ...(end !== undefined && { deletedUntil: timestamp(new Date(Math.ceil(end / 1000) * 1000)) }),
+    ...(until === undefined ? isPeriod && untilTime(now) : parseUntil(until, moment, now)),
     ...(etcdPrefix !== undefined && { etcdPrefix }),
   };
   return { selection, moment };
@@ -92,10 +92,15 @@ function parseMoment({ since, at = '' }: Flags, now: number, snapshots: readonly
   return moment;
 }
 
-function parseUntil(until: string, moment: PastMoment, now: number): number {
+const untilTime = (time: number): Selection => ({ deletedUntil: timestamp(new Date(Math.ceil(time / 1000) * 1000)) });
+
+function parseUntil(until: string, moment: PastMoment, now: number): Selection {
   const bound = parseBound('until', until, now)!;
-  if ('revision' in bound) throw new UsageError(`--until is "${until}": use a time, such as 14:05 or 5m`);
+  if ('revision' in bound) {
+    if (bound.revision > ('revision' in moment ? moment.revision : 0)) return { deletedUntilRevision: bound.revision };
+    throw new UsageError(`--until is "${until}": use a revision after the one that the objects come from`);
+  }
   if ('time' in moment && bound.time <= moment.time)
     throw new UsageError(`--until is "${until}": use a time after the one that the objects come from`);
-  return bound.time;
+  return untilTime(bound.time);
 }

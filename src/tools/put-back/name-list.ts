@@ -61,6 +61,9 @@ export function parseLoggedNames(lines: Iterable<string>): NameList {
   return list;
 }
 
+export const parseLoggedHint = (lines: readonly string[]): string | undefined =>
+  lines.map((line) => parseLine(line)['hint']).find((hint) => typeof hint === 'string');
+
 function parseLine(line: string): Record<string, unknown> {
   try {
     return Object(JSON.parse(line));

@@ -74,6 +74,19 @@ export function describeWritten(
   ];
 }
 
+/** The names that only one of two plans writes. */
+export function describeChangedNames(
+  { 'comes back': before = [] }: NameList,
+  { 'comes back': after = [] }: NameList,
+): Row[] {
+  const describe = (term: string, these: readonly Named[], others: readonly Named[]) => {
+    const known = new Set(others.map((one) => JSON.stringify(one)));
+    const own = these.filter((one) => !known.has(JSON.stringify(one)));
+    return describeNames(own, own.length, MOST_NAMES).map(([, text]): Row => [term, text]);
+  };
+  return [...describe('now also', after, before), ...describe('no longer', before, after)];
+}
+
 /** Two columns, without a line break at the end. */
 export function formatRows(rows: readonly Row[]): string {
   const width = Math.max(...rows.map(([term]) => term.length));

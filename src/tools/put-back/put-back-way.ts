@@ -1,4 +1,5 @@
 /** What `put-back.ts` needs to put one sort of thing back: plain keys, or objects of Kubernetes. */
+import type { PutBack } from '../../api/put-back.ts';
 import type { LeftOutReason, WarningReason } from '../../api/put-back-reasons.ts';
 import type { RevisionTimes } from '../../archives/format/revision-times.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
@@ -9,6 +10,8 @@ export interface Past {
   readonly history: StateHistory;
   readonly times: RevisionTimes;
   readonly revision: number;
+  /** An earlier plan has seen the history only until this revision. */
+  readonly readUntil?: number | undefined;
 }
 
 /** An object or a key, as people read it. The kind of a key is what happens to it, such as `Created`. */
@@ -43,7 +46,7 @@ export interface Step {
   readonly ifModRevision: number;
 }
 
-export interface Plan {
+export interface Plan extends Pick<PutBack, 'period' | 'deletedBefore'> {
   readonly preview: Preview;
   readonly steps: readonly Step[];
 }

@@ -37,9 +37,20 @@ export function parseSelection(text: string): Selection {
   }
   if (objects === undefined || keys !== undefined)
     throw invalidSelection('selection must have exactly one of keys, objects');
-  if ((objects.namespaces ?? objects.kinds ?? objects.names ?? objects.deletedUntil) === undefined)
+  if ((objects.namespaces ?? objects.kinds ?? objects.names ?? findDeletionsEnd(objects)) === undefined)
     throw invalidSelection('selection.objects must have at least one of namespaces, kinds, names, deletedUntil');
   return { objects };
+}
+
+export type DeletionsEnd = { readonly revision: number } | { readonly time: number };
+
+/** Undefined if the selection means the objects of one moment, and not the deletions of a period. */
+export function findDeletionsEnd({
+  deletedUntil,
+  deletedUntilRevision,
+}: ObjectSelection = {}): DeletionsEnd | undefined {
+  if (deletedUntilRevision !== undefined) return { revision: deletedUntilRevision };
+  return deletedUntil === undefined ? undefined : { time: Date.parse(deletedUntil) };
 }
 
 export const invalidSelection = (message: string): PutBackError =>

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "682"
+    raftsman.dev/extent: "692"
 spec:
   group: raftsman.dev
   names:
@@ -2659,8 +2659,9 @@ spec:
                         UIDs, and objects that exist stay as they are. An object must match all selectors that are set.
                       type: object
                       x-kubernetes-validations:
-                        - rule: has(self.namespaces) || has(self.kinds) || has(self.names) || has(self.deletedUntil)
-                          message: spec.target.objects must have at least one of namespaces, kinds, names, deletedUntil
+                        - rule: has(self.namespaces) || has(self.kinds) || has(self.names) || has(self.deletedUntil) ||
+                            has(self.deletedUntilRevision)
+                          message: spec.target.objects must have at least one of namespaces, kinds, names, deletedUntil, deletedUntilRevision
                       required:
                         - clusterName
                       properties:
@@ -2708,9 +2709,16 @@ spec:
                             minLength: 1
                             maxLength: 571
                         deletedUntil:
-                          description: Selects objects whose deletion began by this time.
+                          description: "Selects objects whose deletion began after the moment of the source, and by this time. Each comes back as
+                            it was right before its deletion. Default: the objects of that moment, as they were then."
                           type: string
                           format: date-time
+                        deletedUntilRevision:
+                          description: The same as deletedUntil, with a revision. If both are set, the revision counts.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
                         etcdPrefix:
                           description: "The --etcd-prefix of the API server, such as /registry. Required if the cluster holds more than one
                             Kubernetes. Default: that of the only one."
@@ -3320,6 +3328,57 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    period:
+                      description: The end of the selected deletions, as the first plan has fixed it.
+                      type: object
+                      required:
+                        - until
+                        - readUntil
+                      properties:
+                        until:
+                          description: The last revision whose deletions count.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        readUntil:
+                          description: The last revision that is read from the source. It is lower if the source ends earlier.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                    deletedBefore:
+                      description: The revision of the first deletion that is left out as DeletedBefore.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    olderSnapshot:
+                      description: The snapshot that the objects come from, since no history has the requested moment.
+                      type: object
+                      required:
+                        - name
+                        - time
+                        - tried
+                      properties:
+                        name:
+                          description: The name of the RaftSnapshot.
+                          type: string
+                          maxLength: 253
+                        time:
+                          description: The time when it was taken.
+                          type: string
+                          format: date-time
+                        tried:
+                          description: How many snapshots have been tried, with this one.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                    difference:
+                      description: How this plan differs from the one before it, in counts.
+                      type: string
+                      maxLength: 1024
                     isAtomic:
                       description: Whether one transaction writes all of the plan.
                       type: boolean

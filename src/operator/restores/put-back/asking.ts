@@ -17,13 +17,14 @@ import {
   VERIFIED_PERCENT,
 } from '../restore-status.ts';
 import { type Archive, phrasesOfExisting, type RestorePlan } from '../restore-types.ts';
-import { nextSource, planWithoutArchive, sourceOf, withSource } from '../source/named-archive.ts';
+import { planWithoutArchive, sourceOf, withSource } from '../source/named-archive.ts';
 import { findReadableStore, isRefusal, planSource, readCopy } from '../source/verifying-archive.ts';
+import { findNextPlace } from './older-data.ts';
 import { nameJob, putBackJob } from './put-back-job.ts';
 import { findClusterObstacle } from './put-back-obstacles.ts';
 import { afterJobs, giveUp, MOST_LOST, RECHECK_MS, stopFor } from './put-back-status.ts';
 import type { Putting } from './put-back-types.ts';
-import { describeLeftOut, describePlan } from './put-back-words.ts';
+import { describeDifference, describeLeftOut, describePlan } from './put-back-words.ts';
 
 export function makePreview(putting: Putting, putBack: PutBack, now: Date): RestorePlan {
   const { restore, cluster, target, refused } = putting;
@@ -40,7 +41,8 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
   const [job, state] = currentJob(putting, [name], now);
   const report = (message: string, next: PutBack = { ...putBack, job: name }, facts?: RestoreFacts) =>
     planProgress(putting, 'Planning', message, now, { started: true, archive, putBack: next, ...facts });
-  const comparing = 'a Job compares the source with the cluster. Nothing is changed yet';
+  const source = putBack.olderSnapshot ? `RaftSnapshot "${putBack.olderSnapshot.name}"` : 'the source';
+  const comparing = `a Job compares ${source} with the cluster. Nothing is changed yet`;
   const found = archive && findReadableStore(putting, archive, phrasesOfExisting, now);
   const wanted = () =>
     putBackJob(putting, putBack, archive && found && 'store' in found ? { archive, ...found } : undefined);
@@ -64,7 +66,11 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
   switch (state.kind) {
     case 'starting': {
       const today = found && 'actions' in found ? undefined : wanted();
-      return { actions: [...report(state.obstacle ?? comparing).actions, ...remedy(job, state, today)] };
+      const { actions } =
+        putting.refusedPods?.[job.metadata.uid] && state.obstacle
+          ? planWait(putting, 'JobRefused', state.obstacle, now)
+          : report(state.obstacle ?? comparing);
+      return { actions: [...actions, ...remedy(job, state, today)] };
     }
     case 'running':
       return report(comparing);
@@ -78,11 +84,8 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
     case 'failed': {
       const { code, message, permanent } =
         state.kind === 'failed' ? state : { code: undefined, message: 'the Job left no result', permanent: false };
-      const isMissing = code === 'ARCHIVE_MOMENT_MISSING';
-      const turn = isMissing && !archive && nextSource(putting, putBack.readsAside ? 'keptAside' : 'members', message);
-      if (turn === 'keptAside')
-        return tryAgain('the moment is looked for in the data that a member keeps aside', { readsAside: true });
-      if (turn) return tryAgain(turn.message, { readsAside: false }, turn.facts);
+      const next = findNextPlace(putting, putBack, { code, message, isOfStore: archive !== undefined });
+      if (next) return tryAgain(next.message, next.changes, next.facts);
       const copied = archive && /^(ARCHIVE|STORE)_/.test(code ?? '') && readCopy(putting, archive, message, now);
       if (copied) return copied;
       const lost = (putBack.lost ?? 0) + 1;
@@ -121,14 +124,17 @@ export function ask(putting: Putting, before: PutBack, result: PutBackResult, no
     written: _,
     ...counts
   } = result.putBack;
-  const { base, isAtomic, comesBack, leftOut, warnings } = counts;
-  const { lost: __, ...kept } = before;
+  const { base, isAtomic, comesBack, leftOut, warnings, period, deletedBefore } = counts;
+  const { lost: __, deletedBefore: ___, ...kept } = before;
   const putBack: PutBack = {
     ...kept,
     step: 'Asking',
     since: timestamp(now),
     plan,
     base,
+    ...(period && { period }),
+    ...(deletedBefore !== undefined && { deletedBefore }),
+    ...(before.comesBack && before.plan !== plan && { difference: describeDifference(before.comesBack, comesBack) }),
     isAtomic,
     comesBack: [...comesBack],
     leftOut: [...leftOut],

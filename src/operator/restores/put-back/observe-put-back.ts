@@ -15,9 +15,14 @@ export function observePutBack(
   restore: Live<RaftRestore>,
   cluster: Live<AnyCluster>,
 ): InPlaceFacts & PutBackFacts {
-  const { undoOf } = restore.spec.source;
+  const { undoOf, moment } = restore.spec.source;
   const undone = undoOf === undefined ? undefined : views.restores.get(keyBeside(restore, undoOf));
+  const used = views.policies.byIndex('cluster', keyOf(cluster)).map(({ spec }) => spec.storeName);
+  const nearby = views.stores.cache.list().filter(({ metadata }) => metadata.namespace === cluster.metadata.namespace);
+  const [storeName, another] = new Set(used.length > 0 ? used : nearby.map(({ metadata }) => metadata.name));
   return {
+    snapshots: moment ? views.snapshots.byIndex('cluster', keyBeside(restore, moment.clusterName)) : [],
+    usualStoreName: another === undefined ? storeName : undefined,
     undone,
     undoneSafety: undone && observeSafety(views, undone),
     // Only the search for a moment reads them, and there can be thousands.

@@ -30,7 +30,7 @@ export interface StoredSource {
 /** `source`: undefined for the history of the members. */
 export function putBackJob(putting: Putting, putBack: PutBack, source: StoredSource | undefined): Manifest {
   const { restore, cluster, settings } = putting;
-  const { plan, base, undoBase, readsAside } = putBack;
+  const { plan, base, undoBase, readsAside, period } = putBack;
   const endpoints = isExternal(cluster) ? cluster.spec.external.endpoints : clientUrls(cluster);
   const before = undoBase === undefined ? undefined : findSafetyArchive(putting);
   const store = before?.store ?? source?.store;
@@ -45,8 +45,9 @@ export function putBackJob(putting: Putting, putBack: PutBack, source: StoredSou
     args: [
       `--endpoints=${endpoints.join(',')}`,
       `--engine=${engineOf(cluster)}`,
-      literal(`--selection=${formatSelection(restore)}`),
+      literal(`--selection=${formatSelection(restore, putBack)}`),
       ...sourceFlags(putting, source?.archive),
+      ...(period ? [`--until=${period.readUntil}`] : []),
       ...(undoBase === undefined ? [] : [`--undo=${undoBase}`]),
       ...(before ? [literal(`--before=${before.archive.key}`)] : []),
       ...(isWriting(putBack) ? [`--acknowledge=${plan}`, `--base=${base}`] : []),
@@ -61,13 +62,13 @@ export function putBackJob(putting: Putting, putBack: PutBack, source: StoredSou
   });
 }
 
-function formatSelection({ spec: { target } }: RaftRestore): string {
+function formatSelection({ spec: { target } }: RaftRestore, { period }: PutBack): string {
   if (target.keys) {
     const { prefix, names, mode } = target.keys;
     return JSON.stringify({ keys: { prefix, names, mode } });
   }
   const { clusterName: _, ...objects } = target.objects!;
-  return JSON.stringify({ objects });
+  return JSON.stringify({ objects: { ...objects, ...(period && { deletedUntilRevision: period.until }) } });
 }
 
 /** Once a Job has found the archive and the revision, all later ones read exactly these. */
@@ -83,7 +84,7 @@ function sourceFlags(putting: Putting, archive: Archive | undefined): string[] {
         ? [prefixFlag(restore, moment.clusterName), ...historyFlags(putting)]
         : [];
   if (found) return [...where, `--revision=${found.revision}`];
-  if (!moment) return where;
+  if (!moment || restore.status?.putBack?.olderSnapshot) return where;
   return [...where, momentFlag(moment), ...(moment.clusterName === cluster.metadata.name ? timesFlag(revisions) : [])];
 }
 

@@ -2,6 +2,7 @@
 
 import type { AnyCluster } from '../../../api/cluster.ts';
 import type { RaftCompactionPolicy } from '../../../api/compaction.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { InPlaceObserved } from '../in-place/in-place-types.ts';
 import type { SafetyFacts } from '../source/safety-snapshot.ts';
@@ -9,6 +10,10 @@ import type { SafetyFacts } from '../source/safety-snapshot.ts';
 export interface PutBackFacts {
   /** The snapshot that the restore in `source.undoOf` took before it wrote. */
   readonly undoneSafety?: SafetyFacts | undefined;
+  /** The snapshots of the cluster that `source.moment` names. */
+  readonly snapshots?: readonly Live<RaftSnapshot>[];
+  /** The only store of the cluster's policies or, without policies, of its namespace. */
+  readonly usualStoreName?: string | undefined;
   readonly compactionPolicies?: readonly Live<RaftCompactionPolicy>[];
 }
 

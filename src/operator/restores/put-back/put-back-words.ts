@@ -1,7 +1,7 @@
 /** What a restore of keys or objects says about its plan and its result. It has counts, and neither names nor values. Pure. */
 
 import { isExternal } from '../../../api/cluster.ts';
-import { timestamp } from '../../../api/conditions.ts';
+import { timestamp, upTo } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import { explainPutBackReason } from '../../../api/put-back-reasons.ts';
 import type { RaftRestoreStatus } from '../../../api/restore.ts';
@@ -23,15 +23,19 @@ export function describePlan(
   now: Date,
 ): string {
   const { restore, cluster } = putting;
-  const { comesBack = [], warnings = [], isAtomic, mayHaveWritten, job } = putBack;
+  const { comesBack = [], warnings = [], isAtomic, mayHaveWritten, job, period, olderSnapshot, difference } = putBack;
   const { undoOf } = restore.spec.source;
   const kinds = comesBack.slice(0, MOST_KINDS).map(({ kind, count }) => `${kind} ${count}`);
   const what = `${counted(sum(comesBack), nounOf(putting))} of RaftCluster "${cluster.metadata.name}"`;
-  const from = `revision ${revision}${time === undefined ? '' : ` (${time})`}`;
+  const moment = `revision ${revision}${time === undefined ? '' : ` (${time})`}`;
+  const from = period ? `right before their deletions, between ${moment} and revision ${period.until}` : moment;
   const lead =
     undoOf === undefined ? `this takes ${what} back to ${from}` : `this undoes RaftRestore "${undoOf}" for ${what}`;
   const sentences = [
     `${lead}: ${[...kinds, ...(comesBack.length > MOST_KINDS ? ['and others'] : [])].join(', ')}`,
+    olderSnapshot &&
+      `No archive has the requested moment, so these are the objects of RaftSnapshot "${olderSnapshot.name}" (${olderSnapshot.time}). Later changes to them are lost, and objects that were deleted on purpose since then come back too`,
+    difference && `Compared with the last plan: ${difference}`,
     describeLeftOut(putBack),
     ...warnings.map(({ reason, count }) => `Warning (${count}): ${explainPutBackReason(reason).replace(/\.$/, '')}`),
     mayHaveWritten &&
@@ -44,6 +48,16 @@ export function describePlan(
     describeUndo(putting, now),
   ];
   return `${sentences.filter(Boolean).join('. ')}.`;
+}
+
+type KindCounts = readonly { readonly kind: string; readonly count: number }[];
+
+export function describeDifference(before: KindCounts, after: KindCounts): string {
+  const changes = [...new Set([...before, ...after].map(({ kind }) => kind))].flatMap((kind) => {
+    const [was, is] = [before, after].map((rows) => sum(rows.filter((one) => one.kind === kind)));
+    return was === is ? [] : [`${kind} ${is} instead of ${was}`];
+  });
+  return upTo(1000, changes.join(', ')) || 'the same counts, with other names or versions';
 }
 
 /** Undefined if nothing is left out. */

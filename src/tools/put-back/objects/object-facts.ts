@@ -42,6 +42,10 @@ interface Details {
   readonly isOfRaftsman?: boolean;
   /** Of an APIService: pods answer for it. */
   readonly hasBackend?: boolean;
+  /** Of a finished Job: when its time to live ends, in milliseconds. */
+  readonly expiresAt?: number | undefined;
+  /** Of a StatefulSet: the names of its claims without their numbers, and the number after that of its last pod. */
+  readonly claims?: { readonly prefixes: readonly string[]; readonly ordinals: number };
   /** Of a Lease. */
   readonly holder?: string | undefined;
 }
@@ -171,11 +175,23 @@ function readDefinition({ spec, status }: KubernetesObject): Details {
   };
 }
 
-const readJob = ({ metadata, status }: KubernetesObject): Details => ({
-  isUnfinished: !listAt(status, 'conditions').some(
+function readJob({ metadata, spec, status }: KubernetesObject): Details {
+  const end = listAt(status, 'conditions').find(
     (one) => ['Complete', 'Failed'].includes(textAt(one, 'type') ?? '') && textAt(one, 'status') === 'True',
-  ),
-  isOfRaftsman: metadata.labels?.['app.kubernetes.io/managed-by'] === 'raftsman',
+  );
+  const lifeMs = 1000 * Number(fieldAt(spec, 'ttlSecondsAfterFinished'));
+  return {
+    isUnfinished: end === undefined,
+    expiresAt: Date.parse(textAt(end, 'lastTransitionTime') ?? '') + lifeMs || undefined,
+    isOfRaftsman: metadata.labels?.['app.kubernetes.io/managed-by'] === 'raftsman',
+  };
+}
+
+const readStatefulSet = ({ metadata, spec }: KubernetesObject): Details => ({
+  claims: {
+    prefixes: listAt(spec, 'volumeClaimTemplates').map((one) => `${textAt(one, 'metadata', 'name')}-${metadata.name}-`),
+    ordinals: Number(fieldAt(spec, 'ordinals', 'start') ?? 0) + Number(fieldAt(spec, 'replicas') ?? 1),
+  },
 });
 
 const readOwnWork = ({ status }: KubernetesObject): Details => ({
@@ -204,6 +220,7 @@ const detailsByResource = new Map<string, (object: KubernetesObject) => Details>
   [volumeResource, readVolume],
   [crdResource, readDefinition],
   [jobResource, readJob],
+  ['statefulsets', readStatefulSet],
   ['endpointslices', readSlice],
   ['services/endpoints', readEndpoints],
   ['leases', ({ spec }) => ({ holder: textAt(spec, 'holderIdentity') })],

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { expectRoomFor } from '../keys/write-changes.ts';
 import type { Checked, Named, Past, PutBackWay } from '../put-back-way.ts';
-import { invalidSelection, type ObjectSelection } from '../selection.ts';
+import { findDeletionsEnd, invalidSelection, type ObjectSelection } from '../selection.ts';
 import { LiveObjects } from './live-objects.ts';
 import { toNamed } from './object-facts.ts';
 import { type ObjectsPlan, planObjects } from './plan-objects.ts';
@@ -20,7 +20,7 @@ export class ObjectsWay implements PutBackWay<ObjectsPlan, ObjectsWritten> {
     pause: Pace['pause'] = (milliseconds) => sleep(milliseconds, undefined, { signal }),
   ) {
     const { namespaces, kinds, names, deletedUntil } = selection;
-    if (deletedUntil === undefined && ![namespaces, kinds, names].some((list) => list?.length))
+    if (!findDeletionsEnd(selection) && ![namespaces, kinds, names].some((list) => list?.length))
       throw invalidSelection(
         'the selection would take every object. Name namespaces, kinds, names or deletedUntil, or restore the whole cluster',
       );

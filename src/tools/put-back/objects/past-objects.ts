@@ -4,6 +4,13 @@ import { claimResource, type ObjectFacts, volumeResource } from './object-facts.
 
 const formatPlace = ({ resource, namespace = '', name }: ObjectKey) => `${resource} ${namespace} ${name}`;
 
+/** The number of the pod that a StatefulSet gives this claim. Undefined if it is no claim of its templates. */
+export function findOrdinal(set: ObjectFacts, { resource, namespace, name }: ObjectKey): number | undefined {
+  if (resource !== claimResource || namespace !== set.namespace) return undefined;
+  const [, prefix = '', ordinal] = /^(.*-)(\d+)$/.exec(name) ?? [];
+  return set.claims?.prefixes.includes(prefix) ? Number(ordinal) : undefined;
+}
+
 export class PastObjects {
   /** In the order of keys. */
   readonly all: readonly ObjectFacts[];
@@ -49,6 +56,11 @@ export class PastObjects {
 
   findVolume({ volumeName }: ObjectFacts): ObjectFacts | undefined {
     return volumeName === undefined ? undefined : this.find({ resource: volumeResource, name: volumeName });
+  }
+
+  /** The claims of a StatefulSet's templates. By default, it does not own them. */
+  findClaims(set: ObjectFacts): ObjectFacts[] {
+    return set.claims?.prefixes.length ? this.all.filter((one) => findOrdinal(set, one) !== undefined) : [];
   }
 
   /** The objects whose deletion deletes this one. */

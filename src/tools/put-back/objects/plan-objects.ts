@@ -1,18 +1,18 @@
 /** Reads source and cluster, and makes the plan. Writes nothing. */
+
 import type { LeftOutReason } from '../../../api/put-back-reasons.ts';
 import { findKubernetes } from '../../../archives/kubernetes/find-object.ts';
 import { namespaceResource, parseObjectKey } from '../../../archives/kubernetes/object-keys.ts';
-import { findDeletions } from '../../../archives/moments/key-deletions.ts';
-import { mapKeysAt } from '../../../archives/state/records-at.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { type Past, type Plan, PutBackError, type Warning } from '../put-back-way.ts';
-import type { ObjectSelection } from '../selection.ts';
+import { findDeletionsEnd, type ObjectSelection } from '../selection.ts';
+import { chooseAtMoment, chooseDeleted, isExpired } from './choose-objects.ts';
 import { findWarnings } from './find-warnings.ts';
 import { judgeObjects, objectsEncrypted } from './leave-out.ts';
-import { formatServerLeases, type Kubernetes, LiveObjects, toFacts } from './live-objects.ts';
-import { isSameObject, type ObjectFacts, toNamed } from './object-facts.ts';
-import { PastObjects } from './past-objects.ts';
-import { addRelated, findMatches, findPerhapsOwned } from './select-objects.ts';
+import { formatServerLeases, type Kubernetes, LiveObjects } from './live-objects.ts';
+import { claimResource, type ObjectFacts, toNamed } from './object-facts.ts';
+import type { PastObjects } from './past-objects.ts';
+import { findPerhapsOwned } from './select-objects.ts';
 
 export interface ObjectsPlan extends Plan {
   readonly source: Past;
@@ -31,35 +31,40 @@ export async function planObjects(
   base: number,
   signal: AbortSignal,
 ): Promise<ObjectsPlan> {
-  const { etcdPrefix, namespaces = [], deletedUntil } = selection;
+  const { etcdPrefix, namespaces = [] } = selection;
   const fields = { etcdPrefix: 'etcdPrefix (--etcd-prefix)', namespace: 'namespaces (--in)' };
   const kubernetes = await findKubernetes(source.history, { etcdPrefix, fields, signal });
-  const past = await readPast(source, kubernetes, namespaces, signal);
   const cluster = new LiveObjects(live, kubernetes, base);
-  await expectSameKubernetes(past, cluster);
-
-  const matches = findMatches(past, selection, kubernetes.customKinds);
-  const { inTime, later, isEndKnown } =
-    deletedUntil === undefined
-      ? { inTime: matches, later: [], isEndKnown: true }
-      : await splitByDeletion(matches, Date.parse(deletedUntil), source, cluster, signal);
-  const selected = addRelated(past, inTime);
+  const isWanted = wantNamespaces(kubernetes, namespaces);
+  const check = (past: PastObjects) => expectSameKubernetes(past, cluster);
+  const choosing = { selection, source, history: source.history, kubernetes, cluster, base, isWanted, check, signal };
+  const end = findDeletionsEnd(selection);
+  const { past, selected, passedOver, findDoubts, ...revisions } = await (end
+    ? chooseDeleted(choosing, end)
+    : chooseAtMoment(choosing));
   const { wanted, needed } = selected;
   const all = past.all.filter((one) => wanted.has(one) || needed.has(one));
   const present = await cluster.readPresent(past, all);
-  const { comesBack, leftOut } = judgeObjects(past, all, present);
+  const expired = new Set(all.filter(isExpired));
+  const { comesBack, leftOut } = judgeObjects(
+    past,
+    all.filter((one) => !expired.has(one)),
+    present,
+  );
 
-  // A Namespace, CRD or volume that is there is not what the user asked for.
-  const isThere = (reason: LeftOutReason) => reason === 'Exists' || reason === 'MadeAgain';
-  const reasons = new Map([...leftOut].filter(([one, reason]) => wanted.has(one) || !isThere(reason)));
+  // A Namespace, CRD or volume that is there is not what the user asked for. But a new claim has other data.
+  const isThere = ({ resource }: ObjectFacts, reason: LeftOutReason) =>
+    reason === 'Exists' || (reason === 'MadeAgain' && resource !== claimResource);
+  const reasons = new Map([...leftOut].filter(([one, reason]) => wanted.has(one) || !isThere(one, reason)));
   const perhapsOwned = findPerhapsOwned(past, selected);
   const existing = await cluster.find(perhapsOwned);
   for (const one of perhapsOwned) if (!existing.has(one.key)) reasons.set(one, 'PerhapsOwned');
-  for (const one of later) if (!wanted.has(one) && !needed.has(one)) reasons.set(one, 'DeletedLater');
+  for (const one of expired) reasons.set(one, 'Expired');
+  for (const [one, reason] of passedOver) reasons.set(one, reason);
 
   const objects = [...comesBack];
-  const perhapsLater = isEndKnown ? [] : inTime.filter((one) => comesBack.has(one));
   return {
+    ...revisions,
     source,
     kubernetes,
     past,
@@ -74,33 +79,20 @@ export async function planObjects(
       leftOut: [...reasons].map(([one, reason]) => ({ ...toNamed(one), reason })),
       warnings: [
         ...findWarnings({ past, present, comesBack }),
-        ...perhapsLater.map((one): Warning => ({ ...toNamed(one), reason: 'PerhapsDeletedLater' })),
+        ...objects.flatMap((one) => findDoubts(one).map((reason): Warning => ({ ...toNamed(one), reason }))),
       ],
     },
   };
 }
 
 /** The objects of these namespaces, or of all, and the cluster-wide ones. */
-async function readPast(
-  { history, revision }: Past,
-  kubernetes: Kubernetes,
-  namespaces: readonly string[],
-  signal: AbortSignal,
-): Promise<PastObjects> {
+function wantNamespaces(kubernetes: Kubernetes, namespaces: readonly string[]) {
   const serverLeases = formatServerLeases(kubernetes.prefix);
-  const isWanted = (key: string) => {
+  return (key: string) => {
     const place = parseObjectKey(kubernetes.prefix, key);
     if (place?.namespace === undefined) return place !== undefined;
     return namespaces.length === 0 || namespaces.includes(place.namespace) || key.startsWith(serverLeases);
   };
-  const objects = await mapKeysAt(
-    history,
-    revision,
-    isWanted,
-    (listed, readValue) => toFacts(kubernetes, { ...listed, value: readValue() }),
-    signal,
-  );
-  return new PastObjects(objects.values());
 }
 
 async function expectSameKubernetes(past: PastObjects, cluster: LiveObjects): Promise<void> {
@@ -118,46 +110,4 @@ async function expectSameKubernetes(past: PastObjects, cluster: LiveObjects): Pr
     'PUT_BACK_OTHER_KUBERNETES',
     `the source is of another Kubernetes: its namespace kube-system has the uid ${then.uid ?? 'unknown'}, and the cluster ${found}. Use a snapshot of this cluster. To copy objects between clusters, apply the output of raftsman archive get --clean`,
   );
-}
-
-/** The operator notes the revision every minute. */
-const nearSampleMs = 120_000;
-
-/**
- * The first sample at or after `until` ends the time. A source without one cannot tell when an object was deleted, so every deletion counts.
- * An object that was deleted in time stays selected when it is back: an interrupted run may have left its dependents.
- */
-async function splitByDeletion(
-  matches: readonly ObjectFacts[],
-  until: number,
-  { history, times, revision }: Past,
-  cluster: LiveObjects,
-  signal: AbortSignal,
-) {
-  const sample = times.find(({ time }) => time >= until);
-  const end = sample?.revision;
-  const keys = new Set(matches.map(({ key }) => key));
-  const deletions = await findDeletions(history, revision, (key) => keys.has(key), signal);
-  const isInTime = ({ key }: ObjectFacts) => {
-    const [first] = deletions.get(key) ?? [];
-    return first !== undefined && first.began <= (end ?? first.began);
-  };
-  const others = matches.filter((one) => !isInTime(one));
-  const live = await cluster.find(others);
-  const isDeleted = (one: ObjectFacts) => {
-    const now = live.get(one.key);
-    return now === undefined || now.isTerminating || !isSameObject(one, now);
-  };
-  const isPutBack = (one: ObjectFacts) => live.get(one.key)?.createRevision !== one.createRevision;
-  if (sample !== undefined)
-    return {
-      inTime: matches.filter(isInTime),
-      later: others.filter(isDeleted),
-      isEndKnown: sample.time - until <= nearSampleMs,
-    };
-  return {
-    inTime: matches.filter((one) => isInTime(one) || isDeleted(one) || isPutBack(one)),
-    later: [],
-    isEndKnown: false,
-  };
 }

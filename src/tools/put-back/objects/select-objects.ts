@@ -15,18 +15,25 @@ import type { PastObjects } from './past-objects.ts';
 export interface Selected {
   /** The matches, and all that was deleted with them: what they owned, and the objects of a Namespace or a CRD. */
   readonly wanted: ReadonlySet<ObjectFacts>;
-  /** The Namespaces, CRDs and volumes that these need. They bring nothing else. */
+  /** The Namespaces, CRDs, claims and volumes that these need. They bring nothing else. */
   readonly needed: ReadonlySet<ObjectFacts>;
 }
 
 /** The present plays no part here. So a new plan after an interrupted run still finds the dependents of an owner that is back. */
-export function addRelated(past: PastObjects, matches: Iterable<ObjectFacts>): Selected {
+export function addRelated(
+  past: PastObjects,
+  matches: Iterable<ObjectFacts>,
+  counts = (_one: ObjectFacts) => true,
+): Selected {
   const children = new Map<ObjectFacts, ObjectFacts[]>();
   for (const one of past.all)
     for (const parent of past.findParents(one)) if (!children.get(parent)?.push(one)) children.set(parent, [one]);
   const wanted = new Set(matches);
   for (const one of wanted) for (const child of children.get(one) ?? []) wanted.add(child);
-  const needed = [...wanted].flatMap((one) => [
+  for (const one of wanted) if (!counts(one)) wanted.delete(one);
+  const claims = [...wanted].flatMap((one) => past.findClaims(one));
+  const needed = [...wanted, ...claims].flatMap((one) => [
+    one,
     past.findNamespace(one),
     past.findDefinition(one),
     past.findVolume(one),

@@ -1,11 +1,13 @@
 /** Writes a plan, and keeps no journal: what is under a key tells whether its object is back. */
+
 import type { LeftOutReason } from '../../../api/put-back-reasons.ts';
 import { namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import { withoutOwners } from '../../../archives/kubernetes/without-owners.ts';
-import { readKeysAt, type StoredKey } from '../../../archives/state/records-at.ts';
+import type { StoredKey } from '../../../archives/state/records-at.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { PutBackError, type Written } from '../put-back-way.ts';
+import { readValues } from './deleted-past.ts';
 import { judgeObjects, type Present } from './leave-out.ts';
 import { LiveObjects, toFacts } from './live-objects.ts';
 import { claimResource, isSameObject, type ObjectFacts, secretResource, toNamed } from './object-facts.ts';
@@ -48,8 +50,7 @@ export class ObjectsWriter {
 
   async write(): Promise<ObjectsWritten> {
     const { past, objects, source } = this.#plan;
-    const keys = new Set(objects.map(({ key }) => key));
-    const values = await readKeysAt(source.history, source.revision, (key) => keys.has(key), this.#pace.signal);
+    const values = await readValues(source.history, objects, this.#pace.signal);
     const now = await this.#live.revision();
     const present = await this.#cluster.readPresent(past, objects);
     this.#expectSameNamespaces(present);
@@ -62,7 +63,7 @@ export class ObjectsWriter {
       // Also after waves that had nothing to write: an earlier attempt may have written them just now.
       if (pauseMs > 0) await this.#pace.pause(pauseMs);
       await runSideBySide(families, async (family) => {
-        for (const one of family) await this.#putBack(one, values.get(one.key)!.value);
+        for (const one of family) await this.#putBack(one, values.get(one.key)!);
       });
     }
     return {

@@ -1,0 +1,40 @@
+/** The commands that help where a RaftRestore of objects falls short. Pure. */
+import { type AnyCluster, isExternal } from '../../api/cluster.ts';
+import { type RaftRestore, targetName } from '../../api/restore.ts';
+import { pluginCommand } from '../../operator/overview/cluster-state.ts';
+import { formatCommand, toFlags } from '../archive/typed-command.ts';
+
+/** The same selection, with the objects that were deleted shortly before its moment. Undefined if there are none. */
+export function formatEarlierUndelete(run: RaftRestore): string | undefined {
+  const { deletedBefore: since, base: until } = run.status?.putBack ?? {};
+  if (since === undefined) return undefined;
+  const { namespaces = [], names, etcdPrefix } = run.spec.target.objects ?? {};
+  const { storeName: store, clusterId } = run.spec.source.moment ?? {};
+  const words = [
+    ...(names ?? namespaces.map((name) => `namespace/${name}`)),
+    ...toFlags({ in: names && namespaces[0], since, until, 'etcd-prefix': etcdPrefix, store, 'cluster-id': clusterId }),
+  ];
+  return pluginCommand('undelete', { namespace: run.metadata.namespace!, name: targetName(run) }, formatCommand(words));
+}
+
+/** The same undelete without a pod. Capitals stand for what only the user knows. */
+export function formatDirectPutBack({ spec: { source, target } }: RaftRestore, cluster: AnyCluster): string {
+  const { namespaces, kinds, names, deletedUntil, deletedUntilRevision, etcdPrefix } = target.objects ?? {};
+  const { moment } = source;
+  const endpoints = isExternal(cluster) ? cluster.spec.external.endpoints.join(',') : 'URL';
+  const isOfMembers = moment !== undefined && moment.storeName === undefined;
+  // Only the operator knows when the members reached which revision.
+  const time = moment?.time && (isOfMembers ? 'REVISION' : moment.time);
+  return formatCommand([
+    ...['raftsman', 'archive', 'put-back', ...(isOfMembers ? toFlags({ endpoints }) : ['FILE'])],
+    ...(names ?? (kinds ? [kinds.join(',')] : [])),
+    ...toFlags({
+      in: namespaces?.join(','),
+      at: moment?.before ? 'before-deletion' : (moment?.revision ?? time),
+      until: deletedUntilRevision ?? deletedUntil,
+      'etcd-prefix': etcdPrefix,
+      into: endpoints,
+      [isOfMembers ? 'tls-dir' : 'into-tls-dir']: endpoints.startsWith('http:') ? undefined : 'FOLDER',
+    }),
+  ]);
+}
