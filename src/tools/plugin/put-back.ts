@@ -213,6 +213,11 @@ async function tellPlan(
   ];
   tellFacts(session, heading, targetName(run), facts);
   if (objects) session.screen.tell('Pause Argo CD or Flux first if they would delete this again.');
+  if (putBack?.olderSnapshot && putBack.period)
+    session.screen.tell(
+      'The members may have newer values for recent deletions. To list these:',
+      pluginCommand('undelete', session.ref(targetName(run))),
+    );
   tellEarlier(session, run);
   return names;
 }

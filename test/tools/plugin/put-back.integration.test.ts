@@ -49,11 +49,9 @@ async function ask(name: string, acknowledge = 'one', more = {}) {
   });
 }
 
-/** Resolves to the source that lacked the moment. */
 async function fail(name: string, failureCode: string) {
-  const { spec } = await created(name);
+  await created(name);
   await here.setStatus(kinds.restore, name, { ...ended(false, 'it is not there'), failureCode });
-  return spec.source;
 }
 
 beforeAll(async () => {
@@ -122,6 +120,7 @@ test.each<[string, object, object]>([
     { objects: { namespaces: ['shop'], names: ['deploy/web'] } },
   ],
   ['undelete demo cm,secret --since 6', revision, { objects: { kinds: ['cm', 'secret'] } }],
+  ['undelete demo --since 6 --until 6', revision, { objects: { deletedUntilRevision: 6 } }],
   ['undelete demo ns/shop --at day-1', { snapshotName: 'day-1' }, { objects: { namespaces: ['shop'] } }],
   [
     'undelete demo --since 2020-01-01T14:02Z --until 2020-01-01T14:05Z',
@@ -155,6 +154,7 @@ test.each([
   ['undelete demo ns/Shop', 'is not the name of a namespace'],
   ['undelete demo --until 5m', '--until needs --since'],
   ['undelete demo --since 5m --until 10m', 'use a time after'],
+  ['undelete demo --since 9 --until 8', 'use a revision after'],
   ['undelete demo --resume a-keys', 'puts no keys or objects back into demo'],
   ['undelete mixed undo', 'nothing to undo'],
   ['undelete theirs ns/shop', 'only with spec.external.allowPutBack'],
@@ -210,22 +210,15 @@ test.concurrent('a restore that may have written a part stays after a refusal', 
   expect(await find('partly')).toBeDefined();
 });
 
-test.concurrent('it goes from the members to the store and to older snapshots, which --yes does not accept', async () => {
+test.concurrent('--yes does not accept an older snapshot that the operator has found', async () => {
   const command = begin('undelete demo ns/shop --yes --name far');
-  expect(await fail('far', 'ARCHIVE_MOMENT_MISSING')).toEqual(before('ns/shop'));
-  expect(await fail('far-2', 'ARCHIVE_MOMENT_MISSING')).toMatchObject({ moment: { storeName: 'near' } });
-  expect(await fail('far-3', 'PUT_BACK_NOTHING_SELECTED')).toEqual({ snapshotName: 'day-2' });
-  await ask('far-4');
+  await ask('far', 'one', { olderSnapshot: { name: 'day-1', time: '2020-01-01T00:00:00Z', tried: 2 } });
   await expect(command.ended).rejects.toThrow('--yes does not answer');
   expect(command.screen.told.join('\n')).toMatch(
-    /Looking in store near.*snapshot day-1, taken \d+ years ago.*Later changes to them are lost/s,
+    /snapshot day-1, taken \d+ years ago.*Later changes to them are lost/s,
   );
-  expect(command.screen.told.join('\n')).not.toContain('it is not there');
-  expect(await find('far')).toBeUndefined();
-  expect((await begin('undelete demo --resume far-4 --yes --no-wait').ended).printed).toBe(
-    'RaftRestore far-4: accepted',
-  );
-  await accepted('far-4', 'one');
+  expect((await begin('undelete demo --resume far --yes --no-wait').ended).printed).toBe('RaftRestore far: accepted');
+  await accepted('far', 'one');
 });
 
 test.concurrent('the preview of an undo names neither the revision of the undone restore nor a further undo', async () => {

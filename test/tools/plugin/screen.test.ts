@@ -1,8 +1,9 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
 import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
 import { chooseLayout } from '../../../src/tools/plugin/change-layouts.ts';
 import { clusterLines } from '../../../src/tools/plugin/cluster-lines.ts';
+import { findBursts } from '../../../src/tools/plugin/deleted-list.ts';
 import { Screen, tabled, wrapped } from '../../../src/tools/plugin/screen.ts';
 import { clusterOf, condition, formedStatus, now, snapshotOf } from '../../operator/resources/objects.ts';
 
@@ -71,4 +72,25 @@ test.each([
   ['prod-eu', 'kubectl config get-contexts', 'kubectl config get-contexts'],
 ])('with the context %s, the advice %s is shown as %s', (context, line, shown) => {
   expect(Object.assign(new Screen(), { context }).formatCommand(line)).toBe(shown);
+});
+
+test('a step tells each new message once, and no mere change of a number', () => {
+  const screen = new Screen();
+  const tell = jest.spyOn(screen, 'tell').mockImplementation(() => {});
+  for (const message of ['read 900 KiB', 'read 1.2 MiB', 'a webhook refuses', 'a webhook refuses'])
+    screen.progress('Planning', message);
+  expect(tell.mock.calls).toEqual([[expect.stringContaining('900')], [expect.stringContaining('a webhook refuses')]]);
+});
+
+test('only a certain pause separates two bursts of deletions', () => {
+  const deletions = [
+    [0, 3],
+    [3, 50],
+    [70, 73],
+    [70, 73],
+  ].map(([after, by], at) => ({ began: at + 1, time: { after: after! * 1000, by: by! * 1000 } }));
+  expect(findBursts(deletions)).toEqual([
+    { since: 1, until: 2 },
+    { since: 3, until: 4 },
+  ]);
 });

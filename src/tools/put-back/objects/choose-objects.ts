@@ -5,7 +5,7 @@ import { crdResource, namespaceResource } from '../../../archives/kubernetes/obj
 import { findDeletions } from '../../../archives/moments/key-deletions.ts';
 import type { Past, Plan, Warning } from '../put-back-way.ts';
 import type { DeletionsEnd, ObjectSelection } from '../selection.ts';
-import { type ObjectHistory, readDeletedPast, readObjectsAt, readObjectsBy } from './deleted-past.ts';
+import { endAt, type ObjectHistory, readDeletedPast, readObjectsAt, readObjectsBy } from './deleted-past.ts';
 import { findLastingReason } from './leave-out.ts';
 import type { LiveObjects } from './live-objects.ts';
 import { isSameObject, type ObjectFacts } from './object-facts.ts';
@@ -89,8 +89,8 @@ async function findEarlierDeletions(
 ) {
   const isGone = (key: string) => (atMoment.get(key)?.isTerminating ?? true) && isWanted(key);
   const moments = new Map<string, number>();
-  for (const [key, all] of await findDeletions(history, history.oldest, isGone, signal)) {
-    const last = all.findLast(({ began }) => history.oldest < began && began <= source.revision);
+  for (const [key, all] of await findDeletions(endAt(history, source.revision), history.oldest, isGone, signal)) {
+    const last = all.findLast(({ began }) => history.oldest < began);
     if (last) moments.set(key, last.began - 1);
   }
   return moments;

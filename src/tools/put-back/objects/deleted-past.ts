@@ -22,6 +22,16 @@ export interface DeletedPast {
   readonly deletedAgain: ReadonlySet<string>;
 }
 
+/** A put-back that overwrites a Terminating object cancels its deletion. The plan of its next attempt must still see that. */
+export const endAt = (history: ChangeHistory, newest: number): ChangeHistory => ({
+  oldest: history.oldest,
+  newest,
+  changes: (onChange) =>
+    history.changes((buffer, record, revision, isDeletion, readValue) => {
+      if (revision <= newest) onChange(buffer, record, revision, isDeletion, readValue);
+    }),
+});
+
 export const readObjectsAt = ({ history, kubernetes, isWanted, signal }: ObjectHistory, revision: number) =>
   mapKeysAt(history, revision, isWanted, (listed, read) => toFacts(kubernetes, { ...listed, value: read() }), signal);
 
@@ -73,8 +83,8 @@ export async function readDeletedPast(source: ObjectHistory, start: number, end:
   const { history, kubernetes, isWanted, signal } = source;
   const moments = new Map<string, number>();
   const deletedAgain = new Set<string>();
-  for (const [key, all] of await findDeletions(history, start, isWanted, signal)) {
-    const [first, second] = all.filter(({ began }) => start < began && began <= end);
+  for (const [key, all] of await findDeletions(endAt(history, end), start, isWanted, signal)) {
+    const [first, second] = all.filter(({ began }) => start < began);
     if (first) moments.set(key, first.began - 1);
     if (second) deletedAgain.add(key);
   }

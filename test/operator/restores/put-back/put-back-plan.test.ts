@@ -20,6 +20,7 @@ import {
   ownerOf,
   restoreOf,
   settings,
+  snapshotOf,
 } from '../../resources/objects.ts';
 
 const since = timestamp(now);
@@ -144,5 +145,57 @@ describe('the Job that writes', () => {
     };
     const { actions } = decide({ ...restore, status }, {}, withJob(completeJob, {}));
     expect(actions).toContainEqual({ kind: 'expireJob', name: 'r-put-1', seconds: 24 * 3600 });
+  });
+});
+
+describe('the search for objects', () => {
+  const day = (number: number) => `2020-01-0${number}T00:00:00Z`;
+  const snapshots = [1, 2, 3, 4].map((at) =>
+    snapshotOf(
+      `day-${at}`,
+      { storeName: at === 1 ? 'far' : 's' },
+      {
+        key: `key-${at}`,
+        revision: 10 * at,
+        clusterId: at === 2 ? 'b' : 'a',
+        completionTime: day(at),
+        conditions: [
+          condition('Complete', 'True', 'Succeeded'),
+          condition('Verified', at === 4 ? 'False' : 'True', 'Tested'),
+        ],
+      },
+    ),
+  );
+  const before = { deletionOf: 'ns/shop' };
+  const missing = 'ARCHIVE_MOMENT_MISSING';
+
+  test.each<[object, string, string]>([
+    [{ before }, missing, 's key-3 key-2 key-1'],
+    [{ before }, 'PUT_BACK_NOTHING_SELECTED', 's key-3 key-2 key-1'],
+    [{ time: day(2) }, missing, 's key-2 key-1'],
+    [{ revision: 19 }, missing, 's key-1'],
+    [{ before, storeName: 's' }, missing, 'key-3 key-2'],
+    [{ before, storeName: 's', clusterId: 'b' }, missing, 'key-2'],
+    [{ before, storeName: 's' }, 'ARCHIVE_HISTORY_AMBIGUOUS', ''],
+    [{ last: true, storeName: 's' }, missing, ''],
+    [{ before }, 'PUT_BACK_OBJECT_EXISTS', ''],
+  ])('for %j continues after %s in: %s', (moment, code, expected) => {
+    const spec = {
+      source: { moment: { clusterName: 'c', ...moment } },
+      target: { objects: { clusterName: 'c', namespaces: ['shop'] } },
+    };
+    const restore = restoreAt({ step: 'Planning' }, spec);
+    const places: unknown[] = [];
+    for (
+      let status: RaftRestore['status'] = { ...restore.status, archive: undefined, moment: undefined };
+      places.length < 9;
+    ) {
+      const { actions } = decide({ ...restore, status }, {}, { ...failing(code, true), snapshots });
+      const next = actions.find((one) => one.kind === 'status')!.status;
+      if (next.completionTime) break;
+      places.push(next.archive?.key ?? next.archive?.storeName);
+      status = { ...next, putBack: { ...next.putBack!, round: 0 } };
+    }
+    expect(places.join(' ')).toBe(expected);
   });
 });
