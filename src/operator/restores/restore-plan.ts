@@ -9,8 +9,8 @@ import { productOf } from '../../api/cluster.ts';
 import { isPutBack, type RaftRestore } from '../../api/restore.ts';
 import { mayHaveRun, pastOf } from '../resources/outcome.ts';
 import { note } from '../runtime/event-words.ts';
+import type { ExistingObserved } from './existing-cluster/existing-cluster.ts';
 import { planInPlace } from './in-place/in-place-plan.ts';
-import type { InPlaceObserved } from './in-place/in-place-types.ts';
 import { whatIsThere } from './new-cluster/cluster-name.ts';
 import { planNewCluster } from './new-cluster/new-cluster-plan.ts';
 import type { NewClusterObserved } from './new-cluster/new-cluster-types.ts';
@@ -22,7 +22,7 @@ import { planEnd } from './restore-status.ts';
 import type { RestoreAction, RestoreObserved, RestorePlan } from './restore-types.ts';
 
 /** The controller observes the facts of one kind. Those of the others are empty. */
-export type AnyRestoreObserved = NewClusterObserved & InPlaceObserved & PutBackFacts;
+export type AnyRestoreObserved = NewClusterObserved & ExistingObserved & PutBackFacts;
 
 export function planRestore(observed: AnyRestoreObserved, now: Date): RestorePlan {
   const { restore } = observed;

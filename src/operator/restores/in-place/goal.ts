@@ -2,10 +2,11 @@
 
 import type { KeptAside } from '../../../api/cluster-status.ts';
 import { isTrue } from '../../../api/conditions.ts';
+import type { Replacement } from '../../../api/restore.ts';
 import { CONFIRMED } from '../../resources/labels.ts';
 import { notFound } from '../../resources/not-found.ts';
+import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 import { keepersOf, toOrigin } from '../source/named-archive.ts';
-import type { Goal, Obstacle, WithCluster } from './in-place-types.ts';
 /** Undefined: the source has to be read first. */
 export function goalOf(observed: WithCluster): Goal | Obstacle | undefined {
   const { restore, target } = observed;
@@ -22,6 +23,16 @@ export function goalOf(observed: WithCluster): Goal | Obstacle | undefined {
   const entry = keptAside.find(({ lineage }) => lineage === aside);
   const message = `no member keeps the data in which revision ${revision} was found any more`;
   return (entry && goalIn(observed, entry, revision)) ?? { reason: 'MomentGone', message, isFinal: true };
+}
+
+/** The state that replaces the cluster's data. */
+export interface Goal {
+  readonly origin: NonNullable<NonNullable<Replacement['lineage']>['origin']>;
+  /** The revision of that state, in the history that it is from. */
+  readonly revision: number;
+  /** The members that have it. Absent: all. */
+  readonly members?: readonly string[];
+  readonly sizeBytes: number;
 }
 
 function goalOfUndo(observed: WithCluster, undoOf: string): Goal | Obstacle {

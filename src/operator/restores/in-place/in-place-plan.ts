@@ -9,23 +9,23 @@ import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { releaseLock } from '../../resources/lock.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
+import type { ExistingObserved, Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
+import { isObstacle, isOrderedFor } from '../existing-cluster/existing-cluster.ts';
 import { planEnd, planWait, restoreStatus } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { phrasesOfExisting } from '../restore-types.ts';
 import { planSafetySnapshot } from '../source/safety-snapshot.ts';
 import { planSource } from '../source/verifying-archive.ts';
 import { goalOf } from './goal.ts';
-import type { InPlaceObserved, Obstacle, WithCluster } from './in-place-types.ts';
-import { isObstacle } from './in-place-types.ts';
 import { findMomentInMembers } from './moment-in-members.ts';
 import { clusterObstacle, goalObstacle } from './obstacles.ts';
-import { isOrderedFor, outdatedOrder, questionOf, withoutCluster } from './order.ts';
+import { outdatedOrder, questionOf, withoutCluster } from './order.ts';
 import { planReplacement } from './replacing-data.ts';
 
 /** No watch reports that an operation of the cluster is overdue. */
 const RECHECK_MS = 30_000;
 
-export function planInPlace(observed: InPlaceObserved, now: Date): RestorePlan {
+export function planInPlace(observed: ExistingObserved, now: Date): RestorePlan {
   const { target, restore } = observed;
   const { status } = restore;
   const isThere = target !== undefined && isOrderedFor(restore, target);
@@ -59,7 +59,7 @@ function recordOrder({ restore, target, replacedLineage }: WithCluster, now: Dat
   return { actions: [{ kind: 'status', status }], requeueAfterMs: REQUEUE_NOW };
 }
 
-function stop(observed: InPlaceObserved, { reason, message, isFinal, acknowledge }: Obstacle, now: Date): RestorePlan {
+function stop(observed: ExistingObserved, { reason, message, isFinal, acknowledge }: Obstacle, now: Date): RestorePlan {
   const { actions } = isFinal
     ? planEnd(observed, 'Rejected', `${message}. Nothing was changed`, now)
     : planWait(observed, reason, message, now, { ...(acknowledge && { acknowledge }) });

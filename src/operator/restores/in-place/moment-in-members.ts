@@ -10,11 +10,11 @@ import { LINEAGE } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { counted } from '../../resources/units.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
+import type { ExistingObserved } from '../existing-cluster/existing-cluster.ts';
 import { planEnd, planProgress, restoreStatus, VERIFIED_PERCENT } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { asideToRead, nextSource } from '../source/named-archive.ts';
 import { membersJob } from '../source/source-jobs.ts';
-import type { InPlaceObserved } from './in-place-types.ts';
 
 const RECHECK_MS = 1_000;
 
@@ -25,7 +25,7 @@ const numberOn = ({ metadata }: KubeObject): number => Number(metadata.labels?.[
  * A Job asks the members for their history, and finds the moment in it. They keep it since the last compaction or restore. If it is not there,
  * a second Job reads the data that one member keeps aside. After that, the restore turns to the store with the archived changes.
  */
-export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, now: Date): RestorePlan {
+export function findMomentInMembers(observed: ExistingObserved, moment: Moment, now: Date): RestorePlan {
   const { restore, target, settings, revisions, refused } = observed;
   const { name } = restore.metadata;
   if (moment.clusterName !== targetName(restore)) {
@@ -85,7 +85,7 @@ export function findMomentInMembers(observed: InPlaceObserved, moment: Moment, n
   }
 }
 
-function recordMoment(observed: InPlaceObserved, result: MomentResult, present: number, now: Date): RestorePlan {
+function recordMoment(observed: ExistingObserved, result: MomentResult, present: number, now: Date): RestorePlan {
   const { restore, jobs } = observed;
   const { revision, keys, hash, recordsHash, reachedAt, lineage = present, notes = [] } = result;
   const reached = reachedAt === undefined ? '' : `, which was reached by ${reachedAt}`;

@@ -16,8 +16,8 @@ import { holdsLock } from '../../resources/lock.ts';
 import { clusterNames } from '../../resources/names.ts';
 import { endsOf, podReady } from '../../resources/pods.ts';
 import { Polls } from '../../runtime/polls.ts';
+import type { ExistingFacts, Volumes } from '../existing-cluster/existing-cluster.ts';
 import { replacedMembers } from '../replacement/replaced-members.ts';
-import type { InPlaceFacts, Volumes } from './in-place-types.ts';
 import { questionsOf } from './replacing-data.ts';
 
 /** Clients wait so long at most for the users to be as spec says. */
@@ -26,7 +26,7 @@ const VOLUME_MS = 10_000;
 const CALL_TIMEOUT_MS = 5_000;
 
 export interface InPlaceObserver {
-  observe(restore: Live<RaftRestore>, target: Live<RaftCluster>): InPlaceFacts;
+  observe(restore: Live<RaftRestore>, target: Live<RaftCluster>): ExistingFacts;
   forget(key: Key): void;
   close(): void;
 }

@@ -1,11 +1,9 @@
 /** Ask first, shut later: all that is known to keep a restore from ending is found before clients are kept out. Pure. */
 
-import type { RaftCluster } from '../../../api/cluster.ts';
-import { hibernates, isExternal, quotaOf } from '../../../api/cluster.ts';
+import { isExternal, quotaOf } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { targetName } from '../../../api/restore.ts';
 import { profileOf } from '../../../engines/register.ts';
-import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { lastLineageOf } from '../../resources/kept-aside.ts';
 import { CONFIRMED } from '../../resources/labels.ts';
@@ -15,7 +13,9 @@ import { isReading } from '../../resources/outcome.ts';
 import { storeFor } from '../../resources/store-readiness.ts';
 import { inUnits } from '../../resources/units.ts';
 import { wantsUsers } from '../../resources/users-state.ts';
-import type { Goal, Obstacle, WithCluster } from './in-place-types.ts';
+import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
+import { suspensionOf } from '../existing-cluster/existing-cluster.ts';
+import type { Goal } from './goal.ts';
 
 /** Reasons of `Progressing` with which the operator cannot give the members new pods, or cannot ask them. */
 const CANNOT_ACT: ReadonlySet<string> = new Set([
@@ -69,18 +69,6 @@ export function clusterObstacle(observed: WithCluster, now: Date): Obstacle | un
   return {
     reason: 'WaitingForOperation',
     message: `all members of ${cluster} would start with a change that no member has served with yet: the restore goes on once one does, or once you change spec back`,
-  };
-}
-
-/** A user has stopped the operator's work on the cluster, or its members. */
-export function suspensionOf(target: Live<RaftCluster>): Obstacle | undefined {
-  const cluster = `RaftCluster "${target.metadata.name}"`;
-  if (target.spec.paused)
-    return { reason: 'ClusterPaused', message: `${cluster} is paused: the restore goes on once it is not` };
-  if (!hibernates(target)) return undefined;
-  return {
-    reason: 'ClusterHibernated',
-    message: `${cluster} hibernates (spec.replicas is 0): the restore goes on once it runs`,
   };
 }
 

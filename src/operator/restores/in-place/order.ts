@@ -3,7 +3,6 @@
  * tool may have created it once more. Pure.
  */
 
-import type { RaftCluster } from '../../../api/cluster.ts';
 import { findCondition, timestamp } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import { targetName } from '../../../api/restore.ts';
@@ -13,7 +12,7 @@ import { holderName } from '../../resources/lock.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { formatRestoreQuestion } from '../../resources/question.ts';
 import { hashOf } from '../../runtime/manifests.ts';
-import type { Obstacle, WithCluster } from './in-place-types.ts';
+import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 
 /** A tool that applies a cluster and its restore together may create them in any order. */
 const TOGETHER_MS = 60_000;
@@ -21,16 +20,6 @@ const TOGETHER_MS = 60_000;
 const AT_ONCE_MS = 2_000;
 /** The clock of the restore's author may be ahead by this much. */
 const AHEAD_MS = 5_000;
-
-/** Whether this is the cluster that the restore was made for, and not a later one of its name. */
-export function isOrderedFor({ status }: Live<RaftRestore>, { metadata }: Live<RaftCluster>): boolean {
-  if (metadata.deletionTimestamp !== undefined) return false;
-  if (status?.orderedFor) return status.orderedFor.uid === metadata.uid;
-  // Version 0.3 recorded no UID.
-  return (
-    status?.replacement === undefined || metadata.creationTimestamp <= (status.startTime ?? metadata.creationTimestamp)
-  );
-}
 
 export function withoutCluster(restore: Live<RaftRestore>): Obstacle {
   const name = targetName(restore);

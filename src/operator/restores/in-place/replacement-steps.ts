@@ -5,12 +5,12 @@ import type { Replacement } from '../../../api/restore.ts';
 import { raisedAbove } from '../../../base/lineage.ts';
 import type { RestoreStep } from '../../resources/deadlines.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
+import type { WithCluster } from '../existing-cluster/existing-cluster.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestoreFacts } from '../restore-status.ts';
 import { planProgress } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
-import type { WithCluster } from './in-place-types.ts';
 /** A restore that has begun. */
 export interface Underway extends WithCluster {
   readonly replacement: Replacement;

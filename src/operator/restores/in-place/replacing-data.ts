@@ -15,16 +15,15 @@ import type { RestoreStep } from '../../resources/deadlines.ts';
 import { restoreDeadlines } from '../../resources/deadlines.ts';
 import { holdsLock, isGivenUp, lockedAgainst, takeLock } from '../../resources/lock.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
+import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
+import { isObstacle, suspensionOf } from '../existing-cluster/existing-cluster.ts';
 import type { Questions, ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import { planProgress, planWait } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { compareMembers } from './comparing-members.ts';
 import { goalOf } from './goal.ts';
-import type { Obstacle, WithCluster } from './in-place-types.ts';
-import { isObstacle } from './in-place-types.ts';
 import { endWithoutWrites, letClientsIn, mayOpen } from './letting-clients-in.ts';
-import { suspensionOf } from './obstacles.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
 import {
   ABSENT_MS,

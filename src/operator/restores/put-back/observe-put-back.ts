@@ -5,7 +5,7 @@ import type { RaftRestore } from '../../../api/restore.ts';
 import { keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import type { RevisionMemory } from '../../compaction/revision-history.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
-import type { InPlaceFacts } from '../in-place/in-place-types.ts';
+import type { ExistingFacts } from '../existing-cluster/existing-cluster.ts';
 import { observeSafety } from '../source/safety-snapshot.ts';
 import type { PutBackFacts } from './put-back-types.ts';
 
@@ -14,7 +14,7 @@ export function observePutBack(
   revisions: Pick<RevisionMemory, 'ofAllLineages'>,
   restore: Live<RaftRestore>,
   cluster: Live<AnyCluster>,
-): InPlaceFacts & PutBackFacts {
+): ExistingFacts & PutBackFacts {
   const { undoOf, moment } = restore.spec.source;
   const undone = undoOf === undefined ? undefined : views.restores.get(keyBeside(restore, undoOf));
   const used = views.policies.byIndex('cluster', keyOf(cluster)).map(({ spec }) => spec.storeName);

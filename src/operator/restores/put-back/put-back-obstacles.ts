@@ -8,8 +8,8 @@ import { describeUnknownFields } from '../../../api/unknown-fields.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { same } from '../../runtime/manifests.ts';
-import type { Obstacle } from '../in-place/in-place-types.ts';
-import { suspensionOf } from '../in-place/obstacles.ts';
+import type { Obstacle } from '../existing-cluster/existing-cluster.ts';
+import { suspensionOf } from '../existing-cluster/existing-cluster.ts';
 import type { Putting } from './put-back-types.ts';
 
 const refuse = (message: string): Obstacle => ({ reason: 'Rejected', message, isFinal: true });

@@ -4,7 +4,7 @@ import type { AnyCluster } from '../../../api/cluster.ts';
 import type { RaftCompactionPolicy } from '../../../api/compaction.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { Live } from '../../../kube/objects.ts';
-import type { InPlaceObserved } from '../in-place/in-place-types.ts';
+import type { ExistingObserved } from '../existing-cluster/existing-cluster.ts';
 import type { SafetyFacts } from '../source/safety-snapshot.ts';
 
 export interface PutBackFacts {
@@ -17,6 +17,6 @@ export interface PutBackFacts {
   readonly compactionPolicies?: readonly Live<RaftCompactionPolicy>[];
 }
 
-export type PutBackObserved = InPlaceObserved & PutBackFacts;
+export type PutBackObserved = ExistingObserved & PutBackFacts;
 
 export type Putting = PutBackObserved & { readonly cluster: Live<AnyCluster> };

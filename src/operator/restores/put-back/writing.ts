@@ -11,7 +11,7 @@ import { currentJob, remedy } from '../../resources/job-state.ts';
 import { holdsLock, lockedAgainst, takeLock } from '../../resources/lock.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
-import type { Obstacle } from '../in-place/in-place-types.ts';
+import type { Obstacle } from '../existing-cluster/existing-cluster.ts';
 import { planProgress, planWait, restoreStatus, SERVING_PERCENT, VERIFIED_PERCENT } from '../restore-status.ts';
 import { phrasesOfExisting, type RestorePlan } from '../restore-types.ts';
 import { turnToStore } from '../source/named-archive.ts';

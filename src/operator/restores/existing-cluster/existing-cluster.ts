@@ -1,16 +1,17 @@
 /** What a restore into an existing cluster knows beside what every restore knows. */
 
-import type { RaftCluster } from '../../../api/cluster.ts';
+import { hibernates, type RaftCluster } from '../../../api/cluster.ts';
 import type { RevisionSample } from '../../../api/compaction.ts';
 import type { RaftRecovery } from '../../../api/recovery.ts';
-import type { RaftRestore, Replacement } from '../../../api/restore.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
 import type { VolumeReport } from '../../../base/lineage.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { ReplacedMembers } from '../replacement/replaced-members.ts';
 import type { RestoreObserved } from '../restore-types.ts';
 import type { SafetyFacts } from '../source/safety-snapshot.ts';
-export interface InPlaceFacts {
+
+export interface ExistingFacts {
   readonly replaced?: ReplacedMembers | undefined;
   /** When the cluster reached which revision, as far as the operator knows. */
   readonly revisions?: readonly RevisionSample[];
@@ -40,20 +41,10 @@ export interface Volumes {
   readonly isPending: boolean;
 }
 
-export type InPlaceObserved = RestoreObserved & SafetyFacts & InPlaceFacts;
+export type ExistingObserved = RestoreObserved & SafetyFacts & ExistingFacts;
 
 /** Once the cluster is known to exist. */
-export type WithCluster = InPlaceObserved & { readonly target: Live<RaftCluster> };
-
-/** The state that replaces the cluster's data. */
-export interface Goal {
-  readonly origin: NonNullable<NonNullable<Replacement['lineage']>['origin']>;
-  /** The revision of that state, in the history that it is from. */
-  readonly revision: number;
-  /** The members that have it. Absent: all. */
-  readonly members?: readonly string[];
-  readonly sizeBytes: number;
-}
+export type WithCluster = ExistingObserved & { readonly target: Live<RaftCluster> };
 
 /** Why a restore does not begin. */
 export interface Obstacle {
@@ -66,3 +57,25 @@ export interface Obstacle {
 }
 
 export const isObstacle = (found: object): found is Obstacle => 'message' in found;
+
+/** A user has stopped the operator's work on the cluster, or its members. */
+export function suspensionOf(target: Live<RaftCluster>): Obstacle | undefined {
+  const cluster = `RaftCluster "${target.metadata.name}"`;
+  if (target.spec.paused)
+    return { reason: 'ClusterPaused', message: `${cluster} is paused: the restore goes on once it is not` };
+  if (!hibernates(target)) return undefined;
+  return {
+    reason: 'ClusterHibernated',
+    message: `${cluster} hibernates (spec.replicas is 0): the restore goes on once it runs`,
+  };
+}
+
+/** Whether this is the cluster that the restore was made for, and not a later one of its name. */
+export function isOrderedFor({ status }: Live<RaftRestore>, { metadata }: Live<RaftCluster>): boolean {
+  if (metadata.deletionTimestamp !== undefined) return false;
+  if (status?.orderedFor) return status.orderedFor.uid === metadata.uid;
+  // Version 0.3 recorded no UID.
+  return (
+    status?.replacement === undefined || metadata.creationTimestamp <= (status.startTime ?? metadata.creationTimestamp)
+  );
+}
