@@ -62,7 +62,7 @@ export interface Typing {
   readonly kubeconfig?: string;
 }
 
-export function start(place: Place, run: Command, line: string, typing: Typing = {}) {
+export function start(place: Pick<Place, 'server' | 'namespace'>, run: Command, line: string, typing: Typing = {}) {
   const { answer, kubeconfig = place.server.kubeconfig } = typing;
   const screen = new KeptScreen(answer, typing.columns);
   const stop = new AbortController();

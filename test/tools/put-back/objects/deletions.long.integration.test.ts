@@ -9,7 +9,6 @@ import { parse } from 'yaml';
 import type { Manifest, ResourceType } from '../../../../src/kube/objects.ts';
 import { undelete } from '../../../../src/tools/plugin/undelete.ts';
 import { patientClient } from '../../../etcd/client.ts';
-import type { Place } from '../../../operator/page/world.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../../../operator/resources/plane.ts';
 import { acknowledge, question, succeeded } from '../../../operator/restores/put-back/mistake.ts';
 import { until } from '../../../setup/until.ts';
@@ -38,7 +37,7 @@ function type(ground: Ground, line: string, onQuestion?: () => Promise<unknown>)
     return undelete(session, command);
   };
   const words = line.replace(/^\s*kubectl raftsman | -n \S+/g, '');
-  return start({ server, namespace: ground.namespace } as Place, run, words, { answer: onQuestion && 'y' });
+  return start({ server, namespace: ground.namespace }, run, words, { answer: onQuestion && 'y' });
 }
 
 /** Each story has an operator of its own, and a namespace of this name in the second Kubernetes. */
