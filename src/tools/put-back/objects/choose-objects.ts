@@ -74,7 +74,7 @@ export async function chooseAtMoment(choosing: Choosing): Promise<ChosenObjects>
   return {
     past,
     selected: select(),
-    passedOver: missed.map((one) => [objects.get(one.key) ?? one, 'DeletedBefore']),
+    passedOver: missed.filter(({ key }) => !objects.has(key)).map((one) => [one, 'DeletedBefore']),
     findDoubts: () => [],
     ...(missed.length > 0 && {
       deletedBefore: 1 + missed.reduce((least, { key }) => Math.min(least, moments.get(key)!), revision),

@@ -1,15 +1,16 @@
 /** Which deletions a period selects, and with which values: from an archive, and from archived changes. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, test } from '@jest/globals';
+import { afterEach, expect, test } from '@jest/globals';
 import { type PutBackResult, parseOutcome } from '../../../../src/archives/job-result.ts';
 import { openHistory } from '../../../../src/archives/state/open-history.ts';
 import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { readDeletedPast, readValues } from '../../../../src/tools/put-back/objects/deleted-past.ts';
 import { ArchivedCluster, Bucket, minute } from '../../../archives/changes/archived-cluster.ts';
+import { patientClient } from '../../../etcd/client.ts';
+import { TestCluster } from '../../../member/members.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { archive } from '../../archive/run.ts';
-import { startMember } from '../../follow/following.ts';
 import { kubernetes } from './stored-facts.ts';
 
 const { signal } = new AbortController();
@@ -69,12 +70,18 @@ test.each([
   expect(found.join(' ')).toBe(expected);
 });
 
+const endings: (() => unknown)[] = [];
+afterEach(() => Promise.all(endings.splice(0).map((end) => end())));
+
 /** From revision 5 and minute 4 on: a changes, b is created, and both are deleted by minute 8. Then c is revoked. */
 async function afterPrune() {
   const bucket = new Bucket();
   const cluster = new ArchivedCluster(bucket);
-  const { client, endpoints } = await startMember('Embedded');
-  const url = endpoints.join();
+  const members = await TestCluster.create(1);
+  endings.push(() => members.end());
+  const url = (await members.start()).members[0]!.clientUrl;
+  const client = patientClient({ endpoints: [url] });
+  endings.push(() => client.close());
   write(cluster, 'kube-system=1 shop=1 a=1');
   await cluster.snapshot();
   const changes: string[] = [];
