@@ -32,10 +32,28 @@ export interface Decryption {
   readonly keys: readonly EncryptionKey[];
 }
 
-/** For `kms`, `keyName` is the name of the provider. Undefined if the value does not begin as an encrypted one does. */
+/**
+ * For `kms`, `keyName` is the name of the provider. Undefined if the value does not begin as an encrypted one does.
+ * A name may have colons, and so may the random bytes after it. This takes the longest name possible: compare it with `isUnderKey`.
+ */
 export function readEncryptionHead(value: Buffer): { readonly provider: string; readonly keyName: string } | undefined {
-  const [, provider, keyName = ''] = /^k8s:enc:(\w+):v\d+:([^:\p{Cc}]*):/u.exec(value.toString('utf8', 0, 1024)) ?? [];
-  return provider === undefined ? undefined : { provider, keyName };
+  const [text, mark, provider] = /^(k8s:enc:(\w+):v\d+:)[^\p{Cc}\ufffd]*:/u.exec(value.toString('utf8', 0, 1024)) ?? [];
+  if (text === undefined || mark === undefined || provider === undefined) return undefined;
+  const rest = text.slice(mark.length);
+  const names = [...rest.matchAll(/:+/g)].map(({ index }) => rest.slice(0, index));
+  const leavesWholeBlocks = (name: string) => (value.length - Buffer.byteLength(`${mark}${name}:`)) % 16 === 0;
+  const exact = provider === 'aescbc' ? names.findLast(leavesWholeBlocks) : undefined;
+  return { provider, keyName: exact ?? names.at(-1)! };
+}
+
+/** Random bytes read as a longer text with a colon after it in fewer than one of ten million values. */
+const mostByChance = 12;
+
+/** Both are `provider:keyName`. With aesgcm and secretbox, about one value in 400 seems to have a longer name than its key has. */
+export function isUnderKey(ofValue: string, key: string): boolean {
+  if (ofValue === key) return true;
+  const mayBeLonger = /^(aesgcm|secretbox):/.test(key);
+  return mayBeLonger && ofValue.startsWith(`${key}:`) && ofValue.length - key.length - 1 <= mostByChance;
 }
 
 /** One entry for each key whose name the value has: the plain bytes, or undefined if that key does not open it. */

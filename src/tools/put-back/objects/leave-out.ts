@@ -1,5 +1,6 @@
 /** Decides which selected objects come back, and why the others do not. Pure. */
 import type { LeftOutReason } from '../../../api/put-back-reasons.ts';
+import { isUnderKey } from '../../../archives/kubernetes/decryption.ts';
 import { crdKeyOf, crdResource, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import { PutBackError } from '../put-back-way.ts';
 import {
@@ -166,7 +167,7 @@ function findObstacle(object: ObjectFacts, scene: Scene): LeftOutReason | undefi
 /** One value that the API server cannot read makes every list of its kind fail. */
 function findUnlistable(object: ObjectFacts, scene: Scene): LeftOutReason | undefined {
   const forms = scene.present.forms.get(object.resource);
-  if (forms !== undefined && !forms.encryptions.has(object.encryption)) return 'EncryptionKeyUnused';
+  if (forms !== undefined && !isInUse(object.encryption, forms.encryptions)) return 'EncryptionKeyUnused';
   // Kubernetes goes on reading each beta version that it has ever stored.
   if (crdKeyOf(object) === undefined)
     return isAlpha(object) && !forms?.versions.has(object.version!) ? 'VersionDropped' : undefined;
@@ -180,6 +181,9 @@ function findUnlistable(object: ObjectFacts, scene: Scene): LeftOutReason | unde
   const isUnproven = forms === undefined && object.encryption !== plain;
   return isUnproven && definition === old?.definition ? 'EncryptionKeyUnused' : undefined;
 }
+
+export const isInUse = (encryption: string, live: LiveForms['encryptions']): boolean =>
+  [...live].some((key) => isUnderKey(encryption, key));
 
 export const isAlpha = ({ version }: ObjectFacts): boolean => version?.includes('alpha') === true;
 

@@ -7,7 +7,7 @@ import {
 } from '../../../archives/kubernetes/object-keys.ts';
 import type { StoredKey } from '../../../archives/state/records-at.ts';
 import type { KeyRange, LiveKeys } from '../../../engines/live-keys.ts';
-import { findLastingReason, isAlpha, type LiveForms, type Present } from './leave-out.ts';
+import { findLastingReason, isAlpha, isInUse, type LiveForms, type Present } from './leave-out.ts';
 import { type ObjectFacts, readFacts, serviceResource } from './object-facts.ts';
 import type { PastObjects } from './past-objects.ts';
 import { runSideBySide } from './side-by-side.ts';
@@ -82,7 +82,7 @@ export class LiveObjects {
       if (content === 'damaged') continue;
       encryptions.add(encryption);
       if (version !== undefined) versions.add(version);
-      if (askedEncryptions.every((one) => encryptions.has(one)) && askedVersions.every((one) => versions.has(one)))
+      if (askedEncryptions.every((one) => isInUse(one, encryptions)) && askedVersions.every((one) => versions.has(one)))
         break;
     }
     return { encryptions, versions };

@@ -208,6 +208,37 @@ test.each<[string, ObjectFacts, ObjectFacts[], string]>([
   expect(judge(object, { live })).toBe(verdict);
 });
 
+const [early, late] = ['key-2026-12-29T01:05:00Z', 'key-2026-12-29T01:40:00Z'];
+const underKey = (path: string, provider: string, name: string, random = '') =>
+  readValue(path, `k8s:enc:${provider}:v1:${name}:${random.padEnd(64, '\xff')}`);
+
+describe.each(['aescbc', 'aesgcm', 'secretbox', 'kms'])('names with colons, of %s', (provider) => {
+  test.each([
+    [early, late, 'EncryptionKeyUnused'],
+    ['key:1', 'key:2', 'EncryptionKeyUnused'],
+    ['key', 'key:2', 'EncryptionKeyUnused'],
+    [`key:${early}`, 'key', 'EncryptionKeyUnused'],
+    [early, early, 'back OwnersUnknown'],
+  ])('a Secret under %s, beside one under %s', (then, now, verdict) => {
+    const live = [underKey('secrets/other/b', provider, now)];
+    expect(judge(underKey('secrets/shop/a', provider, then), { live })).toBe(verdict);
+  });
+});
+
+test.each(['aescbc', 'aesgcm', 'secretbox'])('a colon among the random bytes of %s makes no other key', (provider) => {
+  for (const name of ['key', early])
+    for (const random of [':', 'x:', 'a:b:', '\xff:']) {
+      const live = [underKey('secrets/other/b', provider, name)];
+      expect(judge(underKey('secrets/shop/a', provider, name, random), { live })).toBe('back OwnersUnknown');
+    }
+});
+
+test('the length of a value of aescbc shows where the name of its key ends', () => {
+  const live = [underKey('secrets/other/b', 'aescbc', 'key', '2:')];
+  expect(judge(underKey('secrets/shop/a', 'aescbc', 'key:2'), { live })).toBe('EncryptionKeyUnused');
+  expect(judge(underKey('secrets/shop/a', 'aescbc', 'key'), { live })).toBe('back OwnersUnknown');
+});
+
 test.each<[string, ObjectFacts, Story, string]>([
   ['the only encrypted Secret', sealed, {}, 'Create any Secret (kubectl create secret'],
   [
