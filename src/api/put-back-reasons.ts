@@ -42,6 +42,9 @@ export const leftOutReasons = {
 } as const;
 
 export const warningReasons = {
+  RestartNeeded:
+    'Restart kube-controller-manager as soon as the object is back. Until then, its garbage collector remembers the object as deleted. ' +
+    'An ordinary change, such as a scale-down, can then delete all that the object owns, also volumes.',
   ClaimLost:
     'The volume of the claim was deleted, or belongs to another claim now. The claim will be Lost: its data are not in etcd.',
   VolumeReleased:

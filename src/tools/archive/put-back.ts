@@ -83,8 +83,12 @@ async function planAndWrite(
   const onWritten = () => note('written. Checking in 10 s whether it stays');
   const done = await writePutBack(way, planned, live, { signal, onWritten, checkAfterMs });
   const names = { ...listWritten(preview, done.written), ...listChecked(done.checked) };
-  const found = countPreview({ ...preview, warnings: done.written.warnings ?? [] }).warnings;
-  const warnings = describePreview({ warnings: found }, { warning: done.written.warnings ?? [] }).slice(1);
+  const warning = [
+    ...preview.warnings.filter(({ reason }) => reason === 'RestartNeeded'),
+    ...(done.written.warnings ?? []),
+  ];
+  const found = countPreview({ ...preview, warnings: warning }).warnings;
+  const warnings = describePreview({ warnings: found }, { warning }).slice(1);
   say('Done:', formatRows([...describeWritten(countDone(done), names), ...warnings]));
   if (view.selected.of === 'objects' && done.written.count > 0) say(...adviseObjectUndo(names['comes back'] ?? []));
 }

@@ -66,11 +66,13 @@ export function describeLeftOut({ leftOut = [] }: PutBack): string | undefined {
   return reasons.length === 0 ? undefined : `Left out: ${reasons.join(', ')}`;
 }
 
-export function describeResult(putting: Putting, { written, job }: PutBack, now: Date): string {
+export function describeResult(putting: Putting, { written, job, warnings }: PutBack, now: Date): string {
   const { count, alreadyThere, keptNewer, goneAgain, changedByOthers } = written!;
   const { restore, cluster } = putting;
   const sentences = [
     `RaftCluster "${cluster.metadata.name}" was changed as planned, in ${counted(count + alreadyThere, nounOf(putting))}`,
+    warnings?.some(({ reason }) => reason === 'RestartNeeded') &&
+      'Restart kube-controller-manager now: until then, its garbage collector can delete what these objects own, also volumes',
     keptNewer > 0 && `Clients had written ${keptNewer} more since the plan, and their values stay`,
     goneAgain > 0 &&
       `Seconds later, ${goneAgain} had been deleted again: pause what deletes them, such as Argo CD or Flux, and create another RaftRestore`,

@@ -9,7 +9,11 @@ export function findWarnings(scene: Scene): Warning[] {
   const { past, present, comesBack } = scene;
   const namespaces = new Set([...comesBack].flatMap((one) => past.findNamespace(one) ?? []));
   const madeAgain = [...namespaces].filter((one) => !isSameObject(one, present.objects.get(one.key) ?? one));
+  // The garbage collector remembers only the uids that a dependent has named.
+  const owners = new Set(past.all.flatMap((one) => past.findOwners(one)));
+  const remembered = [...comesBack].filter((one) => owners.has(one));
   return [
+    ...remembered.map((one): Warning => ({ ...toNamed(one), reason: 'RestartNeeded' })),
     ...madeAgain.map((one): Warning => ({ ...toNamed(one), reason: 'NamespaceMadeAgain' })),
     ...[...comesBack].flatMap((one) => listReasons(one, scene).map((reason) => ({ ...toNamed(one), reason }))),
   ];

@@ -95,7 +95,7 @@ for (const run of [1, 2, 3])
       expect.arrayContaining(['Lease/leader DescribesPresent', 'Pod/bare PodWithoutOwner', 'Pod/db-0 Generated']),
     );
     expect(new Set(plan.warnings.map(({ reason }) => reason))).toEqual(
-      new Set(['OwnersUnknown', 'NodePortUnreserved']),
+      new Set(['RestartNeeded', 'OwnersUnknown', 'NodePortUnreserved']),
     );
     const done = await plan.write(undefined, settleMs);
     expect(done).toMatchObject({ ...untouched, count: plan.comesBack.length });
