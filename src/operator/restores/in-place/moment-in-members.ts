@@ -87,7 +87,7 @@ export function findMomentInMembers(observed: ExistingObserved, moment: Moment, 
 
 function recordMoment(observed: ExistingObserved, result: MomentResult, present: number, now: Date): RestorePlan {
   const { restore, jobs } = observed;
-  const { revision, keys, hash, recordsHash, reachedAt, lineage = present, notes = [] } = result;
+  const { revision, keys, hash, stateBytes, recordsHash, reachedAt, lineage = present, notes = [] } = result;
   const reached = reachedAt === undefined ? '' : `, which was reached by ${reachedAt}`;
   const message = [
     `the members still have revision ${revision}${reached}, with ${counted(keys, 'key')}`,
@@ -101,7 +101,7 @@ function recordMoment(observed: ExistingObserved, result: MomentResult, present:
     ],
     now,
     {
-      archive: { revision, keys, hash },
+      archive: { revision, keys, hash, ...(stateBytes === undefined ? {} : { stateBytes }) },
       moment: { revision, lineage, recordsHash, ...(reachedAt === undefined ? {} : { time: reachedAt }) },
       percent: VERIFIED_PERCENT,
     },
