@@ -1,6 +1,6 @@
 /** `raftsman archive put-back`: writes keys, or objects of Kubernetes, of a moment into running members, without the operator. */
 import type { LiveKeys } from '../../engines/live-keys.ts';
-import { listChecked, listPlanned, listWritten } from '../put-back/name-list.ts';
+import { formatKindAndName, listChecked, listOutermost, listPlanned, listWritten } from '../put-back/name-list.ts';
 import { openWay } from '../put-back/open-way.ts';
 import { countDone, countPreview } from '../put-back/preview-counts.ts';
 import { describePreview, describeWritten, formatRows } from '../put-back/preview-lines.ts';
@@ -104,11 +104,9 @@ function adviseKeyUndo(command: PutBackCommand, { past }: View, { base }: Planne
 }
 
 /** Through the API server: deleted in etcd, objects would skip their finalizers. */
-function adviseObjectUndo(back: readonly Named[]): string[] {
-  const namespaces = new Set(back.filter(({ kind }) => kind === 'Namespace').map(({ name }) => name));
-  const own = back.filter(({ namespace }) => namespace === undefined || !namespaces.has(namespace));
-  const commands = [...Map.groupBy(own, ({ namespace }) => namespace)].map(([namespace, objects]) => {
-    const names = objects.map(({ kind, name }) => `${kind.toLowerCase()}/${name}`);
+export function adviseObjectUndo(back: readonly Named[]): string[] {
+  const commands = [...Map.groupBy(listOutermost(back), ({ namespace }) => namespace)].map(([namespace, objects]) => {
+    const names = objects.map(formatKindAndName);
     return `  ${formatCommand(['kubectl', 'delete', ...names, ...toFlags({ namespace })])}`;
   });
   const hasClaims = back.some(({ kind }) => kind === 'PersistentVolumeClaim');

@@ -1,5 +1,6 @@
 /** `undelete CLUSTER undo`: prints the commands that delete the objects again. Deleting them in etcd would skip their finalizers. */
 import { quoteWord } from '../../operator/overview/context-flag.ts';
+import { formatKindAndName, listOutermost } from '../put-back/name-list.ts';
 import type { Named } from '../put-back/put-back-way.ts';
 import { readNames } from './put-back-log.ts';
 import { listWritten } from './restore-keys.ts';
@@ -34,12 +35,10 @@ export async function printUndo(session: Session, cluster: string, named: string
 
 /** The plugin's own context may be that of another Kubernetes, with a namespace of the same name. So the user has to fill one in. */
 export function formatDeletions(objects: readonly Named[]): string[] {
-  const whole = new Set(objects.flatMap(({ kind, name }) => (kind === 'Namespace' ? [name] : [])));
-  return objects
-    .filter(({ namespace }) => namespace === undefined || !whole.has(namespace))
+  return listOutermost(objects)
     .toReversed()
-    .map(({ kind, namespace, name }) => {
-      const words = [`${kind.toLowerCase()}/${name}`, ...(namespace === undefined ? [] : ['-n', namespace])];
+    .map((one) => {
+      const words = [formatKindAndName(one), ...(one.namespace === undefined ? [] : ['-n', one.namespace])];
       return plain(`kubectl --context CONTEXT delete --ignore-not-found ${words.map(quoteWord).join(' ')}`);
     });
 }

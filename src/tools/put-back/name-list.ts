@@ -11,6 +11,15 @@ export type NameList = Readonly<Partial<Record<Topic, readonly (Named & { readon
 export const mostLogged = 5_000;
 const longestName = 1024;
 
+/** `KIND/NAME` for a command. Without its group, the kind of a custom resource may mean another one. */
+export const formatKindAndName = ({ kind, crd, name }: Named): string => `${crd ?? kind.toLowerCase()}/${name}`;
+
+/** Leaves out the objects that are deleted with a Namespace of the list. */
+export function listOutermost(objects: readonly Named[]): Named[] {
+  const whole = new Set(objects.filter(({ kind, crd }) => kind === 'Namespace' && !crd).map(({ name }) => name));
+  return objects.filter(({ namespace }) => namespace === undefined || !whole.has(namespace));
+}
+
 export const listPlanned = ({ comesBack, leftOut, warnings }: Preview): NameList => ({
   'comes back': comesBack,
   'left out': leftOut,
@@ -19,7 +28,7 @@ export const listPlanned = ({ comesBack, leftOut, warnings }: Preview): NameList
 
 /** Here, `comes back` has only what is there with its old value now. */
 export function listWritten(preview: Preview, { kept, warnings = [] }: Written): NameList {
-  const identify = ({ kind, namespace, name }: Named) => JSON.stringify([kind, namespace, name]);
+  const identify = ({ kind, crd, namespace, name }: Named) => JSON.stringify([kind, crd, namespace, name]);
   const notWritten = new Set(kept.map(identify));
   return {
     ...listPlanned(preview),
@@ -37,8 +46,8 @@ export const listChecked = ({ goneAgain, changedByOthers }: Checked): NameList =
 export function logNames(log: Log, list: NameList): void {
   for (const topic of topics) {
     const all = list[topic] ?? [];
-    for (const { kind, namespace, name, reason } of all.slice(0, mostLogged))
-      log.info(topic, { kind, namespace, name: name.slice(0, longestName), reason });
+    for (const { kind, crd, namespace, name, reason } of all.slice(0, mostLogged))
+      log.info(topic, { kind, crd, namespace, name: name.slice(0, longestName), reason });
     if (all.length > mostLogged) log.info('further names are not logged', { topic, count: all.length - mostLogged });
   }
 }
@@ -47,13 +56,14 @@ export function logNames(log: Log, list: NameList): void {
 export function parseLoggedNames(lines: Iterable<string>): NameList {
   const list: Partial<Record<Topic, (Named & { reason?: string })[]>> = {};
   for (const line of lines) {
-    const { message, kind, namespace, name, reason } = parseLine(line);
+    const { message, kind, crd, namespace, name, reason } = parseLine(line);
     const topic = topics.find((one) => one === message);
     if (topic === undefined || typeof kind !== 'string' || typeof name !== 'string') continue;
     list[topic] ??= [];
     list[topic].push({
       kind,
       name,
+      ...(typeof crd === 'string' && { crd }),
       ...(typeof namespace === 'string' && { namespace }),
       ...(typeof reason === 'string' && { reason }),
     });

@@ -17,6 +17,8 @@ export interface Past {
 /** An object or a key, as people read it. The kind of a key is what happens to it, such as `Created`. */
 export interface Named {
   readonly kind: string;
+  /** Of a custom resource: the name of its CRD, such as `widgets.shop.test`. Several groups may have the same kind. */
+  readonly crd?: string | undefined;
   readonly namespace?: string | undefined;
   readonly name: string;
 }

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { raftCompaction, raftRecovery, raftRestore } from '../../../api/kinds.ts';
 import { builtInResources } from '../../../archives/kubernetes/built-in-resources.ts';
 import { fieldAt, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
-import { crdResource, type ObjectKey } from '../../../archives/kubernetes/object-keys.ts';
+import { crdKeyOf, crdResource, type ObjectKey } from '../../../archives/kubernetes/object-keys.ts';
 import { findContent, splitFields } from '../../../archives/kubernetes/protobuf-fields.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
 import type { StoredKey } from '../../../archives/state/records-at.ts';
@@ -234,4 +234,7 @@ export function isSameObject(past: ObjectFacts, live: ObjectFacts): boolean {
   return past.createRevision === live.createRevision || (past.digest !== undefined && past.digest === live.digest);
 }
 
-export const toNamed = ({ kind, namespace, name }: ObjectFacts): Named => ({ kind, namespace, name });
+export function toNamed({ kind, resource, namespace, name }: ObjectFacts): Named {
+  const crd = crdKeyOf({ resource })?.name;
+  return { kind, namespace, name, ...(crd && { crd }) };
+}
