@@ -47,6 +47,8 @@ export const warningReasons = {
     'An ordinary change, such as a scale-down, can then delete all that the object owns, also volumes.',
   ClaimLost:
     'The volume of the claim was deleted, or belongs to another claim now. The claim will be Lost: its data are not in etcd.',
+  VolumeTerminating:
+    'The volume of the claim is still bound and has its data, but it stays Terminating. To stop its deletion, undelete `pv/NAME` too.',
   VolumeReleased:
     'The volume of the claim has the reclaim policy Delete and was released, so its data may be gone. Set its policy to Retain now.',
   BackendNeeded:

@@ -39,8 +39,13 @@ function listReasons(object: ObjectFacts, scene: Scene): WarningReason[] {
 }
 
 function checkVolume(claim: ObjectFacts, scene: Scene): WarningReason[] {
-  const found = findAfterwards(scene.past.findVolume(claim), scene);
-  if (found === undefined) return ['ClaimLost'];
+  const old = scene.past.findVolume(claim);
+  const found = findAfterwards(old, scene);
+  if (found === undefined) {
+    // Kubernetes keeps a deleted volume for as long as it is bound.
+    const live = old && scene.present.objects.get(old.key)?.volume;
+    return [live?.isBound && live.claimUid === claim.uid ? 'VolumeTerminating' : 'ClaimLost'];
+  }
   if (found.volume === undefined) return [];
   const { claimUid = claim.uid, isRetained, isBound } = found.volume;
   if (claimUid !== claim.uid) return ['ClaimLost'];

@@ -189,6 +189,16 @@ test.each<[string, string, ObjectFacts[], string, string]>([
   expect([judge(old, { past: [claim], live }), judge(claim, { past: [old], live })]).toEqual([ofVolume, ofClaim]);
 });
 
+test.each([
+  ['is bound to it', volume('Delete'), 'back VolumeTerminating'],
+  ['is bound to it and retained', volume('Retain'), 'back VolumeTerminating'],
+  ['is released', volume('Delete', 'Released'), 'back ClaimLost'],
+  ['has another claim', volume('Retain', 'Bound', 'other'), 'back ClaimLost'],
+])('a claim whose volume was deleted first, and %s', (_what, now, verdict) => {
+  const live = [terminating(now), terminating(claim)];
+  expect(judge(claim, { past: [terminating(volume('Delete'))], live })).toBe(verdict);
+});
+
 const sealed = encrypt('secrets/shop/a');
 const underKms = (path: string, keyId: string) => readValue(path, `k8s:enc:kms:v2:vault:\n\x01x\x12\x01${keyId}`);
 
