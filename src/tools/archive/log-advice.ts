@@ -19,7 +19,7 @@ export function adviseCommands(command: LogCommand, key: string | undefined, way
     'put only that back':
       object === undefined || what === 'deleted'
         ? format('put-back', ...into, ...mode)
-        : what === 'changed' && `${format('get', '--clean')} | kubectl apply -f -`,
+        : what === 'changed' && `${format('get', '--clean')} | kubectl replace -f -`,
     'take all data back': formatWholeWay(command, key, revision),
   };
   return Object.entries(steps).flatMap(([aim, step]) => (step ? [`  ${`${aim}:`.padEnd(19)}  ${step}`] : []));

@@ -87,7 +87,7 @@ also accept an object of archived changes.
   --in NAMESPACE[,NAMESPACE]   only objects in these namespaces
   --etcd-prefix PREFIX       the Kubernetes whose keys begin with this, such as /registry. Needed if the data hold several
   --encryption-config FILE   get, diff: the API server's EncryptionConfiguration, to read encrypted objects
-  --clean                    get: leave out what a cluster has added to an object, so that kubectl apply takes it
+  --clean                    get: leave out what a cluster has added to an object, for kubectl create or replace
   --into URL[,URL...]        put-back: the members to write to
   --into-tls-dir FOLDER, --into-user NAME[:PASSWORD]   put-back: for those members (default: --tls-dir and --user)
   --mode MODE                put-back, for keys: Missing creates what is gone (default). Overwrite also resets changed keys.

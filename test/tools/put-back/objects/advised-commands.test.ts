@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { explainPutBackReason } from '../../../../src/api/put-back-reasons.ts';
 import type { Log } from '../../../../src/base/log.ts';
 import type { LogCommand } from '../../../../src/tools/archive/history-flags.ts';
 import type { WayBack } from '../../../../src/tools/archive/list-changes.ts';
@@ -40,6 +41,11 @@ test('an object that was not written does not hide its namesake of another group
   const preview = { isAtomic: false, comesBack: [builtIn, custom].map(toNamed), leftOut: [], warnings: [] };
   const written = { count: 1, alreadyThere: 0, kept: [toNamed(builtIn)], lastRevision: 9 };
   expect(listWritten(preview, written)['comes back']).toEqual([toNamed(custom)]);
+});
+
+test('a changed object is replaced, since kubectl apply would keep the fields that were added', () => {
+  expect(adviseAfter('changed', builtIn)).toContain('--clean | kubectl replace -f -');
+  expect(explainPutBackReason('Exists')).toContain('kubectl replace');
 });
 
 test('archive log names a custom resource with its group', () => {
