@@ -51,7 +51,7 @@ const otherKinds =
     ' ',
   );
 const kubectlVerbs =
-  'annotate apply config cp create delete describe edit exec explain get label logs patch port-forward rollout scale wait'.split(
+  'annotate apply config cp create delete describe edit exec explain get label logs patch port-forward replace rollout scale wait'.split(
     ' ',
   );
 

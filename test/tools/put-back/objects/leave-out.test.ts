@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { findWarnings } from '../../../../src/tools/put-back/objects/find-warnings.ts';
 import { judgeObjects, type Present } from '../../../../src/tools/put-back/objects/leave-out.ts';
 import type { ObjectFacts } from '../../../../src/tools/put-back/objects/object-facts.ts';
