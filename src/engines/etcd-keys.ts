@@ -10,6 +10,7 @@ import { Compare, Compare_CompareTarget, type RequestOp, type ResponseOp } from 
 import { deleteOp, putOp, rangeOp, withDefaults } from '../etcd/requests.ts';
 import { status } from '../etcd/status.ts';
 import type { Endpoint } from './engine.ts';
+import { readQuotaMetric } from './etcd-quota.ts';
 import type { Call } from './etcd-users.ts';
 import type { Changed, Found, KeyChange, KeyRange, LiveKeys, ReadOptions } from './live-keys.ts';
 
@@ -34,6 +35,7 @@ export class EtcdKeys implements LiveKeys {
   /** Counts the failed calls: each one moves on to the next endpoint. */
   #turn = 0;
   #hasAnswered = false;
+  #quotaMetric: Promise<number | undefined> | undefined;
 
   constructor(endpoints: readonly Endpoint[], call: Call, signal: AbortSignal | undefined) {
     this.#endpoints = endpoints;
@@ -49,7 +51,15 @@ export class EtcdKeys implements LiveKeys {
 
   async room(): Promise<number | undefined> {
     const { dbSizeQuota, dbSizeInUse } = await this.#ask((client, limits) => client.status(limits));
-    return dbSizeQuota > 0 ? Math.max(0, dbSizeQuota - dbSizeInUse) : undefined;
+    const quota = dbSizeQuota || (await this.#readQuotaMetric());
+    if (quota === undefined) return undefined;
+    return quota < 0 ? Number.POSITIVE_INFINITY : Math.max(0, quota - dbSizeInUse);
+  }
+
+  /** Asks once, and the member that has just answered. */
+  #readQuotaMetric(): Promise<number | undefined> {
+    this.#quotaMetric ??= readQuotaMetric(this.#endpoints[this.#turn % this.#endpoints.length]!, this.#signal);
+    return this.#quotaMetric;
   }
 
   async *read(range: KeyRange, { revision = 0, keysOnly = false }: ReadOptions = {}): AsyncGenerator<StoredKey> {

@@ -35,7 +35,7 @@ export interface Changed {
 export interface LiveKeys {
   /** Linearizable. */
   revision(): Promise<number>;
-  /** How many more bytes the cluster can store before it refuses all writes. Undefined if it has no quota, or does not tell it. */
+  /** How many more bytes the cluster can store before it refuses all writes. Infinite without a quota. Undefined if it does not tell it. */
   room(): Promise<number | undefined>;
   /** In the order of keys, in pages, and all at one revision. `ENGINE_REVISION_UNAVAILABLE` if that is compacted. */
   read(range: KeyRange, options?: ReadOptions): AsyncIterable<StoredKey>;

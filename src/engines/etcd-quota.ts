@@ -1,0 +1,36 @@
+/** Reads a member's quota from the metrics on its client port. Before 3.6, etcd tells it nowhere else. */
+import { type IncomingMessage, get as overHttp } from 'node:http';
+import { get as overHttps } from 'node:https';
+import { expectName } from '../base/client-tls.ts';
+import { parseEndpoint } from '../etcd/endpoint.ts';
+import { secureContextOf } from '../etcd/security.ts';
+import type { Endpoint } from './engine.ts';
+
+const waitMs = 5_000;
+/** etcd's page has a few hundred kB. */
+const mostBytes = 8 * 1024 * 1024;
+
+/** Negative: the member has no quota. Undefined: it does not tell. */
+export async function readQuotaMetric(endpoint: Endpoint, signal?: AbortSignal): Promise<number | undefined> {
+  const limit = AbortSignal.timeout(waitMs);
+  try {
+    let text = '';
+    for await (const part of await openMetrics(endpoint, signal ? AbortSignal.any([signal, limit]) : limit)) {
+      text += part;
+      if (text.length > mostBytes) break;
+    }
+    // A proxy has the metric too, as 0.
+    return Number(/^etcd_server_quota_backend_bytes (\S+)\n/m.exec(text)?.[1]) || undefined;
+  } catch {
+    signal?.throwIfAborted();
+    // The port may serve only gRPC.
+    return undefined;
+  }
+}
+
+function openMetrics({ url, tls = {} }: Endpoint, signal: AbortSignal): Promise<IncomingMessage> {
+  const { host, port, path: socketPath, isSecure } = parseEndpoint(url);
+  const security = isSecure && { secureContext: secureContextOf(tls, 'status'), ...expectName(tls.serverName ?? host) };
+  const options = { host, port, socketPath, path: '/metrics', agent: false, signal, ...security };
+  return new Promise((resolve, reject) => (isSecure ? overHttps : overHttp)(options, resolve).on('error', reject));
+}
