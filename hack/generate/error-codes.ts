@@ -143,6 +143,8 @@ export const families: Vocabulary['families'] = [
         'The source is of another Kubernetes cluster: its `kube-system` has another uid. Use a snapshot of this cluster.',
       PUT_BACK_NAMESPACE_MADE_AGAIN:
         'A client created the namespace between the plan and its writes. Pause that client, and undelete again.',
+      PUT_BACK_RESTART_NEEDED:
+        'The objects are back, but the garbage collector may remember them as deleted. Restart kube-controller-manager.',
       PUT_BACK_ENCRYPTION_UNPROVEN:
         'No object of a kind is left that shows which encryption the API server reads. Create any object of that kind, and undelete again.',
       PUT_BACK_OBJECTS_ENCRYPTED:

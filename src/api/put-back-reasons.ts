@@ -44,7 +44,7 @@ export const leftOutReasons = {
 
 export const warningReasons = {
   RestartNeeded:
-    'Restart kube-controller-manager as soon as the object is back. Until then, its garbage collector remembers the object as deleted. ' +
+    'Restart kube-controller-manager now. Its garbage collector may remember the object as deleted. ' +
     'An ordinary change, such as a scale-down, can then delete all that the object owns, also volumes.',
   ClaimLost:
     'The volume of the claim was deleted, or belongs to another claim now. The claim will be Lost: its data are not in etcd.',
@@ -53,7 +53,9 @@ export const warningReasons = {
   VolumeReleased:
     'The volume of the claim has the reclaim policy Delete and was released, so its data may be gone. Set its policy to Retain now.',
   BackendNeeded:
-    'The object needs a webhook or an API server in a pod. Requests that need that pod fail until it runs.',
+    'The object needs a webhook or an API server in a pod. Requests that need that pod fail until it runs, which can keep that very pod from starting.',
+  BackendNotReady:
+    'The object was not written, since its Service has no ready endpoint. When its pods run, undelete the object alone.',
   PerhapsDeletedLater:
     'The source has no revision for the end of the selected time, so the object may have been deleted after it.',
   DeletionNotInSource:

@@ -168,3 +168,6 @@ export const putBack = Type.Object(
 export type KeysTarget = Type.Static<typeof keysTarget>;
 export type ObjectsTarget = Type.Static<typeof objectsTarget>;
 export type PutBack = Type.Static<typeof putBack>;
+
+/** The names of the empty Roles with which an undelete tests the garbage collector begin with this. */
+export const COLLECTOR_PROBE = 'raftsman-collector-probe';

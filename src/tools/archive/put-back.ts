@@ -5,7 +5,7 @@ import { openWay } from '../put-back/open-way.ts';
 import { countDone, countPreview } from '../put-back/preview-counts.ts';
 import { describePreview, describeWritten, formatRows } from '../put-back/preview-lines.ts';
 import { type Planned, planPutBack, writePutBack } from '../put-back/put-back.ts';
-import type { Named, PutBackWay } from '../put-back/put-back-way.ts';
+import { type Named, PutBackError, type PutBackWay } from '../put-back/put-back-way.ts';
 import type { Selection } from '../put-back/selection.ts';
 import { askMembers } from './ask-members.ts';
 import { UsageError } from './flag-table.ts';
@@ -83,14 +83,17 @@ async function planAndWrite(
   const onWritten = () => note('written. Checking in 10 s whether it stays');
   const done = await writePutBack(way, planned, live, { signal, onWritten, checkAfterMs });
   const names = { ...listWritten(preview, done.written), ...listChecked(done.checked) };
-  const warning = [
-    ...preview.warnings.filter(({ reason }) => reason === 'RestartNeeded'),
-    ...(done.written.warnings ?? []),
-  ];
+  const warning = done.written.warnings ?? [];
+  const needsRestart = warning.some(({ reason }) => reason === 'RestartNeeded');
   const found = countPreview({ ...preview, warnings: warning }).warnings;
   const warnings = describePreview({ warnings: found }, { warning }).slice(1);
-  say('Done:', formatRows([...describeWritten(countDone(done), names), ...warnings]));
+  say(needsRestart ? 'Written:' : 'Done:', formatRows([...describeWritten(countDone(done), names), ...warnings]));
   if (view.selected.of === 'objects' && done.written.count > 0) say(...adviseObjectUndo(names['comes back'] ?? []));
+  if (needsRestart)
+    throw new PutBackError(
+      'PUT_BACK_RESTART_NEEDED',
+      'the objects are back, but not safe yet. Restart kube-controller-manager now',
+    );
 }
 
 function adviseKeyUndo(command: PutBackCommand, { past }: View, { base }: Planned): string[] {

@@ -1,5 +1,6 @@
 /** `undelete` without an object: lists what Kubernetes has deleted since the last compaction, or with archived changes in the last day, with the command for each. */
 
+import { COLLECTOR_PROBE } from '../../api/put-back.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import { findKubernetes } from '../../archives/kubernetes/find-object.ts';
 import { crdKeyOf, crdResource, namespaceResource } from '../../archives/kubernetes/object-keys.ts';
@@ -116,6 +117,7 @@ function chooseListed(all: readonly DeletedObject[], isInside: boolean): Deleted
     (one) =>
       !one.ownerUids.some((uid) => (byUid.get(uid)?.began ?? Number.POSITIVE_INFINITY) <= one.began) &&
       !PASSING.test(one.resource) &&
+      !one.name.startsWith(COLLECTOR_PROBE) &&
       !wentWith(one, definitions.get(crdKeyOf(one)?.name ?? '')) &&
       (isInside || !wentWith(one, namespaces.get(one.namespace ?? ''))),
   );

@@ -1,8 +1,10 @@
 /** The commands that help where a RaftRestore of objects falls short. Pure. */
+
 import { type AnyCluster, isExternal } from '../../api/cluster.ts';
 import { type RaftRestore, targetName } from '../../api/restore.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { formatCommand, toFlags } from '../archive/typed-command.ts';
+import { formatKindAndName, isWithheld, type NameList } from '../put-back/name-list.ts';
 
 /** The same selection, with the objects that were deleted shortly before its moment. Undefined if there are none. */
 export function formatEarlierUndelete(run: RaftRestore): string | undefined {
@@ -15,6 +17,16 @@ export function formatEarlierUndelete(run: RaftRestore): string | undefined {
     ...toFlags({ in: names && namespaces[0], since, until, 'etcd-prefix': etcdPrefix, store, 'cluster-id': clusterId }),
   ];
   return pluginCommand('undelete', { namespace: run.metadata.namespace!, name: targetName(run) }, formatCommand(words));
+}
+
+/** For each webhook configuration or APIService whose pods were not ready. */
+export function formatLaterUndeletes(run: RaftRestore, { warning = [] }: NameList = {}): string[] {
+  const { storeName: store, clusterId } = run.spec.source.moment ?? {};
+  const flags = toFlags({ 'etcd-prefix': run.spec.target.objects?.etcdPrefix, store, 'cluster-id': clusterId });
+  const cluster = { namespace: run.metadata.namespace!, name: targetName(run) };
+  return warning
+    .filter(isWithheld)
+    .map((one) => pluginCommand('undelete', cluster, formatCommand([formatKindAndName(one), ...flags])));
 }
 
 /** The same undelete without a pod. Capitals stand for what only the user knows. */

@@ -26,10 +26,13 @@ export const listPlanned = ({ comesBack, leftOut, warnings }: Preview): NameList
   warning: warnings,
 });
 
+/** Whether a warning stands for an object that the user has to undelete later. */
+export const isWithheld = ({ reason }: { readonly reason?: string }): boolean => reason === 'BackendNotReady';
+
 /** Here, `comes back` has only what is there with its old value now. */
 export function listWritten(preview: Preview, { kept, warnings = [] }: Written): NameList {
   const identify = ({ kind, crd, namespace, name }: Named) => JSON.stringify([kind, crd, namespace, name]);
-  const notWritten = new Set(kept.map(identify));
+  const notWritten = new Set([...kept, ...warnings.filter(isWithheld)].map(identify));
   return {
     ...listPlanned(preview),
     'comes back': preview.comesBack.filter((one) => notWritten.size === 0 || !notWritten.has(identify(one))),

@@ -71,8 +71,8 @@ export function describeResult(putting: Putting, { written, job, warnings }: Put
   const { restore, cluster } = putting;
   const sentences = [
     `RaftCluster "${cluster.metadata.name}" was changed as planned, in ${counted(count + alreadyThere, nounOf(putting))}`,
-    warnings?.some(({ reason }) => reason === 'RestartNeeded') &&
-      'Restart kube-controller-manager now: until then, its garbage collector can delete what these objects own, also volumes',
+    warnings?.some(({ reason }) => reason === 'BackendNotReady') &&
+      'Webhook configurations or APIServices without a ready endpoint were not written: undelete them alone when their pods run',
     keptNewer > 0 && `Clients had written ${keptNewer} more since the plan, and their values stay`,
     goneAgain > 0 &&
       `Seconds later, ${goneAgain} had been deleted again: pause what deletes them, such as Argo CD or Flux, and create another RaftRestore`,

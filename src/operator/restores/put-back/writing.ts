@@ -12,7 +12,14 @@ import { holdsLock, lockedAgainst, takeLock } from '../../resources/lock.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { Obstacle } from '../existing-cluster/existing-cluster.ts';
-import { planProgress, planWait, restoreStatus, SERVING_PERCENT, VERIFIED_PERCENT } from '../restore-status.ts';
+import {
+  planEnd,
+  planProgress,
+  planWait,
+  restoreStatus,
+  SERVING_PERCENT,
+  VERIFIED_PERCENT,
+} from '../restore-status.ts';
 import { phrasesOfExisting, type RestorePlan } from '../restore-types.ts';
 import { turnToStore } from '../source/named-archive.ts';
 import { findReadableStore } from '../source/verifying-archive.ts';
@@ -142,6 +149,11 @@ function complete(putting: Putting, before: PutBack, { putBack: result }: PutBac
     written: result.written!,
   };
   const message = describeResult(putting, putBack, now);
+  if (result.warnings.some(({ reason }) => reason === 'RestartNeeded')) {
+    const why = `restart kube-controller-manager now: until then, its garbage collector can delete what the undeleted objects own, also volumes. ${message}`;
+    const facts = { putBack, failureCode: 'PUT_BACK_RESTART_NEEDED' };
+    return afterJobs(putting, planEnd(putting, 'Failed', why, now, facts), now);
+  }
   const done = { type: 'Complete', status: 'True', reason: 'Succeeded', message } as const;
   const status = restoreStatus(restore, [done], now, { putBack, completed: true, percent: 100 });
   return afterJobs(

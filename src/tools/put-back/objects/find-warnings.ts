@@ -9,11 +9,7 @@ export function findWarnings(scene: Scene): Warning[] {
   const { past, present, comesBack } = scene;
   const namespaces = new Set([...comesBack].flatMap((one) => past.findNamespace(one) ?? []));
   const madeAgain = [...namespaces].filter((one) => !isSameObject(one, present.objects.get(one.key) ?? one));
-  // The garbage collector remembers only the uids that a dependent has named.
-  const owners = new Set(past.all.flatMap((one) => past.findOwners(one)));
-  const remembered = [...comesBack].filter((one) => owners.has(one));
   return [
-    ...remembered.map((one): Warning => ({ ...toNamed(one), reason: 'RestartNeeded' })),
     ...madeAgain.map((one): Warning => ({ ...toNamed(one), reason: 'NamespaceMadeAgain' })),
     ...[...comesBack].flatMap((one) => listReasons(one, scene).map((reason) => ({ ...toNamed(one), reason }))),
   ];
@@ -30,7 +26,7 @@ function listReasons(object: ObjectFacts, scene: Scene): WarningReason[] {
     LoadBalancerDeleted: object.hasLoadBalancer,
     JobRunsAgain: object.isUnfinished,
     BackendNeeded:
-      object.hasBackend ||
+      Boolean(object.backends?.length) ||
       object.resource.endsWith('webhookconfigurations') ||
       (convertsTo !== undefined && convertsTo !== object.version),
   };

@@ -8,7 +8,7 @@ import {
 import type { StoredKey } from '../../../archives/state/records-at.ts';
 import type { KeyRange, LiveKeys } from '../../../engines/live-keys.ts';
 import { findLastingReason, isAlpha, isInUse, type LiveForms, type Present } from './leave-out.ts';
-import { type ObjectFacts, readFacts, serviceResource } from './object-facts.ts';
+import { type Backend, type ObjectFacts, readFacts, serviceResource } from './object-facts.ts';
 import type { PastObjects } from './past-objects.ts';
 import { runSideBySide } from './side-by-side.ts';
 
@@ -54,6 +54,16 @@ export class LiveObjects {
       for await (const one of this.#read(range, (key) => keys.has(key))) found.set(one.key, one);
     });
     return found;
+  }
+
+  async areReady(backends: readonly Backend[]): Promise<boolean> {
+    for (const { namespace, name } of backends) {
+      const prefix = formatObjectKey(this.#kubernetes.prefix, { resource: 'endpointslices', namespace, name: '' });
+      let isReady = false;
+      for await (const { readyService } of this.#read({ prefix })) isReady ||= readyService === name;
+      if (!isReady) return false;
+    }
+    return true;
   }
 
   async readPresent(past: PastObjects, selected: readonly ObjectFacts[]): Promise<Present> {

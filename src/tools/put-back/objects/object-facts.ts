@@ -1,6 +1,8 @@
 /** The little that a plan needs to know of a stored object, so that no value has to stay in memory. Pure. */
+
 import { createHash } from 'node:crypto';
 import { raftCompaction, raftRecovery, raftRestore } from '../../../api/kinds.ts';
+import { COLLECTOR_PROBE } from '../../../api/put-back.ts';
 import { builtInResources } from '../../../archives/kubernetes/built-in-resources.ts';
 import { fieldAt, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import { crdKeyOf, crdResource, type ObjectKey } from '../../../archives/kubernetes/object-keys.ts';
@@ -20,9 +22,16 @@ export const ownWorkResources = [raftRestore, raftRecovery, raftCompaction].map(
 );
 
 export interface Owner {
+  /** The account of a token has none: the garbage collector does not know that relation. */
+  readonly apiVersion?: string | undefined;
   readonly kind: string;
   readonly name: string;
   readonly uid: string;
+}
+
+export interface Backend {
+  readonly namespace: string;
+  readonly name: string;
 }
 
 /** What only some kinds have. */
@@ -35,13 +44,15 @@ interface Details {
   readonly volumeName?: string | undefined;
   readonly volume?: { readonly isRetained: boolean; readonly isBound: boolean; readonly claimUid: string | undefined };
   readonly definition?: Definition;
-  /** A controller of Kubernetes writes these Endpoints, or this EndpointSlice. */
+  /** A controller of Kubernetes writes these Endpoints, or this EndpointSlice. Or an undelete has written this Role. */
   readonly isGenerated?: boolean;
   /** A Job, or work of Raftsman, that has not ended. */
   readonly isUnfinished?: boolean;
   readonly isOfRaftsman?: boolean;
-  /** Of an APIService: pods answer for it. */
-  readonly hasBackend?: boolean;
+  /** Of an APIService or a webhook configuration: the Services without which requests fail. */
+  readonly backends?: readonly Backend[];
+  /** Of an EndpointSlice with a ready endpoint: the name of its Service. */
+  readonly readyService?: string | undefined;
   /** Of a finished Job: when its time to live ends, in milliseconds. */
   readonly expiresAt?: number | undefined;
   /** Of a StatefulSet: the names of its claims without their numbers, and the number after that of its last pod. */
@@ -68,6 +79,7 @@ export interface ObjectFacts extends ObjectKey, Omit<StoredKey, 'value' | 'versi
   /** Of an encrypted value, whose uid is unknown. */
   readonly digest?: string;
   readonly uid?: string;
+  readonly apiVersion?: string;
   /** Without the group. */
   readonly version?: string;
   readonly isTerminating: boolean;
@@ -103,6 +115,7 @@ export function readFacts(stored: StoredKey, place: ObjectKey, kind: string): Ob
     content: 'readable',
     kind: object.kind,
     uid,
+    apiVersion: object.apiVersion,
     version: object.apiVersion.slice(object.apiVersion.indexOf('/') + 1),
     isTerminating: Boolean(deletionTimestamp),
     owners: listOwners(object),
@@ -125,7 +138,12 @@ function nameEncryption(value: Buffer, head: string): string | undefined {
 
 function listOwners(object: KubernetesObject): Owner[] {
   const { ownerReferences, annotations } = object.metadata;
-  const owners = (ownerReferences ?? []).map(({ kind = '', name = '', uid = '' }) => ({ kind, name, uid }));
+  const owners = (ownerReferences ?? []).map(({ apiVersion, kind = '', name = '', uid = '' }) => ({
+    apiVersion,
+    kind,
+    name,
+    uid,
+  }));
   if (owners.length > 0 || object.type !== 'kubernetes.io/service-account-token') return owners;
   // Kubernetes deletes a token without its account, as if that owned it.
   const [name, uid] = ['name', 'uid'].map((part) => annotations?.[`kubernetes.io/service-account.${part}`]);
@@ -201,7 +219,21 @@ const readOwnWork = ({ status }: KubernetesObject): Details => ({
 
 const sliceControllers = ['endpointslice-controller.k8s.io', 'endpointslicemirroring-controller.k8s.io'];
 
-const readSlice = ({ metadata: { labels } }: KubernetesObject): Details => ({
+function toBackends(service: unknown): Backend[] {
+  const [namespace, name] = [textAt(service, 'namespace'), textAt(service, 'name')];
+  return service ? [{ namespace: namespace ?? '', name: name ?? '' }] : [];
+}
+
+const readWebhooks = (object: KubernetesObject): Details => ({
+  backends: listAt(object, 'webhooks')
+    .filter((one) => textAt(one, 'failurePolicy') !== 'Ignore')
+    .flatMap((one) => toBackends(fieldAt(one, 'clientConfig', 'service'))),
+});
+
+const readSlice = ({ metadata: { labels }, endpoints }: KubernetesObject): Details => ({
+  readyService: listAt(endpoints).some((one) => fieldAt(one, 'conditions', 'ready') !== false)
+    ? labels?.['kubernetes.io/service-name']
+    : undefined,
   isGenerated: sliceControllers.includes(labels?.['endpointslice.kubernetes.io/managed-by'] ?? ''),
 });
 
@@ -221,10 +253,13 @@ const detailsByResource = new Map<string, (object: KubernetesObject) => Details>
   [crdResource, readDefinition],
   [jobResource, readJob],
   ['statefulsets', readStatefulSet],
+  ['roles', ({ metadata }) => ({ isGenerated: Boolean(metadata.name?.startsWith(COLLECTOR_PROBE)) })],
   ['endpointslices', readSlice],
   ['services/endpoints', readEndpoints],
   ['leases', ({ spec }) => ({ holder: textAt(spec, 'holderIdentity') })],
-  ['apiregistration.k8s.io/apiservices', ({ spec }) => ({ hasBackend: Boolean(fieldAt(spec, 'service')) })],
+  ['apiregistration.k8s.io/apiservices', ({ spec }) => ({ backends: toBackends(fieldAt(spec, 'service')) })],
+  ['mutatingwebhookconfigurations', readWebhooks],
+  ['validatingwebhookconfigurations', readWebhooks],
   ...ownWorkResources.map((resource) => [resource, readOwnWork] as const),
 ]);
 

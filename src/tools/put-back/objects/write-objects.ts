@@ -1,19 +1,20 @@
 /** Writes a plan, and keeps no journal: what is under a key tells whether its object is back. */
 
-import type { LeftOutReason } from '../../../api/put-back-reasons.ts';
+import type { LeftOutReason, WarningReason } from '../../../api/put-back-reasons.ts';
 import { namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import { withoutOwners } from '../../../archives/kubernetes/without-owners.ts';
 import type { StoredKey } from '../../../archives/state/records-at.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { PutBackError, type Written } from '../put-back-way.ts';
+import { CollectorMemory, listReferences } from './collector-memory.ts';
 import { readValues } from './deleted-past.ts';
 import { judgeObjects, type Present } from './leave-out.ts';
 import { LiveObjects, toFacts } from './live-objects.ts';
 import { claimResource, isSameObject, type ObjectFacts, secretResource, toNamed } from './object-facts.ts';
 import type { ObjectsPlan } from './plan-objects.ts';
 import { runSideBySide } from './side-by-side.ts';
-import { orderWrites } from './write-order.ts';
+import { orderWrites, type Wave } from './write-order.ts';
 
 export interface ObjectsWritten extends Written {
   /** The objects that are back, each with the `createRevision` that its key has now. */
@@ -28,6 +29,8 @@ export interface Pace {
 
 /** The namespace controller ends the round of deletions that it has begun. It counts as ended after this many quiet seconds. */
 const quietSeconds = 5;
+/** How long the pods of a webhook get to become ready. */
+const backendSeconds = 60;
 
 export class ObjectsWriter {
   readonly #plan: ObjectsPlan;
@@ -37,6 +40,7 @@ export class ObjectsWriter {
   readonly #back = new Map<ObjectFacts, number>();
   readonly #kept = new Map<ObjectFacts, LeftOutReason>();
   readonly #replaced: ObjectFacts[] = [];
+  readonly #withheld = new Set<ObjectFacts>();
   #count = 0;
   /** The revision at which the first attempt began to write, as far as it can be known. */
   #began = 0;
@@ -59,21 +63,50 @@ export class ObjectsWriter {
     this.#began = this.#findBeginning(present, now);
 
     await this.#stopDeletions([...comesBack].filter(({ resource }) => resource === namespaceResource));
-    for (const { pauseMs, families } of orderWrites(past, comesBack)) {
-      // Also after waves that had nothing to write: an earlier attempt may have written them just now.
-      if (pauseMs > 0) await this.#pace.pause(pauseMs);
-      await runSideBySide(families, async (family) => {
-        for (const one of family) await this.#putBack(one, values.get(one.key)!);
-      });
-    }
+    const waves = orderWrites(past, comesBack);
+    const firstGate = waves.findIndex(({ stage }) => stage === 'gates');
+    const withGates = firstGate < 0 ? [] : waves.splice(firstGate);
+    const remembered = await this.#writeWaves(waves, values);
+    // Gates alone do not wait: some pods only become ready once their configuration exists.
+    if (waves.length > 0) await this.#waitForBackends([...comesBack].filter((one) => !present.objects.has(one.key)));
+    remembered.push(...(await this.#writeWaves(withGates, values)));
+    const warn = (some: Iterable<ObjectFacts>, reason: WarningReason) =>
+      [...some].map((one) => ({ ...toNamed(one), reason }));
     return {
       back: this.#back,
       count: this.#count,
       alreadyThere: this.#back.size - this.#count,
       kept: [...this.#kept].map(([one, reason]) => ({ ...toNamed(one), reason })),
-      warnings: this.#replaced.map((one) => ({ ...toNamed(one), reason: 'SecretReplaced' })),
+      warnings: [
+        ...warn(remembered, 'RestartNeeded'),
+        ...warn(this.#withheld, 'BackendNotReady'),
+        ...warn(this.#replaced, 'SecretReplaced'),
+      ],
       lastRevision: await this.#live.revision(),
     };
+  }
+
+  /** Returns the owners that the garbage collector may still take for deleted. */
+  async #writeWaves(waves: readonly Wave[], values: ReadonlyMap<string, Buffer>): Promise<ObjectFacts[]> {
+    for (const { pauseMs, families } of waves) {
+      // Also after waves that had nothing to write: an earlier attempt may have written them just now.
+      if (pauseMs > 0) await this.#pace.pause(pauseMs);
+      await runSideBySide(families, async (family) => {
+        for (const one of family) if (!this.#withheld.has(one)) await this.#putBack(one, values.get(one.key)!);
+      });
+    }
+    const { past, kubernetes } = this.#plan;
+    const back = new Set(waves.flatMap(({ families }) => families.flat()).filter((one) => this.#back.has(one)));
+    return new CollectorMemory(this.#live, kubernetes, this.#pace.pause).refresh(listReferences(past, back));
+  }
+
+  /** A webhook without its pods can refuse all pods of the cluster, also its own. */
+  async #waitForBackends(objects: readonly ObjectFacts[]): Promise<void> {
+    for (const one of objects) if (one.backends?.length) this.#withheld.add(one);
+    for (let seconds = 0; this.#withheld.size > 0 && seconds < backendSeconds; seconds++) {
+      await this.#pace.pause(1000);
+      for (const one of this.#withheld) if (await this.#cluster.areReady(one.backends!)) this.#withheld.delete(one);
+    }
   }
 
   /** The user has agreed to a plan that did not warn of a new namespace. */
@@ -144,7 +177,9 @@ export class ObjectsWriter {
     const definition = past.findDefinition(object);
     if (definition !== undefined && this.#kept.has(definition)) return 'DefinitionMissing';
     const owners = past.findNeededOwners(object);
-    return owners.length > 0 && owners.every((owner) => this.#kept.has(owner)) ? 'OwnerMissing' : undefined;
+    return owners.length > 0 && owners.every((owner) => this.#kept.has(owner) || this.#withheld.has(owner))
+      ? 'OwnerMissing'
+      : undefined;
   }
 
   /** One key in each transaction: a watch of Kubernetes that resumes skips the rest of a revision. */

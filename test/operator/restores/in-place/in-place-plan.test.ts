@@ -193,10 +193,22 @@ describe('before the data of a cluster are replaced', () => {
     expect(create).toMatchObject({ kind: 'createJob' });
     expect(JSON.stringify(create)).toContain('--before-deletion-of=/a');
     const job = jobOf('r-verify', ownerOf('RaftRestore', 'r'), completeJob);
-    const result = { key: '', revision: 41, keys: 7, hash: 'h', recordsHash: 5, oldestRevision: 3, newestRevision: 90 };
+    const result = {
+      key: '',
+      revision: 41,
+      keys: 7,
+      hash: 'h',
+      stateBytes: 9,
+      recordsHash: 5,
+      oldestRevision: 3,
+      newestRevision: 90,
+    };
     const pods = [endedPod(job, JSON.stringify(result))];
     const status = actionsOf(look({ jobs: [job], pods })).find((action) => action.kind === 'status')?.status;
-    expect(status).toMatchObject({ archive: { revision: 41, keys: 7, hash: 'h' }, moment: { revision: 41 } });
+    expect(status).toMatchObject({
+      archive: { revision: 41, keys: 7, hash: 'h', stateBytes: 9 },
+      moment: { revision: 41 },
+    });
     expect(findCondition(status?.conditions, 'Verified')?.message).toMatch(/still have revision 41, with 7 keys/);
   });
 

@@ -121,6 +121,23 @@ describe('the Job that writes', () => {
     expect(end).toMatchObject({ reason: 'Failed', failureCode: 'PUT_BACK_NO_ROOM' });
   });
 
+  test('fails the restore, and says what to restart, if the garbage collector may remember an owner', () => {
+    const written = { count: 2, alreadyThere: 0, keptNewer: 0, goneAgain: 0, changedByOthers: 0 };
+    const putBack = {
+      revision: 41,
+      base: 50,
+      acknowledge: 'abc',
+      comesBack: [],
+      leftOut: [],
+      written,
+      warnings: [{ reason: 'RestartNeeded', count: 1 }],
+    };
+    const end = decide(restoreAt({ mayHaveWritten: true }), locked, withJob(completeJob, { key: '', putBack }));
+    expect(end).toMatchObject({ reason: 'Failed', failureCode: 'PUT_BACK_RESTART_NEEDED', putBack: { written } });
+    expect(end.message).toMatch(/^restart kube-controller-manager now/);
+    expect(end.kinds).toContain('unlock');
+  });
+
   test('finishes if the restore is deleted, and none begins then', () => {
     const deleted = restoreAt({}, {}, { deletionTimestamp: since });
     expect(decide(deleted, locked, withJob({})).kinds).toEqual(['status']);

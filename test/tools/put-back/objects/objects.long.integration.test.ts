@@ -95,7 +95,7 @@ for (const run of [1, 2, 3])
       expect.arrayContaining(['Lease/leader DescribesPresent', 'Pod/bare PodWithoutOwner', 'Pod/db-0 Generated']),
     );
     expect(new Set(plan.warnings.map(({ reason }) => reason))).toEqual(
-      new Set(['RestartNeeded', 'OwnersUnknown', 'NodePortUnreserved']),
+      new Set(['OwnersUnknown', 'NodePortUnreserved']),
     );
     const done = await plan.write(undefined, settleMs);
     expect(done).toMatchObject({ ...untouched, count: plan.comesBack.length });
@@ -311,7 +311,7 @@ story('a namespace that was made again stops an older plan, and a new plan warns
   expect(await plan.write()).toMatchObject({ ...untouched, count: 1 });
 });
 
-story('objects come back while a webhook is down, and its configuration comes back last', async () => {
+story('objects come back while a webhook is down, and its configuration waits for a ready endpoint', async () => {
   const { self, make } = await kubernetes.namespace('hooked');
   const config = await make('v1', 'ConfigMap', 'config');
   const webhook = {
@@ -333,7 +333,17 @@ story('objects come back while a webhook is down, and its configuration comes ba
   const plan = await kubernetes.plan({ names: ['ns/hooked', 'validatingwebhookconfiguration/hooked'] }, revision);
   expect(formatNames(plan.warnings)).toEqual(['ValidatingWebhookConfiguration/hooked BackendNeeded']);
   const keys: string[] = [];
-  await plan.write(interceptWrites((key) => keys.push(key)));
+  const recording = interceptWrites((key) => keys.push(key));
+  expect(formatNames((await plan.write(recording)).warnings)).toEqual([
+    'ValidatingWebhookConfiguration/hooked BackendNotReady',
+  ]);
+  expect(await kubernetes.get(hook)).toBeUndefined();
+  // The Service itself is missing, so the API server calls no address.
+  const ready = { addressType: 'IPv4', endpoints: [{ addresses: ['192.0.2.1'], conditions: { ready: true } }] };
+  await make('discovery.k8s.io/v1', 'EndpointSlice', 'ready', ready, {
+    labels: { 'kubernetes.io/service-name': 'missing' },
+  });
+  expect((await plan.write(recording)).warnings).toEqual([]);
   expect(keys.slice(-2)).toEqual(['/registry/namespaces/hooked', '/registry/validatingwebhookconfigurations/hooked']);
   let tries = 0;
   await until(() =>
