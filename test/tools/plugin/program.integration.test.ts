@@ -269,8 +269,8 @@ describe('changes', () => {
     expect(changed.stderr).toContain(`\n  ${command}\n`);
     const { stdout } = await plugin('undelete reachable -n HERE', asNode20());
     expect(rows(stdout).map((row) => row.slice(1))).toEqual([
-      ['KIND', 'NAMESPACE', 'NAME', 'STATE'],
-      ['Deployment', 'shop', 'web', 'deleted'],
+      ['REVISION', 'KIND', 'NAMESPACE', 'NAME', 'STATE'],
+      [expect.stringMatching(/^\d+$/), 'Deployment', 'shop', 'web', 'deleted'],
       [command],
     ]);
   });
