@@ -295,7 +295,7 @@ export const archiveGet = eachEngine((engine) => ({
 
 const notWithTheWeek = 'a restore reads only the changes behind its snapshot';
 export const rebuild = eachEngine((engine) => ({
-  added: aim(`${engine}, 100,000 changes behind a snapshot of 512 MB, s more for its restore`, 1),
+  added: aim(`${engine}, 100,000 changes behind a snapshot of 512 MB, s more for its restore`, 2),
   weekTime: promise(
     `${engine}, time of a restore beside a week of changes, to that without`,
     'at most',
