@@ -56,7 +56,7 @@ export async function readPast(store: Store, prefix: string, options: PastOption
       folders[at] = { ...folder, end: await readEnd(store, folder, newest?.revision, signal) };
     }
   return {
-    histories: groupHistories(snapshots, folders, origins),
+    histories: guessed.length > 1 ? groupHistories(snapshots, folders, origins) : guessed,
     notes,
     reach: ({ folder }, { revision }, isEnough) => findReach(store, folder, revision, { isEnough, signal }),
   };

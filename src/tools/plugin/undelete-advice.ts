@@ -10,23 +10,24 @@ import { formatKindAndName, isWithheld, type NameList } from '../put-back/name-l
 export function formatEarlierUndelete(run: RaftRestore): string | undefined {
   const { deletedBefore: since, base: until } = run.status?.putBack ?? {};
   if (since === undefined) return undefined;
-  const { namespaces = [], names, etcdPrefix } = run.spec.target.objects ?? {};
-  const { storeName: store, clusterId } = run.spec.source.moment ?? {};
-  const words = [
+  const { namespaces = [], names } = run.spec.target.objects ?? {};
+  return formatFurtherUndelete(run, [
     ...(names ?? namespaces.map((name) => `namespace/${name}`)),
-    ...toFlags({ in: names && namespaces[0], since, until, 'etcd-prefix': etcdPrefix, store, 'cluster-id': clusterId }),
-  ];
-  return pluginCommand('undelete', { namespace: run.metadata.namespace!, name: targetName(run) }, formatCommand(words));
+    ...toFlags({ in: names && namespaces[0], since, until }),
+  ]);
 }
 
 /** For each webhook configuration or APIService whose pods were not ready. */
 export function formatLaterUndeletes(run: RaftRestore, { warning = [] }: NameList = {}): string[] {
+  return warning.filter(isWithheld).map((one) => formatFurtherUndelete(run, [formatKindAndName(one)]));
+}
+
+/** Another selection, with the cluster, the store and the history of this run. */
+function formatFurtherUndelete(run: RaftRestore, selection: readonly string[]): string {
   const { storeName: store, clusterId } = run.spec.source.moment ?? {};
   const flags = toFlags({ 'etcd-prefix': run.spec.target.objects?.etcdPrefix, store, 'cluster-id': clusterId });
   const cluster = { namespace: run.metadata.namespace!, name: targetName(run) };
-  return warning
-    .filter(isWithheld)
-    .map((one) => pluginCommand('undelete', cluster, formatCommand([formatKindAndName(one), ...flags])));
+  return pluginCommand('undelete', cluster, formatCommand([...selection, ...flags]));
 }
 
 /** The same undelete without a pod. Capitals stand for what only the user knows. */

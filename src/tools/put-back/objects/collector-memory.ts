@@ -5,6 +5,7 @@
  * The collector examines each object that names an absent owner. Raftsman writes Roles without rules for that, since they grant nothing.
  */
 import { createHash, randomUUID } from 'node:crypto';
+import { timestamp } from '../../../api/conditions.ts';
 import { COLLECTOR_PROBE } from '../../../api/put-back.ts';
 import { crdKeyOf, formatObjectKey } from '../../../archives/kubernetes/object-keys.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
@@ -116,7 +117,7 @@ export class CollectorMemory {
     const key = formatObjectKey(this.#kubernetes.prefix, { resource: 'roles', namespace, name });
     // The collector removes all absent owners at once. When this one is gone, it has judged the others.
     const absent = inventOwner();
-    const creationTimestamp = `${new Date().toISOString().slice(0, 19)}Z`;
+    const creationTimestamp = timestamp(new Date());
     const metadata = { name, namespace, uid: randomUUID(), creationTimestamp, ownerReferences: [...owners, absent] };
     const value = Buffer.from(JSON.stringify({ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata }));
     await this.#remove(key);

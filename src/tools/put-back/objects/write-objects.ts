@@ -69,7 +69,7 @@ export class ObjectsWriter {
     const remembered = await this.#writeWaves(waves, values);
     // Gates alone do not wait: some pods only become ready once their configuration exists.
     if (waves.length > 0) await this.#waitForBackends([...comesBack].filter((one) => !present.objects.has(one.key)));
-    remembered.push(...(await this.#writeWaves(withGates, values)));
+    if (withGates.length > 0) remembered.push(...(await this.#writeWaves(withGates, values)));
     const warn = (some: Iterable<ObjectFacts>, reason: WarningReason) =>
       [...some].map((one) => ({ ...toNamed(one), reason }));
     return {
