@@ -37,6 +37,7 @@ const scalars: Readonly<Record<string, string>> = {
 /** Structs whose JSON is that of one of their fields. */
 const unions = /\.JSONSchemaPropsOr(Array|Bool|StringArray)$/;
 
+const messageNames = /\w+\/\w+\.\w+/g;
 const shorten = (type: string) => type.split('/').slice(-2).join('/');
 const minorOf = (version: string) => Number(version.split('.')[1]);
 
@@ -68,10 +69,13 @@ function addVersion(folders: ReadonlyMap<string, string>): void {
     if (!added.has(name)) {
       added.add(name);
       if (!messages.has(name)) messages.set(name, new Map());
-      // A field that this version has dropped must not appear as null in its objects.
-      for (const [number, field] of messages.get(name)!)
-        if (field.split(' ').length === 3) messages.get(name)!.set(number, `${field} empty`);
-      for (const field of fields) messages.get(name)!.set(field.number, formatField(field, addType(field.type)));
+      const known = messages.get(name)!;
+      for (const [number, field] of known) known.set(number, markDropped(field));
+      for (const field of fields) {
+        const text = formatField(field, addType(field.type));
+        keepOlderFields(known.get(field.number), text);
+        known.set(field.number, text);
+      }
     }
     return unions.test(name) ? `|${name}` : name;
   }
@@ -82,6 +86,16 @@ function addVersion(folders: ReadonlyMap<string, string>): void {
         kinds.set(`${apiVersion} ${kind}`, addType(type));
         if (removedIn !== undefined && removedIn <= minorOf(moduleVersions[0])) unserved.add(`${apiVersion} ${kind}`);
       }
+}
+
+/** A field that a version has dropped must not appear as null in its objects. */
+const markDropped = (field: string) => (field.split(' ').length === 3 ? `${field} empty` : field);
+
+/** A field may get another message with fewer fields, as a claim's `resources` did in 1.29. Stored objects have all. */
+function keepOlderFields(before: string | undefined, now: string): void {
+  const [older, newer] = [before, now].map((field) => messages.get(field?.match(messageNames)?.[0] ?? ''));
+  if (older === undefined || newer === undefined) return;
+  for (const [number, field] of older) if (!newer.has(number)) newer.set(number, markDropped(field));
 }
 
 function formatField({ number, name, options }: GoField, type: string): string {
@@ -102,7 +116,7 @@ function mergeEqualMessages(texts: Map<string, string>): void {
     for (const [name, text] of table)
       table.set(
         name,
-        text.replace(/\w+\/\w+\.\w+/g, (one) => replaced.get(one) ?? one),
+        text.replace(messageNames, (one) => replaced.get(one) ?? one),
       );
   mergeEqualMessages(texts);
 }

@@ -23,8 +23,6 @@ test.each(moduleVersions)('each sample of %s decodes to its JSON', async (versio
     // Options and statuses are never stored.
     if (wanted.metadata?.name === undefined) continue;
     const { object, unknownFields } = decodeObject(readFileSync(join(folder, file))) as DecodedObject;
-    // A claim's `resources.claims` existed by mistake until 1.28. It is reported as unknown.
-    if (version.startsWith('v0.28.') && unknownFields.some((one) => one.endsWith('.resources#3'))) continue;
     expect([JSON.parse(formatJson(object), dropLater), unknownFields]).toEqual([convertToServed(wanted), []]);
     equal++;
   }
