@@ -3,6 +3,9 @@
  * show its sentence. A sentence holds for one object and for many, and names none.
  */
 
+export const kmsAdvice =
+  'With a KMS, only an API server can read the values: start one on a copy from `raftsman archive export` (docs/recover/look.md)';
+
 export const leftOutReasons = {
   Leased: 'The key has a lease, or had one at that moment. It would come back as a permanent key.',
   OtherValue: 'The key exists with another value. The modes Overwrite and Exact give it its old one.',
@@ -34,7 +37,7 @@ export const leftOutReasons = {
   VolumeDeleted: 'The volume had the reclaim policy Delete, so its data are gone.',
   EncryptionKeyUnused:
     'No live object of its kind is encrypted in the same way. If the API server has lost that key, one such object makes every list of the kind fail. ' +
-    'Create the object from the output of `raftsman archive get --clean --encryption-config FILE`.',
+    `Create the object from the output of \`raftsman archive get --clean --encryption-config FILE\`. ${kmsAdvice}.`,
   VersionDropped:
     'The object is stored in a version that the API server may not read any more. One such object makes every list of its kind fail.',
   Unreadable:
@@ -82,3 +85,15 @@ const sentences: ReadonlyMap<string, string> = new Map(Object.entries({ ...leftO
 
 /** A word that only a newer version knows stands for itself. */
 export const explainPutBackReason = (reason: string): string => sentences.get(reason) ?? reason;
+
+export interface UnknownQuota {
+  readonly neededBytes: number;
+  readonly usedBytes?: number | undefined;
+}
+
+export const formatMebibytes = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+
+export function explainUnknownQuota({ neededBytes, usedBytes }: UnknownQuota): string {
+  const used = usedBytes === undefined ? '' : `, and the cluster uses ${formatMebibytes(usedBytes)}`;
+  return `The cluster's quota is unknown. This needs about ${formatMebibytes(neededBytes)}${used}. Check that it fits below --quota-backend-bytes: a full cluster refuses all writes`;
+}

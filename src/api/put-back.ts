@@ -147,6 +147,15 @@ export const putBack = Type.Object(
         maxItems: 128,
       }),
     ),
+    unknownQuota: Type.Optional(
+      Type.Object(
+        {
+          neededBytes: count('About how many bytes the plan needs.'),
+          usedBytes: Type.Optional(count('How many bytes the cluster uses.')),
+        },
+        { description: 'Set if the cluster does not tell its quota, so that the plan may fill it.' },
+      ),
+    ),
     mayHaveWritten: Type.Optional(flag('Whether a Job was told to write.')),
     written: Type.Optional(
       Type.Object(

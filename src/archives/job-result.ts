@@ -210,6 +210,8 @@ export interface PutBackFacts {
   readonly comesBack: readonly { readonly kind: string; readonly count: number }[];
   readonly leftOut: readonly { readonly reason: string; readonly kind?: string; readonly count: number }[];
   readonly warnings: readonly { readonly reason: string; readonly count: number }[];
+  /** Set if the cluster does not tell its quota. */
+  readonly unknownQuota?: { readonly neededBytes: number; readonly usedBytes?: number | undefined } | undefined;
   /** Absent if the Job has only planned, or if its plan has another hash than the acknowledged one. */
   readonly written?: WrittenCounts;
 }

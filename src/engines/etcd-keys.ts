@@ -10,9 +10,9 @@ import { Compare, Compare_CompareTarget, type RequestOp, type ResponseOp } from 
 import { deleteOp, putOp, rangeOp, withDefaults } from '../etcd/requests.ts';
 import { status } from '../etcd/status.ts';
 import type { Endpoint } from './engine.ts';
-import { readQuotaMetric } from './etcd-quota.ts';
+import { readSpaceMetrics, type SpaceMetrics } from './etcd-quota.ts';
 import type { Call } from './etcd-users.ts';
-import type { Changed, Found, KeyChange, KeyRange, LiveKeys, ReadOptions } from './live-keys.ts';
+import type { Changed, Found, KeyChange, KeyRange, LiveKeys, ReadOptions, Room } from './live-keys.ts';
 
 const callMs = 15_000;
 /** An election, and the restart of a member, take less. */
@@ -28,6 +28,11 @@ const oversized: readonly EtcdErrorCode[] = [
   'ETCD_ANSWER_TOO_LARGE',
 ];
 
+/** It names no key, so it needs no right. Inside another transaction it goes through Raft, so the answer is linearizable. */
+const emptyTransaction: RequestOp = {
+  request: { $case: 'requestTxn', value: { compare: [], success: [], failure: [] } },
+};
+
 export class EtcdKeys implements LiveKeys {
   readonly #endpoints: readonly Endpoint[];
   readonly #call: Call;
@@ -35,7 +40,7 @@ export class EtcdKeys implements LiveKeys {
   /** Counts the failed calls: each one moves on to the next endpoint. */
   #turn = 0;
   #hasAnswered = false;
-  #quotaMetric: Promise<number | undefined> | undefined;
+  #metrics: SpaceMetrics | undefined;
 
   constructor(endpoints: readonly Endpoint[], call: Call, signal: AbortSignal | undefined) {
     this.#endpoints = endpoints;
@@ -45,21 +50,21 @@ export class EtcdKeys implements LiveKeys {
 
   async revision(): Promise<number> {
     const request = { key: new Uint8Array(1), countOnly: true };
-    const { header } = await this.#ask((client, limits) => client.range(request, limits));
+    const { header } =
+      (await this.#ask((client, limits) => client.range(request, limits)).catch(ignoreForbidden)) ??
+      (await this.#ask((client, limits) => client.txn({ success: [emptyTransaction] }, limits)));
     return header?.revision ?? 0;
   }
 
-  async room(): Promise<number | undefined> {
-    const { dbSizeQuota, dbSizeInUse } = await this.#ask((client, limits) => client.status(limits));
-    const quota = dbSizeQuota || (await this.#readQuotaMetric());
-    if (quota === undefined) return undefined;
-    return quota < 0 ? Number.POSITIVE_INFINITY : Math.max(0, quota - dbSizeInUse);
-  }
-
-  /** Asks once, and the member that has just answered. */
-  #readQuotaMetric(): Promise<number | undefined> {
-    this.#quotaMetric ??= readQuotaMetric(this.#endpoints[this.#turn % this.#endpoints.length]!, this.#signal);
-    return this.#quotaMetric;
+  async room(): Promise<Room> {
+    const told = await this.#ask((client, limits) => client.status(limits)).catch(ignoreForbidden);
+    // The quota is read once. Without a status, the size is read each time, if the metrics have it.
+    if (this.#metrics ? !told && this.#metrics.usedBytes : !told?.dbSizeQuota)
+      this.#metrics = await readSpaceMetrics(this.#endpoints[this.#turn % this.#endpoints.length]!, this.#signal);
+    const quota = told?.dbSizeQuota || this.#metrics?.quotaBytes;
+    const usedBytes = told?.dbSizeInUse ?? this.#metrics?.usedBytes;
+    if (quota === undefined || usedBytes === undefined) return { freeBytes: undefined, usedBytes };
+    return { freeBytes: quota < 0 ? Number.POSITIVE_INFINITY : Math.max(0, quota - usedBytes), usedBytes };
   }
 
   async *read(range: KeyRange, { revision = 0, keysOnly = false }: ReadOptions = {}): AsyncGenerator<StoredKey> {
@@ -114,6 +119,12 @@ export class EtcdKeys implements LiveKeys {
       }
     }
   }
+}
+
+/** The user may have rights only on the keys that are put back. */
+function ignoreForbidden(error: unknown): undefined {
+  if (error instanceof EngineError && error.code === 'ENGINE_FORBIDDEN') return undefined;
+  throw error;
 }
 
 function mayPass({ code, cause }: EngineError): boolean {

@@ -1,4 +1,7 @@
-/** Reads a member's quota from the metrics on its client port. Before 3.6, etcd tells it nowhere else. */
+/**
+ * Reads a member's quota and size from the metrics on its client port. Before 3.6, etcd tells the quota nowhere else.
+ * Some versions tell their status only to root.
+ */
 import { type IncomingMessage, get as overHttp } from 'node:http';
 import { get as overHttps } from 'node:https';
 import { expectName } from '../base/client-tls.ts';
@@ -10,8 +13,14 @@ const waitMs = 5_000;
 /** etcd's page has a few hundred kB. */
 const mostBytes = 8 * 1024 * 1024;
 
-/** Negative: the member has no quota. Undefined: it does not tell. */
-export async function readQuotaMetric(endpoint: Endpoint, signal?: AbortSignal): Promise<number | undefined> {
+/** A field is undefined if the member does not tell it. */
+export interface SpaceMetrics {
+  /** Negative: the member has no quota. */
+  readonly quotaBytes?: number | undefined;
+  readonly usedBytes?: number | undefined;
+}
+
+export async function readSpaceMetrics(endpoint: Endpoint, signal?: AbortSignal): Promise<SpaceMetrics> {
   const limit = AbortSignal.timeout(waitMs);
   try {
     let text = '';
@@ -19,12 +28,16 @@ export async function readQuotaMetric(endpoint: Endpoint, signal?: AbortSignal):
       text += part;
       if (text.length > mostBytes) break;
     }
-    // A proxy has the metric too, as 0.
-    return Number(/^etcd_server_quota_backend_bytes (\S+)\n/m.exec(text)?.[1]) || undefined;
+    // A proxy has the metrics too, as 0.
+    const read = (name: string) => Number(new RegExp(`^${name} (\\S+)\n`, 'm').exec(text)?.[1]) || undefined;
+    return {
+      quotaBytes: read('etcd_server_quota_backend_bytes'),
+      usedBytes: read('etcd_mvcc_db_total_size_in_use_in_bytes'),
+    };
   } catch {
     signal?.throwIfAborted();
     // The port may serve only gRPC.
-    return undefined;
+    return {};
   }
 }
 

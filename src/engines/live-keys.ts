@@ -31,12 +31,18 @@ export interface Changed {
   readonly found: readonly Found[];
 }
 
+/** A field is undefined if the cluster does not tell it. */
+export interface Room {
+  /** How many more bytes the cluster can store before it refuses all writes. Infinite without a quota. */
+  readonly freeBytes: number | undefined;
+  readonly usedBytes: number | undefined;
+}
+
 /** When a member goes away, calls are repeated with the others for up to a minute. Every call rejects with an `EngineError`. */
 export interface LiveKeys {
   /** Linearizable. */
   revision(): Promise<number>;
-  /** How many more bytes the cluster can store before it refuses all writes. Infinite without a quota. Undefined if it does not tell it. */
-  room(): Promise<number | undefined>;
+  room(): Promise<Room>;
   /** In the order of keys, in pages, and all at one revision. `ENGINE_REVISION_UNAVAILABLE` if that is compacted. */
   read(range: KeyRange, options?: ReadOptions): AsyncIterable<StoredKey>;
   /**

@@ -3,11 +3,11 @@ import type { PutBackFacts, WrittenCounts } from '../../archives/job-result.ts';
 import type { Done } from './put-back.ts';
 import type { Preview } from './put-back-way.ts';
 
-export type PreviewCounts = Pick<PutBackFacts, 'isAtomic' | 'comesBack' | 'leftOut' | 'warnings'>;
+export type PreviewCounts = Pick<PutBackFacts, 'isAtomic' | 'comesBack' | 'leftOut' | 'warnings' | 'unknownQuota'>;
 
 /** The largest counts come first. Beyond `mostKinds` in a list, further kinds count as `Other`, or only by their reason. */
 export function countPreview(
-  { isAtomic, comesBack, leftOut, warnings }: Preview,
+  { isAtomic, comesBack, leftOut, warnings, unknownQuota }: Preview,
   mostKinds = Number.POSITIVE_INFINITY,
 ): PreviewCounts {
   const fold = <T extends object>(counted: readonly Counted<T>[], rename: (one: T) => T): Counted<T>[] => [
@@ -23,6 +23,7 @@ export function countPreview(
     ),
     leftOut: fold(byReason, ({ reason }) => ({ reason })),
     warnings: countBy(warnings, ({ reason }) => ({ reason })),
+    ...(unknownQuota && { unknownQuota }),
   };
 }
 

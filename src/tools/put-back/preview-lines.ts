@@ -1,5 +1,5 @@
 /** What both command lines show of a put-back. Pure. The plugin runs it on Node.js 20, which has no `Map.groupBy`. */
-import { explainPutBackReason, type LeftOutReason } from '../../api/put-back-reasons.ts';
+import { explainPutBackReason, explainUnknownQuota, type LeftOutReason } from '../../api/put-back-reasons.ts';
 import type { WrittenCounts } from '../../archives/job-result.ts';
 import type { NameList, Topic } from './name-list.ts';
 import type { PreviewCounts } from './preview-counts.ts';
@@ -25,7 +25,7 @@ const isKey = ({ kind }: { readonly kind?: string | undefined }) => kind === 'Ke
 
 /** `names`: a row with at most `mostNames` of them follows each count. */
 export function describePreview(counts: Partial<PreviewCounts>, names: NameList = {}, mostNames = MOST_NAMES): Row[] {
-  const { isAtomic, comesBack = [], leftOut = [], warnings = [] } = counts;
+  const { isAtomic, comesBack = [], leftOut = [], warnings = [], unknownQuota } = counts;
   const nameRows = (topic: Topic, count: number, isMeant: (one: Named & { reason?: string }) => boolean) =>
     describeNames(names[topic]?.filter(isMeant), count, mostNames);
   const describeKeys = (): Row[] => [
@@ -56,6 +56,7 @@ export function describePreview(counts: Partial<PreviewCounts>, names: NameList 
       ['warning', `${formatCount(count, 'object')}. ${explainPutBackReason(reason)}`],
       ...nameRows('warning', count, (one) => one.reason === reason),
     ]),
+    ...(unknownQuota ? [['warning', `${explainUnknownQuota(unknownQuota)}.`] as const] : []),
   ];
 }
 

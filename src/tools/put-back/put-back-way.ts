@@ -1,6 +1,6 @@
 /** What `put-back.ts` needs to put one sort of thing back: plain keys, or objects of Kubernetes. */
 import type { PutBack } from '../../api/put-back.ts';
-import type { LeftOutReason, WarningReason } from '../../api/put-back-reasons.ts';
+import type { LeftOutReason, UnknownQuota, WarningReason } from '../../api/put-back-reasons.ts';
 import type { RevisionTimes } from '../../archives/format/revision-times.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
 import type { LiveKeys } from '../../engines/live-keys.ts';
@@ -37,6 +37,7 @@ export interface Preview {
   readonly comesBack: readonly Named[];
   readonly leftOut: readonly LeftOut[];
   readonly warnings: readonly Warning[];
+  readonly unknownQuota?: UnknownQuota;
 }
 
 /** One planned change. The hash of a plan is made of these, in any order. */
@@ -78,7 +79,7 @@ export interface PutBackWay<P extends Plan = Plan, W extends Written = Written> 
    */
   plan(past: Past, live: LiveKeys, base: number): Promise<P>;
   /** Refuses a plan that would fill the cluster. Not called for an acknowledged plan, of which a part may be written already. */
-  expectRoom?(plan: P, live: LiveKeys): Promise<void>;
+  expectRoom?(plan: P, live: LiveKeys): Promise<UnknownQuota | undefined>;
   /** Writes what is part of the plan and still right now. It may be interrupted anywhere, and may run twice at once. */
   write(plan: P, live: LiveKeys, onProgress: (done: number, total: number) => void): Promise<W>;
   /** Called 10 s after `write`. */

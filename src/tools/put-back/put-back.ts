@@ -35,8 +35,9 @@ export async function planPutBack(
     try {
       const base = (attempt === 1 ? acknowledgedBase : undefined) ?? (await live.revision());
       const plan = await way.plan(past, live, base);
-      if (acknowledgedBase === undefined) await way.expectRoom?.(plan, live);
-      return { plan, base, hash: hashSteps(plan.steps) };
+      const unknownQuota = acknowledgedBase === undefined && (await way.expectRoom?.(plan, live));
+      const preview = unknownQuota ? { ...plan.preview, unknownQuota } : plan.preview;
+      return { plan: { ...plan, preview }, base, hash: hashSteps(plan.steps) };
     } catch (error) {
       if (attempt === mostAttempts || !hasCode(error, 'ENGINE_REVISION_UNAVAILABLE')) throw toRefusal(error);
     }

@@ -124,7 +124,7 @@ export function ask(putting: Putting, before: PutBack, result: PutBackResult, no
     written: _,
     ...counts
   } = result.putBack;
-  const { base, isAtomic, comesBack, leftOut, warnings, period, deletedBefore } = counts;
+  const { base, isAtomic, comesBack, leftOut, warnings, period, deletedBefore, unknownQuota } = counts;
   const { lost: __, deletedBefore: ___, ...kept } = before;
   const putBack: PutBack = {
     ...kept,
@@ -139,6 +139,7 @@ export function ask(putting: Putting, before: PutBack, result: PutBackResult, no
     comesBack: [...comesBack],
     leftOut: [...leftOut],
     warnings: [...warnings],
+    ...(unknownQuota && { unknownQuota }),
   };
   const known = restore.status?.archive;
   const storeName = storeNameOf(known);

@@ -3,7 +3,7 @@
 import { isExternal } from '../../../api/cluster.ts';
 import { timestamp, upTo } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
-import { explainPutBackReason } from '../../../api/put-back-reasons.ts';
+import { explainPutBackReason, explainUnknownQuota } from '../../../api/put-back-reasons.ts';
 import type { RaftRestoreStatus } from '../../../api/restore.ts';
 import { counted } from '../../resources/units.ts';
 import { safetyNameOf } from '../source/safety-snapshot.ts';
@@ -38,6 +38,7 @@ export function describePlan(
     difference && `Compared with the last plan: ${difference}`,
     describeLeftOut(putBack),
     ...warnings.map(({ reason, count }) => `Warning (${count}): ${explainPutBackReason(reason).replace(/\.$/, '')}`),
+    putBack.unknownQuota && explainUnknownQuota(putBack.unknownQuota),
     mayHaveWritten &&
       'The cluster has changed since the last plan, so this is a new one. A part of the last one may have been written',
     restore.spec.target.keys &&

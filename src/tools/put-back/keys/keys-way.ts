@@ -1,4 +1,5 @@
 /** Puts plain keys back, or undoes that. It keeps no journal: a plan follows from the moment and the base alone. */
+import type { UnknownQuota } from '../../../api/put-back-reasons.ts';
 import type { StateHistory } from '../../../archives/state/state-history.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { KeyRange, LiveKeys } from '../../../engines/live-keys.ts';
@@ -85,7 +86,7 @@ export class KeysWay implements PutBackWay<KeysPlan, KeysWritten> {
     };
   }
 
-  expectRoom({ changes }: KeysPlan, live: LiveKeys): Promise<void> {
+  expectRoom({ changes }: KeysPlan, live: LiveKeys): Promise<UnknownQuota | undefined> {
     return expectRoomFor(changes, live);
   }
 

@@ -1,4 +1,5 @@
 /** Writes the changes of a plan in transactions. Each change has its own condition, so a client's newer write wins, and stops no other change. */
+import { formatMebibytes, type UnknownQuota } from '../../../api/put-back-reasons.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Found, KeyChange, LiveKeys } from '../../../engines/live-keys.ts';
 import { PutBackError } from '../put-back-way.ts';
@@ -23,17 +24,18 @@ const total = (changes: readonly Change[], measure: (change: Change) => number):
 export const fitsOneTransaction = (changes: readonly Change[]): boolean =>
   changes.length <= 1 || (changes.length <= batch.keys && total(changes, measureRequest) <= batch.bytes);
 
-export const expectRoomFor = (changes: readonly Change[], live: LiveKeys): Promise<void> =>
+export const expectRoomFor = (changes: readonly Change[], live: LiveKeys): Promise<UnknownQuota | undefined> =>
   expectRoom(total(changes, measureStored), live);
 
 /** A write beyond the quota raises an alarm, and then the members refuse the writes of all clients. */
-async function expectRoom(bytes: number, live: LiveKeys): Promise<void> {
-  const room = bytes === 0 ? undefined : await live.room();
-  if (room === undefined || room >= bytes) return;
-  const format = (some: number) => `${(some / 2 ** 20).toFixed(1)} MiB`;
+async function expectRoom(bytes: number, live: LiveKeys): Promise<UnknownQuota | undefined> {
+  if (bytes === 0) return undefined;
+  const { freeBytes, usedBytes } = await live.room();
+  if (freeBytes === undefined) return { neededBytes: Math.ceil(bytes), usedBytes };
+  if (freeBytes >= bytes) return undefined;
   throw new PutBackError(
     'PUT_BACK_NO_ROOM',
-    `the keys need about ${format(bytes)}, and the cluster has ${format(room)} left below its quota. A full cluster refuses the writes of all clients. Raise the quota, or take a snapshot and compact the cluster. Then put back again`,
+    `the keys need about ${formatMebibytes(bytes)}, and the cluster has ${formatMebibytes(freeBytes)} left below its quota. A full cluster refuses the writes of all clients. Raise the quota, or take a snapshot and compact the cluster. Then put back again`,
   );
 }
 

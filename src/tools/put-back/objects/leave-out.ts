@@ -1,5 +1,5 @@
 /** Decides which selected objects come back, and why the others do not. Pure. */
-import type { LeftOutReason } from '../../../api/put-back-reasons.ts';
+import { kmsAdvice, type LeftOutReason } from '../../../api/put-back-reasons.ts';
 import { isUnderKey } from '../../../archives/kubernetes/decryption.ts';
 import { crdKeyOf, crdResource, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import { PutBackError } from '../put-back-way.ts';
@@ -20,6 +20,8 @@ import type { PastObjects } from './past-objects.ts';
 export interface LiveForms {
   readonly encryptions: ReadonlySet<string>;
   readonly versions: ReadonlySet<string>;
+  /** How many values were read. */
+  readonly count: number;
 }
 
 export interface Present {
@@ -167,7 +169,8 @@ function findObstacle(object: ObjectFacts, scene: Scene): LeftOutReason | undefi
 /** One value that the API server cannot read makes every list of its kind fail. */
 function findUnlistable(object: ObjectFacts, scene: Scene): LeftOutReason | undefined {
   const forms = scene.present.forms.get(object.resource);
-  if (forms !== undefined && !isInUse(object.encryption, forms.encryptions)) return 'EncryptionKeyUnused';
+  if (forms !== undefined && !isInUse(object.encryption, forms.encryptions) && !isUnclear(object, forms))
+    return 'EncryptionKeyUnused';
   // Kubernetes goes on reading each beta version that it has ever stored.
   if (crdKeyOf(object) === undefined)
     return isAlpha(object) && !forms?.versions.has(object.version!) ? 'VersionDropped' : undefined;
@@ -185,6 +188,10 @@ function findUnlistable(object: ObjectFacts, scene: Scene): LeftOutReason | unde
 export const isInUse = (encryption: string, live: LiveForms['encryptions']): boolean =>
   [...live].some((key) => isUnderKey(encryption, key));
 
+/** Random bytes can make the name of a key seem longer. A second live value tells. */
+const isUnclear = ({ encryption }: ObjectFacts, { encryptions, count }: LiveForms): boolean =>
+  count === 1 && [...encryptions].some((live) => live !== encryption && isUnderKey(live, encryption));
+
 export const isAlpha = ({ version }: ObjectFacts): boolean => version?.includes('alpha') === true;
 
 /** To leave these objects out would do harm too: workloads would start with new passwords or empty disks. So the user has to act first. */
@@ -193,17 +200,19 @@ function expectKnowable(object: ObjectFacts, { forms, hasRestarted }: Present): 
   if (object.content === 'encrypted' && [claimResource, namespaceResource].includes(resource))
     throw objectsEncrypted(resource);
   const isInDoubt = encryption !== plain || (resource === secretResource && hasRestarted);
-  if (!isInDoubt || forms.has(resource)) return;
+  const live = forms.get(resource);
+  if (!isInDoubt || (live && !isUnclear(object, live))) return;
+  const cause = live ? `the only ${kind} in the cluster may have another key` : `no ${kind} is left in the cluster`;
   const example = resource === secretResource ? ' (kubectl create secret generic probe --namespace default)' : '';
   const form = encryption === plain ? 'that are not encrypted' : `that are encrypted with ${encryption}`;
   throw new PutBackError(
     'PUT_BACK_ENCRYPTION_UNPROVEN',
-    `no ${kind} is left in the cluster, so nothing shows that the API server still reads those ${form}. If it does not, one of them makes every list of the kind fail. Create any ${kind}${example}, and undelete again`,
+    `${cause}, so nothing shows that the API server still reads those ${form}. If it does not, one of them makes every list of the kind fail. Create any ${kind}${example}, and undelete again`,
   );
 }
 
 export const objectsEncrypted = (resource: string): PutBackError =>
   new PutBackError(
     'PUT_BACK_OBJECTS_ENCRYPTED',
-    `this Kubernetes encrypts its ${resource}, and objects cannot be put back safely without reading these. Create the objects from the output of raftsman archive get --clean --encryption-config FILE`,
+    `this Kubernetes encrypts its ${resource}, and objects cannot be put back safely without reading these. Create the objects from the output of raftsman archive get --clean --encryption-config FILE. ${kmsAdvice}`,
   );

@@ -88,14 +88,16 @@ export class LiveObjects {
     const askedEncryptions = [...new Set(asked.map(({ encryption }) => encryption))];
     const askedVersions = [...new Set(asked.filter(isAlpha).map(({ version }) => version!))];
     const [encryptions, versions] = [new Set<string>(), new Set<string>()];
+    let count = 0;
     for await (const { content, encryption, version } of this.#readResource(resource)) {
       if (content === 'damaged') continue;
+      count++;
       encryptions.add(encryption);
       if (version !== undefined) versions.add(version);
       if (askedEncryptions.every((one) => isInUse(one, encryptions)) && askedVersions.every((one) => versions.has(one)))
         break;
     }
-    return { encryptions, versions };
+    return { encryptions, versions, count };
   }
 
   async #readAddresses(): Promise<Map<string, string[]>> {

@@ -1,5 +1,7 @@
 /** Puts deleted objects of Kubernetes back: it writes their old bytes into etcd, and only those that are missing. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { UnknownQuota } from '../../../api/put-back-reasons.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { expectRoomFor } from '../keys/write-changes.ts';
 import type { Checked, Named, Past, PutBackWay } from '../put-back-way.ts';
@@ -35,7 +37,7 @@ export class ObjectsWay implements PutBackWay<ObjectsPlan, ObjectsWritten> {
     return planObjects(this.#selection, past, live, base, this.#signal);
   }
 
-  expectRoom({ objects }: ObjectsPlan, live: LiveKeys): Promise<void> {
+  expectRoom({ objects }: ObjectsPlan, live: LiveKeys): Promise<UnknownQuota | undefined> {
     const changes = objects.map((one) => ({ key: one.key, from: undefined, to: { digest: '', ...one } }));
     return expectRoomFor(changes, live);
   }

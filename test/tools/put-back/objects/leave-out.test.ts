@@ -21,7 +21,7 @@ function judge(object: ObjectFacts, { past: others = [], live = [], hasRestarted
   const past = new PastObjects(new Map([shop, ...others, object].map((one) => [one.key, one])).values());
   const forms = [...Map.groupBy(live, ({ resource }) => resource)].map(([resource, some]) => {
     const [encryptions, versions] = [some.map((one) => one.encryption), some.flatMap((one) => one.version ?? [])];
-    return [resource, { encryptions: new Set(encryptions), versions: new Set(versions) }] as const;
+    return [resource, { encryptions: new Set(encryptions), versions: new Set(versions), count: some.length }] as const;
   });
   const present: Present = {
     objects: new Map([shop, ...live].map((one) => [one.key, one])),
@@ -229,8 +229,8 @@ describe.each(['aescbc', 'aesgcm', 'secretbox', 'kms'])('names with colons, of %
     ['key', 'key:2', 'EncryptionKeyUnused'],
     [`key:${early}`, 'key', 'EncryptionKeyUnused'],
     [early, early, 'back OwnersUnknown'],
-  ])('a Secret under %s, beside one under %s', (then, now, verdict) => {
-    const live = [underKey('secrets/other/b', provider, now)];
+  ])('a Secret under %s, beside two under %s', (then, now, verdict) => {
+    const live = ['b', 'c'].map((name) => underKey(`secrets/other/${name}`, provider, now));
     expect(judge(underKey('secrets/shop/a', provider, then), { live })).toBe(verdict);
   });
 });
@@ -242,6 +242,18 @@ test.each(['aescbc', 'aesgcm', 'secretbox'])('a colon among the random bytes of 
       expect(judge(underKey('secrets/shop/a', provider, name, random), { live })).toBe('back OwnersUnknown');
     }
 });
+
+test.each(['aesgcm', 'secretbox'])(
+  'if the only live value of %s fits two names, the user is asked for another',
+  (provider) => {
+    const [old, live] = [
+      underKey('secrets/shop/a', provider, 'key'),
+      underKey('secrets/other/b', provider, 'key', 'x:'),
+    ];
+    expect(() => judge(old, { live: [live] })).toThrow('Create any Secret');
+    expect(judge(old, { live: [live, underKey('secrets/other/c', provider, 'key')] })).toBe('back OwnersUnknown');
+  },
+);
 
 test('the length of a value of aescbc shows where the name of its key ends', () => {
   const live = [underKey('secrets/other/b', 'aescbc', 'key', '2:')];
