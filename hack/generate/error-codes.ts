@@ -148,7 +148,7 @@ export const families: Vocabulary['families'] = [
       PUT_BACK_ENCRYPTION_UNPROVEN:
         'No object of a kind is left that shows which encryption the API server reads. Create any object of that kind, and undelete again.',
       PUT_BACK_OBJECTS_ENCRYPTED:
-        'Namespaces or claims are encrypted in etcd. Create the objects from the output of `archive get` with `--clean`.',
+        'Namespaces or claims are encrypted in etcd. Create the objects from the output of `archive get` with `--clean`. A KMS needs [a second API server](../recover/look.md#objects-behind-a-kms).',
       PUT_BACK_SELECTION_INVALID: 'The selection is incomplete or wrong. The message names the field.',
     },
   },

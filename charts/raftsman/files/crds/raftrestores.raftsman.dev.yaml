@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "692"
+    raftsman.dev/extent: "695"
 spec:
   group: raftsman.dev
   names:
@@ -3452,6 +3452,24 @@ spec:
                             format: int64
                             minimum: 0
                             maximum: 9007199254740991
+                    unknownQuota:
+                      description: Set if the cluster does not tell its quota, so that the plan may fill it.
+                      type: object
+                      required:
+                        - neededBytes
+                      properties:
+                        neededBytes:
+                          description: About how many bytes the plan needs.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        usedBytes:
+                          description: How many bytes the cluster uses.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
                     mayHaveWritten:
                       description: Whether a Job was told to write.
                       type: boolean
