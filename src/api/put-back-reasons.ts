@@ -26,6 +26,9 @@ export const leftOutReasons = {
     'This work of Raftsman had not ended at that moment. It would run again, with its old acknowledgement.',
   PerhapsOwned:
     'The object is gone too, and encrypted, so its owners are unknown. If it belongs to the selected objects, select it too.',
+  StoredElsewhere:
+    'Another API server stored the object, under a key that Raftsman cannot assign to this Kubernetes. ' +
+    'Find the key with `raftsman archive log --what delete`, and read it with `raftsman archive get`.',
   OwnerMissing:
     'Its owner is gone or was made again, so Kubernetes would delete the object at once. Select the owner too, if it is gone.',
   NamespaceMissing:

@@ -17,7 +17,9 @@ import {
   type ObjectKey,
   parseObjectKey,
   parseObjectName,
+  qualifyResource,
 } from './object-keys.ts';
+import { OPENSHIFT_MAIN_PREFIX, OPENSHIFT_PREFIX } from './openshift-resources.ts';
 import { decodeObject } from './stored-object.ts';
 
 type Changes = Pick<StateHistory, 'changes'>;
@@ -48,14 +50,21 @@ const readKeys = (
     signal,
   );
 
-/** Chooses among the results of `findEtcdPrefixes`. Refuses none, several, and a prefix that is not among them. */
-export function chooseEtcdPrefix(found: readonly string[], { etcdPrefix, fields = flags }: FindOptions): string {
-  if (found.length === 0)
-    throw new ArchiveError(
-      'ARCHIVE_KUBERNETES_MISSING',
-      'these data hold no Kubernetes: no key ends with /namespaces/kube-system. Select keys instead of objects',
-    );
+/**
+ * `found`: the results of `findEtcdPrefixes`. With `--etcd-servers-overrides`, an etcd has objects and no namespaces.
+ * So a typed prefix counts without them, unless it looks like a mistake for a found one. `isUsed`: it has keys.
+ */
+function chooseEtcdPrefix(
+  found: readonly string[],
+  isUsed: boolean,
+  { etcdPrefix, fields = flags }: FindOptions,
+): string {
   if (etcdPrefix === undefined) {
+    if (found.length === 0)
+      throw new ArchiveError(
+        'ARCHIVE_KUBERNETES_MISSING',
+        `these data hold no Kubernetes: no key ends with /namespaces/kube-system. Select keys instead of objects. To read an etcd that has only some kinds, set ${fields.etcdPrefix}`,
+      );
     if (found.length === 1) return found[0]!;
     throw new ArchiveError(
       'ARCHIVE_KUBERNETES_AMBIGUOUS',
@@ -64,6 +73,8 @@ export function chooseEtcdPrefix(found: readonly string[], { etcdPrefix, fields 
   }
   const prefix = normalizeEtcdPrefix(etcdPrefix);
   if (found.includes(prefix)) return prefix;
+  if (prefix === OPENSHIFT_PREFIX && found.includes(OPENSHIFT_MAIN_PREFIX)) return OPENSHIFT_MAIN_PREFIX;
+  if (found.every((other) => isUsed && !other.startsWith(prefix) && !prefix.startsWith(other))) return prefix;
   throw new ArchiveError(
     'ARCHIVE_KUBERNETES_MISSING',
     `these data hold no Kubernetes below ${prefix}. Set ${fields.etcdPrefix} to one of: ${formatSome(found)}`,
@@ -75,6 +86,8 @@ export interface FoundKubernetes {
   readonly prefix: string;
   /** Of the last value of each CRD, also of a deleted one. */
   readonly customKinds: CustomKinds;
+  /** If not, only the user has said that this is the prefix of a Kubernetes. */
+  readonly hasNamespaces: boolean;
 }
 
 /** Reads the history once. */
@@ -84,14 +97,22 @@ export const findKubernetes = (history: Changes, options: FindOptions = {}): Pro
 async function survey(history: Changes, options: FindOptions, readsCrds: boolean, onKey: (key: string) => void) {
   const landmarks = new Set<string>();
   const crds = new Map<string, KindNames | undefined>();
+  const typed = normalizeEtcdPrefix(options.etcdPrefix ?? '');
+  let isUsed = false;
   await readKeys(history, options.signal, (key, readValue) => {
+    isUsed ||= key.startsWith(typed);
     if (isLandmarkKey(key)) landmarks.add(key);
     if (readsCrds && readValue && key.includes(`/${crdResource}/`)) crds.set(key, readKindNames(readValue()));
     onKey(key);
   });
-  const prefix = chooseEtcdPrefix(findEtcdPrefixes(landmarks), options);
+  const found = findEtcdPrefixes(landmarks);
+  const prefix = chooseEtcdPrefix(found, isUsed, options);
   const own = [...crds].flatMap(([key, names]) => (names && key.startsWith(prefix + crdResource) ? [names] : []));
-  return { prefix, customKinds: new Map(own.map((names) => [`${names.group}/${names.plural}`, names])) };
+  return {
+    prefix,
+    hasNamespaces: found.includes(prefix),
+    customKinds: new Map(own.map((names) => [`${names.group}/${names.plural}`, names])),
+  };
 }
 
 function readKindNames(crd: Buffer): KindNames | undefined {
@@ -168,8 +189,6 @@ export async function findObject(
 
 /** As the user would type it. */
 function formatFound({ resource, kind, name, namespace }: ObjectKey & { readonly kind: string }): string {
-  const word = kind.toLowerCase();
-  const isPlain = isBuiltInKind(word) ? matchesKind(word, { resource }) : !resource.includes('.');
-  const typed = isPlain ? word : resource.split('/').reverse().join('.');
+  const typed = qualifyResource({ resource }) ?? kind.toLowerCase();
   return `${typed}/${name}${namespace === undefined ? '' : ` in ${namespace}`}`;
 }

@@ -1,8 +1,9 @@
 /** The keys under which kube-apiserver stores objects, and the words by which people select them. Pure. Keys are bytes as latin1. */
 import { builtInResources, type KindNames, pluralize } from './built-in-resources.ts';
+import { OPENSHIFT_MAIN_PREFIX, OPENSHIFT_PREFIX, openShiftResources } from './openshift-resources.ts';
 
 export interface ObjectKey {
-  /** The path of its kind: `secrets`, `services/specs`, `shop.test/widgets`. */
+  /** The path of its kind: `secrets`, `services/specs`, `shop.test/widgets`, or the absolute `/openshift.io/routes`. */
   readonly resource: string;
   readonly namespace?: string | undefined;
   readonly name: string;
@@ -28,6 +29,12 @@ const landmark = `${namespaceResource}/kube-system`;
 /** A prefix as kube-apiserver reads its `--etcd-prefix`, with a slash at both ends: `/registry/`. */
 export const normalizeEtcdPrefix = (prefix: string): string => `/${prefix}/`.replace(/\/+/g, '/');
 
+const isOfOpenShift = (path: string) => path.startsWith(OPENSHIFT_PREFIX);
+
+/** Whether the key is in the ranges of the Kubernetes with this prefix. OpenShift has two. */
+export const isBelowPrefix = (prefix: string, key: string): boolean =>
+  key.startsWith(prefix) || (prefix === OPENSHIFT_MAIN_PREFIX && isOfOpenShift(key));
+
 /** Whether this may be the key of a Kubernetes' namespace `kube-system`. `findEtcdPrefixes` needs only these. */
 export const isLandmarkKey = (key: string): boolean => key.startsWith('/') && key.endsWith(`/${landmark}`);
 
@@ -38,7 +45,7 @@ export function findEtcdPrefixes(keys: Iterable<string>): string[] {
   // A ConfigMap kube-system in a namespace called "namespaces" has such a key too.
   const isObjectOfAnother = (own: string) =>
     prefixes.some((other) => {
-      const key = other === own ? undefined : parseObjectKey(other, own + landmark);
+      const key = other === own || !own.startsWith(other) ? undefined : parseObjectKey(other, own + landmark);
       return key !== undefined && (builtInResources.has(key.resource) || key.resource.includes('.'));
     });
   return prefixes.filter((prefix) => !isObjectOfAnother(prefix)).sort();
@@ -49,24 +56,34 @@ export function findEtcdPrefixes(keys: Iterable<string>): string[] {
  * (`ranges/serviceips`, `masterleases/IP`) look like objects too.
  */
 export function parseObjectKey(prefix: string, key: string): ObjectKey | undefined {
-  if (!key.startsWith(prefix)) return undefined;
-  const segments = Buffer.from(key.slice(prefix.length), 'latin1').toString().split('/');
+  if (!isBelowPrefix(prefix, key)) return undefined;
+  const root = key.startsWith(prefix) ? '' : OPENSHIFT_PREFIX;
+  const segments = Buffer.from(key.slice((root || prefix).length), 'latin1')
+    .toString()
+    .split('/');
   // The group of a custom resource always has a dot.
-  const depth = segments[0] === 'services' || segments[0]!.includes('.') ? 2 : 1;
+  const depth = segments[0] === (root ? 'oauth' : 'services') || segments[0]!.includes('.') ? 2 : 1;
   const rest = segments.slice(depth);
   if (rest.length < 1 || rest.length > 2 || segments.includes('')) return undefined;
-  const resource = segments.slice(0, depth).join('/');
+  const resource = root + segments.slice(0, depth).join('/');
   return rest.length === 1 ? { resource, name: rest[0]! } : { resource, namespace: rest[0]!, name: rest[1]! };
 }
 
 export const formatObjectKey = (prefix: string, { resource, namespace, name }: ObjectKey): string =>
-  prefix + Buffer.from([resource, ...(namespace === undefined ? [] : [namespace]), name].join('/')).toString('latin1');
+  (isOfOpenShift(resource) ? '' : prefix) +
+  Buffer.from([resource, ...(namespace === undefined ? [] : [namespace]), name].join('/')).toString('latin1');
 
 /** The key of the CRD of a custom resource. Undefined for a built-in resource. */
 export function crdKeyOf({ resource }: Pick<ObjectKey, 'resource'>): ObjectKey | undefined {
   const [group, plural] = resource.split('/');
-  const isCustom = plural !== undefined && !builtInResources.has(resource);
+  const isCustom = plural !== undefined && !builtInResources.has(resource) && !isOfOpenShift(resource);
   return isCustom ? { resource: crdResource, name: `${plural}.${group}` } : undefined;
+}
+
+/** `PLURAL.GROUP`, for a resource whose kind alone may mean another one. */
+export function qualifyResource({ resource }: Pick<ObjectKey, 'resource'>): string | undefined {
+  const names = openShiftResources.get(resource);
+  return names ? `${names.plural}.${names.group}` : crdKeyOf({ resource })?.name;
 }
 
 /** The names that CRDs give their resources, by the path of their keys: see `readCustomKinds`. */
@@ -81,7 +98,7 @@ export interface KindHints {
 }
 
 function namesOf(resource: string, { kind, customKinds }: KindHints): KindNames {
-  const known = builtInResources.get(resource) ?? customKinds?.get(resource);
+  const known = builtInResources.get(resource) ?? openShiftResources.get(resource) ?? customKinds?.get(resource);
   if (known !== undefined) return known;
   const [plural = '', group = ''] = resource.split('/').reverse();
   return { kind: kind ?? (group === '' ? plural : `${plural}.${group}`), plural, group, aliases: [] };
@@ -120,18 +137,7 @@ export function parseObjectName(typed: string): { readonly kind?: string; readon
 
 /** `etcdPrefix` is not looked at here: `parseObjectKey` has taken it off. */
 export function matchesSelector(selector: ObjectSelector, key: ObjectKey, hints: KindHints = {}): boolean {
-  return matchesWith(selector, key, (typed) => matchesKind(typed, key, hints));
-}
-
-/** Before the value or the CRDs are read: false only if no hint could make `matchesSelector` true. */
-export function mayMatchSelector(selector: ObjectSelector, key: ObjectKey): boolean {
-  const isBuiltIn = builtInResources.has(key.resource);
-  return matchesWith(selector, key, (typed) =>
-    isBuiltIn ? matchesKind(typed, key) : !builtInWords.has(typed.toLowerCase()),
-  );
-}
-
-function matchesWith(selector: ObjectSelector, key: ObjectKey, isKind: (typed: string) => boolean): boolean {
+  const isKind = (typed: string) => matchesKind(typed, key, hints);
   const { namespaces = [], kinds = [], names = [] } = selector;
   const takesNamespace = key.resource === namespaceResource && kinds.length === 0 && names.length === 0;
   const namespace = takesNamespace ? key.name : key.namespace;

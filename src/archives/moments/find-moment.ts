@@ -5,7 +5,7 @@ import { firstSeen, POLL_MS, type RevisionTimes, resolveTime } from '../format/r
 import { ArchiveError } from '../format/types.ts';
 import type { MomentResult } from '../job-result.ts';
 import { type DigestOptions, inTurns } from '../state/digest/digest-file.ts';
-import type { StateHistory } from '../state/state-history.ts';
+import type { ChangeHistory, StateHistory } from '../state/state-history.ts';
 import { type Deletion, describeUnreadable, KeyDeletions } from './key-deletions.ts';
 
 /** How far the clock of a user or of the operator may be ahead of this machine's. */
@@ -77,7 +77,7 @@ const formatUtc = (time: number): string => timestamp(new Date(time));
 
 /** The revision of a time or a number may be outside of the history. Throws `ARCHIVE_MOMENT_MISSING` if it is not known. */
 export async function findRevision(
-  history: StateHistory,
+  history: ChangeHistory,
   times: RevisionTimes,
   moment: Moment,
   signal: AbortSignal | undefined,
@@ -98,7 +98,7 @@ export async function findRevision(
 }
 
 async function findBeforeDeletion(
-  history: StateHistory,
+  history: ChangeHistory,
   { key, notBefore = 0 }: Extract<Moment, { kind: 'beforeDeletion' }>,
   signal: AbortSignal | undefined,
 ): Promise<FoundRevision> {

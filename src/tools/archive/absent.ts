@@ -17,7 +17,7 @@ export async function expectNamed(past: Past, selected: Selected, found: readonl
   if (selected.of === 'keys') throw new Error(`${absent}. Use --prefix to list keys, or --at for another moment`);
   const { namespaces = [], etcdPrefix } = selected.selector;
   // Throws with the nearest names, if the history has no such object at all.
-  await findObject(past.history, name, { namespace: namespaces[0], etcdPrefix, signal });
+  await findObject(past.decrypted, name, { namespace: namespaces[0], etcdPrefix, signal });
   throw new Error(`${absent}, but at another one. Use --at`);
 }
 
@@ -31,8 +31,8 @@ export async function describeEmpty(past: Past, { of, isWanted }: Selected, sign
 }
 
 /** For each key that was deleted by then, the revision at which its last deletion began. Sorted. */
-async function findEarlierDeletions({ history, revision }: Past, isWanted: IsWanted, signal: AbortSignal) {
-  const deletions = await findDeletions(history, 0, isWanted, signal);
+async function findEarlierDeletions({ decrypted, revision }: Past, isWanted: IsWanted, signal: AbortSignal) {
+  const deletions = await findDeletions(decrypted, 0, isWanted, signal);
   return [...deletions.values()]
     .flatMap((all) => all.findLast(({ ended }) => ended !== undefined && ended <= revision)?.began ?? [])
     .sort((a, b) => a - b);

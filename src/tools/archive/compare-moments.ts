@@ -1,10 +1,10 @@
 /** Finds the keys whose values differ between two moments. It keeps a hash of each selected value, and no value. */
 import { createHash } from 'node:crypto';
 import { type IsWanted, type ListedKey, mapKeysAt } from '../../archives/state/records-at.ts';
-import type { StateHistory } from '../../archives/state/state-history.ts';
+import type { ChangeHistory } from '../../archives/state/state-history.ts';
 
 export interface Side {
-  readonly history: StateHistory;
+  readonly history: ChangeHistory;
   readonly revision: number;
   readonly isWanted: IsWanted;
 }

@@ -29,7 +29,7 @@ export const diff = (command: DiffCommand, io: Terminal, signal: AbortSignal): P
     const [since, until] = [from.past.revision, to.past.revision];
     if (command.until !== undefined && since > until)
       throw new UsageError(`--since is revision ${since}, which is after revision ${until} of --until: swap them`);
-    const toSide = ({ past, selected }: View) => ({ ...past, isWanted: selected.isWanted });
+    const toSide = ({ past, selected }: View) => ({ ...past, history: past.decrypted, isWanted: selected.isWanted });
     const differences = await compareMoments(toSide(from), toSide(to), signal);
     const { output } = command;
     if (differences.length === 0 && output !== 'json')

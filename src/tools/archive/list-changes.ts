@@ -1,7 +1,13 @@
 /** Selects the changes in a history, and says how to undo the last one: for `raftsman archive log` and the plugin's `changes`. */
 
 import { type RevisionTimes, reachedAt } from '../../archives/format/revision-times.ts';
-import { findEtcdPrefixes, isLandmarkKey, kindOfKey, parseObjectKey } from '../../archives/kubernetes/object-keys.ts';
+import {
+  findEtcdPrefixes,
+  isBelowPrefix,
+  isLandmarkKey,
+  kindOfKey,
+  parseObjectKey,
+} from '../../archives/kubernetes/object-keys.ts';
 import { type Deletion, describeUnreadable, KeyDeletions } from '../../archives/moments/key-deletions.ts';
 import { type DigestedRecord, inTurns } from '../../archives/state/digest/digest-file.ts';
 import type { ChangeHistory, OnChange } from '../../archives/state/state-history.ts';
@@ -99,7 +105,7 @@ function makeObjectLookup(prefixes: readonly string[]): (key: Buffer) => Changed
   return (bytes) => {
     const key = bytes.toString('latin1');
     // The prefix of one Kubernetes may be below that of another, and is sorted after it.
-    const prefix = prefixes.findLast((one) => key.startsWith(one));
+    const prefix = prefixes.findLast((one) => isBelowPrefix(one, key));
     const parsed = prefix === undefined ? undefined : parseObjectKey(prefix, key);
     return parsed && { ...parsed, kind: kindOfKey(parsed), etcdPrefix: prefixes.length > 1 ? prefix : undefined };
   };

@@ -1,5 +1,5 @@
 /** The commands that undo the last change that `raftsman archive log` has listed, the gentlest first. Pure. */
-import { crdKeyOf } from '../../archives/kubernetes/object-keys.ts';
+import { qualifyResource } from '../../archives/kubernetes/object-keys.ts';
 import { formatKindAndName } from '../put-back/name-list.ts';
 import { isText } from './change-lines.ts';
 import type { LogCommand } from './history-flags.ts';
@@ -35,7 +35,7 @@ function toSelectorWords({ prefix }: LogCommand, { key, object, what }: WayBack)
   const { kind, name, namespace, resource, etcdPrefix } = object;
   const others = toFlags({ 'etcd-prefix': etcdPrefix });
   if (resource === 'namespaces' && what === 'deleted') return [...toFlags({ in: name }), ...others];
-  return [formatKindAndName({ kind, name, crd: crdKeyOf(object)?.name }), ...toFlags({ in: namespace }), ...others];
+  return [formatKindAndName({ kind, name, crd: qualifyResource(object) }), ...toFlags({ in: namespace }), ...others];
 }
 
 /** Members that run have no such way without an archive. */

@@ -43,13 +43,13 @@ export async function withLooking<T>(
   const decode: Decode = ({ key, value, modRevision }) => decodeObject(value, { key, modRevision, decryption });
   const selection = new Selection(command.selection, signal);
   const note = noteTo(io);
-  return withSource(command, io, signal, (source) => {
+  return withSource({ ...command, decryption }, io, signal, (source) => {
     const open = async (when: When, until?: Span['until']) => {
       const found = await source.at(when, selection.findKey);
       const past = until ? await source.withLaterChanges(found, until) : found;
       const isFound = typeof when === 'string' || (when !== undefined && 'time' in when);
       if (isFound || kind === 'cluster') note(`reading ${describePast(past)}`);
-      return { past, selected: await selection.in(past.history) };
+      return { past, selected: await selection.in(past.decrypted) };
     };
     return work({ io, signal, open, decode, note });
   });

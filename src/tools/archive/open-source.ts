@@ -5,12 +5,14 @@ import { readBytes } from '../../archives/format/file.ts';
 import { expectRevision, type Moment, momentMissing } from '../../archives/format/moment.ts';
 import { type RevisionTimes, resolveTime } from '../../archives/format/revision-times.ts';
 import type { Keys } from '../../archives/format/types.ts';
+import { decryptHistory } from '../../archives/kubernetes/decrypted-history.ts';
+import type { Decryption } from '../../archives/kubernetes/decryption.ts';
 import { describeSpan, expectPast, findRevision } from '../../archives/moments/find-moment.ts';
 import { isBadArchive } from '../../archives/moments/newest-first.ts';
 import { extendPlan, planSpan, type Span } from '../../archives/moments/plan-span.ts';
 import { tryPlans } from '../../archives/moments/try-plans.ts';
 import { type MomentPlan, type OpenedHistory, openHistory, unpackHistory } from '../../archives/state/open-history.ts';
-import type { StateHistory } from '../../archives/state/state-history.ts';
+import type { ChangeHistory, StateHistory } from '../../archives/state/state-history.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import type { HistoryCommand, When } from './history-flags.ts';
 import { openNamedKeys } from './named-keys.ts';
@@ -23,6 +25,8 @@ interface Opened extends Partial<Pick<OpenedHistory, 'file' | 'summary'>> {
   /** Present if it is from a store. */
   readonly plan?: MomentPlan;
   readonly history: StateHistory;
+  /** The same, with the values that `--encryption-config` opens. For each step that looks into values. */
+  readonly decrypted: ChangeHistory;
   readonly times: RevisionTimes;
   /** The key of the archive, if it is in a store and has the whole history. */
   readonly key?: string;
@@ -37,7 +41,7 @@ export interface Past extends Omit<Opened, 'close'> {
 }
 
 /** Finds the key whose deletion `before-deletion` means. */
-export type FindKey = (history: StateHistory) => Promise<string>;
+export type FindKey = (history: ChangeHistory) => Promise<string>;
 
 /** The histories of a source. The archives of a cluster have several, and each moment may be in another one. */
 export class OpenedSource {
@@ -46,15 +50,22 @@ export class OpenedSource {
   readonly #signal: AbortSignal;
   readonly #store: Store | undefined;
   readonly #keys: Keys | undefined;
+  readonly #decryption: Decryption | undefined;
   /** By the objects that they are made of. */
   readonly #opened = new Map<string, Opened>();
 
-  constructor(source: Source, io: Terminal, signal: AbortSignal, access: { store?: Store; keys?: Keys }) {
+  constructor(
+    source: Source,
+    io: Terminal,
+    signal: AbortSignal,
+    access: { store?: Store; keys?: Keys; decryption?: Decryption },
+  ) {
     this.#source = source;
     this.#io = io;
     this.#signal = signal;
     this.#store = access.store;
     this.#keys = access.keys;
+    this.#decryption = access.decryption;
   }
 
   /**
@@ -130,7 +141,7 @@ export class OpenedSource {
   }
 
   async #findIn(opened: Opened, moment: Moment, findKey: FindKey): Promise<Past> {
-    const { history, times } = opened;
+    const { decrypted: history, times } = opened;
     if (moment.kind === 'time' && resolveTime(times, moment.time).revision === undefined)
       throw momentMissing(
         `it is not known which revision was reached at ${new Date(moment.time).toISOString()}. The source has ${describeSpan(history, times)}. Name a revision, or before-deletion: raftsman archive log lists the changes`,
@@ -186,8 +197,11 @@ export class OpenedSource {
     }));
   }
 
-  async #openOnce(name: string, open: () => Promise<Opened>): Promise<Opened> {
-    const opened = this.#opened.get(name) ?? (await open());
+  async #openOnce(name: string, open: () => Promise<Omit<Opened, 'decrypted'>>): Promise<Opened> {
+    const known = this.#opened.get(name);
+    if (known !== undefined) return known;
+    const stored = await open();
+    const opened = { ...stored, decrypted: decryptHistory(stored.history, this.#decryption) };
     this.#opened.set(name, opened);
     return opened;
   }
@@ -207,14 +221,14 @@ function toMoment(when: NonNullable<When>): Moment {
 }
 
 export async function withSource<T>(
-  { source, keys: named }: HistoryCommand,
+  { source, keys: named, decryption }: HistoryCommand & { readonly decryption?: Decryption },
   io: Terminal,
   signal: AbortSignal,
   work: (opened: OpenedSource) => Promise<T>,
 ): Promise<T> {
   const keys = await openNamedKeys(named);
   const place = 'manifest' in source ? await openStoreAt(source, io) : undefined;
-  const opened = new OpenedSource(source, io, signal, { store: place?.store, keys: keys ?? place?.keys });
+  const opened = new OpenedSource(source, io, signal, { store: place?.store, keys: keys ?? place?.keys, decryption });
   try {
     return await work(opened);
   } finally {

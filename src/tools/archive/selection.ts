@@ -8,7 +8,7 @@ import {
   parseObjectName,
 } from '../../archives/kubernetes/object-keys.ts';
 import type { IsWanted } from '../../archives/state/records-at.ts';
-import type { StateHistory } from '../../archives/state/state-history.ts';
+import type { ChangeHistory } from '../../archives/state/state-history.ts';
 import { UsageError } from './flag-table.ts';
 import type { TypedSelection } from './history-flags.ts';
 
@@ -38,21 +38,21 @@ const toLatin1 = (text: string): string => Buffer.from(text).toString('latin1');
 export class Selection {
   readonly #typed: TypedSelection;
   readonly #signal: AbortSignal;
-  readonly #found = new WeakMap<StateHistory, Selected>();
+  readonly #found = new WeakMap<ChangeHistory, Selected>();
 
   constructor(typed: TypedSelection, signal: AbortSignal) {
     this.#typed = typed;
     this.#signal = signal;
   }
 
-  async in(history: StateHistory): Promise<Selected> {
+  async in(history: ChangeHistory): Promise<Selected> {
     const selected = this.#found.get(history) ?? (await select(this.#typed, history, this.#signal));
     this.#found.set(history, selected);
     return selected;
   }
 
   /** The key whose deletion `before-deletion` means: the one that is named, or else that of the one namespace. */
-  readonly findKey = async (history: StateHistory): Promise<string> => {
+  readonly findKey = async (history: ChangeHistory): Promise<string> => {
     const { words, namespaces, etcdPrefix } = this.#typed;
     const selected = await this.in(history);
     const isOfNamespace = selected.names.length === 0 && namespaces.length === 1;
@@ -68,7 +68,7 @@ export class Selection {
 }
 
 /** Without a flag that tells, words are keys if they begin with a slash, if the history has such a key, or if it has no Kubernetes. */
-async function select(typed: TypedSelection, history: StateHistory, signal: AbortSignal): Promise<Selected> {
+async function select(typed: TypedSelection, history: ChangeHistory, signal: AbortSignal): Promise<Selected> {
   const { words, namespaces, etcdPrefix } = typed;
   const key = words.find((word) => word.startsWith('/'));
   if (namespaces.length > 0 || etcdPrefix !== undefined || typed.isOfObjects) {
@@ -79,7 +79,7 @@ async function select(typed: TypedSelection, history: StateHistory, signal: Abor
   if (words.length === 0 || key !== undefined) return selectKeys(typed);
   const first = Buffer.from(words[0]!);
   let isKey = false;
-  const changes: StateHistory['changes'] = (onChange) =>
+  const changes: ChangeHistory['changes'] = (onChange) =>
     history.changes((buffer, record, revision, isDeletion, readValue) => {
       const { keyAt, keyEnd } = record;
       isKey ||= keyEnd - keyAt === first.length && first.compare(buffer, keyAt, keyEnd) === 0;

@@ -15,7 +15,7 @@ import { extendPlan } from '../../archives/moments/plan-span.ts';
 import { tryPlans } from '../../archives/moments/try-plans.ts';
 import { type MomentPlan, type OpenedHistory, openHistory } from '../../archives/state/open-history.ts';
 import { readKeysAt } from '../../archives/state/records-at.ts';
-import type { StateHistory } from '../../archives/state/state-history.ts';
+import type { ChangeHistory, StateHistory } from '../../archives/state/state-history.ts';
 import { environmentOf, type StorePart } from '../../archives/stores/source-and-target.ts';
 import type { LiveKeys } from '../../engines/live-keys.ts';
 import { PutBackError } from '../put-back/put-back-way.ts';
@@ -165,7 +165,7 @@ const fields = { etcdPrefix: 'spec.target.objects.etcdPrefix', namespace: 'spec.
 /** Turns the deletion of `KIND/NAME` into that of its key. The keys of Kubernetes begin with a slash. */
 async function resolveName(
   moment: Moment,
-  history: StateHistory,
+  history: ChangeHistory,
   request: SourceRequest,
   check?: typeof expectDeleted,
 ): Promise<Moment> {
@@ -199,7 +199,7 @@ async function resolveName(
 async function expectDeleted(
   typed: string,
   { key, resource, namespace }: FoundObject,
-  history: StateHistory,
+  history: ChangeHistory,
   { job: { given, signal }, live, selection }: SourceRequest,
 ): Promise<void> {
   const { names, etcdPrefix } = selection.objects!;

@@ -4,6 +4,7 @@ import { COLLECTOR_PROBE } from '../../api/put-back.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import { findKubernetes } from '../../archives/kubernetes/find-object.ts';
 import { crdKeyOf, crdResource, namespaceResource } from '../../archives/kubernetes/object-keys.ts';
+import { openShiftTokens } from '../../archives/kubernetes/openshift-resources.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { timeText } from '../archive/change-lines.ts';
 import { type DeletedObject, listDeletedObjects } from '../archive/deleted-objects.ts';
@@ -117,6 +118,7 @@ function chooseListed(all: readonly DeletedObject[], isInside: boolean): Deleted
     (one) =>
       !one.ownerUids.some((uid) => (byUid.get(uid)?.began ?? Number.POSITIVE_INFINITY) <= one.began) &&
       !PASSING.test(one.resource) &&
+      !openShiftTokens.includes(one.resource) &&
       !one.name.startsWith(COLLECTOR_PROBE) &&
       !wentWith(one, definitions.get(crdKeyOf(one)?.name ?? '')) &&
       (isInside || !wentWith(one, namespaces.get(one.namespace ?? ''))),

@@ -1,5 +1,5 @@
 /** An object of Kubernetes, in the words that `undelete` takes. Pure. */
-import { kindOfKey, matchesKind, type ObjectKey } from '../../archives/kubernetes/object-keys.ts';
+import { kindOfKey, matchesKind, type ObjectKey, qualifyResource } from '../../archives/kubernetes/object-keys.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { quoteWord } from '../../operator/overview/context-flag.ts';
 import type { Named } from '../../operator/overview/shown.ts';
@@ -9,7 +9,9 @@ type Located = ObjectKey & { readonly etcdPrefix?: string | undefined };
 
 /** `deployment/web --in shop`. A custom resource has its group, since its kind alone may mean another one. */
 export function formatObject({ resource, name, namespace, etcdPrefix }: Located): string {
-  const kind = matchesKind('crd', { resource }) ? 'crd' : kindOfKey({ resource }).toLowerCase();
+  const kind = matchesKind('crd', { resource })
+    ? 'crd'
+    : (qualifyResource({ resource }) ?? kindOfKey({ resource }).toLowerCase());
   const words = [
     `${kind}/${name}`,
     ...(namespace === undefined ? [] : ['--in', namespace]),

@@ -27,6 +27,8 @@ export interface ChosenObjects extends Pick<Plan, 'period' | 'deletedBefore'> {
   /** Objects that the user may expect, and that are not selected. */
   readonly passedOver: readonly (readonly [ObjectFacts, LeftOutReason])[];
   readonly findDoubts: (one: ObjectFacts) => Warning['reason'][];
+  /** The revision that an object is taken from. */
+  readonly findMoment: (one: ObjectFacts) => number;
 }
 
 /** One command, or one prune, deletes its objects within this time. */
@@ -76,6 +78,7 @@ export async function chooseAtMoment(choosing: Choosing): Promise<ChosenObjects>
     selected: select(),
     passedOver: missed.filter(({ key }) => !objects.has(key)).map((one) => [one, 'DeletedBefore']),
     findDoubts: () => [],
+    findMoment: () => revision,
     ...(missed.length > 0 && {
       deletedBefore: 1 + missed.reduce((least, { key }) => Math.min(least, moments.get(key)!), revision),
     }),
@@ -129,6 +132,7 @@ export async function chooseDeleted(choosing: Choosing, end: DeletionsEnd): Prom
     passedOver: others
       .filter((one) => !selected.wanted.has(one) && !selected.needed.has(one) && (isGone(one) || named.has(one)))
       .map((one) => [one, one.isTerminating ? 'WasTerminating' : isGone(one) ? 'DeletedLater' : 'Exists']),
+    findMoment: ({ key }) => moments.get(key) ?? readUntil,
     findDoubts: (one) => [
       ...(deletedAgain.has(one.key) ? (['DeletedTwice'] as const) : []),
       ...(unseen.has(one) && !moments.has(one.key) ? (['DeletionNotInSource'] as const) : []),

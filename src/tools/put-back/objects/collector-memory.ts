@@ -8,6 +8,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { timestamp } from '../../../api/conditions.ts';
 import { COLLECTOR_PROBE } from '../../../api/put-back.ts';
 import { crdKeyOf, formatObjectKey } from '../../../archives/kubernetes/object-keys.ts';
+import { OPENSHIFT_PREFIX } from '../../../archives/kubernetes/openshift-resources.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { type Kubernetes, LiveObjects, toFacts } from './live-objects.ts';
 import { type ObjectFacts, type Owner, plain } from './object-facts.ts';
@@ -20,7 +21,17 @@ const ownersPerProbe = 200;
 const patience = { seconds: 60, secondsPerOwner: 0.25 };
 const systemNamespace = 'kube-system';
 
-const workloads = ['deployments', 'replicasets', 'statefulsets', 'daemonsets', 'jobs', 'cronjobs', 'controllers'];
+const workloads = [
+  'deployments',
+  'replicasets',
+  'statefulsets',
+  'daemonsets',
+  'jobs',
+  'cronjobs',
+  'controllers',
+  `${OPENSHIFT_PREFIX}deploymentconfigs`,
+  `${OPENSHIFT_PREFIX}buildconfigs`,
+];
 
 /** One way in which dependents name an object. The collector remembers each `apiVersion` apart. */
 export interface Reference {

@@ -2,6 +2,7 @@
 import { kmsAdvice, type LeftOutReason } from '../../../api/put-back-reasons.ts';
 import { isUnderKey } from '../../../archives/kubernetes/decryption.ts';
 import { crdKeyOf, crdResource, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
+import { OPENSHIFT_PREFIX, openShiftTokens } from '../../../archives/kubernetes/openshift-resources.ts';
 import { PutBackError } from '../put-back-way.ts';
 import {
   claimResource,
@@ -55,6 +56,8 @@ const describingPresent = new Set([
   'ranges',
   'resourceslices',
   'volumeattachments',
+  `${OPENSHIFT_PREFIX}rangeallocations`,
+  ...openShiftTokens,
 ]);
 const generated = new Set(['pods', 'services/endpoints', 'endpointslices']);
 const needingLook = new Set([serviceResource, volumeResource, crdResource, jobResource, ...ownWorkResources]);

@@ -5,7 +5,7 @@ import { raftCompaction, raftRecovery, raftRestore } from '../../../api/kinds.ts
 import { COLLECTOR_PROBE } from '../../../api/put-back.ts';
 import { builtInResources } from '../../../archives/kubernetes/built-in-resources.ts';
 import { fieldAt, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
-import { crdKeyOf, crdResource, type ObjectKey } from '../../../archives/kubernetes/object-keys.ts';
+import { crdResource, type ObjectKey, qualifyResource } from '../../../archives/kubernetes/object-keys.ts';
 import { findContent, splitFields } from '../../../archives/kubernetes/protobuf-fields.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
 import type { StoredKey } from '../../../archives/state/records-at.ts';
@@ -270,6 +270,6 @@ export function isSameObject(past: ObjectFacts, live: ObjectFacts): boolean {
 }
 
 export function toNamed({ kind, resource, namespace, name }: ObjectFacts): Named {
-  const crd = crdKeyOf({ resource })?.name;
+  const crd = qualifyResource({ resource });
   return { kind, namespace, name, ...(crd && { crd }) };
 }

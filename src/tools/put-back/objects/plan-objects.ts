@@ -1,6 +1,7 @@
 /** Reads source and cluster, and makes the plan. Writes nothing. */
 
 import type { LeftOutReason } from '../../../api/put-back-reasons.ts';
+import { ArchiveError } from '../../../archives/format/types.ts';
 import { findKubernetes } from '../../../archives/kubernetes/find-object.ts';
 import { namespaceResource, parseObjectKey } from '../../../archives/kubernetes/object-keys.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
@@ -13,6 +14,7 @@ import { formatServerLeases, type Kubernetes, LiveObjects } from './live-objects
 import { claimResource, type ObjectFacts, toNamed } from './object-facts.ts';
 import type { PastObjects } from './past-objects.ts';
 import { findPerhapsOwned } from './select-objects.ts';
+import { findStoredElsewhere } from './stored-elsewhere.ts';
 
 export interface ObjectsPlan extends Plan {
   readonly source: Past;
@@ -34,12 +36,17 @@ export async function planObjects(
   const { etcdPrefix, namespaces = [] } = selection;
   const fields = { etcdPrefix: 'etcdPrefix (--etcd-prefix)', namespace: 'namespaces (--in)' };
   const kubernetes = await findKubernetes(source.history, { etcdPrefix, fields, signal });
+  if (!kubernetes.hasNamespaces)
+    throw new ArchiveError(
+      'ARCHIVE_KUBERNETES_MISSING',
+      `these data have no namespaces below ${kubernetes.prefix}, and objects cannot be put back safely without them. If this etcd has only some kinds, create the objects from the output of raftsman archive get --clean --etcd-prefix ${kubernetes.prefix}`,
+    );
   const cluster = new LiveObjects(live, kubernetes, base);
   const isWanted = wantNamespaces(kubernetes, namespaces);
   const check = (past: PastObjects) => expectSameKubernetes(past, cluster);
   const choosing = { selection, source, history: source.history, kubernetes, cluster, base, isWanted, check, signal };
   const end = findDeletionsEnd(selection);
-  const { past, selected, passedOver, findDoubts, ...revisions } = await (end
+  const { past, selected, passedOver, findDoubts, findMoment, ...revisions } = await (end
     ? chooseDeleted(choosing, end)
     : chooseAtMoment(choosing));
   const { wanted, needed } = selected;
@@ -61,6 +68,12 @@ export async function planObjects(
   for (const one of perhapsOwned) if (!existing.has(one.key)) reasons.set(one, 'PerhapsOwned');
   for (const one of expired) reasons.set(one, 'Expired');
   for (const [one, reason] of passedOver) reasons.set(one, reason);
+  const wholes = [...wanted].filter(({ resource }) => resource === namespaceResource);
+  const elsewhere = await findStoredElsewhere(
+    choosing,
+    new Map(wholes.map((one) => [one.name, findMoment(one)])),
+    live,
+  );
 
   const objects = [...comesBack];
   return {
@@ -76,7 +89,7 @@ export async function planObjects(
     preview: {
       isAtomic: objects.length <= 1,
       comesBack: objects.map(toNamed),
-      leftOut: [...reasons].map(([one, reason]) => ({ ...toNamed(one), reason })),
+      leftOut: [...reasons].map(([one, reason]) => ({ ...toNamed(one), reason })).concat(elsewhere),
       warnings: [
         ...findWarnings({ past, present, comesBack }),
         ...objects.flatMap((one) => findDoubts(one).map((reason): Warning => ({ ...toNamed(one), reason }))),

@@ -1,5 +1,6 @@
 /** What a real garbage collector cannot be made to do. The twins in test/e2e meet the real one. */
 import { expect, test } from '@jest/globals';
+import { parseObjectKey } from '../../../../src/archives/kubernetes/object-keys.ts';
 import type { LiveKeys } from '../../../../src/engines/live-keys.ts';
 import { CollectorMemory, listReferences } from '../../../../src/tools/put-back/objects/collector-memory.ts';
 import { PastObjects } from '../../../../src/tools/put-back/objects/past-objects.ts';
@@ -20,6 +21,11 @@ test('workloads, custom resources and known owners are proven, under each versio
     'parent v2',
     'web v1',
   ]);
+});
+
+test("OpenShift's workloads are proven too", () => {
+  const config = { ...web, ...parseObjectKey('/kubernetes.io/', '/openshift.io/deploymentconfigs/shop/web') };
+  expect(listReferences(new PastObjects([config]), new Set([config]))).toMatchObject([{ object: config }]);
 });
 
 test.each([
