@@ -22,7 +22,12 @@ import { expectPutBackSupport } from './put-back-support.ts';
 import { awaitedValue, follow, report } from './runs.ts';
 import { explained } from './screen.ts';
 import { Failure, type Session } from './session.ts';
-import { formatDirectPutBack, formatEarlierUndelete, formatLaterUndeletes } from './undelete-advice.ts';
+import {
+  formatDirectPutBack,
+  formatEarlierUndelete,
+  formatLaterUndeletes,
+  formatVolumeUndeletes,
+} from './undelete-advice.ts';
 import { UsageError } from './usage.ts';
 
 /** The cluster, if a part of its data can be put back. */
@@ -249,6 +254,8 @@ async function reportEnd(session: Session, run: Live<RaftRestore>): Promise<void
     tellEarlier(session, run);
     const later = formatLaterUndeletes(run, names);
     if (later.length > 0) screen.tell('When their pods run, get the objects that were not written:', ...later);
+    const volumes = formatVolumeUndeletes(run, names);
+    if (volumes.length > 0) screen.tell('To stop the deletion of the volumes:', ...volumes);
     if (putBack?.written ? putBack.written.count + putBack.written.alreadyThere > 0 : putBack?.mayHaveWritten)
       tellUndo(session, run);
   };

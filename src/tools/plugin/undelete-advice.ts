@@ -22,6 +22,14 @@ export function formatLaterUndeletes(run: RaftRestore, { warning = [] }: NameLis
   return warning.filter(isWithheld).map((one) => formatFurtherUndelete(run, [formatKindAndName(one)]));
 }
 
+/** The warning names the claim. Its volume is among the objects whose deletion had already begun. */
+export function formatVolumeUndeletes(run: RaftRestore, names: NameList = {}): string[] {
+  if (!names.warning?.some(({ reason }) => reason === 'VolumeTerminating')) return [];
+  return (names['left out'] ?? [])
+    .filter(({ kind, crd, reason }) => kind === 'PersistentVolume' && !crd && reason === 'WasTerminating')
+    .map((one) => formatFurtherUndelete(run, [formatKindAndName(one)]));
+}
+
 /** Another selection, with the cluster, the store and the history of this run. */
 function formatFurtherUndelete(run: RaftRestore, selection: readonly string[]): string {
   const { storeName: store, clusterId } = run.spec.source.moment ?? {};

@@ -3,9 +3,11 @@
  *
  * @needs root conda go
  */
+import { execFile } from 'node:child_process';
 import { Readable } from 'node:stream';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { parse } from 'yaml';
+import { tool } from '../../../../hack/kubernetes/go-build.ts';
 import type { Manifest, ResourceType } from '../../../../src/kube/objects.ts';
 import { undelete } from '../../../../src/tools/plugin/undelete.ts';
 import { patientClient } from '../../../etcd/client.ts';
@@ -38,6 +40,14 @@ function type(ground: Ground, line: string, onQuestion?: () => Promise<unknown>)
   };
   const words = line.replace(/^\s*kubectl raftsman | -n \S+/g, '');
   return start({ server, namespace: ground.namespace }, run, words, { answer: onQuestion && 'y' });
+}
+
+/** Runs a line that begins with `kubectl`, in the second Kubernetes. */
+async function paste(line: string, input?: string): Promise<string> {
+  const env = { ...process.env, KUBECONFIG: kubernetes.kubeconfig };
+  const running = promisify(execFile)(await tool('kubectl'), line.replace(/^kubectl /, '').split(' '), { env });
+  running.child.stdin!.end(input);
+  return (await running).stdout;
 }
 
 /** Each story has an operator of its own, and a namespace of this name in the second Kubernetes. */
@@ -157,8 +167,51 @@ for (const name of ['set-first', 'claim-first'])
       await type(ground, `${findLine(printed, /statefulset\/db/)} --yes`).ended;
       await expectBack(set, claim);
       await until(isBound);
+
+      const second = type(ground, `${findLine(printed, /\/data-db-0/)} --yes`);
+      await expect(second.ended).rejects.toThrow('nothing to put back. Left out: Exists 1. Nothing was changed');
+      await expectBack(set, claim);
+      expect(await isBound()).toBe(true);
     }),
   );
+
+test.concurrent(
+  'the printed undo deletes a custom resource, and not its built-in namesake',
+  story('namesakes', async (ground, { make }) => {
+    await kubernetes.define('NetworkPolicy');
+    const builtIn = await make('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec: { podSelector: {} } });
+    const custom = await make('shop.test/v1', 'NetworkPolicy', 'deny');
+    await kubernetes.remove(custom);
+    const listed = await type(ground, 'undelete c --in namesakes').ended;
+    const { told } = await type(ground, `${findLine(listed.printed, /\/deny/)} --yes`).ended;
+    await expectBack(builtIn, custom);
+
+    const { printed } = await type(ground, findLine(told, /undelete .* undo /)).ended;
+    const context = (await paste('kubectl config current-context')).trim();
+    await paste(printed.trim().replace('CONTEXT', context));
+    expect(await kubernetes.get(custom)).toBeUndefined();
+    await expectBack(builtIn);
+  }),
+);
+
+test.concurrent(
+  'a claim whose volume was deleted first comes with the command that rescues the volume',
+  story('in-use', async (ground, { make }) => {
+    const volume = await kubernetes.create(describeVolume('in-use', 'data', 'Delete'));
+    const held = { finalizers: ['shop.test/in-use'] };
+    const claim = await make('v1', 'PersistentVolumeClaim', 'data', { spec: claimSpec }, held);
+    const both = 'pv/in-use-data pvc/data -n in-use';
+    const readStates = async () => (await paste(`kubectl get ${both}`)).match(/Bound|Terminating/g);
+    await until(async () => (await readStates())?.length === 2);
+    await paste(`kubectl delete ${both} --wait=false`);
+
+    const { told } = await type(ground, 'undelete c pvc/data --in in-use --yes').ended;
+    expect(await readStates()).toEqual(['Terminating', 'Bound']);
+    await type(ground, `${findLine(told, /undelete .* persistentvolume\/in-use-data/)} --yes`).ended;
+    expect(await readStates()).toEqual(['Bound', 'Bound']);
+    await expectBack(volume, claim);
+  }),
+);
 
 test.concurrent(
   'an overwritten object and a mistyped name get their answers from the first Job',
@@ -170,9 +223,9 @@ test.concurrent(
     const exists = type(ground, 'undelete c cm/app --in answers --name exists');
     await expect(exists.ended).rejects.toThrow('cm/app exists');
     expect((await ground.get(kinds.restore, 'exists'))?.status?.putBack?.job).toBe('exists-put-1');
-    const [get = '', replace] = findLine(exists.screen.told.join('\n'), /--clean/).split(' | ');
-    expect(replace).toBe('kubectl replace -f -');
-    await kubernetes.call('PUT', objectPath(app), parse((await archive(...get.split(' ').slice(2))).out));
+    const [get = '', replace = ''] = findLine(exists.screen.told.join('\n'), /--clean/).split(' | ');
+    await paste(replace, (await archive(...get.split(' ').slice(2))).out);
+    await expectBack(app);
     expect((await kubernetes.get(app)).data).toEqual({ mode: 'good' });
 
     const mistyped = type(ground, 'undelete c cm/setings --in answers --name mistyped');

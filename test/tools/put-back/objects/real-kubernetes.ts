@@ -91,6 +91,7 @@ export async function startKubernetes(name: string) {
 
   return {
     live,
+    kubeconfig: cluster.kubeconfig,
     etcdUrl: endpoints[0]!.url,
     /** One value that the API server cannot read makes the list of its kind fail. */
     async listEveryKind() {
