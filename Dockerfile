@@ -24,7 +24,7 @@ RUN node esbuild.config.js /app && cp LICENSE /app && mkdir /app/compiled && \
 
 FROM ${BASE}
 ARG BASE
-ARG VERSION=0.3.0
+ARG VERSION=0.4.0
 ARG SOURCE=
 ARG REVISION=
 ARG CREATED=
