@@ -18,8 +18,12 @@ import { isVerb, parsePluginCommand } from '../../src/tools/plugin/plugin-flags.
 const unchecked: Readonly<Record<string, string>> = {
   etcdctl: 'etcd’s own client: test/compat and test/e2e run it against members',
   etcdutl: 'etcd’s own tool: test/e2e runs it over archives',
+  etcd: 'test/tools/archive/behind-kms.long.integration.test.ts types its command',
+  'kube-apiserver': 'the same',
+  echo: 'the shell’s own',
   nomad: 'test/e2e/products.long.test.ts types its commands',
   consul: 'test/e2e/products.long.test.ts types its commands',
+  sed: 'no program of ours',
   awk: 'no program of ours',
   rm: 'no program of ours',
   mkdir: 'no program of ours',

@@ -1,4 +1,5 @@
 /** Keys of one prefix come back through the plugin while clients write, and that is undone. */
+
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { raftRestore } from '../../src/api/kinds.ts';
 import { patientClient } from '../etcd/client.ts';
@@ -7,6 +8,7 @@ import { differences, type KeyValue, readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { example, newNamespace, ready, removeNamespace } from './namespace.ts';
+import { commandsOf, pageOf } from './pages.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
 import { WRITTEN, Writers } from './writers.ts';
 
@@ -80,3 +82,17 @@ test.each(['Embedded', 'Etcd'])(
     }
   },
 );
+
+test('the recipe for a store inside the cluster prints keys; in the operator’s pod, the command names TMPDIR', async () => {
+  await kubectl.apply(example('cluster.yaml'));
+  await kubectl.apply(example('store-s3.yaml'));
+  await ready(kubectl, 'demo');
+  await until('a write', () => user.type('connect demo -- etcdctl put /shop/apples three'));
+  await kubectl.apply(example('snapshot.yaml'));
+  await kubectl.run(['wait', 'raftsnapshot/demo-first', '--for=condition=Complete', '--timeout=3m']);
+  const [block] = commandsOf(pageOf('docs/back-up/stores/s3.md'), 'A server that only your cluster can reach');
+  const recipe = block!.replace('default/demo', `${kubectl.namespace}/demo`);
+  expect(await user.reader.type(recipe)).toMatch(/\/shop\/apples.*three/s);
+  const inOperator = /^kubectl exec .*/m.exec(recipe)![0].replace('archives', '-n raftsman-system deployment/raftsman');
+  await expect(user.reader.type(inOperator)).rejects.toThrow('Set TMPDIR');
+});

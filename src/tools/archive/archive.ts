@@ -1,4 +1,6 @@
 import { createReadStream } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { parseChangeKey } from '../../archives/changes/change-keys.ts';
 import { describeChanges, readChanges } from '../../archives/changes/change-object.ts';
 import { changesEngine, isTaken } from '../../archives/format/check.ts';
@@ -242,6 +244,8 @@ function describeError(error: unknown): string {
   const { code, path, message } = error as NodeJS.ErrnoException;
   if (code === 'EEXIST') return `${message}: choose another name`;
   const plain = code === undefined ? undefined : ofSystem[code];
+  if (plain !== undefined && path?.replace(/[0-9a-f]{12}$/, '') === join(tmpdir(), 'raftsman-'))
+    return `the temporary folder ${tmpdir()} ${plain} (${code}). Set TMPDIR to a folder with room for the unpacked data`;
   if (plain !== undefined && path !== undefined) return `${path} ${plain} (${code})`;
   if (code === 'STORE_FOLDER_MISSING') return `${message}, or name its folder with --mount [${code}]`;
   // Codes of Raftsman are worth searching for. Those of the system are already in the message.

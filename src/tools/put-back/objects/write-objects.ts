@@ -66,7 +66,7 @@ export class ObjectsWriter {
     const waves = orderWrites(past, comesBack);
     const firstGate = waves.findIndex(({ stage }) => stage === 'gates');
     const withGates = firstGate < 0 ? [] : waves.splice(firstGate);
-    const remembered = await this.#writeWaves(waves, values);
+    const remembered = await this.#writeWaves(waves, values, this.#listUndeletedEarlier());
     // Gates alone do not wait: some pods only become ready once their configuration exists.
     if (waves.length > 0) await this.#waitForBackends([...comesBack].filter((one) => !present.objects.has(one.key)));
     if (withGates.length > 0) remembered.push(...(await this.#writeWaves(withGates, values)));
@@ -87,7 +87,11 @@ export class ObjectsWriter {
   }
 
   /** Returns the owners that the garbage collector may still take for deleted. */
-  async #writeWaves(waves: readonly Wave[], values: ReadonlyMap<string, Buffer>): Promise<ObjectFacts[]> {
+  async #writeWaves(
+    waves: readonly Wave[],
+    values: ReadonlyMap<string, Buffer>,
+    earlier: readonly ObjectFacts[] = [],
+  ): Promise<ObjectFacts[]> {
     for (const { pauseMs, families } of waves) {
       // Also after waves that had nothing to write: an earlier attempt may have written them just now.
       if (pauseMs > 0) await this.#pace.pause(pauseMs);
@@ -96,8 +100,20 @@ export class ObjectsWriter {
       });
     }
     const { past, kubernetes } = this.#plan;
-    const back = new Set(waves.flatMap(({ families }) => families.flat()).filter((one) => this.#back.has(one)));
+    const back = new Set([
+      ...earlier,
+      ...waves.flatMap(({ families }) => families.flat()).filter((one) => this.#back.has(one)),
+    ]);
     return new CollectorMemory(this.#live, kubernetes, this.#pace.pause).refresh(listReferences(past, back));
+  }
+
+  /** An undelete that stopped halfway has left these without a proof. They have their old uid under a new key. */
+  #listUndeletedEarlier(): ObjectFacts[] {
+    const { past, atBase } = this.#plan;
+    return past.all.filter((one) => {
+      const live = atBase.get(one.key);
+      return live && !live.isTerminating && isSameObject(one, live) && live.createRevision > one.createRevision;
+    });
   }
 
   /** A webhook without its pods can refuse all pods of the cluster, also its own. */

@@ -150,7 +150,7 @@ story('a run that dies after each transaction ends with the whole namespace', as
   await expectShop('dying', before);
 });
 
-story('a new plan finishes what an abandoned run has left', async () => {
+story('a new plan finishes what an abandoned run has left, and proves its owners too', async () => {
   const namespace = await createShop(kubernetes, 'half');
   const before = await readShop(kubernetes, 'half');
   const revision = await kubernetes.live.revision();
@@ -158,7 +158,17 @@ story('a new plan finishes what an abandoned run has left', async () => {
   const dying = interceptWrites((key) => key.includes('/databases/') && Promise.reject(new Error('died')));
   await expect((await kubernetes.plan({ namespaces: ['half'] }, revision)).write(dying)).rejects.toThrow('died');
   const plan = await kubernetes.plan({ namespaces: ['half'] }, revision);
-  expect(await plan.write(undefined, settleMs)).toMatchObject(untouched);
+  let probes = '';
+  const recording: LiveKeys = {
+    ...interceptWrites(() => {}),
+    change(changes) {
+      if (changes[0]!.key.includes('collector-probe')) probes += changes[0]!.value;
+      return kubernetes.live.change(changes);
+    },
+  };
+  const [database] = await kubernetes.list('shop.test/v1', 'Database', 'half');
+  expect(await plan.write(recording, settleMs)).toMatchObject({ ...untouched, warnings: [] });
+  expect(probes.includes(database.metadata.uid)).toBe(true);
   await expectShop('half', before);
 });
 
