@@ -55,7 +55,7 @@ export const warningReasons = {
   ClaimLost:
     'The volume of the claim was deleted, or belongs to another claim now. The claim will be Lost: its data are not in etcd.',
   VolumeTerminating:
-    'The volume of the claim is still bound and has its data, but it stays Terminating. To stop its deletion, undelete `pv/NAME` too.',
+    'The volume of the claim is still bound and has its data, but it stays Terminating. To stop its deletion, undelete the volume too.',
   VolumeReleased:
     'The volume of the claim has the reclaim policy Delete and was released, so its data may be gone. Set its policy to Retain now.',
   BackendNeeded:
