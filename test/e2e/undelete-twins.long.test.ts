@@ -1,12 +1,14 @@
 /** Of equal namespaces, all but one lose their objects and get them back. Then all get the same ordinary work, and must end alike. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { CONTROL_PLANE, readStorageAccess } from '../../hack/kubernetes/storage-access.ts';
+import { seeded } from '../member/raft/moves.ts';
+import { seedOfCommit } from '../setup/seeds.ts';
 import { patienceMs } from '../setup/until.ts';
 import { Kubectl } from './kubectl.ts';
 import { kubeconfig, localName, removeNamespace } from './namespace.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
 import { image } from './setup.ts';
-import { deleteShop, openShop } from './shop.ts';
+import { deleteShop, openShop, readShop } from './shop.ts';
 
 let kubectl: Kubectl;
 let user: PluginUser;
@@ -107,22 +109,58 @@ afterAll(async () => {
   await removeNamespace(kubectl);
 }, patienceMs);
 
+/** `SEED=` repeats a run. */
+const seed = Number(process.env['SEED'] || seedOfCommit());
+const random = seeded(seed);
+
+/** The owner is always among them: its loss is what the garbage collector remembers. */
+function drawObjects(): string[] {
+  const drawn = ['shop/shop'];
+  const workloads = ['deployment/web', 'statefulset/db', 'cronjob/report'];
+  const needs = ['pvc/data-db-0', 'secret/password-0', 'configmap/settings-0', 'service/db', 'serviceaccount/shop'];
+  for (const name of [...workloads, ...needs])
+    if (random() < 0.6) drawn.splice(Math.floor(random() * (drawn.length + 1)), 0, name);
+  return drawn;
+}
+
+const drawCascade = () => (random() < 0.5 ? 'background' : 'foreground');
+
+async function deleteObjects(twin: Kubectl, way: string, names: readonly string[], cascade: string): Promise<void> {
+  // A claim stays as long as its pod does, and an owner may have taken a later object along.
+  const flags = `--cascade=${cascade} --wait=false --ignore-not-found`;
+  if (way === 'by-label') {
+    await run(twin, `label ${names.join(' ')} stage=old`);
+    await run(twin, `delete ${names.map((name) => name.split('/')[0]).join(',')} --selector=stage=old ${flags}`);
+  } else for (const name of names) await run(twin, `delete ${name} ${flags}`);
+  const listLeft = () => run(twin, `get ${names.join(' ')} --ignore-not-found --output=name`);
+  await twin.until('the objects to go', patienceMs, async () => (await listLeft()) === '', listLeft);
+  await untilPods(twin, 0);
+}
+
 test.each([
-  ['by-label', ['shops,pvc --selector=app=db']],
-  ['one-by-one', ['deployment/web', 'secret/password-0', 'statefulset/db', 'shop/shop']],
-  ['whole', ['namespace/e2e-whole']],
+  ['by-label', drawObjects(), drawCascade()],
+  ['one-by-one', drawObjects(), drawCascade()],
+  ['whole', ['namespace/e2e-whole'], drawCascade()],
 ])(
-  'a twin that was deleted %s and undeleted ends like the unharmed one',
-  async (way, deletions) => {
+  `a twin that was deleted %s and undeleted ends like the unharmed one (seed ${seed}: %j in the %s)`,
+  async (way, names, cascade) => {
     const twin = kubectl.in(`e2e-${way}`);
     const file = await open(twin);
     const since = await run(twin, 'create configmap last --output=jsonpath={.metadata.resourceVersion}');
-    for (const one of deletions) await run(twin, `delete ${one}`);
-    await untilPods(twin, 0);
-    const selection = way === 'whole' ? deletions[0] : `--in ${twin.namespace} --since ${since}`;
-    expect(await user.type(`undelete ${CONTROL_PLANE} ${selection} --yes`)).toContain('is done');
+    const before = await readShop(twin);
+    await deleteObjects(twin, way, names, cascade);
+    const selection = way === 'whole' ? names[0] : `--in ${twin.namespace} --since ${since}`;
+    const said = await user.type(`undelete ${CONTROL_PLANE} ${selection} --yes`);
+    expect(said).toContain('is done');
     expect(await run(kubectl, 'get roles --all-namespaces')).not.toContain('probe');
     expect(await user.type(`undelete ${CONTROL_PLANE}`)).not.toContain('probe');
+    const { uids } = await readShop(twin);
+    expect(Object.keys(uids)).toEqual(Object.keys(before.uids));
+    // In a namespace that stayed, a controller may be quicker. The result has to name what it made.
+    for (const name of Object.keys(uids).filter((one) => uids[one] !== before.uids[one])) {
+      expect(`${way} ${name}`).toMatch(/^(by-label|one-by-one) (ReplicaSet|ControllerRevision)\//);
+      expect(said.split('is done')[1]).toContain(name.toLowerCase());
+    }
     expect(await work(twin, file)).toEqual(unharmed);
   },
   900_000,
