@@ -11,6 +11,7 @@ JEST := $(RUN) --experimental-vm-modules node_modules/jest/bin/jest.js
 SUITES := $(RUN) test/runner/main.ts
 , := ,
 INSTALLED := node_modules/.raftsman-installed
+SITE_TOOLS := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/raftsman/site
 
 # The name of the local cluster of `demo`, `cluster-up` and `run`; CONTEXT uses a cluster of your own instead.
 CLUSTER ?= raftsman
@@ -27,7 +28,11 @@ ENGINE ?=
 SEEDS ?=
 # How much data the clusters of `disasters` have: a few keys unless told
 MEGABYTES ?=
-# Where the archive of `krew` will be for download
+# Where `release` pushes to, cosign's key for it, and a mirror's copy of the image of Node.js in the Dockerfile
+REGISTRY ?=
+KEY ?=
+DEBIAN ?=
+# Where the files of `krew` and `release` will be for download
 URL ?=
 # The test files of `test-stalled`: parts of their paths
 FILE ?=
@@ -41,7 +46,7 @@ $(INSTALLED): package.json package-lock.json
 	@command -v npm >/dev/null || { echo "make: npm is not on this machine: install Node.js (any version; the project brings its own Node 26)" >&2; exit 1; }
 	@echo "installing the project's packages (npm ci)"
 	@# Go modules come meanwhile, unless there is nothing to compile: Kubernetes comes ready built where there is a conda.
-	@if command -v go >/dev/null && ! { [ -n "$(filter demo cluster-up test test-stories test-stalled,$(MAKECMDGOALS))" ] && command -v micromamba mamba conda >/dev/null; }; then (for folder in hack/kubernetes/build* test/stress/torture/porcupine; do (cd $$folder && GOFLAGS=-mod=readonly GOTOOLCHAIN=local go list -deps ./... tool); done >/dev/null 2>&1 &) fi
+	@if command -v go >/dev/null && ! { [ -n "$(filter release demo cluster-up test test-stories test-stalled,$(MAKECMDGOALS))" ] && command -v micromamba mamba conda >/dev/null; }; then (for folder in hack/kubernetes/build* test/stress/torture/porcupine; do (cd $$folder && GOFLAGS=-mod=readonly GOTOOLCHAIN=local go list -deps ./... tool); done >/dev/null 2>&1 &) fi
 	@npm ci --silent --no-fund --no-audit
 	@touch $@
 
@@ -135,11 +140,22 @@ generate: $(INSTALLED) ## crds/, the chart's copy of them, the etcd messages and
 	@$(RUN) hack/generate/conformance.ts
 	@$(RUN) hack/generate/manual.ts
 
+docs: $(SITE_TOOLS)/installed ## The manual as a site with search, in dist/site. Fails on a broken link (Python)
+	@$(SITE_TOOLS)/bin/python -B -m mkdocs build --config-file hack/site/mkdocs.yml
+
+$(SITE_TOOLS)/installed: hack/site/requirements.txt
+	@python3 -m venv --clear $(SITE_TOOLS) || { echo "make docs: install Python 3 with its module venv" >&2; exit 1; }
+	@$(SITE_TOOLS)/bin/pip install --quiet --requirement $<
+	@touch $@
+
 dist: $(INSTALLED) ## Bundle src/ into dist/
 	@$(NODE) esbuild.config.js
 
 krew: dist ## Pack the kubectl plugin and its manifest for Krew into dist/krew (URL= where the archive will be)
 	@$(RUN) hack/generate/krew.ts dist '$(URL)'
+
+release: $(INSTALLED) ## Build, sign and push image and chart to REGISTRY= with cosign's KEY=, and write the other files to dist/release
+	@$(RUN) hack/release/main.ts --registry='$(REGISTRY)' --key='$(KEY)' --debian='$(DEBIAN)' --url='$(URL)'
 
 image: $(INSTALLED) ## Build the image from the Dockerfile and load it into the local Kubernetes CLUSTER (IMAGE=raftsman:dev)
 	@$(RUN) hack/kubernetes/main.ts image --file Dockerfile --tag $(IMAGE) --name $(CLUSTER)
@@ -158,4 +174,4 @@ run: $(INSTALLED) ## The operator on the host against $$KUBECONFIG, with readabl
 	@$$($(RUN) hack/kubernetes/main.ts tool kubectl) apply --server-side -f crds/
 	@RAFTSMAN_IMAGE=$(IMAGE) bin/raftsman operator --leader-elect=false --log-format text $(ARGS)
 
-.PHONY: help demo down test test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters torture sim world fuzz mutants bench lint format generate dist krew image etcd-image cluster-up cluster-down run
+.PHONY: help demo down test test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters torture sim world fuzz mutants bench lint format generate docs dist krew release image etcd-image cluster-up cluster-down run

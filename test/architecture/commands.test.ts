@@ -66,9 +66,14 @@ const filesIn = (folder: string): string[] =>
     .filter((entry) => entry.isFile())
     .map((entry) => relative(root, join(entry.parentPath, entry.name)));
 
-const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'examples/README.md', ...filesIn('docs')].filter(
-  (file) => file.endsWith('.md'),
-);
+const pages = [
+  'README.md',
+  'CONTRIBUTING.md',
+  'CHANGELOG.md',
+  'SECURITY.md',
+  'examples/README.md',
+  ...filesIn('docs'),
+].filter((file) => file.endsWith('.md'));
 
 const releasedAlerts =
   `raftarchivedamaged raftcertificateexpires raftcertificatesnotready raftclusteralarm raftclusternotready

@@ -92,7 +92,7 @@ test('the recipe for a store inside the cluster prints keys; in the operator’s
   await kubectl.run(['wait', 'raftsnapshot/demo-first', '--for=condition=Complete', '--timeout=3m']);
   const [block] = commandsOf(pageOf('docs/back-up/stores/s3.md'), 'A server that only your cluster can reach');
   const recipe = block!.replace('default/demo', `${kubectl.namespace}/demo`);
-  expect(await user.reader.type(recipe)).toMatch(/\/shop\/apples.*three/s);
+  expect(await user.reader.type(recipe)).toMatch(/\/shop\/apples +2 +2 +1 +5$/m);
   const inOperator = /^kubectl exec .*/m.exec(recipe)![0].replace('archives', '-n raftsman-system deployment/raftsman');
   await expect(user.reader.type(inOperator)).rejects.toThrow('Set TMPDIR');
 });

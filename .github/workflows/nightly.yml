@@ -1,0 +1,14 @@
+name: nightly
+on:
+  schedule: [{cron: "17 1 * * *"}]
+  workflow_dispatch:
+permissions: {contents: read}
+jobs:
+  test-all:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v6
+        with: {fetch-depth: 0, persist-credentials: false}
+      - uses: ./.github/actions/tools
+      - run: sudo --preserve-env env "PATH=$PATH" make test-all
