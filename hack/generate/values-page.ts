@@ -1,10 +1,10 @@
-/** docs/reference/chart-values.md: defaults and comments from values.yaml, types and bounds from values.schema.json. */
+/** The chart's values: defaults and comments from values.yaml, types and bounds from values.schema.json. */
 import { isMap, parseDocument, type Scalar, type YAMLMap } from 'yaml';
 import { describeBounds, describeType, type Schema } from './json-schema.ts';
 import { escapeText, formatCode, formatPage, formatTable } from './markdown.ts';
 
 /** Throws if a value has no description, or if the schema does not know it. */
-export function formatValuesPage(valuesYaml: string, root: Schema): string {
+export function formatValuesTable(valuesYaml: string, root: Schema): string {
   const document = parseDocument(valuesYaml);
   const problems: string[] = [];
   const resolve = ({ $ref, ...own }: Schema): Schema => ({ ...root.$defs?.[$ref?.split('/').at(-1) ?? ''], ...own });
@@ -34,10 +34,13 @@ export function formatValuesPage(valuesYaml: string, root: Schema): string {
 
   const rows = listValues(document.contents as YAMLMap, root, '');
   if (problems.length > 0) throw new Error(problems.map((problem) => `the chart's value ${problem}`).join('\n'));
-  return formatPage('values.yaml and values.schema.json in charts/raftsman', [
+  return formatTable(['value', 'type', 'default', 'description'], rows);
+}
+
+export const formatValuesPage = (table: string): string =>
+  formatPage('values.yaml and values.schema.json in charts/raftsman', [
     '# Chart values',
     `Give these to Helm with \`--set\` or \`--values\` when you [install](../start/install.md) the operator. Helm rejects unknown values.
 Set a value to \`null\` to remove its default.`,
-    formatTable(['value', 'type', 'default', 'description'], rows),
+    table,
   ]);
-}

@@ -1,6 +1,8 @@
 /** RaftCluster: a Raft cluster and everything that it runs on. */
+
 import * as Type from 'typebox';
 import { archiveKey, checksum } from './archive.ts';
+import { clientService } from './client-service.ts';
 import type { RaftClusterStatus } from './cluster-status.ts';
 import { type EngineType, engine } from './engine.ts';
 import { external, isProduct, type Product } from './external.ts';
@@ -154,6 +156,7 @@ const members = {
     ),
   ),
   networkPolicy,
+  clientService: Type.Optional(clientService),
   maintenanceWindow: Type.Optional(maintenanceWindow),
   paused: flag('Whether the operator stops changing anything in this cluster. Members keep running.', false),
 };
@@ -179,6 +182,12 @@ export const clusterSpec = Type.Object(
         message:
           'spec.external is for members that this operator does not run: remove spec.storage and spec.bootstrap, which are for new members',
         fieldPath: '.external',
+      },
+      {
+        rule: '!has(self.external) || !has(self.clientService)',
+        message:
+          'spec.clientService has no effect with spec.external, for which the operator creates no Service: remove it',
+        fieldPath: '.clientService',
       },
       {
         rule: 'has(self.external) == has(oldSelf.external)',

@@ -160,6 +160,12 @@ const everything = cluster({
   },
   paused: true,
   maintenanceWindow: { schedule: '0 2 * * SAT,SUN', timeZone: 'Europe/Berlin', durationMinutes: 180 },
+  clientService: {
+    type: 'LoadBalancer',
+    externalTrafficPolicy: 'Local',
+    labels: { team: 'data' },
+    annotations: { 'example.org/note': 'anything: at all' },
+  },
   networkPolicy: {
     enabled: true,
     clients: [
@@ -601,6 +607,15 @@ export const refused: readonly Refused[] = [
     'spec.storage.storageClassName must be the name of an object',
   ),
   refuse(cluster({ engine: { type: 'Consul' } }), 'spec.engine.type', 'supported values: "Embedded", "Etcd"'),
+  refuse(
+    cluster({ clientService: { externalTrafficPolicy: 'Local' } }),
+    'spec.clientService.externalTrafficPolicy needs the type',
+  ),
+  refuse(cluster({ clientService: { labels: { team: 'two words' } } }), 'must have only letters'),
+  refuse(
+    cluster({ storage: undefined, external: { endpoints: ['http://etcd:2379'] }, clientService: {} }),
+    'spec.clientService has no effect',
+  ),
   refuse(
     cluster({ networkPolicy: { clients: [{}] } }),
     'spec.networkPolicy.clients must each have either ipBlock, or podSelector',

@@ -21,7 +21,7 @@ interface Copy {
 }
 
 export function copySpec({ metadata, spec }: RaftCluster, name: string): Copy {
-  const { bootstrap: _, paused: __, replicas, tls, engine, podTemplate, ...same } = spec;
+  const { bootstrap: _, paused: __, replicas, tls, engine, podTemplate, clientService, ...same } = spec;
   const leftOut: string[] = [];
   const leaveOut: LeaveOut = (path, object, isOwn) => {
     const entries = Object.entries(object);
@@ -31,6 +31,8 @@ export function copySpec({ metadata, spec }: RaftCluster, name: string): Copy {
   };
   // Certificates in the user's own Secrets have the names of the first cluster.
   if (tls.secrets) leftOut.push('tls');
+  // Its annotations may claim the first cluster's address or DNS name.
+  if (clientService) leftOut.push('clientService');
   const copy = {
     ...same,
     replicas: replicas || usualReplicas,

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { Schema } from '../../../hack/generate/json-schema.ts';
-import { formatValuesPage } from '../../../hack/generate/values-page.ts';
+import { formatValuesTable } from '../../../hack/generate/values-page.ts';
 
 const schema: Schema = {
   properties: {
@@ -27,7 +27,7 @@ resources:
 `;
 
 test('each value has its type, its default and the comment above it', () => {
-  expect(formatValuesPage(values, schema).match(/^\| `.*/gm)).toEqual([
+  expect(formatValuesTable(values, schema).match(/^\| `.*/gm)).toEqual([
     '| `image` |  |  | The image. |',
     '| `image.tag` | string | `""` | The tag. |',
     '| `image.policy` | `Always` | `Always` | When to pull. |',
@@ -43,5 +43,5 @@ test.each([
   ['workers has no comment', values.replace('# How many.\nworkers: 4\n', '')],
   ['extra is in values.yaml, but not in values.schema.json', `${values}# More.\nextra: 1\n`],
 ])('it fails if %s', (message, text) => {
-  expect(() => formatValuesPage(text, schema)).toThrow(message);
+  expect(() => formatValuesTable(text, schema)).toThrow(message);
 });

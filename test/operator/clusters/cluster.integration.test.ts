@@ -68,6 +68,39 @@ describe('a RaftCluster', () => {
       expect((await ground.get(kinds.cluster, 'c'))!.metadata.resourceVersion).toBe(resourceVersion);
     }));
 
+  test('its client Service takes type, labels and annotations, reports a wrong key, and goes back at the same address', () =>
+    server.on('service', async (ground) => {
+      const { client, namespace } = ground;
+      const read = () => client.get(services, { namespace, name: 'c-client' });
+      const set = (clientService: object | null) =>
+        client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { clientService } });
+      const untilType = (type: string) => until(async () => JSON.stringify(await read()).includes(`"type":"${type}"`));
+      await ground.create(kinds.cluster, 'c', { ...small, replicas: 1 });
+      await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+      const before = await read();
+
+      const spec = { type: 'LoadBalancer', externalTrafficPolicy: 'Local' };
+      const annotations = { 'example.org/internal': 'true' };
+      await set({ ...spec, annotations, labels: { team: 'data', 'raftsman.dev/cluster': 'other' } });
+      await untilType('LoadBalancer');
+      expect(await read()).toMatchObject({
+        spec,
+        metadata: { annotations, labels: { ...before.metadata.labels, team: 'data' } },
+      });
+
+      await set({ labels: { 'two words': 'a' } });
+      await ground.until(kinds.cluster, 'c', (one) => JSON.stringify(one?.status?.conditions).includes('two words'));
+
+      await set(null);
+      await untilType('ClusterIP');
+      const { metadata } = before;
+      expect(await read()).toEqual({
+        ...before,
+        metadata: expect.objectContaining({ uid: metadata.uid, labels: metadata.labels }),
+      });
+      expect((await read()).metadata.annotations).toEqual(metadata.annotations);
+    }));
+
   test('a leader that hangs and is killed: another one leads, the status says so, and the member comes back', () =>
     server.on('leader', async (ground) => {
       await ground.create(kinds.cluster, 'c', small);

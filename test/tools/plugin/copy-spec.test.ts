@@ -18,6 +18,7 @@ test.each<[string[], object, object]>([
     { tls: { mode: 'CertManager', extraNames: ['db.example.com'] } },
     { tls: { mode: 'CertManager' } },
   ],
+  [['clientService'], { clientService: { type: 'LoadBalancer' } }, {}],
   [['tls'], { tls: { mode: 'Secrets', secrets: { server: 'a', peer: 'b', client: 'c' } } }, { tls: undefined }],
   [
     ['podTemplate.metadata.labels.app', 'podTemplate.metadata.annotations.consul.hashicorp.com/connect-service'],
@@ -72,7 +73,7 @@ test('a copy keeps what pods need to run, and rules that are not about the first
 test('a new field of a cluster needs a decision whether a copy inherits it', () => {
   const { podTemplate, tls } = newClusterSpec.properties;
   expect([newClusterSpec, tls, podTemplate].map(({ properties }) => Object.keys(properties).join(' '))).toEqual([
-    'replicas engine storage log tls podTemplate networkPolicy maintenanceWindow paused',
+    'replicas engine storage log tls podTemplate networkPolicy clientService maintenanceWindow paused',
     'mode extraNames clientWithoutName managed certManager secrets',
     'metadata resources nodeSelector tolerations affinity topologySpreadConstraints priorityClassName runtimeClassName schedulerName imagePullSecrets serviceAccountName securityContext env envFrom volumes volumeMounts',
   ]);

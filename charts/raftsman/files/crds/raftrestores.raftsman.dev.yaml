@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "695"
+    raftsman.dev/extent: "707"
 spec:
   group: raftsman.dev
   names:
@@ -2524,6 +2524,48 @@ spec:
                                                 - rule: self.matches('^[0-9a-fA-F:.]+/[0-9]{1,3}$')
                                                   message: spec.target.newCluster.spec.networkPolicy.clients.ipBlock.except must be an address range in CIDR notation,
                                                     such as 10.0.0.0/8, or 10.0.0.1/32 for a single address
+                            clientService:
+                              description: Settings of the Service for clients. Clients outside of Kubernetes also need tls.extraNames and
+                                networkPolicy.clients.
+                              type: object
+                              x-kubernetes-validations:
+                                - rule: '!has(self.externalTrafficPolicy) || (has(self.type) && self.type != "ClusterIP")'
+                                  message: "spec.clientService.externalTrafficPolicy needs the type NodePort or LoadBalancer: set one, or remove the
+                                    field"
+                              properties:
+                                type:
+                                  description: "How clients reach the Service. ClusterIP: from inside Kubernetes. NodePort: also at a port of each node.
+                                    LoadBalancer: also through a load balancer. Default: ClusterIP."
+                                  type: string
+                                  enum:
+                                    - ClusterIP
+                                    - NodePort
+                                    - LoadBalancer
+                                externalTrafficPolicy:
+                                  description: "Which nodes take connections from outside. Cluster: all nodes. Local: only those with a member, and the
+                                    NetworkPolicy sees the clients' addresses. Default: Cluster."
+                                  type: string
+                                  enum:
+                                    - Cluster
+                                    - Local
+                                labels:
+                                  description: Labels of the Service. They cannot replace the operator's own labels.
+                                  type: object
+                                  maxProperties: 32
+                                  additionalProperties:
+                                    type: string
+                                    maxLength: 63
+                                    x-kubernetes-validations:
+                                      - rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                                        message: spec.target.newCluster.spec.clientService.labels must have only letters, digits, "-", "_" and ".", and begin
+                                          and end with a letter or digit
+                                annotations:
+                                  description: Annotations of the Service.
+                                  type: object
+                                  maxProperties: 32
+                                  additionalProperties:
+                                    type: string
+                                    maxLength: 4096
                             maintenanceWindow:
                               description: "The time window in which members may be restarted after an update of the operator. Default: at any time.
                                 Changes to spec and repairs do not wait for this window."

@@ -141,9 +141,17 @@ function peers(input: ClusterInput): Manifest {
 
 function client(input: ClusterInput): Manifest {
   const name = input.cluster.metadata.name;
+  const { type = 'ClusterIP', externalTrafficPolicy, labels, annotations } = input.cluster.spec.clientService ?? {};
+  const { metadata, ...kind } = head(input, 'v1', 'Service', clusterNames(name).client, annotations);
   return {
-    ...head(input, 'v1', 'Service', clusterNames(name).client),
-    spec: { type: 'ClusterIP', selector: memberSelector(name), ports: [port(input, 'client')] },
+    ...kind,
+    metadata: { ...metadata, labels: { ...labels, ...metadata.labels } },
+    spec: {
+      type,
+      ...(externalTrafficPolicy && { externalTrafficPolicy }),
+      selector: memberSelector(name),
+      ports: [port(input, 'client')],
+    },
   };
 }
 
