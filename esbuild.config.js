@@ -3,7 +3,7 @@
  * chunks of their own, so that a member's process loads neither Kubernetes nor S3: resident memory and start time are what an
  * operator's users pay for.
  */
-import { chmodSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 
@@ -128,9 +128,20 @@ chmodSync(pluginFile, 0o755);
 /** The folders of the packages of which something is in the bundle. */
 const folders = new Set(inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []));
 
-/** Each package with its licence: most ask that whoever passes them on passes that on as well. */
-const licences = [...folders].sort().map((folder) => {
+const packages = [...folders].sort().map((folder) => {
   const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+  return { folder, name, version, license };
+});
+
+// Scanners cannot look into a bundle. They find a package by its package.json below a node_modules.
+for (const { folder, ...facts } of packages) {
+  const target = join(outdir, 'bundled', folder.slice(folder.indexOf('node_modules/')));
+  mkdirSync(target, { recursive: true });
+  writeFileSync(join(target, 'package.json'), `${JSON.stringify(facts)}\n`);
+}
+
+/** Each package with its licence: most ask that whoever passes them on passes that on as well. */
+const licences = packages.map(({ folder, name, version, license }) => {
   const texts = readdirSync(folder)
     .filter((file) => /^(licen[cs]e|copying|notice)/i.test(file))
     .map((file) => readFileSync(join(folder, file), 'utf8').trim());

@@ -8,48 +8,54 @@ import { pack } from 'tar-stream';
 import { stringify } from 'yaml';
 import { version } from '../../src/base/version.ts';
 
-const [built = 'dist', address = ''] = process.argv.slice(2);
-if (!/^https?:\/\/\S+$/.test(address)) {
-  process.stderr.write('make krew: say where the archive will be, such as URL=https://example.com/downloads\n');
-  process.exit(2);
+/** Writes both files into `folder`. Resolves to the archive's name. */
+export async function packForKrew(built: string, address: string, folder: string): Promise<string> {
+  const bin = 'kubectl-raftsman';
+  const tar = pack();
+  const files = [
+    [bin, join(built, bin), 0o755],
+    ['THIRD-PARTY-LICENSES.txt', join(built, 'THIRD-PARTY-LICENSES.txt'), 0o644],
+    ['LICENSE', new URL('../../LICENSE', import.meta.url), 0o644],
+  ] as const;
+  // Without a time, the same sources give the same checksum.
+  for (const [name, path, mode] of files) tar.entry({ name, mode, mtime: new Date(0) }, readFileSync(path));
+  tar.finalize();
+  const archive = gzipSync(await buffer(tar));
+  const name = `${bin}-${version}.tar.gz`;
+
+  const manifest = {
+    apiVersion: 'krew.googlecontainertools.github.com/v1alpha2',
+    kind: 'Plugin',
+    metadata: { name: 'raftsman' },
+    spec: {
+      version: `v${version}`,
+      shortDescription: 'Inspect, back up and restore Raftsman clusters',
+      description:
+        'Shows the clusters of the Raftsman operator, connects etcdctl to them, takes snapshots, and restores their data.',
+      caveats: 'It needs Node.js 20.16 or newer on the PATH.',
+      platforms: [
+        {
+          selector: { matchExpressions: [{ key: 'os', operator: 'In', values: ['darwin', 'linux'] }] },
+          uri: `${address.replace(/\/$/, '')}/${name}`,
+          sha256: createHash('sha256').update(archive).digest('hex'),
+          bin,
+        },
+      ],
+    },
+  };
+
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, name), archive);
+  writeFileSync(join(folder, 'raftsman.yaml'), stringify(manifest));
+  return name;
 }
 
-const bin = 'kubectl-raftsman';
-const tar = pack();
-const files = [
-  [bin, join(built, bin), 0o755],
-  ['THIRD-PARTY-LICENSES.txt', join(built, 'THIRD-PARTY-LICENSES.txt'), 0o644],
-  ['LICENSE', new URL('../../LICENSE', import.meta.url), 0o644],
-] as const;
-// Without a time, the same sources give the same checksum.
-for (const [name, path, mode] of files) tar.entry({ name, mode, mtime: new Date(0) }, readFileSync(path));
-tar.finalize();
-const archive = gzipSync(await buffer(tar));
-const name = `${bin}-${version}.tar.gz`;
-
-const manifest = {
-  apiVersion: 'krew.googlecontainertools.github.com/v1alpha2',
-  kind: 'Plugin',
-  metadata: { name: 'raftsman' },
-  spec: {
-    version: `v${version}`,
-    shortDescription: 'Inspect, back up and restore Raftsman clusters',
-    description:
-      'Shows the clusters of the Raftsman operator, connects etcdctl to them, takes snapshots, and restores their data.',
-    caveats: 'It needs Node.js 20.16 or newer on the PATH.',
-    platforms: [
-      {
-        selector: { matchExpressions: [{ key: 'os', operator: 'In', values: ['darwin', 'linux'] }] },
-        uri: `${address.replace(/\/$/, '')}/${name}`,
-        sha256: createHash('sha256').update(archive).digest('hex'),
-        bin,
-      },
-    ],
-  },
-};
-
-const folder = join(built, 'krew');
-mkdirSync(folder, { recursive: true });
-writeFileSync(join(folder, name), archive);
-writeFileSync(join(folder, 'raftsman.yaml'), stringify(manifest));
-process.stdout.write(`${folder} has ${name} and its manifest, raftsman.yaml\n`);
+if (import.meta.main) {
+  const [built = 'dist', address = ''] = process.argv.slice(2);
+  if (!/^https?:\/\/\S+$/.test(address)) {
+    process.stderr.write('make krew: say where the archive will be, such as URL=https://example.com/downloads\n');
+    process.exit(2);
+  }
+  const folder = join(built, 'krew');
+  process.stdout.write(`${folder} has ${await packForKrew(built, address, folder)} and its manifest, raftsman.yaml\n`);
+}

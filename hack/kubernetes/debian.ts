@@ -61,30 +61,36 @@ async function unpack(set: DebianSet, folder: string): Promise<void> {
   }
 }
 
-/** Tries the machine's own package lists first, and then separate ones, so that the machine's do not change. */
+const fetchPackages = (packages: readonly string[], archives: string, options: readonly string[]) =>
+  run('apt-get', [...options, '-o', 'APT::Sandbox::User=root', '-q', 'download', ...packages], {
+    cwd: archives,
+    failure: 'DOWNLOAD_FAILED',
+  });
+
 async function download(set: DebianSet, aside: string, archives: string): Promise<void> {
-  const packages = debianPackages[set];
-  const get = (options: readonly string[]) =>
-    run('apt-get', [...options, '-o', 'APT::Sandbox::User=root', '-q', 'download', ...packages], {
-      cwd: archives,
-      failure: 'DOWNLOAD_FAILED',
-    });
-  try {
-    await get([]);
-    return;
-  } catch {
-    // The machine has no lists, or they are so old that the packages no longer exist.
-  }
+  // The machine may have no lists, or they are so old that the packages no longer exist.
+  await fetchPackages(debianPackages[set], archives, []).catch(() =>
+    downloadWithOwnLists(debianPackages[set], aside, archives),
+  );
+}
+
+/** Downloads into `archives`. The package lists go into `aside`, so that the machine's do not change. */
+export async function downloadWithOwnLists(
+  packages: readonly string[],
+  aside: string,
+  archives: string,
+  options: readonly string[] = [],
+): Promise<void> {
   const lists = join(aside, 'lists');
   const cache = join(aside, 'cache');
   mkdirSync(join(lists, 'partial'), { recursive: true });
   mkdirSync(join(cache, 'archives', 'partial'), { recursive: true });
-  const own = ['-o', `Dir::State::Lists=${lists}`, '-o', `Dir::Cache=${cache}`];
+  const own = [...options, '-o', `Dir::State::Lists=${lists}`, '-o', `Dir::Cache=${cache}`];
   await run('apt-get', [...own, '-o', 'APT::Sandbox::User=root', '-q', 'update'], { failure: 'DOWNLOAD_FAILED' }).catch(
     // If another provider's list cannot be loaded, Debian's own may still be enough.
     () => {},
   );
-  await get(own).catch((error: Error) => {
+  await fetchPackages(packages, archives, own).catch((error: Error) => {
     throw new Failure('DOWNLOAD_FAILED', `Debian packages could not be downloaded: ${error.message}`);
   });
 }

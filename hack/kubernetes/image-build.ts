@@ -3,8 +3,9 @@ import { dirname, join, resolve } from 'node:path';
 import { baseArchive } from './base-image.ts';
 import { buildahSettings, makeRoom, openBuildah, takeArchive } from './buildah.ts';
 import { unpackDebian } from './debian.ts';
+import { debianArchive } from './debian-image.ts';
 import { Failure } from './failure.ts';
-import { containerd, importArchive } from './images.ts';
+import { containerd, importArchive, ownArchitecture } from './images.ts';
 import { withLock } from './lock.ts';
 import { npmVolumes } from './npm.ts';
 import { cachedInside, cacheRoot } from './places.ts';
@@ -21,6 +22,8 @@ export interface ImageRequest {
   readonly context?: string;
   /** Also writes the image there, as a Docker archive. */
   readonly output?: string;
+  /** Builds without `BASE`, as users do. That image has no shell, which the pods of many tests need. */
+  readonly small?: boolean;
 }
 
 /** Builds the unchanged Dockerfile, with `BASE` set to an image that is made from the project's own Node, and imports the result. */
@@ -30,6 +33,7 @@ export async function buildImage(request: ImageRequest, progress: Progress): Pro
   const record = request.name === undefined ? undefined : nodeRecord(request.name);
   const context = resolve(request.context ?? dirname(file));
   const base = await baseArchive(progress);
+  const archives = request.small ? { BUILDER: base, DEBIAN: await debianArchive(ownArchitecture) } : { BASE: base };
   const volumes = await npmVolumes(buildahSettings(), progress);
   mkdirSync(join(cacheRoot(), 'images'), { recursive: true });
   const work = mkdtempSync(join(cacheRoot(), 'images', '.build-'));
@@ -43,10 +47,11 @@ export async function buildImage(request: ImageRequest, progress: Progress): Pro
           '--quiet',
           '--layers',
           '--pull=never',
-          `--build-arg=BASE=${await takeArchive(buildah, base)}`,
           ...volumes.map((volume) => `--volume=${volume}`),
           `--file=${file}`,
         ];
+        for (const [name, from] of Object.entries(archives))
+          options.push(`--build-arg=${name}=${await takeArchive(buildah, from)}`);
         await buildah(['build', ...options, `--tag=${request.tag}`, context]);
         await buildah(['push', '--quiet', request.tag, `docker-archive:${archive}:${request.tag}`]);
       }),

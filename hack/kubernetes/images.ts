@@ -1,5 +1,15 @@
 import { createHash } from 'node:crypto';
-import { createReadStream, createWriteStream, existsSync, mkdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import {
+  createReadStream,
+  createWriteStream,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Pack, pack } from 'tar-stream';
@@ -24,6 +34,23 @@ export interface ImageConfig {
   readonly Env?: readonly string[];
   readonly User?: string;
   readonly WorkingDir?: string;
+  readonly Labels?: Readonly<Record<string, string>>;
+}
+
+export const architectures = ['amd64', 'arm64'] as const;
+export type Architecture = (typeof architectures)[number];
+export const ownArchitecture: Architecture = process.arch === 'arm64' ? 'arm64' : 'amd64';
+
+/** All that is in `folder`, as files of an image below `target`. Their order and modes are the same on every machine. */
+export function listFiles(folder: string, target: string): ImageFile[] {
+  const entries = readdirSync(folder, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1));
+  return entries.flatMap((entry): ImageFile[] => {
+    const [from, path] = [join(folder, entry.name), join(target, entry.name)];
+    if (entry.isSymbolicLink()) return [{ path, link: readlinkSync(from) }];
+    const { mode } = statSync(from);
+    if (!entry.isDirectory()) return [{ path, from, mode: mode & 0o100 ? 0o755 : 0o644 }];
+    return [{ path, folder: true, mode: mode & 0o1000 ? 0o1777 : 0o755 }, ...listFiles(from, path)];
+  });
 }
 
 const EPOCH = new Date(0);
@@ -48,6 +75,7 @@ export async function writeImage(
   name: string,
   files: readonly ImageFile[],
   config: ImageConfig,
+  architecture = ownArchitecture,
 ): Promise<void> {
   const layer = `${archive}.${process.pid}.layer`;
   const aside = `${archive}.${process.pid}.new`;
@@ -70,7 +98,7 @@ export async function writeImage(
     await written;
     const id = digest.digest('hex');
     const image = JSON.stringify({
-      architecture: process.arch === 'x64' ? 'amd64' : process.arch,
+      architecture,
       os: 'linux',
       created: EPOCH.toISOString(),
       config,

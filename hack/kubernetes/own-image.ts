@@ -2,12 +2,12 @@
  * Makes the image that the Dockerfile describes from the packages that are already installed in this checkout, so that the demo need not
  * install them again. The end-to-end tests build the Dockerfile itself.
  */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { baseFiles } from './base-image.ts';
 import { run } from './command.ts';
 import { unpackDebian } from './debian.ts';
-import { type ImageConfig, type ImageFile, writeImage } from './images.ts';
+import { type ImageConfig, listFiles, writeImage } from './images.ts';
 import { bundle, root } from './own-programs.ts';
 import type { Progress } from './progress.ts';
 
@@ -24,6 +24,16 @@ export function configOf(dockerfile: string): ImageConfig {
   };
 }
 
+/** Adds V8's code for each command to the bundle in this folder, as the Dockerfile does. */
+export async function compileModules(cwd: string): Promise<void> {
+  // The code contains paths and seeded hashes. With this path and a fixed seed, it is the same each time.
+  const folder = '/proc/self/cwd';
+  const flags = ['--random-seed=1', '--preserve-symlinks', '--preserve-symlinks-main'];
+  const env = { NODE_COMPILE_CACHE: `${folder}/compiled`, NODE_COMPILE_CACHE_PORTABLE: '1' };
+  for (const command of ['node', 'operator', 'job', 'archive'])
+    await run(process.execPath, [...flags, `${folder}/main.mjs`, command, '--help'], { cwd, env });
+}
+
 /** Writes the image as a Docker archive. */
 export async function ownImage(tag: string, archive: string, progress: Progress): Promise<void> {
   const busybox = join(await unpackDebian('node', progress), 'bin', 'busybox');
@@ -31,14 +41,8 @@ export async function ownImage(tag: string, archive: string, progress: Progress)
   const work = mkdtempSync(`${archive}.`);
   try {
     await bundle(work);
-    const env = { ...process.env, NODE_COMPILE_CACHE: join(work, 'compiled'), NODE_COMPILE_CACHE_PORTABLE: '1' };
-    for (const command of ['node', 'operator', 'job'])
-      await run(process.execPath, [join(work, 'main.mjs'), command, '--help'], { env });
-    const app = readdirSync(work, { recursive: true, withFileTypes: true }).map((entry): ImageFile => {
-      const from = join(entry.parentPath, entry.name);
-      const path = join('/app', relative(work, from));
-      return entry.isDirectory() ? { path, folder: true } : { path, from, mode: 0o644 };
-    });
+    await compileModules(work);
+    const app = listFiles(work, '/app');
     const config = configOf(readFileSync(join(root, 'Dockerfile'), 'utf8'));
     await writeImage(archive, tag, [...(await baseFiles(busybox)), { path: '/app', folder: true }, ...app], config);
   } finally {

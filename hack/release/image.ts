@@ -1,0 +1,80 @@
+/** Makes the image that the Dockerfile describes, without Docker and with the same digest each time. */
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { version } from '../../src/base/version.ts';
+import { run } from '../kubernetes/command.ts';
+import { type Architecture, architectures, listFiles, ownArchitecture, writeImage } from '../kubernetes/images.ts';
+import { compileModules, configOf } from '../kubernetes/own-image.ts';
+import { explain, IMAGE, type Release } from './release.ts';
+import { writeSmallRoot } from './small-root.ts';
+
+export interface ImageSources {
+  /** The folder with the bundle. */
+  readonly app: string;
+  /** Replaces the Dockerfile's DEBIAN, unless it is empty. */
+  readonly debian: string;
+  /** The address of the repository, or empty. */
+  readonly source: string;
+}
+
+async function unpackImage({ tools, work }: Release, image: string, architecture: Architecture): Promise<string> {
+  const folder = join(work, `debian-${architecture}`);
+  mkdirSync(folder);
+  await tools
+    .crane('export', `--platform=linux/${architecture}`, image, `${folder}.tar`)
+    .catch(explain(`cannot pull ${image} for ${architecture}: name a copy of it with DEBIAN=`));
+  await run('tar', ['-xf', `${folder}.tar`, '-C', folder, 'etc', 'usr', 'var/lib/dpkg']);
+  // An image for a single platform is pulled for every platform.
+  if (JSON.parse(await tools.crane('config', `--platform=linux/${architecture}`, image)).architecture !== architecture)
+    throw new Error(`${image} has no ${architecture}: copy it with all its platforms, as crane copy does`);
+  return folder;
+}
+
+async function writeSbom({ tools, files, commit }: Release, root: string, architecture: Architecture): Promise<void> {
+  const catalogers =
+    '--override-default-catalogers=javascript-package-cataloger,dpkg-db-cataloger,binary-classifier-cataloger';
+  const names = ['--source-name=raftsman', `--source-version=${version}`];
+  const sbom = JSON.parse(
+    await tools.syft(`dir:${root}`, catalogers, '--select-catalogers=-file', ...names, '--output=cyclonedx-json'),
+  );
+  // These differ with each run.
+  delete sbom.serialNumber;
+  sbom.metadata.timestamp = commit.time;
+  writeFileSync(join(files, `sbom-${architecture}.cdx.json`), `${JSON.stringify(sbom, undefined, 2)}\n`);
+}
+
+/** Puts the image into the staging registry, and writes its SBOMs. Resolves to its digest. */
+export async function stageImage(release: Release, sources: ImageSources): Promise<string> {
+  const { tools, work, staging, commit } = release;
+  const dockerfile = readFileSync('Dockerfile', 'utf8');
+  const debian = sources.debian || /^ARG DEBIAN=\$\{BASE:-(.+)\}$/m.exec(dockerfile)![1]!;
+  const values: Readonly<Record<string, string>> = {
+    DEBIAN: debian,
+    VERSION: version,
+    SOURCE: sources.source,
+    REVISION: commit.id,
+    CREATED: commit.time.toISOString(),
+  };
+  const labels = [...dockerfile.matchAll(/(org\.opencontainers\.\S+)="(.*)"/g)].map(([, name, text]) => [
+    name,
+    text!.replace(/\$\{(\w+)\}/, (_, variable: string) => values[variable]!),
+  ]);
+  const config = { ...configOf(dockerfile), Labels: Object.fromEntries(labels) };
+  const manifests: string[] = [];
+  for (const architecture of architectures) {
+    const root = join(work, architecture);
+    writeSmallRoot(await unpackImage(release, debian, architecture), root);
+    cpSync(sources.app, join(root, 'app'), { recursive: true });
+    cpSync('LICENSE', join(root, 'app/LICENSE'));
+    mkdirSync(join(root, 'app/compiled'));
+    if (process.platform === 'linux' && architecture === ownArchitecture) await compileModules(join(root, 'app'));
+    await writeSbom(release, root, architecture);
+    const name = `${staging}/${IMAGE}:${architecture}`;
+    await writeImage(`${root}.tar`, name, listFiles(root, '/'), config, architecture);
+    await tools.crane('push', `${root}.tar`, name);
+    manifests.push(`--manifest=${name}`);
+  }
+  const index = `${staging}/${IMAGE}:${version}`;
+  await tools.crane('index', 'append', '--docker-empty-base', ...manifests, `--tag=${index}`);
+  return tools.crane('digest', index);
+}

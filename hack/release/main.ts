@@ -1,0 +1,94 @@
+/** `make release`: releases the commit of the current folder to a registry, and writes its files to dist/release. */
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { version } from '../../src/base/version.ts';
+import { packForKrew } from '../generate/krew.ts';
+import { lastLines, run } from '../kubernetes/command.ts';
+import { bundle } from '../kubernetes/own-programs.ts';
+import { toStderr } from '../kubernetes/progress.ts';
+import { stageChart } from './chart.ts';
+import { stageImage } from './image.ts';
+import { publish, refuseReleased, signFiles } from './publish.ts';
+import { CHART, type Commit, explain, IMAGE, type Release } from './release.ts';
+import { startStaging } from './staging.ts';
+import { fetchTools } from './tools.ts';
+
+const OUTPUT = 'dist/release';
+
+function readOptions() {
+  const text = { type: 'string', default: '' } as const;
+  const { values } = parseArgs({ options: { registry: text, key: text, debian: text, url: text } });
+  // A first part without a dot or a port would mean an account on Docker Hub.
+  if (!/^(?=[^/]*[.:])[a-z0-9.-]+(:\d+)?(\/[a-z0-9][a-z0-9._-]*)*$/.test(values.registry))
+    throw new Error(
+      `REGISTRY=${values.registry}: name a host and perhaps a path, in lower case, such as registry.example.com/team`,
+    );
+  if (values.key === '')
+    throw new Error('KEY is missing: make a key with cosign generate-key-pair, and add KEY=cosign.key');
+  if (!/^(https?:\/\/\S+)?$/.test(values.url))
+    throw new Error(`URL=${values.url}: say where the files will be, such as https://example.com/downloads`);
+  const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository } = process.env;
+  const source = server && repository ? `${server}/${repository}` : '';
+  return { ...values, source, url: values.url || (source ? `${source}/releases/download/v${version}` : '.') };
+}
+
+async function readCleanCommit(): Promise<Commit> {
+  const changes = await run('git', ['status', '--porcelain', '--untracked-files=normal']).catch(
+    explain('a release is made from a commit: run this in a clone'),
+  );
+  if (changes !== '')
+    throw new Error(`the work tree has changes: commit or remove them\n${lastLines(changes.trimEnd(), 10)}`);
+  const [id, time] = (await run('git', ['log', '-1', '--no-show-signature', '--format=%H %cI'])).trim().split(' ');
+  return { id: id!, time: new Date(time!) };
+}
+
+async function packDownloads({ files, commit }: Release, app: string, url: string): Promise<void> {
+  await packForKrew(app, url, files);
+  await run('npm', ['pack', '--ignore-scripts=false', `--pack-destination=${files}`]);
+  await run('git', ['archive', `--output=${files}/examples.tar.gz`, commit.id, 'examples']);
+}
+
+async function main(): Promise<void> {
+  const { registry, key, debian, source, url } = readOptions();
+  const commit = await readCleanCommit();
+  const progress = toStderr();
+  const tools = await fetchTools(progress);
+  const publicKey = await tools
+    .cosign('public-key', `--key=${key}`)
+    .catch(explain('cosign cannot open KEY: name a private key, and put its password into COSIGN_PASSWORD'));
+  await refuseReleased({ tools, registry });
+
+  const staging = await startStaging(tools);
+  const work = mkdtempSync(join(tmpdir(), 'raftsman-release-'));
+  process.on('exit', () => {
+    staging.stop();
+    rmSync(work, { recursive: true, force: true, maxRetries: 3 });
+  });
+  const [app, files] = [join(work, 'app'), join(work, 'files')];
+  const release = { tools, commit, registry, key, staging: staging.address, work, files };
+  mkdirSync(files);
+  writeFileSync(join(files, 'cosign.pub'), `${publicKey}\n`);
+  await bundle(app);
+  const image = await progress.step('image and SBOMs', () => stageImage(release, { app, debian, source }));
+  const chart = await progress.step('chart and manifests', () => stageChart(release, image));
+  await progress.step('plugin, npm package and examples', () => packDownloads(release, app, url));
+  await signFiles(release);
+  if ((await readCleanCommit()).id !== commit.id) throw new Error('the commit has changed meanwhile: run this again');
+  // Before the tags: once they exist, no later run makes these files.
+  cpSync(files, OUTPUT, { recursive: true });
+  await progress.step(`push to ${registry}`, () => publish(release, { image, chart }));
+  console.log(`image  ${registry}/${IMAGE}:${version}@${image}`);
+  console.log(`chart  oci://${registry}/${CHART}:${version}@${chart}`);
+  console.log(`files  ${OUTPUT}`);
+}
+
+function fail(message: string): never {
+  console.error(`make release: ${message}`);
+  process.exit(1);
+}
+
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => fail('stopped: run the same command again'));
+await main().catch((error: Error) => fail(error.message));
+process.exit(0);

@@ -1,0 +1,70 @@
+/** Signs a finished release, and moves it to the real registry. The version's tags come last, and never move. */
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { version } from '../../src/base/version.ts';
+import { CHART, explain, IMAGE, type Release } from './release.ts';
+
+type Target = Pick<Release, 'tools' | 'registry'>;
+
+/** Sigstore's public log would learn of private releases. The older format is the one that cosign 2 reads as well. */
+const signing = ['--yes', '--tlog-upload=false', '--use-signing-config=false', '--new-bundle-format=false'];
+
+export async function signFiles({ tools, files, key }: Release): Promise<void> {
+  const hash = (name: string) =>
+    createHash('sha256')
+      .update(readFileSync(join(files, name)))
+      .digest('hex');
+  const lines = readdirSync(files)
+    .sort()
+    .map((name) => `${hash(name)}  ${name}\n`);
+  const checksums = join(files, 'checksums.txt');
+  writeFileSync(checksums, lines.join(''));
+  await tools.cosign('sign-blob', ...signing, `--key=${key}`, `--output-signature=${checksums}.sig`, checksums);
+}
+
+/** The digest under the version's tag. Undefined only if the registry says that there is none. */
+function findTagged({ tools, registry }: Target, repository: string): Promise<string | undefined> {
+  const advice = `${registry} refuses or does not answer: check REGISTRY, and log in with docker login`;
+  return tools
+    .crane('digest', `${registry}/${repository}:${version}`)
+    .catch((error: Error) =>
+      /MANIFEST_UNKNOWN|NAME_UNKNOWN|NOT_FOUND|404 Not Found/.test(error.message) ? undefined : explain(advice)(error),
+    );
+}
+
+const taken = (name: string) =>
+  new Error(
+    `${name}:${version} exists already, and a release never changes: raise the version, or use another REGISTRY`,
+  );
+
+/** The chart's tag is the last write of a release. */
+export async function refuseReleased(target: Target): Promise<void> {
+  if ((await findTagged(target, CHART)) !== undefined) throw taken(`${target.registry}/${CHART}`);
+}
+
+export async function publish(
+  release: Target & Pick<Release, 'key' | 'staging'>,
+  digests: { readonly image: string; readonly chart: string },
+): Promise<void> {
+  const { tools, registry, staging, key } = release;
+  const [image, chart] = [`${IMAGE}@${digests.image}`, `${CHART}@${digests.chart}`];
+  await refuseReleased(release);
+  // A run that ended between the two tags has left this very image.
+  const tagged = await findTagged(release, IMAGE);
+  if (tagged !== undefined && tagged !== digests.image) throw taken(`${registry}/${IMAGE}`);
+
+  const stop = (state: string) =>
+    explain(
+      `${registry} has refused a write or gone away. ${state}. Check it and your right to push, and run the same command again`,
+    );
+  const untagged = stop(`This run has tagged nothing as ${version}`);
+  for (const part of [image, chart]) {
+    await tools.crane('copy', `${staging}/${part}`, `${registry}/${part}`).catch(untagged);
+    await tools.cosign('sign', ...signing, `--key=${key}`, `${registry}/${part}`).catch(untagged);
+  }
+  for (const part of tagged === undefined ? [image, chart] : [chart])
+    await tools
+      .crane('tag', `${registry}/${part}`, version)
+      .catch(stop('Image and chart are whole and signed, but a tag is missing'));
+}

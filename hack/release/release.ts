@@ -1,0 +1,32 @@
+/** What the steps of a release share. */
+import type { Tools } from './tools.ts';
+
+export interface Commit {
+  readonly id: string;
+  /** It stands in for every time in the release. */
+  readonly time: Date;
+}
+
+export interface Release {
+  readonly tools: Tools;
+  readonly commit: Commit;
+  readonly registry: string;
+  readonly key: string;
+  /** The address of the registry in memory. */
+  readonly staging: string;
+  /** A temporary folder. */
+  readonly work: string;
+  /** The folder that becomes dist/release. */
+  readonly files: string;
+}
+
+/** The repositories below a registry. */
+export const IMAGE = 'raftsman';
+export const CHART = 'charts/raftsman';
+
+/** For `catch`: says what to do, and then what the tool has said. */
+export const explain =
+  (advice: string) =>
+  (cause: Error): never => {
+    throw new Error(`${advice}\n${cause.message}`, { cause });
+  };
