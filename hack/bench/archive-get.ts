@@ -1,4 +1,4 @@
-/** Measures `raftsman archive get` of one object beside `archive verify` of the same archive, and whether its memory and that of `export` grow with the archive. */
+/** Measures `raftsman archive get` of one object and `usage` beside `archive verify`, and whether their memory and that of `export` grow. */
 import { join } from 'node:path';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { mainFile } from '../../test/setup/program.ts';
@@ -21,12 +21,12 @@ export async function benchArchiveGet(
 ): Promise<readonly Verdict[]> {
   const verdicts: Verdict[] = [];
   title(`raftsman archive get of one object, beside archive verify: medians of ${rounds}`);
-  row('', 'MB', 'get, s', 'verify, s', 'ratio', 'get, MiB', 'export, s', 'export, MiB');
+  row('', 'MB', 'get, s', 'verify, s', 'ratio', 'get, MiB', 'export, s', 'export, MiB', 'usage, s', 'usage, MiB');
   for (const engine of engines) {
     const measure = async (size: number) => {
       const runs = await measureSize(await startMembers(engine), size * 1e6, rounds);
-      const figures = (['get', 'verify', 'ratio', 'peak', 'exported', 'exportPeak'] as const).map((name) =>
-        median(runs.map((one) => one[name])),
+      const figures = (['get', 'verify', 'ratio', 'peak', 'exported', 'exportPeak', 'usage', 'usagePeak'] as const).map(
+        (name) => median(runs.map((one) => one[name])),
       );
       row(engine, size, ...figures.map((figure) => figure.toFixed(2)));
       return runs;
@@ -34,7 +34,14 @@ export async function benchArchiveGet(
     const [small, large] = [await measure(megabytes / 4), await measure(megabytes)];
     const smallPeak = median(small.map(({ peak }) => peak));
     const smallExportPeak = median(small.map(({ exportPeak }) => exportPeak));
+    const measureValues = async (size: number) => measureUsagePeak(await startMembers(engine), size * 1e6);
+    const usageGrowth = (await measureValues(megabytes / 2)) / (await measureValues(megabytes / 8));
     verdicts.push(
+      judge(
+        archiveGet[engine].usageTime,
+        large.map(({ usage, verify }) => usage / verify),
+      ),
+      judge(archiveGet[engine].usageMemory, [usageGrowth]),
       judge(
         archiveGet[engine].time,
         large.map(({ ratio }) => ratio),
@@ -66,12 +73,27 @@ async function measureSize(members: Members, bytes: number, rounds: number) {
       const [verify] = await run('verify', archive);
       const [get, peak] = await run('get', archive, 'configmap/app', '--in', 'shop', '-o', 'yaml');
       const [exported, exportPeak] = await run('export', archive, '--force', '--to', join(folder, 'snapshot.db'));
-      runs.push({ get, verify, ratio: get / verify, peak, exported, exportPeak });
+      const [usage, usagePeak] = await run('usage', archive);
+      runs.push({ get, verify, ratio: get / verify, peak, exported, exportPeak, usage, usagePeak });
     }
     return runs;
   } finally {
     await members.close();
     removeFolder(folder);
+  }
+}
+
+/** With the same keys at each size, since `usage` keeps their names. */
+async function measureUsagePeak(members: Members, bytes: number, keys = 2000): Promise<number> {
+  const [{ url }] = members.endpoints as [{ url: string }];
+  const client = new EtcdClient({ endpoints: [url], deadlineMs: 60_000 });
+  try {
+    const value = Buffer.alloc(Math.ceil(bytes / keys));
+    for (let at = 0; at < keys; at++) await client.put({ key: Buffer.from(`/values/${at}`), value });
+    return (await watched(process.execPath, [mainFile, 'archive', 'usage', '--endpoints', url]))[1];
+  } finally {
+    client.close();
+    await members.close();
   }
 }
 

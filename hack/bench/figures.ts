@@ -290,6 +290,8 @@ export const changesLog = eachEngine((engine) => aim(`${engine}, archive log of 
 export const archiveGet = eachEngine((engine) => ({
   time: aim(`${engine}, archive get of one object, to archive verify`, 1.2),
   memory: aim(`${engine}, memory of archive get, to that for a quarter of the data`, 1.2),
+  usageTime: aim(`${engine}, archive usage, to archive verify`, 2),
+  usageMemory: aim(`${engine}, memory of archive usage, to that for values of a quarter the size`, 1.2),
   exportMemory: aim(`${engine}, memory of archive export, to that for a quarter of the data`, 1.2),
 }));
 

@@ -34,6 +34,8 @@ const unchecked: Readonly<Record<string, string>> = {
   export: 'the shell’s own',
   git: 'says where the sources come from',
   docker: 'the image is built from the same Dockerfile by `make demo` and the end-to-end tests',
+  cosign: 'test/e2e/release.long.test.ts types its commands',
+  sha256sum: 'no program of ours',
   kind: 'no program of ours',
   k3s: 'no program of ours',
   talosctl: 'no program of ours',
@@ -477,11 +479,18 @@ describe('the README and the pages under docs/', () => {
     expect(documents.length).toBeGreaterThan(3);
     expect(documents.flatMap(([at, value]) => located(at, wrongObject(value)))).toEqual([]);
     // Without this setting, members would not see the addresses of clients, and a NetworkPolicy could not admit them.
-    type Service = { readonly spec?: { readonly type?: string; readonly externalTrafficPolicy?: string } } | null;
-    const balancers = documents.filter(([, value]) => (value as Service)?.spec?.type === 'LoadBalancer');
+    type Service = {
+      readonly type?: string;
+      readonly externalTrafficPolicy?: string;
+      readonly clientService?: Service;
+    };
+    const balancers = documents.flatMap(([at, value]) => {
+      const spec = (value as { readonly spec?: Service } | null)?.spec;
+      const service = spec?.clientService ?? spec;
+      return service?.type === 'LoadBalancer' ? [[at, service.externalTrafficPolicy]] : [];
+    });
     expect(balancers.length).toBeGreaterThan(0);
-    for (const [at, value] of balancers)
-      expect([at, (value as Service)?.spec?.externalTrafficPolicy]).toEqual([at, 'Local']);
+    expect(balancers.filter(([, policy]) => policy !== 'Local')).toEqual([]);
   });
 
   test('have values that the chart accepts', () => {

@@ -14,6 +14,8 @@ import {
   parseGet,
   parseLog,
   parsePutBack,
+  parseUsage,
+  type UsageCommand,
 } from './history-flags.ts';
 import type { ListCommand } from './list.ts';
 import { type MembersNamed, type Place, parseClusterId, parseMembers, parsePlace } from './source-flags.ts';
@@ -45,6 +47,7 @@ export type ArchiveCommand =
   | DiffCommand
   | PutBackCommand
   | ExportCommand
+  | UsageCommand
   | {
       readonly verb: 'convert';
       readonly source: string;
@@ -85,6 +88,8 @@ export function parseArchiveCommand(argv: readonly string[]): ArchiveCommand {
       return parseGet(values, rest, Date.now());
     case 'diff':
       return parseDiff(values, rest, Date.now());
+    case 'usage':
+      return parseUsage(values, rest, Date.now());
     case 'export':
       return parseExport(values, rest, Date.now());
     case 'put-back':

@@ -74,6 +74,7 @@ async function load(command: ArchiveCommand): Promise<void> {
   if (command.verb === 'get') await import('./get.ts');
   if (command.verb === 'diff') await import('./diff.ts');
   if (command.verb === 'put-back') await import('./put-back.ts');
+  if (command.verb === 'usage') await import('./usage/print-usage.ts');
   if (command.verb === 'export') await import('./export.ts');
   if ('place' in command && command.place.kind === 'store') await import('./store-file.ts');
 }
@@ -81,7 +82,7 @@ async function load(command: ArchiveCommand): Promise<void> {
 async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSignal): Promise<void> {
   switch (command.verb) {
     case 'help':
-      io.stdout((await import('./usage.ts')).usage);
+      io.stdout((await import('./help-text.ts')).helpText);
       return;
     case 'save': {
       const { save } = await import('./save.ts');
@@ -105,6 +106,8 @@ async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSigna
       return (await import('./diff.ts')).diff(command, io, signal);
     case 'put-back':
       return (await import('./put-back.ts')).putBack(command, io, signal);
+    case 'usage':
+      return (await import('./usage/print-usage.ts')).printUsage(command, io, signal);
     case 'export':
       return (await import('./export.ts')).exportMoment(command, io, signal);
     case 'convert': {

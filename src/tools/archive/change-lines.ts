@@ -120,13 +120,14 @@ const hexEscape = (byte: number): string => `\\x${byte.toString(16).padStart(2, 
 
 export const isText = (key: Buffer, text: string): boolean => Buffer.from(text).equals(key);
 
+/** JSON escapes only the first 32 control characters, and a key may have any. */
+export const escapeJson = (json: string): string =>
+  json.replace(/[\u007f-\u009f]/g, (one) => `\\u00${one.charCodeAt(0).toString(16)}`);
+
 export function jsonLayout({ oldest, newest }: { readonly oldest: number; readonly newest: number }): ChangeLayout {
   const head = `{"oldestRevision":${oldest},"newestRevision":${newest},"changes":[`;
   const end = '\n]}\n';
-  // JSON escapes only the first 32 control characters, and a key may have any.
-  const escapeControl = (one: string) => `\\u00${one.charCodeAt(0).toString(16)}`;
-  const line = (change: ListedChange) =>
-    `\n${JSON.stringify(changeData(change)).replace(/[\u007f-\u009f]/g, escapeControl)}`;
+  const line = (change: ListedChange) => `\n${escapeJson(JSON.stringify(changeData(change)))}`;
   return { head, line, between: ',', end, empty: head + end };
 }
 

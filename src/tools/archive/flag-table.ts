@@ -60,6 +60,7 @@ const own = {
   get: [...ofSelection, 'encryption-config', 'at', 'clean', 'output'],
   diff: [...ofSelection, 'encryption-config', 'since', 'until', 'output'],
   'put-back': [...ofSelection, 'at', 'until', 'into', 'into-tls-dir', 'into-user', 'mode', 'undo', 'yes'],
+  usage: [...ofMembers, 'cluster-id', 'prefix', 'at', 'output'],
   export: ['cluster', 'cluster-id', 'at', 'to', 'force'],
   convert: ['from', 'compression', 'key-id'],
 } satisfies Record<string, readonly (keyof typeof flags)[]>;

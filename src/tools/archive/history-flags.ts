@@ -1,4 +1,4 @@
-/** The flags of the verbs that read a history: `log`, `get`, `diff`, `put-back` and `export`. */
+/** The flags of the verbs that read a history: `log`, `get`, `diff`, `usage`, `put-back` and `export`. */
 import { type FlagValues, formatChoice, parseOutput, UsageError } from './flag-table.ts';
 import { type MembersNamed, parseMembers, parseSource, type Source } from './source-flags.ts';
 import { machineZone } from './time-zones.ts';
@@ -74,6 +74,20 @@ export interface ExportCommand extends HistoryCommand {
   /** The path of the new file. */
   readonly to: string;
   readonly force: boolean;
+}
+
+export interface UsageCommand extends HistoryCommand {
+  readonly verb: 'usage';
+  readonly at: Bound | 'last' | undefined;
+  readonly prefix: string | undefined;
+  readonly json: boolean;
+}
+
+export function parseUsage(values: FlagValues, words: readonly string[], now: number): UsageCommand {
+  const { keys, prefix, output } = values;
+  const at = values.at === 'last' ? 'last' : parseBound('at', values, now, ', or last');
+  const json = parseOutput(output, ['json']) === 'json';
+  return { verb: 'usage', source: parseSource('usage', values, words), keys, at, prefix, json };
 }
 
 export function parseExport(values: FlagValues, words: readonly string[], now: number): ExportCommand {

@@ -6,6 +6,8 @@ export interface Terminal {
   /** Writes to the same place as `stdout`. Absent if that is a terminal, where bytes could do harm. */
   readonly writeBytes?: ((bytes: Uint8Array) => void) | undefined;
   readonly stderr: (text: string) => void;
+  /** Absent if `stdout` is no terminal. */
+  readonly columns?: number | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
@@ -21,5 +23,6 @@ export const terminal: Terminal = {
   stdout: (text) => void process.stdout.write(text),
   writeBytes: isatty(1) ? undefined : (bytes) => void process.stdout.write(bytes),
   stderr: (text) => void process.stderr.write(text),
+  columns: isatty(1) ? process.stdout.columns : undefined,
   env: process.env,
 };

@@ -1,4 +1,4 @@
-/** Gets the history of a cluster from a member, with the user's own rights: for `changes` and the list of `undelete`. */
+/** Gets the history of a cluster from a member, with the user's own rights: for `changes`, `usage` and the list of `undelete`. */
 import {
   type AnyCluster,
   type ExternalCluster,
@@ -37,7 +37,9 @@ export interface MemberHistory {
 export async function fetchHistory(session: Session, cluster: Live<AnyCluster>, verb: string): Promise<MemberHistory> {
   const { client, screen, signal } = session;
   if (productOf(cluster))
-    throw new Failure(`${cluster.metadata.name} is ${productOf(cluster)}, which keeps no history of changes`);
+    throw new Failure(
+      `${cluster.metadata.name} is ${productOf(cluster)}, which ${verb === 'usage' ? 'has no keys of etcd. status.kinds of a RaftSnapshot says what fills it' : 'keeps no history of changes'}`,
+    );
   const record = await client
     .find(configMaps, recordRefOf(cluster), { signal })
     .catch((error) =>
@@ -47,7 +49,7 @@ export async function fetchHistory(session: Session, cluster: Live<AnyCluster>, 
     );
   const samples = decodeRecord(cluster, record ?? undefined)?.times ?? [];
   const { history, reached, close } = await (isExternal(cluster)
-    ? fetchExternalState(session, cluster)
+    ? fetchExternalState(session, cluster, verb)
     : fetchState(session, cluster as RaftCluster, verb));
   // The samples are by the clock of Kubernetes, and so is this one. It is rounded up like them: by then the revision was reached.
   const newest = { ...reached, time: Math.ceil((reached.time + session.now - Date.now()) / 1000) * 1000 };
@@ -55,15 +57,16 @@ export async function fetchHistory(session: Session, cluster: Live<AnyCluster>, 
 }
 
 /** An external etcd has no pod to forward a port to. So this machine connects to its endpoints, with the Secrets that the operator uses. */
-async function fetchExternalState(session: Session, cluster: ExternalCluster): Promise<MemberState> {
+async function fetchExternalState(session: Session, cluster: ExternalCluster, verb: string): Promise<MemberState> {
   const { client, screen, signal, flags } = session;
   const { name } = cluster.metadata;
   const { endpoints, secretNames = [] } = cluster.spec.external;
   if (flags.member !== undefined) throw new UsageError(`${name} is external, so --member names no pod: leave it out`);
+  const source = `--endpoints ${endpoints.join(',')}`;
   const refuse = (why: string) =>
     new Failure(
-      `${why}. On a machine that reaches the members, the program raftsman lists what was deleted. Add your --cacert, --cert and --key:`,
-      `raftsman archive log --endpoints ${endpoints.join(',')} --what delete`,
+      `${why}. On a machine that reaches the members, the program raftsman can do this. For https, add --tls-dir with your certificates:`,
+      `raftsman archive ${verb === 'usage' ? `usage ${source}` : `log ${source} --what delete`}`,
     );
   const given = await Promise.all(secretNames.map((one) => client.find(secrets, session.ref(one), { signal }))).catch(
     (error) => {

@@ -18,6 +18,7 @@ const commands: Readonly<Record<Exclude<VerbName, 'version'>, () => Promise<Runn
   snapshot: async () => (await import('./runs.ts')).snapshot,
   snapshots: async () => (await import('./snapshots.ts')).snapshots,
   changes: async () => (await import('./changes.ts')).changes,
+  usage: async () => (await import('./show-usage.ts')).showUsage,
   compact: async () => (await import('./runs.ts')).compact,
   undelete: async () => (await import('./undelete.ts')).undelete,
   restore: async () => (await import('./restore.ts')).restore,

@@ -5,7 +5,7 @@ import type { RaftSnapshotStore } from '../../api/store.ts';
 import { expectEngine } from '../../archives/format/check.ts';
 import { ArchiveError, type Keys } from '../../archives/format/types.ts';
 import { planSpan, type Span } from '../../archives/moments/plan-span.ts';
-import { openHistory } from '../../archives/state/open-history.ts';
+import { type OpenedHistory, openHistory } from '../../archives/state/open-history.ts';
 import { openStore } from '../../archives/stores/open-store.ts';
 import { type Environment, type Store, StoreError } from '../../archives/stores/store.ts';
 import { secretOf } from '../../archives/stores/store-secret.ts';
@@ -16,7 +16,7 @@ import { asChecked, storeFor } from '../../operator/resources/store-readiness.ts
 import type { MemberHistory } from './member-history.ts';
 import { Failure, isForbidden, type Session } from './session.ts';
 
-export interface StoreHistory extends MemberHistory {
+export interface StoreHistory extends MemberHistory, Pick<OpenedHistory, 'changes'> {
   readonly clusterId: string | undefined;
 }
 
@@ -29,6 +29,7 @@ export async function readStoreHistory(
   cluster: string,
   storeName: string,
   span: Span,
+  verb: string,
 ): Promise<StoreHistory> {
   const { screen, signal, namespace } = session;
   const { 'cluster-id': clusterId } = session.flags;
@@ -50,9 +51,10 @@ export async function readStoreHistory(
     screen.endProgress();
     if (error instanceof ArchiveError) throw new Failure(`store ${storeName}: ${error.message}`);
     if (signal.aborted || !(error instanceof StoreError || isForbidden(error))) throw error;
+    const source = `--store STORE.yaml --cluster ${namespace}/${cluster}${clusterId ? ` --cluster-id ${clusterId}` : ''}`;
     throw new Failure(
       `this machine cannot read store ${storeName}: ${(error as Error).message.replace(/\.$/, '')}. restore and undelete still reach its moments. For the list, run the program raftsman where the store can be read:`,
-      `raftsman archive log --store STORE.yaml --cluster ${namespace}/${cluster}${clusterId ? ` --cluster-id ${clusterId}` : ''} --since 1h`,
+      `raftsman archive ${verb === 'usage' ? `usage ${source}` : `log ${source} --since 1h`}`,
     );
   } finally {
     store?.close();

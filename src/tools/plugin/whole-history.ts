@@ -16,7 +16,7 @@ import { Failure, type Session } from './session.ts';
 import type { StoreHistory } from './store-history.ts';
 import { UsageError } from './usage.ts';
 
-export interface WholeHistory extends MemberHistory {
+export interface WholeHistory extends MemberHistory, Pick<StoreHistory, 'changes'> {
   /** Absent: it is gone. */
   readonly cluster: Live<AnyCluster> | undefined;
   /** The store that was read, if any. */
@@ -39,14 +39,14 @@ export async function openWholeHistory(
   const [found, changes] = await Promise.all([session.findCluster(name), findArchivedChanges(session, name)]);
   const changesStore = changes?.store;
   const readStore = async (store: string) =>
-    (await import('./store-history.ts')).readStoreHistory(session, name, store, span);
+    (await import('./store-history.ts')).readStoreHistory(session, name, store, span, verb);
   const isSilent = !found || findCondition(found.status?.conditions, 'Available')?.status === 'False';
   if (storeFlag !== undefined || (changesStore !== undefined && isSilent && flags.member === undefined)) {
     const store = changesStore ?? (await storeFor(session, name));
     if (storeFlag === undefined)
       screen.tell(`${name} ${found ? 'does not serve' : 'does not exist'}. Looking in store ${store}.`);
     const stored = await readStore(store);
-    if (span.until === undefined)
+    if (span.until === undefined && verb !== 'usage')
       screen.tell(`The list ends with revision ${stored.history.newest}, as the store has it.`);
     return { ...stored, cluster: found, store, changesStore };
   }

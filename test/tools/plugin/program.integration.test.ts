@@ -256,6 +256,19 @@ describe('changes', () => {
     });
   });
 
+  test('usage counts the same history, and advises a compaction once most of it is history', async () => {
+    const { client, clientUrl } = members.members[0]!;
+    const usage = (flags = '') =>
+      plugin(`usage orders -n HERE${flags}`, { PATH: forwardingTo(clientUrl), ...asNode20() });
+    const { total } = JSON.parse((await usage(' --prefix /shop/ -o json')).stdout);
+    expect(total).toEqual({ liveBytes: 23, historyBytes: 28, keys: 1, writes: 2 });
+    for (let at = 0; at < 4; at++) await client.put({ key: Buffer.from('/big/a'), value: Buffer.alloc(2 ** 19) });
+    const { stdout, stderr } = await usage();
+    expect(stdout).toMatch(/^\/big\/ +████░{12} +512.0 KiB +1.5 MiB +1 +4$/m);
+    expect(stdout).not.toContain('a-secret-value');
+    expect(stderr).toContain(`\n  kubectl raftsman compact orders -n ${here.namespace} --keep 1\n`);
+  });
+
   test('of an external etcd, lists objects by kind and name, and undelete lists the deleted ones', async () => {
     const { client, clientUrl } = members.members[0]!;
     await here.put(kinds.cluster, 'reachable', { external: { engine: 'Embedded', endpoints: [clientUrl] } });

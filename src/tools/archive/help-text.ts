@@ -2,7 +2,7 @@
 import { engineTypes } from '../../api/engine.ts';
 import { lastByDefault } from './archive-flags.ts';
 
-export const usage = `usage: raftsman archive save    --endpoints URL[,URL...] FILE
+export const helpText = `usage: raftsman archive save    --endpoints URL[,URL...] FILE
        raftsman archive save    --engine Vault|OpenBao|Nomad|Consul [--stale] FILE
        raftsman archive inspect FILE
        raftsman archive verify  FILE
@@ -11,10 +11,11 @@ export const usage = `usage: raftsman archive save    --endpoints URL[,URL...] F
        raftsman archive log     FILE [--prefix KEY] [--since WHEN] [--until WHEN] [--what put,delete] [-o json]
        raftsman archive get     FILE [WHAT] [--at WHEN] [-o yaml|json|value] [--clean]
        raftsman archive diff    FILE [WHAT] --since WHEN [--until WHEN] [-o yaml|json]
+       raftsman archive usage   FILE [--prefix KEY] [--at WHEN] [-o json]
        raftsman archive put-back FILE WHAT [--at WHEN] [--mode MODE] --into URL[,URL...] [--yes]
        raftsman archive export  FILE [--at WHEN] --to FILE
 
-To read or write an archive in a store, use --store store.yaml --key KEY instead of FILE. log, get, diff and put-back also read
+To read or write an archive in a store, use --store store.yaml --key KEY instead of FILE. log, get, diff, usage and put-back also read
 --store store.yaml --cluster NAMESPACE/NAME (its snapshots and archived changes), and
 --endpoints URL[,URL...] (a running cluster). export reads --store and --cluster too.
 
@@ -34,6 +35,7 @@ export take last: the newest moment, without writes that a restore has given up.
             Each change was made by the TIME beside it. With < it may have been made much earlier
   get       list the keys or objects of a moment, or print them. Lists hide the values of Secrets
   diff      list what was added, changed and deleted between two moments. -o yaml shows it line by line, and hides Secrets
+  usage     show what fills the database: bytes, keys and writes by prefix, or by kind and namespace. No value is shown
   put-back  write keys or deleted objects of a moment into a running cluster. Without --yes, it only shows what it would write
   export    write a moment as a snapshot file of etcd, for etcdutl snapshot restore, k3s or Talos
   convert   make an archive of a snapshot that another program took. SOURCE is one of:
@@ -47,7 +49,7 @@ export take last: the newest moment, without writes that a restore has given up.
             Index, term, configuration and state do not change. Archives from the last three kinds can be verified and
             stored, and HashiCorp's programs can read them, but no cluster of etcd can be restored from them.
 
-inspect, verify, log, get, diff, put-back and export also accept snapshots of etcd that were not converted. inspect and verify
+inspect, verify, log, get, diff, usage, put-back and export also accept snapshots of etcd that were not converted. inspect and verify
 also accept an object of archived changes.
 
   --endpoints URL[,URL...]   the URLs of the members for clients. The first one that sends a whole snapshot is used
@@ -79,11 +81,11 @@ also accept an object of archived changes.
   --mount FOLDER             the folder where the volume of the store is mounted (default /store)
   --namespace NAME           list: only archives of this namespace
   --last N                   list: the number of archives to show, the newest ones (default ${lastByDefault})
-  -o, --output FORM          list, log: json. get, diff: json or yaml. get: also value, for the bytes of one key
+  -o, --output FORM          list, log, usage: json. get, diff: json or yaml. get: also value, for the bytes of one key
   --prefix KEY               only keys that begin with this
   --since WHEN, --until WHEN   log: only these changes. diff: the two moments (default of --until: the newest revision).
                              put-back: --until selects the objects deleted between --at and then, each as it was before its deletion
-  --at WHEN                  get, put-back: the moment (default: the newest revision). export: the same (default: last)
+  --at WHEN                  get, usage, put-back: the moment (default: the newest revision). export: the same (default: last)
   --in NAMESPACE[,NAMESPACE]   only objects in these namespaces
   --etcd-prefix PREFIX       the Kubernetes whose keys begin with this, such as /registry. Needed if the data hold several
   --encryption-config FILE   get, diff: the API server's EncryptionConfiguration, to read encrypted objects
