@@ -1,7 +1,18 @@
 # One image for everything: the operator, the members of embedded clusters, and the Jobs that save and verify archives.
-# What it runs on; what builds it needs npm besides.
-ARG BASE=docker.io/library/node:26.10.0-bookworm-slim
-ARG BUILDER=${BASE}
+# An image of your own to run on, whole. Without it, Raftsman runs on a few files of DEBIAN.
+ARG BASE=
+ARG DEBIAN=${BASE:-docker.io/library/node:26.10.0-bookworm-slim@sha256:3ffc19ea878019d9e9ae8971732ad4a03cda44f167107173174b60ed7c65bed3}
+# What builds it needs npm.
+ARG BUILDER=${DEBIAN}
+ARG RUNTIME=${BASE:-scratch}
+
+FROM ${DEBIAN} AS debian
+
+FROM --platform=${BUILDPLATFORM:-linux/amd64} ${BUILDER} AS pick
+ARG BASE
+COPY --from=debian / /debian/
+COPY hack/release/small-root.ts /small-root.mts
+RUN mkdir /small && if [ -z "$BASE" ]; then node /small-root.mts /debian /small; fi
 
 # On the builder's own platform, which old builders do not name.
 FROM --platform=${BUILDPLATFORM:-linux/amd64} ${BUILDER} AS build
@@ -22,8 +33,9 @@ RUN node esbuild.config.js /app && cp LICENSE /app && mkdir /app/compiled && \
       for command in node operator job archive; do node /app/main.mjs $command --help >/dev/null || exit 1; done; \
     fi && chmod -R a+rX,a-w /app
 
-FROM ${BASE}
-ARG BASE
+FROM ${RUNTIME}
+COPY --from=pick /small/ /
+ARG DEBIAN
 ARG VERSION=0.4.0
 ARG SOURCE=
 ARG REVISION=
@@ -35,7 +47,7 @@ LABEL org.opencontainers.image.title="raftsman" \
       org.opencontainers.image.source="${SOURCE}" \
       org.opencontainers.image.revision="${REVISION}" \
       org.opencontainers.image.created="${CREATED}" \
-      org.opencontainers.image.base.name="${BASE}"
+      org.opencontainers.image.base.name="${DEBIAN}"
 # glibc keeps memory apart for each thread: with two such places an archive takes 30 MiB less, in the same time. What is larger than the
 # threshold, as a member's values are together, goes back to the system by itself; left alone, glibc raises it.
 ENV NODE_ENV=production NODE_COMPILE_CACHE=/app/compiled NODE_COMPILE_CACHE_PORTABLE=1 MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=131072

@@ -2,8 +2,20 @@
  * Copies what Raftsman runs on out of the unpacked Debian image of Node.js: no shell, no package manager and no npm. It
  * runs none of these files, so another architecture needs no emulation. The Dockerfile has only this file of hack/.
  */
-import { chmodSync, cpSync, existsSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  globSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
 
 const libraries = (...names: string[]) => names.map((name) => `usr/lib/*-linux-gnu/lib${name}.so.*`);
 
@@ -25,9 +37,17 @@ export const keptFiles: Readonly<Record<string, readonly string[]>> = {
   'libpcre2-8-0': libraries('pcre2-8'),
 };
 
+/** `cpSync` fails on an absolute link whose target is in the image and not on this machine. */
+function copyWithLinks(from: string, to: string): void {
+  mkdirSync(dirname(to), { recursive: true });
+  const kind = lstatSync(from);
+  if (kind.isSymbolicLink()) symlinkSync(readlinkSync(from), to);
+  else if (kind.isFile()) copyFileSync(from, to);
+  else for (const name of readdirSync(from)) copyWithLinks(join(from, name), join(to, name));
+}
+
 export function writeSmallRoot(debian: string, root: string): void {
-  const copy = (path: string) =>
-    cpSync(join(debian, path), join(root, path), { recursive: true, verbatimSymlinks: true });
+  const copy = (path: string) => copyWithLinks(join(debian, path), join(root, path));
   for (const pattern of ['usr/local/bin/node', ...Object.values(keptFiles).flat()]) {
     const paths = globSync(pattern, { cwd: debian });
     if (paths.length === 0)

@@ -4,7 +4,7 @@ import { readyPackages } from '../kubernetes/parts.ts';
 import type { Progress } from '../kubernetes/progress.ts';
 import { unpackPackages } from '../kubernetes/ready.ts';
 
-const packages = {
+const releasePackages = {
   cosign: 'cosign=3.0.4',
   crane: 'crane=0.21.6',
   helm: `kubernetes-helm=${readyPackages['kubernetes-helm'].version}`,
@@ -12,10 +12,10 @@ const packages = {
 };
 
 type Tool = (...words: string[]) => Promise<string>;
-export type Tools = Readonly<Record<keyof typeof packages, Tool> & { folder: string }>;
+export type Tools = Readonly<Record<keyof typeof releasePackages, Tool> & { folder: string }>;
 
 export async function fetchTools(progress: Progress): Promise<Tools> {
-  const folder = await unpackPackages(Object.values(packages), progress, Object.keys(packages));
+  const folder = await unpackPackages(Object.values(releasePackages), progress, Object.keys(releasePackages));
   // Helm writes times in the local zone.
   const env = {
     ...process.env,
