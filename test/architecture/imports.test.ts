@@ -192,7 +192,11 @@ describe('the tests', () => {
   const targets = targetsOf(tests.imports.filter(({ typesOnly }) => !typesOnly));
   /** Files that need Go, npm packages outside the project's own, or the servers of other products. */
   const toBuild = (file: string) =>
-    wayTo(file, (other) => /\('go',|\['ci',|\(productPackages,/.test(tests.texts.get(other) ?? ''), targets);
+    wayTo(
+      file,
+      (other) => /\('go',|\['ci',|\(productPackages,|\(releasePackages\)/.test(tests.texts.get(other) ?? ''),
+      targets,
+    );
   const named = (ending: RegExp) => [...tests.texts.keys()].filter((file) => ending.test(file));
 
   const unit = named(/^(?!test\/e2e\/)[^.]*(\.long|\.timed)?\.test\.ts$/);

@@ -20,8 +20,14 @@ test('the image runs on the Node that the tests run on', () => {
 test('image, chart, manual and changelog name the version of package.json', () => {
   expect(found('Dockerfile', /^ARG VERSION=(.*)$/gm)).toEqual([version]);
   expect(found('charts/raftsman/Chart.yaml', /^(?:appVersion|version): (.*)$/gm)).toEqual([version, version]);
-  for (const page of ['README.md', 'docs/start/install.md', 'docs/start/tutorial.md', 'docs/reference/standalone.md'])
-    expect(new Set(found(page, /raftsman[:-](\d+\.\d+\.\d+)/g))).toEqual(new Set([version]));
+  for (const page of [
+    'README.md',
+    ...['install', 'release', 'tutorial', 'upgrade'].map((name) => `docs/start/${name}.md`),
+    'docs/reference/standalone.md',
+  ])
+    expect(new Set(found(page, /raftsman(?:[:-]|-chart-| --version |,image.tag=)(\d+\.\d+\.\d+)/g))).toEqual(
+      new Set([version]),
+    );
   expect(found('docs/run/gitops.md', /^ +version: (\d+\.\d+\.\d+)$/gm)).toEqual([version]);
   expect(found('CHANGELOG.md', /^## (.*)$/gm)[0]).toBe(version);
 });

@@ -69,7 +69,7 @@ async function type(block: string): Promise<string> {
     const pushed = /^docker push (\S+)$/.exec(line)?.[1];
     if (built) await buildImage({ file: join(clone, 'Dockerfile'), tag: built }, progress);
     else if (pushed) await pushImage(pushed, pushedTo, progress);
-    else throw new Error(`the README has a command that this test does not know: ${line}`);
+    else throw new Error(`the page has a command that this test does not know: ${line}`);
   }
   const rest = lines.filter((line) => !docker.includes(line)).join('\n');
   const env = { ...process.env, PATH: `${programs}:${process.env['PATH']}`, KUBECONFIG: company.kubeconfig };
@@ -77,7 +77,7 @@ async function type(block: string): Promise<string> {
 }
 
 test('from a clone to a cluster', async () => {
-  const image = blocksOf('README.md', 'Install it')[0]!
+  const image = blocksOf('docs/start/install.md', 'With Docker, unsigned')[0]!
     .split('\n')
     .filter((line) => line.startsWith('docker '));
   await type(image.join('\n'));

@@ -16,8 +16,8 @@ export function commandsOf(page: string, heading: string): string[] {
   return [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(([, text]) => text!);
 }
 
-/** The lines without docker, for a node that already has the image. */
-export const withoutDocker = (block: string): string => block.replace(/^docker .*\n/gm, '');
+/** The lines that build nothing, for a node that already has the image. */
+export const withoutBuild = (block: string): string => block.replace(/^(docker|make release) .*\n/gm, '');
 
 /** A user with a shell, a kubeconfig and a clone of this repository, who follows pages. */
 export class Reader {

@@ -1,12 +1,11 @@
-/** Follows the README on a Kubernetes without Raftsman. The commands are unchanged. */
-import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { nameImages, registry } from './anew.ts';
-import { differences, readData, writeData } from './data.ts';
+/** Follows the README on a Kubernetes without Raftsman, with the chart of the work tree. */
+import { afterAll, beforeAll, test } from '@jest/globals';
+import { localChart, nameImages } from './anew.ts';
 import type { Kubectl } from './kubectl.ts';
 import { kubeconfig, localName, newNamespace, removeNamespace } from './namespace.ts';
 import { withoutRaftsman } from './operator.ts';
-import { commandsOf, pageOf, Reader, withoutDocker } from './pages.ts';
-import { onCluster } from './target.ts';
+import { commandsOf, pageOf, Reader, withoutBuild } from './pages.ts';
+import { followReadme } from './readme.ts';
 
 let kubectl: Kubectl;
 
@@ -18,19 +17,10 @@ beforeAll(async () => {
 afterAll(() => removeNamespace(kubectl));
 
 test('the README leads from a clone to a cluster, a backup and a restored cluster with the same data', async () => {
-  const reader = await Reader.of(kubeconfig(), { REGISTRY: registry });
+  const reader = await Reader.of(kubeconfig(), localChart);
   try {
-    await reader.type(`kubectl config set-context --current --namespace ${kubectl.namespace}`);
-    const [install, story, ...more] = commandsOf(pageOf('README.md'), 'Install it');
-    expect(more).toEqual([]);
-    await reader.type(withoutDocker(install!));
-    const [created, rest] = story!.split(/^(?=kubectl apply -f examples\/store)/m);
-    await reader.type(created!);
-    const written = await onCluster(kubectl, 'demo', (target) => writeData(target, 'readme', 300));
-    const said = await reader.type(rest!);
-    for (const name of ['demo', 'demo-restored']) expect(said).toMatch(new RegExp(`^${name} +True +3/3 `, 'm'));
-    const restored = await onCluster(kubectl, 'demo-restored', readData);
-    expect(differences(written.expected, restored.items)).toEqual([]);
+    await reader.type(withoutBuild(commandsOf(pageOf('README.md'), 'Install it')[0]!));
+    await followReadme(reader, kubectl);
   } finally {
     reader.leave();
   }

@@ -7,6 +7,7 @@ import { findNode } from './setup.ts';
 /** They begin with a Kubernetes without Raftsman. */
 const installByThemselves = [
   'readme.test.ts',
+  'release.long.test.ts',
   'tutorial.long.test.ts',
   'upgrade.test.ts',
   'upgrade-restores.long.test.ts',

@@ -17,8 +17,13 @@ export interface Released {
 }
 
 /** Loads the release's image into the node. It is built from the release's own Dockerfile, once, and stays in the cache. */
-export async function bringReleased(): Promise<Released> {
-  const { version, commit } = released;
+export async function bringReleased({
+  version,
+  commit,
+}: {
+  version: string;
+  commit: string;
+} = released): Promise<Released> {
   const progress = toStderr();
   const folder = newFolder();
   const sources = join(newFolder(), 'sources.tar');

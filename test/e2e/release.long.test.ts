@@ -1,0 +1,172 @@
+/**
+ * Releases to a registry on the node, deletes the clones, and then uses only the release, by the manual's commands.
+ * @needs go root apt-get history conda
+ */
+import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { debianArchive } from '../../hack/kubernetes/debian-image.ts';
+import { architectures } from '../../hack/kubernetes/images.ts';
+import { findCluster } from '../../hack/kubernetes/index.ts';
+import { cachedInside, clusterFolder } from '../../hack/kubernetes/places.ts';
+import { toStderr } from '../../hack/kubernetes/progress.ts';
+import { readRecord } from '../../hack/kubernetes/record.ts';
+import { startPart } from '../../hack/kubernetes/sandbox.ts';
+import { fetchTools, type Tools } from '../../hack/release/tools.ts';
+import { version } from '../../src/base/version.ts';
+import { cloneRepository, commitWorkTree, isolateTools, makeRelease, newKeys } from '../hack/release/clone.ts';
+import { type Gate, openGate } from '../hack/release/gate.ts';
+import { newFolder } from '../setup/folder.ts';
+import { patienceMs, until } from '../setup/until.ts';
+import { install, operatorReady, systemNamespace } from './install.ts';
+import { anywhere, example, kubeconfig, localName, newNamespace, removeNamespace } from './namespace.ts';
+import { localValues, nothingWasRefused, operatorImage, release, withoutRaftsman } from './operator.ts';
+import { commandsOf, pageOf, Reader, withoutBuild } from './pages.ts';
+import { followReadme } from './readme.ts';
+import { bringReleased } from './released.ts';
+import { expectSmallImage } from './small-image.ts';
+import { followTutorial } from './tutorial.ts';
+import { Upgraded } from './upgraded.ts';
+
+/** The last commit that users got as 0.3.0. Unlike the first, it archives changes. */
+const withChanges = { version: '0.3.0-changes', commit: 'a3100798' };
+
+const files = newFolder();
+let tools: Tools;
+let gate: Gate;
+let registry: string;
+
+const textOf = (name: string, folder = files) => readFileSync(join(folder, name), 'utf8');
+const releasedImage = () => textOf('images.txt').split('\n')[0]!;
+
+/** A user who has the files of the release, and no clone. */
+async function newReader(): Promise<Reader> {
+  const places = { REGISTRY: registry, 'oci://': '--plain-http oci://', 'cosign ': `${tools.folder}/cosign ` };
+  const reader = await Reader.of(kubeconfig(), places);
+  await reader.type(`rm charts examples && cp '${files}'/* . && tar -xf examples.tar.gz`);
+  return reader;
+}
+
+beforeAll(async () => {
+  isolateTools();
+  tools = await fetchTools(toStderr());
+  const name = localName();
+  const { addresses } = (await findCluster(name))!;
+  // Through the gate, the registry has the same name for the host as for the node. It ends with the node.
+  gate = await openGate((port) => `${addresses.node}:${port}`);
+  const serve = [cachedInside(join(tools.folder, 'crane')), 'registry', 'serve', `--address=:${gate.port}`];
+  startPart(readRecord(name)!.sandbox, clusterFolder(name), 'crane', serve);
+  registry = `localhost:${gate.port}/team`;
+  await until('the registry', async () => (await fetch(`http://127.0.0.1:${gate.port}/v2/`)).ok);
+  for (const one of architectures) await tools.crane('push', await debianArchive(one), `${registry}/node:${one}`);
+  const manifests = architectures.map((one) => `--manifest=${registry}/node:${one}`);
+  await tools.crane('index', 'append', ...manifests, `--tag=${registry}/node:slim`);
+});
+
+afterAll(() => gate?.close());
+
+test('a registry that goes away midway gets no tag, and another clone then releases the same digests and files', async () => {
+  const repository = await commitWorkTree();
+  const [first, second] = [await cloneRepository(repository), await cloneRepository(repository)];
+  const { key } = await newKeys(tools);
+  const variables = { REGISTRY: registry, KEY: key, DEBIAN: `${registry}/node:slim` };
+  let chart: string | undefined;
+  gate.decide = ({ url }) => {
+    chart ??= /charts\/raftsman\/manifests\/(sha256:\w+)/.exec(url!)?.[1];
+    return chart === undefined ? 'pass' : 'cut';
+  };
+  await expect(makeRelease(first, variables)).rejects.toThrow(`gone away. This run has tagged nothing as ${version}`);
+  gate.decide = () => 'pass';
+  const digestOf = (name: string) => tools.crane('digest', `${registry}/${name}:${version}`);
+  for (const name of ['raftsman', 'charts/raftsman']) await expect(digestOf(name)).rejects.toThrow('_UNKNOWN');
+
+  const env = { COSIGN_KEY: readFileSync(key, 'utf8'), TZ: 'Asia/Tokyo' };
+  await makeRelease(second, { ...variables, KEY: 'env://COSIGN_KEY' }, env);
+  cpSync(join(second, 'dist/release'), files, { recursive: true });
+  const checksums = textOf('dist/release/checksums.txt', first);
+  for (const folder of [repository, first, second]) rmSync(folder, { recursive: true });
+  expect(textOf('checksums.txt')).toBe(checksums);
+  expect(releasedImage()).toBe(`${registry}/raftsman:${version}@${await digestOf('raftsman')}`);
+  expect(await digestOf('charts/raftsman')).toBe(chart);
+});
+
+test('the signatures hold, but not for another key or a changed file', async () => {
+  const reader = await newReader();
+  const verify = () => reader.follow('docs/start/release.md', 'Verify it');
+  expect(await verify()).toContain('install.yaml: OK');
+  await reader.type('echo >> install.yaml');
+  await expect(verify()).rejects.toThrow('did NOT match');
+  cpSync((await newKeys(tools)).publicKey, join(reader.folder, 'cosign.pub'));
+  await expect(verify()).rejects.toThrow('no matching signatures');
+});
+
+test.each([...architectures])(
+  'syft finds each bundled package in the image for %s, and the SBOM has them',
+  async (one) => {
+    const reader = await newReader();
+    const licences = await reader.type(`tar -xOf kubectl-raftsman-${version}.tar.gz THIRD-PARTY-LICENSES.txt`);
+    const bundled = licences.match(/^\S+ \d+\.\d+\.\S+(?= \(.*\)$)/gm)!;
+    expect(bundled.length).toBeGreaterThan(80);
+    const scanned = await tools.syft(
+      `registry:${releasedImage()}`,
+      `--platform=linux/${one}`,
+      '--output=cyclonedx-json',
+    );
+    for (const sbom of [scanned, textOf(`sbom-${one}.cdx.json`)]) {
+      const found = JSON.parse(sbom).components.map(
+        (each: { name: string; version: string }) => `${each.name} ${each.version}`,
+      );
+      expect(found).toEqual(expect.arrayContaining([...bundled, `node ${process.versions.node}`]));
+      expect(sbom).toMatch(new RegExp(`pkg:deb/\\w+/libc6@[^"]*arch=${one}`));
+    }
+  },
+);
+
+test('the released image has no shell, and runs what the manual runs in it', () => expectSmallImage(releasedImage()));
+
+test('install.yaml gives an operator that backs up and restores, and deleting it keeps the clusters', async () => {
+  await withoutRaftsman();
+  const [reader, kubectl] = await Promise.all([newReader(), newNamespace('e2e-release-plain')]);
+  try {
+    await reader.follow('docs/start/install.md', 'Without Helm');
+    await operatorReady(kubectl, patienceMs);
+    expect(await operatorImage()).toBe(releasedImage());
+    expect(await kubectl.in(systemNamespace).list('jobs')).toEqual([]);
+    await followReadme(reader, kubectl);
+    await nothingWasRefused();
+  } finally {
+    await reader.type('kubectl delete -f install.yaml');
+  }
+  expect(await kubectl.list('raftclusters')).toHaveLength(2);
+  await withoutRaftsman();
+  await removeNamespace(kubectl);
+});
+
+test('the tutorial works with the chart from the registry', async () => {
+  await withoutRaftsman();
+  await followTutorial(await newReader());
+  expect(await operatorImage()).toBe(releasedImage());
+});
+
+test(`an upgrade from ${withChanges.commit} loses no acknowledged write, and the archived changes have them all`, async () => {
+  const [old, reader] = await Promise.all([bringReleased(withChanges), newReader(), withoutRaftsman()]);
+  await install({ ...release(), ...old, values: localValues }, patienceMs);
+  const kubectl = await newNamespace('e2e-release-upgrade');
+  await kubectl.apply(example('store-s3.yaml', { 'prefix: demo': `prefix: ${kubectl.namespace}` }));
+  const images = { from: old.image, to: releasedImage() };
+  const clusters = await Promise.all(['Embedded', 'Etcd'].map((engine) => Upgraded.of(kubectl, engine, images)));
+  const each = (step: (cluster: Upgraded) => Promise<void>) => Promise.all(clusters.map(step));
+  try {
+    await each((one) => one.begin());
+    await each((one) => one.archiveChanges());
+    await reader.type(withoutBuild(commandsOf(pageOf('docs/start/upgrade.md'), 'Upgrade')[0]!));
+    await operatorReady(anywhere(), patienceMs);
+    expect(await operatorImage()).toBe(images.to);
+    await each((one) => one.becomeNew());
+    await each((one) => one.compare());
+    await each((one) => one.restoreChanges());
+  } finally {
+    await each((one) => one.end());
+    await removeNamespace(kubectl);
+  }
+}, 1_800_000);

@@ -1,0 +1,138 @@
+/**
+ * What stops a release, with the real crane and cosign. test/e2e/release.long.test.ts builds a whole one.
+ * @needs conda git tar linux
+ */
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { writeImage } from '../../../hack/kubernetes/images.ts';
+import { silent } from '../../../hack/kubernetes/progress.ts';
+import { publish } from '../../../hack/release/publish.ts';
+import { CHART, IMAGE } from '../../../hack/release/release.ts';
+import { type Staging, startStaging } from '../../../hack/release/staging.ts';
+import { fetchTools, type Tools } from '../../../hack/release/tools.ts';
+import { version } from '../../../src/base/version.ts';
+import { newFolder } from '../../setup/folder.ts';
+import { cloneRepository, commitWorkTree, isolateTools, makeRelease, newKeys } from './clone.ts';
+import { type Gate, openGate } from './gate.ts';
+
+let tools: Tools;
+let server: Staging;
+let gate: Gate;
+let keys: { key: string; publicKey: string };
+let clone: string;
+let digests: { image: string; chart: string };
+let team = 0;
+
+const registry = () => `127.0.0.1:${gate.port}/team-${team}`;
+const release = (variables = {}, env = {}) =>
+  makeRelease(clone, { REGISTRY: registry(), KEY: keys.key, DEBIAN: `${server.address}/none`, ...variables }, env);
+const push = () => publish({ tools, registry: registry(), staging: server.address, key: keys.key }, digests);
+
+async function pushTiny(repository: string): Promise<string> {
+  const [archive, name] = [join(newFolder(), 'image.tar'), `${server.address}/${repository}:${version}`];
+  await writeImage(archive, name, [{ path: '/name', text: repository }], {});
+  await tools.crane('push', archive, name);
+  return tools.crane('digest', name);
+}
+
+const readTags = () =>
+  Promise.all(
+    [IMAGE, CHART].map(async (name) => {
+      const url = `http://${server.address}/v2/team-${team}/${name}/manifests/${version}`;
+      return (await fetch(url, { method: 'HEAD' })).headers.get('docker-content-digest');
+    }),
+  );
+
+async function expectReleased(): Promise<void> {
+  expect(await readTags()).toEqual([digests.image, digests.chart]);
+  for (const name of [IMAGE, CHART])
+    await tools.cosign(
+      'verify',
+      `--key=${keys.publicKey}`,
+      '--insecure-ignore-tlog',
+      `${registry()}/${name}:${version}`,
+    );
+}
+
+beforeAll(async () => {
+  isolateTools();
+  tools = await fetchTools(silent);
+  server = await startStaging(tools);
+  gate = await openGate(() => server.address);
+  keys = await newKeys(tools);
+  clone = await cloneRepository(await commitWorkTree());
+  digests = { image: await pushTiny(IMAGE), chart: await pushTiny(CHART) };
+});
+
+beforeEach(() => {
+  team++;
+  gate.decide = () => 'pass';
+});
+
+afterAll(() => {
+  gate?.close();
+  server?.stop();
+});
+
+test.each([
+  [{ REGISTRY: '' }, {}, 'REGISTRY=: name a host'],
+  [{ REGISTRY: 'https://127.0.0.1' }, {}, 'name a host'],
+  [{ KEY: '' }, {}, 'KEY is missing: make a key with'],
+  [{ KEY: 'none.key' }, {}, 'cosign cannot open KEY'],
+  [{ KEY: 'env://COSIGN_KEY' }, { COSIGN_KEY: '' }, 'cosign cannot open KEY'],
+  [{}, { COSIGN_PASSWORD: 'another' }, 'put its password into COSIGN_PASSWORD'],
+  [{ URL: 'downloads' }, {}, 'say where the files will be'],
+  [{}, {}, 'name a copy of it with DEBIAN='],
+])('with %j and %j, nothing is tagged: %s', async (variables, env, message) => {
+  await expect(release(variables, env)).rejects.toThrow(message);
+  expect(await readTags()).toEqual([null, null]);
+});
+
+test('a work tree with changes is refused, and they are named', async () => {
+  const file = join(clone, 'src/new.ts');
+  writeFileSync(file, '');
+  await expect(release().finally(() => rmSync(file))).rejects.toThrow('commit or remove them\n?? src/new.ts');
+});
+
+test('a version that the registry has is refused, and stays', async () => {
+  await push();
+  await expect(release()).rejects.toThrow(`${CHART}:${version} exists already`);
+  await expectReleased();
+});
+
+test('another image under the version’s tag is not replaced', async () => {
+  const other = await pushTiny(`team-${team}/${IMAGE}`);
+  await expect(push()).rejects.toThrow(`${IMAGE}:${version} exists already`);
+  expect(await readTags()).toEqual([other, null]);
+});
+
+test('a registry with a password is refused before the build, and works with Docker’s login', async () => {
+  gate.decide = ({ headers }) => (headers.authorization === `Basic ${btoa('user:secret')}` ? 'pass' : 401);
+  await expect(release()).rejects.toThrow('log in with docker login');
+  const auths = { [`127.0.0.1:${gate.port}`]: { auth: btoa('user:secret') } };
+  writeFileSync(join(process.env['DOCKER_CONFIG']!, 'config.json'), JSON.stringify({ auths }));
+  await push();
+  await expectReleased();
+});
+
+test.each([
+  ['the image', 1, false],
+  ['its signature', 2, false],
+  ['the chart', 3, false],
+  ['its signature', 4, false],
+  ['the first tag', 5, false],
+  ['the last tag', 6, true],
+])(
+  'if the registry refuses %s (manifest %i), the chart has no tag, and the next run finishes',
+  async (_, at, imageTagged) => {
+    let manifests = 0;
+    gate.decide = ({ method, url }) =>
+      method === 'PUT' && url!.includes('/manifests/') && ++manifests >= at ? 403 : 'pass';
+    await expect(push()).rejects.toThrow('run the same command again');
+    expect(await readTags()).toEqual([imageTagged ? digests.image : null, null]);
+    gate.decide = () => 'pass';
+    await push();
+    await expectReleased();
+  },
+);
