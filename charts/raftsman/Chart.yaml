@@ -131,6 +131,9 @@ annotations:
         schedule: 15 3 * * *
         timeZone: Europe/Berlin
         keepSeconds: 3600
+        nearQuota:
+          percent: 80
+          keepSeconds: 300
         defragment:
           freeRatioPercent: 40
           minReclaimBytes: 268435456

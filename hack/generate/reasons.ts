@@ -209,6 +209,15 @@ export const reasons: Vocabulary['reasons'] = {
     RetentionHeldUp: 'Expired runs cannot be deleted. The message names one, and the cause.',
   },
   'policy: `Degraded`; RaftCluster: `BackedUp`': { RunsFail: 'The last run has failed. The message says why.' },
+  'RaftCompactionPolicy: `Degraded`': {
+    DataFillQuota:
+      'A compaction [near the quota](../run/compaction.md#near-the-quota) has not freed enough. Run `kubectl raftsman usage`.',
+    CompactionHeldUp:
+      'The cluster is short of space, and something keeps a compaction from helping. The message says what.',
+    QuotaUnknown:
+      'No member reports a quota, so `spec.nearQuota` acts only on the alarm. Let the operator read `/metrics` of etcd.',
+    NearQuotaIgnored: 'An older policy watches this quota, or the product has none. Remove `spec.nearQuota`.',
+  },
   'RaftSnapshotPolicy: `ChangesArchived`': {
     Archiving: 'Changes reach the store as `spec.changes` asks.',
     NotCopied:

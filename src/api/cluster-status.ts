@@ -225,6 +225,12 @@ export const clusterStatus = Type.Object(
     sizeBytes: Type.Optional(
       count('The size of the data in bytes, free space included, in the member with the largest data.'),
     ),
+    quotaBytes: Type.Optional(count('The smallest quota that the members of an external etcd report, in bytes.')),
+    fullTime: Type.Optional(
+      time(
+        'The time when the data reach the quota at their present rate. Absent unless they grow steadily, and it is within a week.',
+      ),
+    ),
     version: Type.Optional(
       text(
         "The version of the members. For the engine Embedded it is the etcd version whose protocol they speak, and not Raftsman's release.",

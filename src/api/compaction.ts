@@ -64,8 +64,60 @@ const workRules: readonly Rule[] = [
   },
 ];
 
+const DEFAULT_PERCENT = 80;
+
+const nearQuota = Type.Object(
+  {
+    percent: Type.Optional(
+      integer(`The share of a member's quota at which a compaction starts, in percent. Default: ${DEFAULT_PERCENT}.`, {
+        minimum: 10,
+        maximum: 95,
+      }),
+    ),
+    keepRevisions: Type.Optional(
+      integer('The number of revisions that such a compaction keeps. Default: what the policy keeps.', {
+        minimum: 0,
+        maximum: Number.MAX_SAFE_INTEGER,
+      }),
+    ),
+    keepSeconds: Type.Optional(
+      integer('The age up to which such a compaction keeps revisions, in seconds. Default: what the policy keeps.', {
+        minimum: 1,
+        maximum: 31_536_000,
+      }),
+    ),
+  },
+  {
+    description:
+      'Starts a compaction at once when a member nears its quota, or the alarm NoSpace is raised. It also defragments members of etcd. Default: only the schedule starts compactions.',
+    ...rules({
+      rule: '!(has(self.keepRevisions) && has(self.keepSeconds))',
+      message: 'spec.nearQuota must have at most one of keepRevisions and keepSeconds',
+    }),
+  },
+);
+
+/** `spec.nearQuota` with its defaults. A policy that only defragments keeps all history here too. */
+export function fillNearQuota(spec: RaftCompactionPolicySpec) {
+  const { percent = DEFAULT_PERCENT, ...own } = spec.nearQuota ?? {};
+  const { keepRevisions, keepSeconds } = deletesHistory(spec) && deletesHistory(own) ? own : spec;
+  return { percent, keepRevisions, keepSeconds };
+}
+
+export const deletesHistory = (keep: Pick<RaftCompactionSpec, 'keepRevisions' | 'keepSeconds'>): boolean =>
+  keep.keepRevisions !== undefined || keep.keepSeconds !== undefined;
+
 export const compactionSpec = Type.Object(
-  { clusterName: nameOf('The RaftCluster to compact, in this namespace.', { maxLength: 63 }), ...work },
+  {
+    clusterName: nameOf('The RaftCluster to compact, in this namespace.', { maxLength: 63 }),
+    ...work,
+    urgentBecause: Type.Optional(
+      text(
+        'Why the compaction is urgent. A policy with nearQuota sets this. An urgent compaction waits neither for a member that is down, nor for changes to be archived. Default: it is not urgent.',
+        1024,
+      ),
+    ),
+  },
   {
     description: 'What to compact, and how much history to keep. Immutable.',
     ...rules(...workRules, {
@@ -132,10 +184,15 @@ export const compactionPolicySpec = Type.Object(
       default: 3,
     }),
     ...work,
+    nearQuota: Type.Optional(nearQuota),
   },
   {
     description: 'When to compact, how much history to keep, and which members to defragment.',
-    ...rules(...workRules),
+    ...rules(...workRules, {
+      rule: 'has(self.keepRevisions) || has(self.keepSeconds) || !has(self.nearQuota) || !(has(self.nearQuota.keepRevisions) || has(self.nearQuota.keepSeconds))',
+      message:
+        'spec.nearQuota must not have keepRevisions or keepSeconds unless spec has one too: a policy that only defragments never compacts',
+    }),
   },
 );
 
@@ -143,6 +200,17 @@ export const compactionPolicyStatus = Type.Object(
   {
     ...scheduleStatus('compaction', 'RaftCompaction'),
     lastCompactionName: Type.Optional(text('The last RaftCompaction that was started.', 253)),
+    nearQuota: Type.Optional(
+      Type.Object(
+        {
+          runs: count('The number of compactions since the cluster came near its quota.'),
+          lastRunTime: time('The time when the last one was created.'),
+          situation: text('A hash of the settings, members and alarm at that time.', 64),
+          removable: text('A hash of what a compaction could remove at that time.', 64),
+        },
+        { description: 'What spec.nearQuota has tried. Absent while the cluster has room.' },
+      ),
+    ),
     clusterId: Type.Optional(text('The ID of the Raft cluster that revisions belongs to, in hex.', 64)),
     revisions: Type.Optional(
       listOf(sample, {

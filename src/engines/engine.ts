@@ -236,6 +236,8 @@ export interface Engine {
    * and an idle cluster has no writes. Changes neither data nor revision. Absent where members always know.
    */
   countFreed?(endpoints: readonly Endpoint[], options?: CallOptions): Promise<void>;
+  /** The quota of a member whose status lacks it, as before etcd 3.6. Undefined if the member does not tell it. */
+  readQuota?(endpoint: Endpoint, signal: AbortSignal): Promise<number | undefined>;
   /** Gives this member's free space back to its disk. The member answers no requests meanwhile: allow it minutes. */
   defragment(endpoint: Endpoint, options?: CallOptions): Promise<void>;
   /** Disarms an alarm. An alarm that is not active is no error. */

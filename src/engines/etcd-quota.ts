@@ -20,8 +20,12 @@ export interface SpaceMetrics {
   readonly usedBytes?: number | undefined;
 }
 
-export async function readSpaceMetrics(endpoint: Endpoint, signal?: AbortSignal): Promise<SpaceMetrics> {
-  const limit = AbortSignal.timeout(waitMs);
+export async function readSpaceMetrics(
+  endpoint: Endpoint,
+  signal?: AbortSignal,
+  timeoutMs = waitMs,
+): Promise<SpaceMetrics> {
+  const limit = AbortSignal.timeout(timeoutMs);
   try {
     let text = '';
     for await (const part of await openMetrics(endpoint, signal ? AbortSignal.any([signal, limit]) : limit)) {

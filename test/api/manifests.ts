@@ -498,8 +498,14 @@ export const examples: readonly Example[] = [
       failedHistoryLimit: 0,
       defragment: { freeRatioPercent: 50, minReclaimBytes: 0 },
       disarm: false,
+      nearQuota: { percent: 70, keepSeconds: 300 },
     }),
   },
+  {
+    title: 'a policy that keeps revisions near the quota',
+    manifest: compactionPolicy({ nearQuota: { keepRevisions: 0 } }),
+  },
+  { title: 'an urgent compaction', manifest: compaction({ urgentBecause: 'the alarm NoSpace is active' }) },
   {
     title: 'a policy with every field',
     manifest: policy({
@@ -813,6 +819,12 @@ export const refused: readonly Refused[] = [
   ]),
   refuse(recovery({ clusterName: undefined }), 'spec.clusterName', 'Required value'),
   refuse(compaction({ clusterName: undefined }), 'spec.clusterName', 'Required value'),
+  refuse(compactionPolicy({ nearQuota: { percent: 100 } }), 'spec.nearQuota.percent'),
+  refuse(compactionPolicy({ nearQuota: { keepSeconds: 1, keepRevisions: 1 } }), 'spec.nearQuota must have at most one'),
+  refuse(
+    compactionPolicy({ keepSeconds: undefined, defragment: {}, nearQuota: { keepSeconds: 1 } }),
+    'a policy that only defragments never compacts',
+  ),
   refuse(compactionPolicy({ schedule: 'hourly' }), 'spec.schedule must be five cron fields'),
   refuse(compactionPolicy({}, 'p'.repeat(44)), 'metadata.name must have at most 43'),
   refuse(policy({ timeZone: 'Europe Berlin' }), 'spec.timeZone must be the IANA name'),

@@ -13,6 +13,7 @@ import { methods } from '../../etcd/methods.ts';
 import type { SnapshotStream } from '../../etcd/snapshot-stream.ts';
 import type { CallOptions, Endpoint, OpenSnapshot, OpenSnapshotOptions } from '../engine.ts';
 import { EtcdProtocol, refused, translate } from '../etcd-protocol.ts';
+import { readSpaceMetrics } from '../etcd-quota.ts';
 import { steady } from '../stalled-stream.ts';
 
 const chunkBytes = 1024 * 1024;
@@ -25,6 +26,8 @@ const commits = 4;
 const commitMs = 130;
 /** How long clients wait for a member that may not answer. */
 const statusMs = 1_000;
+/** A poll of the member's status waits for its quota. */
+const quotaMs = 2_000;
 
 /** Upstream etcd. */
 export class EtcdEngine extends EtcdProtocol {
@@ -150,6 +153,10 @@ export class EtcdEngine extends EtcdProtocol {
       if (!isTaken) return;
       await delay(commitMs, undefined, { signal: options.signal });
     }
+  }
+
+  async readQuota(endpoint: Endpoint, signal: AbortSignal): Promise<number | undefined> {
+    return (await readSpaceMetrics(endpoint, signal, quotaMs)).quotaBytes;
   }
 
   /** The first member that answers and is no learner: etcd's learners send no snapshot. */

@@ -61,7 +61,7 @@ function readersOf({ views, clock }: Dependencies, key: Key, cluster: AnyCluster
 }
 
 /** By the policies' specs: an operator that has just begun has no report yet. */
-function listArchiving({ views, changes }: Dependencies, key: Key): readonly Archiving[] {
+export function listArchiving({ views, changes }: Dependencies, key: Key): readonly Archiving[] {
   return views.policies
     .byIndex('cluster', key)
     .filter(({ metadata, spec }) => spec.changes && !spec.suspend && metadata.deletionTimestamp === undefined)

@@ -187,6 +187,8 @@ function work(observed: CompactionObserved, live: LiveView, now: Date): Compacti
   // The first status of a run records which revision the data had when it began.
   const begun = compaction.status?.startTime !== undefined;
   const status: RaftCompactionStatus = begun ? compaction.status : beginning(live, now);
+  // An urgent run that disarmed an older etcd without room would only cause the next alarm, and the next run.
+  const reported = compaction.spec.urgentBecause === undefined ? undefined : cluster?.status?.quotaBytes;
   const input: WorkInput = {
     spec: compaction.spec,
     status,
@@ -194,7 +196,7 @@ function work(observed: CompactionObserved, live: LiveView, now: Date): Compacti
     samples,
     inUseBefore,
     archiving: observed.archiving,
-    quota: { bytes: quotaOf(cluster!), bounds: observed.quotaBounds, raise: raiseOf(cluster!) },
+    quota: { bytes: reported ?? quotaOf(cluster!), bounds: observed.quotaBounds, raise: raiseOf(cluster!) },
     now,
   };
   const next = nextWork(input);
@@ -260,7 +262,7 @@ function beginning(live: LiveView, now: Date): RaftCompactionStatus {
   };
 }
 
-const raiseOf = (cluster: AnyCluster): string =>
+export const raiseOf = (cluster: AnyCluster): string =>
   isExternal(cluster) ? 'have its quota raised (--quota-backend-bytes)' : 'raise spec.engine.quotaBytes of the cluster';
 
 function running(message: string): Waiting {

@@ -8,7 +8,7 @@ import type {
 import { type ConditionStatus, setRun, timestamp } from '../../api/conditions.ts';
 import type { Live } from '../../kube/objects.ts';
 import { inUnits } from '../resources/units.ts';
-import { type LiveView, type PresentMember, untouchable } from './compaction-work.ts';
+import { type LiveView, NOT_ALL_SERVE, type PresentMember, untouchable } from './compaction-work.ts';
 
 export interface CompactionReport {
   readonly status: ConditionStatus;
@@ -88,14 +88,16 @@ export function whatWasDone(
     ...(spec.defragment === undefined ? [] : defragmented(status, live)),
     ...(status.disarmed ? ['the alarm NoSpace was disarmed'] : []),
     ...remarks,
+    ...(spec.urgentBecause === undefined ? [] : [`the reason for this run: ${spec.urgentBecause}`]),
   ].join('; ');
 }
 
 function defragmented({ members = [], reclaimedBytes = 0 }: RaftCompactionStatus, live: LiveView): string[] {
   const done = members.filter(({ result }) => result === 'Defragmented').map(({ name }) => name);
+  const unrest = members.find(({ message }) => message?.startsWith(NOT_ALL_SERVE))?.message;
   const judged = live.list.map(({ id, name }) => ({
     name: live.present.find(({ status }) => status.memberId === id)?.name ?? (name || id),
-    why: untouchable(live, id),
+    why: untouchable(live, id) ?? unrest,
   }));
   const left = judged.filter((one) => one.why !== undefined && !done.includes(one.name));
   const byReason = Map.groupBy(left, ({ why }) => why);

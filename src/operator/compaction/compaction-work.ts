@@ -1,9 +1,10 @@
 /** Decides what a compaction still has to do to its cluster, one step at a time. Pure: no request, no clock. */
-import type {
-  CompactedMember,
-  RaftCompaction,
-  RaftCompactionSpec,
-  RaftCompactionStatus,
+import {
+  type CompactedMember,
+  deletesHistory,
+  type RaftCompaction,
+  type RaftCompactionSpec,
+  type RaftCompactionStatus,
 } from '../../api/compaction.ts';
 import { timestamp } from '../../api/conditions.ts';
 import { type Alarm, type Member, type MemberStatus, NEAR_ENTRIES, quorumOf } from '../../engines/engine.ts';
@@ -84,10 +85,16 @@ const WAIT_FOR_CHANGES_MS = 3_600_000;
 const LOOK_AGAIN_MS = 1_000;
 /** If more than this share of the quota is used, a disarmed alarm would be back at once. */
 const DISARM_BELOW_PERCENT = 90;
+/** Up to this share of the quota, an urgent run keeps changes that are not archived. Soon after, writes would stop. */
+export const MAX_SPARING_PERCENT = 95;
+/** An urgent run waits no longer for a member, since the history cannot be compacted again until the run has ended. */
+const MAX_URGENT_WAIT_MS = 10_000;
+/** Begins the message of a member that an urgent run has skipped for that reason. */
+export const NOT_ALL_SERVE = 'not all members serve';
 
 export function nextWork(input: WorkInput): Work {
   const { spec, status, live } = input;
-  if (wantsHistory(spec) && status.compactedAt === undefined) return spareChanges(input, compaction(input));
+  if (deletesHistory(spec) && status.compactedAt === undefined) return spareChanges(input, compaction(input));
   const falling = stillFalling(input);
   if (falling !== undefined) return settling(`space is still being freed in ${falling}`);
   if (spec.defragment) {
@@ -96,7 +103,7 @@ export function nextWork(input: WorkInput): Work {
   }
   const alarms = noSpaceAlarms(live);
   if (spec.disarm && alarms.length > 0 && status.disarmed === undefined) {
-    const why = nearQuota(live, input.quota) ?? unrest(live);
+    const why = nearQuota(live, input.quota) ?? (isUrgent(spec) ? undefined : unrest(live));
     if (why === undefined) return { kind: 'disarm', alarms };
     return { kind: 'done', remarks: [`the alarm NoSpace stays active: ${why}`] };
   }
@@ -106,12 +113,11 @@ export function nextWork(input: WorkInput): Work {
 const noSpaceAlarms = (live: LiveView): Alarm[] =>
   foremost(live).status.alarms.filter(({ type }) => type === 'NoSpace');
 
-const wantsHistory = ({ keepRevisions, keepSeconds }: RaftCompactionSpec): boolean =>
-  keepRevisions !== undefined || keepSeconds !== undefined;
+const isUrgent = ({ urgentBecause }: RaftCompactionSpec): boolean => urgentBecause !== undefined;
 
 /** Whether the free space in members decides the next step. It does until the first member is defragmented, which changes the figures. */
 export function weighsFreeSpace({ spec, status }: Pick<RaftCompaction, 'spec' | 'status'>): boolean {
-  if (!spec.defragment || (wantsHistory(spec) && status?.compactedAt === undefined)) return false;
+  if (!spec.defragment || (deletesHistory(spec) && status?.compactedAt === undefined)) return false;
   return !status?.members?.some(({ result }) => result !== undefined);
 }
 
@@ -165,25 +171,23 @@ function compaction({ spec, samples, live, now }: WorkInput): Work {
  * Keeps the history that is not archived yet. The run waits only for the revision with which it began: on a busy cluster, the newest one is
  * never archived. A full cluster takes no writes until it is compacted, so its compaction does not wait.
  */
-function spareChanges({ archiving = [], live, status, now }: WorkInput, work: Work): Work {
+function spareChanges({ spec, archiving = [], live, quota, status, now }: WorkInput, work: Work): Work {
   if (work.kind !== 'compact' || work.revision === undefined) return work;
-  const { clusterId } = foremost(live).status;
-  const [slowest] = archiving
-    .map((one) => ({ policy: one.policy, archived: (one.clusterId === clusterId && one.archivedRevision) || 0 }))
-    .sort((a, b) => a.archived - b.archived);
+  const slowest = findSlowest(archiving, foremost(live).status.clusterId);
   if (slowest === undefined || slowest.archived >= work.revision) return work;
   const { policy, archived } = slowest;
   const name = `RaftSnapshotPolicy "${policy}"`;
-  if (archived >= (status.revision ?? work.revision))
+  const isFull = noSpaceAlarms(live).length > 0;
+  if (isUrgent(spec) ? !isFull && !isAlmostFull(live, quota) : archived >= (status.revision ?? work.revision))
     return {
       kind: 'compact',
-      revision: archived,
+      revision: archived || undefined,
       history: `${name} has archived the changes up to revision ${archived}: later ones are kept`,
     };
   const waitedMs = Math.abs(now.getTime() - Date.parse(status.startTime ?? timestamp(now)));
-  const isFull = noSpaceAlarms(live).length > 0;
-  if (isFull || waitedMs >= WAIT_FOR_CHANGES_MS) {
-    const why = isFull ? 'the cluster is full' : 'the compaction has waited for an hour';
+  if (isFull || isUrgent(spec) || waitedMs >= WAIT_FOR_CHANGES_MS) {
+    const hurry = isUrgent(spec) ? 'the cluster is almost full' : 'the compaction has waited for an hour';
+    const why = isFull ? 'the cluster is full' : hurry;
     return { ...work, history: `${work.history}. ${name} had not archived all earlier changes, but ${why}` };
   }
   const message = `${name} has not archived all changes that would be removed. The compaction waits for that, for an hour at most. If it takes long, read the policy's condition ChangesArchived`;
@@ -193,6 +197,27 @@ function spareChanges({ archiving = [], live, status, now }: WorkInput, work: Wo
     message,
     waitMs: waitedMs < 60_000 ? 2 * LOOK_AGAIN_MS : 15 * LOOK_AGAIN_MS,
   };
+}
+
+/** The policy that has archived the least of this cluster's present data, and up to which revision. */
+export function findSlowest(archiving: readonly Archiving[], clusterId: string | undefined) {
+  return archiving
+    .map((one) => ({ policy: one.policy, archived: (one.clusterId === clusterId && one.archivedRevision) || 0 }))
+    .sort((a, b) => a.archived - b.archived)[0];
+}
+
+function isAlmostFull({ present }: LiveView, { bytes }: Quota): boolean {
+  return present.some(
+    ({ status: { sizeInUseBytes, quotaBytes = bytes } }) =>
+      quotaBytes > 0 && sizeInUseBytes >= (quotaBytes / 100) * MAX_SPARING_PERCENT,
+  );
+}
+
+/** A member that was defragmented gets as long again to catch up. */
+function hasWaitedEnough({ spec, status, now }: WorkInput): boolean {
+  const { startTime = timestamp(now), compactedAt = startTime, members = [] } = status;
+  const workedMs = members.reduce((sum, { durationMilliseconds = 0 }) => sum + durationMilliseconds, 0);
+  return isUrgent(spec) && Math.abs(now.getTime() - Date.parse(compactedAt)) > MAX_URGENT_WAIT_MS + 2 * workedMs;
 }
 
 /**
@@ -258,6 +283,10 @@ function defragmentation(input: WorkInput, wanted: NonNullable<RaftCompactionSpe
   });
   if (skipped.length > 0) return { kind: 'skip', members: skipped };
   const unready = unrest(live);
+  if (unready !== undefined && hasWaitedEnough(input)) {
+    const message = `${NOT_ALL_SERVE}: ${unready}`;
+    return { kind: 'skip', members: left.map((member) => ({ ...startOf(member, done), result: 'Skipped', message })) };
+  }
   if (unready !== undefined)
     return { kind: 'wait', reason: 'MembersNotReady', message: unready, waitMs: LOOK_AGAIN_MS };
   const next = left.find(({ name }) => name !== live.leader?.name) ?? left[0]!;

@@ -63,7 +63,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
       one.kind === 'RaftSnapshotPolicy' && !isFleet(one) && one.spec.clusterName === metadata.name,
   );
   const health = judgeCluster(cluster, around, now);
-  const quotaBytes = isExternal(cluster) ? undefined : quotaOf(cluster);
+  const quotaBytes = isExternal(cluster) ? status?.quotaBytes : quotaOf(cluster);
   return {
     ...clusterRow(cluster, health),
     changes: chooseChanges(archiving, now, around.archived),
@@ -74,6 +74,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
     sizeBytes: largest(answers, 'sizeBytes') ?? status?.sizeBytes,
     revision: largest(answers, 'revision') ?? status?.revision,
     quotaBytes,
+    fullTime: status?.alarms?.some(({ type }) => type === 'NoSpace') ? undefined : status?.fullTime,
     troubles: health.troubles,
     notes: notesOn(cluster, health),
     memberRows: (status?.members ?? []).map(({ name, role, state, ready, message, obstacle, node }) => {

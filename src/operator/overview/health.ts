@@ -45,7 +45,8 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const runs = related.runs.filter((run) => clusterOf(run) === name && isLasting(run));
   const policies = related.policies.filter(({ spec }) => 'clusterName' in spec && spec.clusterName === name);
   const recorded = readRecorded(cluster, [...runs, ...policies]);
-  const ofMembers = findMemberTrouble(cluster, patience);
+  const ofSpace = policies.map((policy) => findSpaceTrouble(cluster, policy)).find(Boolean);
+  const ofMembers = explainFull(cluster, findMemberTrouble(cluster, patience), ofSpace, recorded.trouble);
   const ofSpec = findSpecTroubles(cluster, patience);
   const open = runs.filter((run) => outcomeOf(run) === 'Running').sort(byWeight);
   const backups = judgeBackups(cluster, open, patience, recorded);
@@ -53,6 +54,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const change = findChange(cluster);
   const isOfSnapshot = ({ about }: Trouble) => about?.startsWith('RaftSnapshot/');
   const lesser = [
+    ofSpace,
     ...ofRuns.filter((trouble) => !isOfSnapshot(trouble)),
     backups.trouble,
     findBadArchive(runs),
@@ -236,6 +238,40 @@ function findBadArchive(runs: readonly Run[]): Trouble | undefined {
   );
 }
 
+const spaceTitles: Readonly<Record<string, string>> = {
+  DataFillQuota: 'compaction cannot free enough',
+  CompactionHeldUp: 'compaction is held up',
+};
+
+/** Why a policy with `nearQuota` has not made room. */
+function findSpaceTrouble(cluster: AnyCluster, policy: Policy): Trouble | undefined {
+  const { reason = '', message = '' } = findPolicyProblem(policy) ?? {};
+  if (!(reason in spaceTitles)) return undefined;
+  return {
+    isOutage: false,
+    title: `It is ${isFull(cluster) ? 'full' : 'near its quota'}, and ${spaceTitles[reason]}`,
+    message,
+    command:
+      reason === 'DataFillQuota'
+        ? pluginCommand('usage', namedAs(cluster))
+        : kubectlCommand('describe', policy.kind, namedAs(policy)),
+    about: nameWithKind(policy),
+  };
+}
+
+const isFull = ({ status }: AnyCluster): boolean => status?.alarms?.[0]?.type === 'NoSpace' && !status.quorumLoss;
+
+/** The usual advice for a full cluster is to compact it. That is wrong once a policy has tried. */
+function explainFull(
+  cluster: AnyCluster,
+  ofMembers?: Trouble,
+  ofSpace?: Trouble,
+  recorded?: Trouble,
+): Trouble | undefined {
+  const cause = ofSpace ?? (recorded?.about?.startsWith('RaftCompactionPolicy/') ? recorded : undefined);
+  return ofMembers && cause && isFull(cluster) ? { ...cause, isOutage: true } : ofMembers;
+}
+
 /** Problems that the condition `BackedUp` leaves out: with copies, retention and compaction. */
 function findPolicyTrouble({ status }: AnyCluster, policy: Policy): Trouble | undefined {
   const problem = findPolicyProblem(policy);
@@ -243,7 +279,7 @@ function findPolicyTrouble({ status }: AnyCluster, policy: Policy): Trouble | un
     return undefined;
   const isTold =
     policy.kind === 'RaftSnapshotPolicy' && findCondition(status?.conditions, 'BackedUp')?.status === 'False';
-  if (isTold || policy.spec.suspend) return undefined;
+  if (isTold || policy.spec.suspend || problem.reason in spaceTitles) return undefined;
   return {
     isOutage: false,
     title: `Policy ${policy.metadata.name}: ${spelledOut(problem.reason).toLowerCase()}`,

@@ -1,7 +1,7 @@
 /** One line for each snapshot, run, policy and store. Pure. */
 
 import { CHANGES_ARCHIVED, fillChangesDefaults } from '../../api/changes.ts';
-import type { RaftCompactionPolicy } from '../../api/compaction.ts';
+import { fillNearQuota, type RaftCompactionPolicy } from '../../api/compaction.ts';
 import { type Condition, findCondition, isTrue } from '../../api/conditions.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
 import { isPutBack, type RaftRestore } from '../../api/restore.ts';
@@ -122,6 +122,11 @@ export function findChangesProblem(policy: Policy): Condition | undefined {
   return archived?.status === 'False' ? archived : undefined;
 }
 
+function describeKept({ keepRevisions, keepSeconds }: { keepRevisions?: number; keepSeconds?: number }): string {
+  if (keepRevisions !== undefined) return `${keepRevisions} revisions`;
+  return keepSeconds === undefined ? 'all history' : `the history of ${spanWords(keepSeconds * 1000)}`;
+}
+
 export function policyRow(policy: Policy): PolicyRow {
   const { spec, status } = policy;
   const common = {
@@ -135,9 +140,12 @@ export function policyRow(policy: Policy): PolicyRow {
     problem: (findPolicyProblem(policy) ?? findChangesProblem(policy))?.message,
   };
   if (policy.kind === 'RaftCompactionPolicy') {
-    const { clusterName, keepRevisions, keepSeconds } = policy.spec;
-    const history = keepSeconds === undefined ? 'all history' : `the history of ${spanWords(keepSeconds * 1000)}`;
-    const keeps = keepRevisions === undefined ? history : `${keepRevisions} revisions`;
+    const { clusterName, nearQuota } = policy.spec;
+    const near = fillNearQuota(policy.spec);
+    const [usual, urgent] = [describeKept(policy.spec), describeKept(near)];
+    const keeps = nearQuota
+      ? `${usual}, ${urgent === usual ? 'also' : `or ${urgent}`} at ${near.percent} % of the quota`
+      : usual;
     return { ...common, cluster: clusterName, stores: [], keeps };
   }
   const { storeName, copies = [], retention, changes } = policy.spec;

@@ -207,6 +207,8 @@ export interface ClusterDetails extends ClusterRow {
   readonly connectCommand?: string;
   readonly revision?: number;
   readonly quotaBytes?: number;
+  /** When the data reach the quota, if they grow steadily. */
+  readonly fullTime?: string;
   readonly troubles: readonly Trouble[];
   /** What the operator is doing to the members, or why it does nothing. */
   readonly notes: readonly string[];

@@ -22,6 +22,14 @@ export function fromNow(time: string, now: number): string {
   return ahead < 0 ? `${spanWords(-ahead)} ago` : `in ${spanWords(ahead)}`;
 }
 
+/** `full in about 3 hours`. Nothing once the time has passed, as when no operator runs. */
+export function describeTimeLeft(fullTime: string | undefined, now: number): string[] {
+  const leftMs = Date.parse(fullTime ?? '') - now;
+  if (!(leftMs > 0)) return [];
+  const size = units.slice(0, -1).find(([, size]) => leftMs >= 2 * size)?.[1];
+  return [`full in about ${size ? spanWords(Math.round(leftMs / size) * size) : 'a minute'}`];
+}
+
 /** `2026-12-22 14:03:00 UTC`, which the plugin takes as a moment. */
 export const formatUtc = (time: string): string =>
   Number.isNaN(Date.parse(time)) ? time : `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')} UTC`;

@@ -1,4 +1,5 @@
 /** The operator: every controller over one manager. */
+
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
@@ -16,7 +17,7 @@ import type { KubeClient } from '../../kube/contract.ts';
 import { createRecorder } from '../../kube/event-recorder.ts';
 import { secrets } from '../../kube/kinds.ts';
 import { type KubeObject, keyOf } from '../../kube/objects.ts';
-import { compactionPolicyController } from '../backups/policy/compaction-policy.ts';
+import { COMPACTION_POLICY_CONTROLLER, compactionPolicyController } from '../backups/policy/compaction-policy.ts';
 import { fleetPolicyController } from '../backups/policy/fleet-controller.ts';
 import { snapshotPolicyController } from '../backups/policy/snapshot-policy.ts';
 import { proofController } from '../backups/proof/proof-controller.ts';
@@ -30,6 +31,7 @@ import { EXTERNAL_CONTROLLER, externalController, externalMembers } from '../clu
 import { tlsController } from '../clusters/tls/tls-controller.ts';
 import { USERS_CONTROLLER, usersController } from '../clusters/users/users-controller.ts';
 import { compactionController } from '../compaction/compaction-controller.ts';
+import { observeSpace, watchQuotas } from '../compaction/near-quota-observe.ts';
 import { openRevisionMemory, RevisionSampler } from '../compaction/revision-sampler.ts';
 import { openPage, type Page, type PageSettings } from '../page/page.ts';
 import { ArchivedChanges } from '../resources/archived-changes.ts';
@@ -179,6 +181,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
         // Secrets without the label are looked for as well, so that a message can say what they lack.
         secret: async (ref, signal) => views.credentials.get(keyOf(ref)) ?? client.find(secrets, ref, { signal }),
         status: (engine, endpoint, options) => engineOf(engine).status(endpoint, options),
+        quota: async (engine, endpoint, signal) => engineOf(engine).readQuota?.(endpoint, signal),
         user: async (endpoint, options) => engineOf('Etcd').users?.rolesOf(endpoint, options),
       },
       (key) => manager.enqueue(EXTERNAL_CONTROLLER, key),
@@ -226,7 +229,6 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   add(recoveries.definition);
   add(proofs.definition);
   add(compactionController(deps, revisions));
-  add(compactionPolicyController(deps));
   const known: MetricsSource = {
     views,
     acts: (where) => manager.leading && (responsibility?.acts(where) ?? true),
@@ -234,6 +236,10 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     archived: (key) => deps.changes.inStores(key),
     clock,
   };
+  add(compactionPolicyController(deps, (policy) => observeSpace(deps, known, revisions, policy)));
+  manager.run('quotas', (signal) =>
+    watchQuotas(deps, known, (key) => manager.enqueue(COMPACTION_POLICY_CONTROLLER, key), signal),
+  );
   registerMetrics(manager.metrics, known);
   manager.run('revisions', (signal) => new RevisionSampler(deps, revisions, known, log).run(signal));
   const page: Page | undefined = options.page && openPage({ ...options.page, ...known, manager, clock, log });

@@ -1,4 +1,5 @@
 /** One cluster as lines for a terminal. Pure. */
+
 import { raftSnapshot } from '../../api/kinds.ts';
 import { explainRisk, formatMissing, formatRisk, isOverLimit } from '../../operator/overview/changes-words.ts';
 import {
@@ -11,7 +12,7 @@ import {
   type SnapshotRow,
   type State,
 } from '../../operator/overview/shown.ts';
-import { fromNow, spanWords } from '../../operator/overview/time-words.ts';
+import { describeTimeLeft, fromNow, spanWords } from '../../operator/overview/time-words.ts';
 import { inUnits } from '../../operator/resources/units.ts';
 import { formatTime } from '../archive/time-zones.ts';
 import { explained, plain, type Screen, type Tone, tabled, wrapped } from './screen.ts';
@@ -61,6 +62,7 @@ export function clusterLines(
     ...(sizeBytes === undefined
       ? []
       : [`${inUnits(sizeBytes)}${quotaBytes === undefined ? '' : ` of ${inUnits(quotaBytes)}`}`]),
+    ...describeTimeLeft(cluster.fullTime, now),
     ...(revision === undefined ? [] : [`revision ${revision}`]),
   ];
   const shown = snapshots.slice(0, MOST_SNAPSHOTS);

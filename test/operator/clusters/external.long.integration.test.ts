@@ -234,3 +234,27 @@ test.concurrent('nodes of Raftsman without an operator, behind one address that 
     await nodes.end();
   }
 });
+
+test.concurrent('etcd 3.4 near its quota: a policy that only defragments leaves the history, and frees what a client compacts', () =>
+  beside({ version: oldestEtcd, isSecure: false, count: 1, flags: ['--quota-backend-bytes=5000000'] }, (etcd) =>
+    server.on('near', async (ground) => {
+      const endpoint = { url: etcd.urls[0]! };
+      await ground.create(kinds.cluster, 'theirs', { external: { endpoints: etcd.urls } });
+      expect((await ready(ground)).status?.quotaBytes).toBe(5_000_000);
+      const spec = { clusterName: 'theirs', schedule: '0 0 29 2 *', defragment: {}, nearQuota: { percent: 50 } };
+      await ground.create(kinds.compactionPolicy, 'p', spec);
+      await fill(endpoint);
+      const usage = `kubectl raftsman usage theirs -n ${ground.namespace}`;
+      await ground.until(kinds.cluster, 'theirs', (one) => one?.status?.health?.command === usage);
+      expect(await etcd.ctl('', 'get', 'stays-0', '--rev=2', '--keys-only')).toContain('stays-0');
+
+      await etcd.ctl('', 'compact', '--physical', '62');
+      // etcd counts free space only after further writes.
+      await until(async () => {
+        await etcd.ctl('', 'put', 'small', 'value');
+        return JSON.parse(await etcd.ctl('', 'endpoint', 'status', '-w', 'json'))[0].Status.dbSize < 1_000_000;
+      });
+      await ground.condition(kinds.compactionPolicy, 'p', 'Degraded', { status: 'False' });
+      expect(await etcd.ctl('', 'get', 'again', '--print-value-only')).toBe(`${'v'.repeat(50_000)}\n`);
+    }),
+  ));

@@ -655,3 +655,42 @@ describe('changes that are not archived yet', () => {
     expect(step).toMatchObject({ revision: 800, history: expect.stringContaining('the cluster is full') });
   });
 });
+
+describe('an urgent compaction', () => {
+  const urgent = { keepRevisions: 100, urgentBecause: 'c-0 uses 81 % of its quota' };
+  const using = (mebibytes: number) => ({ 'c-0': { size: 125 * MiB, inUse: mebibytes * MiB } });
+
+  test.each([
+    ['compacts what is archived, without waiting', 110, 500, 500, 'later ones are kept'],
+    ['keeps all history while nothing is archived', 110, undefined, undefined, 'later ones are kept'],
+    ['gives up unarchived changes at 95 percent, and says so', 122, 500, 800, 'but the cluster is almost full'],
+  ])('%s', (_, mebibytes, archivedRevision, revision, words) => {
+    const run = new Run(urgent, using(mebibytes));
+    run.more = { archiving: [{ policy: 'p', clusterId: 'cafe', archivedRevision }] };
+    expect(run.toEnd().compaction.status?.compactedRevision).toBe(revision);
+    expect(run.compaction.status?.history).toContain(words);
+    expect(run.complete?.message).toContain(urgent.urgentBecause);
+  });
+
+  test('ends without defragmenting while a member is down, so that the next one can compact', () => {
+    const run = new Run({ ...urgent, defragment: {} });
+    const live = liveOf('c-0', { 'c-0': holey, 'c-1': holey });
+    run.more = {
+      live: { ...live, present: live.present.slice(0, 2) },
+      inUseBefore: new Map([
+        ['c-0', 0],
+        ['c-1', 0],
+      ]),
+    };
+    for (let second = 0; second < 20; second++) run.once();
+    expect(run.steps.map(({ kind }) => kind)).toEqual(['compact']);
+    expect(run.complete).toMatchObject({
+      status: 'True',
+      message: expect.stringContaining('not all members serve: c-2 does not answer'),
+    });
+  });
+
+  test('waits for a restore that reads the history', () => {
+    expect(says(look({ spec: urgent, readers: ['RaftRestore "r"'] })).condition?.reason).toBe('WaitingForSnapshot');
+  });
+});

@@ -9,6 +9,7 @@ export class Clients {
   readonly #world: World;
   readonly #acknowledged: Acknowledged;
   #writes = 0;
+  #rewritesLeft = 0;
 
   constructor(world: World, acknowledged: Acknowledged) {
     this.#world = world;
@@ -40,6 +41,17 @@ export class Clients {
     const through = chance.pick(ready);
     if (members.write(through, { id: ++this.#writes, bytes, replaces, at: time.now() }))
       this.#acknowledged.add(through.data);
+  }
+
+  /** Replaces a value of this size every three seconds. A second call prolongs that, so the rate stays the same. */
+  rewrite(bytes: number, times: number): void {
+    const isWriting = this.#rewritesLeft > 0;
+    this.#rewritesLeft = times;
+    const writeNext = (): void => {
+      this.write(bytes, true);
+      if (--this.#rewritesLeft > 0) this.#world.time.after(3 * SECOND, writeNext);
+    };
+    if (!isWriting) writeNext();
   }
 
   /** A Job reaches members by their names. Whether it is told that the write is done. */

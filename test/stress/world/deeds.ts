@@ -252,3 +252,9 @@ export const changesDeeds = {
     });
   },
 } satisfies Record<string, Deed>;
+
+/** With these, the cluster has a small quota, and a policy that watches it. */
+export const quotaDeeds = {
+  /** One and a half times the quota, at 1 % of it a second. */
+  rewriteKeys: ({ clients }) => clients.rewrite(Math.floor(SMALL_QUOTA_BYTES * 0.03), 50),
+} satisfies Record<string, Deed>;

@@ -1,9 +1,15 @@
 /** A file of its own, so that two workers share the seeds. */
-import { describe, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { expectNoFailures, runSeeds } from './process.ts';
 
 describe('the operator in a simulated Kubernetes', () => {
   test.each([41, 61, 81])('keeps its promises among users and faults: 20 seeds from %i on', async (first) => {
     expectNoFailures(await runSeeds(first, 20));
+  });
+
+  test.each(['Embedded', 'Etcd'])('compacts %s near its quota, so that no write is refused', async (engine) => {
+    const reports = await runSeeds(1, 2, '--only', 'rewriteKeys', '--engine', engine);
+    expectNoFailures(reports);
+    for (const { reached } of reports) expect(reached).toContain('RaftCompaction Succeeded');
   });
 });

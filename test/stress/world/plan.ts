@@ -1,12 +1,12 @@
 /** The plan of a run: a cluster, and deeds and faults with the times between them. It follows from the seed alone. */
 import { Chance } from '../soak/random.ts';
-import { changesDeeds, disturbingDeeds, harmlessDeeds, putBackDeeds } from './deeds.ts';
+import { changesDeeds, disturbingDeeds, harmlessDeeds, putBackDeeds, quotaDeeds } from './deeds.ts';
 import { faults } from './faults.ts';
 import type { Setting } from './scene.ts';
 import { MINUTE, SECOND } from './time.ts';
 
 const commonDeeds = { ...harmlessDeeds, ...disturbingDeeds, ...faults };
-export const deeds = { ...commonDeeds, ...putBackDeeds, ...changesDeeds };
+export const deeds = { ...commonDeeds, ...putBackDeeds, ...changesDeeds, ...quotaDeeds };
 export type DeedName = keyof typeof deeds;
 
 export interface Step {
@@ -46,15 +46,21 @@ export function planOf(seed: number, { only, without = [], engine }: Choice = {}
   const parts = seed % 5 === 2 ? ([...Object.keys(putBackDeeds), 'deleteRecord'] as DeedName[]) : [];
   // And one in twenty.
   const changes = seed % 20 === 9 ? ([...Object.keys(changesDeeds), 'loseStore'] as DeedName[]) : [];
-  const kinds = (only ?? [restore, theme, ...some, ...parts, ...changes]).filter((name) => !without.includes(name));
+  // And another one in twenty. Three times, so that most of these runs reach the quota.
+  const filling = seed % 20 === 11 ? Array<DeedName>(3).fill('rewriteKeys') : [];
+  const kinds = (only ?? [restore, theme, ...some, ...parts, ...changes, ...filling]).filter(
+    (name) => !without.includes(name),
+  );
   const drawn = chance.pick(['Etcd', 'Embedded'] as const);
-  const setting = {
+  const isFilled = kinds.includes('rewriteKeys');
+  const setting: Setting = {
     engine: engine ?? drawn,
     size: chance.pick([1, 3, 3, 3, 5]),
     hasTls: happens(kinds.includes('addRoles') || kinds.includes('enableUsers') ? 0.8 : 0),
-    hasSmallQuota: happens(kinds.includes('writeMuch') ? 0.7 : 0),
+    hasSmallQuota: happens(kinds.includes('writeMuch') ? 0.7 : 0) || isFilled,
     hasWindow: happens(kinds.includes('updateOperator') ? 0.7 : 0),
     hasChanges: kinds.some((name) => name in changesDeeds),
+    ...(isFilled && { quotaPolicy: kinds.length === 1 ? 'Alone' : 'AmongOthers' }),
   };
   const steps = Array.from({ length: 4 + chance.below(10) }, () => ({
     deed: chance.pick(kinds),

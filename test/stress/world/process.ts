@@ -15,8 +15,8 @@ export function runMain(...args: string[]): Promise<{ readonly code: number; rea
   });
 }
 
-export async function runSeeds(from: number, seeds: number): Promise<Report[]> {
-  const { out } = await runMain('--json', '--from', `${from}`, '--seeds', `${seeds}`);
+export async function runSeeds(from: number, seeds: number, ...choice: string[]): Promise<Report[]> {
+  const { out } = await runMain('--json', '--from', `${from}`, '--seeds', `${seeds}`, ...choice);
   const lines = out.split('\n').filter((line) => line.startsWith('{"seed"'));
   if (lines.length !== seeds) throw new Error(`only ${lines.length} of ${seeds} runs have ended:\n${out.slice(-3000)}`);
   return lines.map((line) => JSON.parse(line) as Report);

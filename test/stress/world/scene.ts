@@ -5,6 +5,7 @@ import type { ResourceType } from '../../../src/kube/objects.ts';
 import { Acknowledged } from './checks/acknowledged.ts';
 import { ChangesCheck, POLICY_NAME } from './checks/changes.ts';
 import { checkLock } from './checks/lock.ts';
+import { addQuotaPolicy } from './checks/near-quota.ts';
 import { Orders } from './checks/orders.ts';
 import { Promises } from './checks/promises.ts';
 import { checkPutBacks } from './checks/put-backs.ts';
@@ -24,6 +25,8 @@ export interface Setting {
   readonly hasWindow: boolean;
   /** A policy archives its changes. */
   readonly hasChanges: boolean;
+  /** A policy compacts it near its quota. Alone: only `rewriteKeys` happens. */
+  readonly quotaPolicy?: 'Alone' | 'AmongOthers';
 }
 
 export const SMALL_QUOTA_BYTES = 64 << 20;
@@ -56,6 +59,11 @@ export class Scene {
     this.clients = new Clients(world, this.acknowledged);
     world.writePlan = checkPutBacks(world, () => this.clients.writeAsJob());
     world.api.create(raftSnapshotStore, { metadata: { name: STORE }, spec: { s3: { bucket: 'archives' } } });
+    if (setting.quotaPolicy) {
+      addQuotaPolicy(world, setting.quotaPolicy === 'Alone');
+      // A restore may fail because its moment is compacted.
+      this.orders.hasFault = true;
+    }
     if (!setting.hasChanges) return;
     this.changes = new ChangesCheck(world);
     const spec = { clusterName: CLUSTER, storeName: STORE, schedule: '0 0 29 2 *', changes: {} };

@@ -14,6 +14,7 @@ export const failureKinds = {
   'unasked-write': 'a put-back wrote a plan that no user had acknowledged',
   'two-operations': 'a record acted without the lock, or took it from another',
   'changes-unarchived': 'a policy asks for changes, and the operator does not see to them',
+  'quota-unguarded': 'a policy watches the quota, and does too little or too much',
   'never-serves': 'the cluster does not take writes again',
   'lock-kept': 'the lock is never freed',
   'never-whole': 'a member that could run does not vote',

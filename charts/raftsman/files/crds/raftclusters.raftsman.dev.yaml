@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "666"
+    raftsman.dev/extent: "668"
 spec:
   group: raftsman.dev
   names:
@@ -2927,6 +2927,17 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                quotaBytes:
+                  description: The smallest quota that the members of an external etcd report, in bytes.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                fullTime:
+                  description: The time when the data reach the quota at their present rate. Absent unless they grow steadily, and it is
+                    within a week.
+                  type: string
+                  format: date-time
                 version:
                   description: The version of the members. For the engine Embedded it is the etcd version whose protocol they speak, and
                     not Raftsman's release.

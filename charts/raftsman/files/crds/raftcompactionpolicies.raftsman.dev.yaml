@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "44"
+    raftsman.dev/extent: "53"
 spec:
   group: raftsman.dev
   names:
@@ -105,6 +105,10 @@ spec:
                   message: spec must have at most one of keepRevisions and keepSeconds
                 - rule: has(self.keepRevisions) || has(self.keepSeconds) || has(self.defragment)
                   message: "spec must have keepRevisions, keepSeconds or defragment: without any of them there is nothing to do"
+                - rule: has(self.keepRevisions) || has(self.keepSeconds) || !has(self.nearQuota) || !(has(self.nearQuota.keepRevisions) ||
+                    has(self.nearQuota.keepSeconds))
+                  message: "spec.nearQuota must not have keepRevisions or keepSeconds unless spec has one too: a policy that only
+                    defragments never compacts"
               required:
                 - clusterName
                 - schedule
@@ -214,6 +218,32 @@ spec:
                     its quota. Default: true."
                   type: boolean
                   default: true
+                nearQuota:
+                  description: "Starts a compaction at once when a member nears its quota, or the alarm NoSpace is raised. It also
+                    defragments members of etcd. Default: only the schedule starts compactions."
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: "!(has(self.keepRevisions) && has(self.keepSeconds))"
+                      message: spec.nearQuota must have at most one of keepRevisions and keepSeconds
+                  properties:
+                    percent:
+                      description: "The share of a member's quota at which a compaction starts, in percent. Default: 80."
+                      type: integer
+                      format: int32
+                      minimum: 10
+                      maximum: 95
+                    keepRevisions:
+                      description: "The number of revisions that such a compaction keeps. Default: what the policy keeps."
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    keepSeconds:
+                      description: "The age up to which such a compaction keeps revisions, in seconds. Default: what the policy keeps."
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 31536000
             status:
               description: The last and next runs of the policy.
               type: object
@@ -308,6 +338,33 @@ spec:
                   description: The last RaftCompaction that was started.
                   type: string
                   maxLength: 253
+                nearQuota:
+                  description: What spec.nearQuota has tried. Absent while the cluster has room.
+                  type: object
+                  required:
+                    - runs
+                    - lastRunTime
+                    - situation
+                    - removable
+                  properties:
+                    runs:
+                      description: The number of compactions since the cluster came near its quota.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    lastRunTime:
+                      description: The time when the last one was created.
+                      type: string
+                      format: date-time
+                    situation:
+                      description: A hash of the settings, members and alarm at that time.
+                      type: string
+                      maxLength: 64
+                    removable:
+                      description: A hash of what a compaction could remove at that time.
+                      type: string
+                      maxLength: 64
                 clusterId:
                   description: The ID of the Raft cluster that revisions belongs to, in hex.
                   type: string

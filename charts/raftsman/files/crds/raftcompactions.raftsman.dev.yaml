@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "42"
+    raftsman.dev/extent: "43"
 spec:
   group: raftsman.dev
   names:
@@ -143,6 +143,11 @@ spec:
                     its quota. Default: true."
                   type: boolean
                   default: true
+                urgentBecause:
+                  description: "Why the compaction is urgent. A policy with nearQuota sets this. An urgent compaction waits neither for a
+                    member that is down, nor for changes to be archived. Default: it is not urgent."
+                  type: string
+                  maxLength: 1024
             status:
               description: The progress and result of the run.
               type: object

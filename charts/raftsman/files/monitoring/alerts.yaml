@@ -59,6 +59,16 @@ groups:
           summary: RaftCluster {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.raftcluster }} uses {{ $value | humanizePercentage }} of its quota
           description: At 100 %, all writes are refused.
           runbook_url: docs/operations/alerts.md#raftdatabasenearquota
+      - alert: RaftDatabaseFillingUp
+        expr: max by (namespace, exported_namespace, raftcluster) (raftsman_cluster_full_timestamp_seconds unless raftsman_cluster_compacts_near_quota) - time() < 6 * 3600
+        for: 10m
+        keep_firing_for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: RaftCluster {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.raftcluster }} is full in about {{ $value | humanizeDuration | reReplaceAll " [0-9]+s$" "" }}
+          description: Its data grow steadily. At the quota, all writes are refused.
+          runbook_url: docs/operations/alerts.md#raftdatabasefillingup
       - alert: RaftLeaderChangesOften
         expr: sum by (namespace, exported_namespace, raftcluster) (increase(raftsman_cluster_leader_changes_total[1h])) > 6
         for: 5m

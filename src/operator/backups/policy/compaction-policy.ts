@@ -1,21 +1,26 @@
 /**
- * What a RaftCompactionPolicy adds to a policy: it makes compactions and, if there is keepSeconds, remembers the revisions
- * that they found.
+ * What a RaftCompactionPolicy adds to a policy: it makes compactions, also near the quota. If there is keepSeconds, it
+ * remembers the revisions that they found.
  */
+
 import type { RaftCompaction, RaftCompactionPolicy } from '../../../api/compaction.ts';
 import { timestamp } from '../../../api/conditions.ts';
 import { raftCluster, raftCompaction, raftCompactionPolicy } from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import { keyBeside, type Live } from '../../../kube/objects.ts';
+import { LOOK_EVERY_MS, planNearQuota, type SpaceObserved } from '../../compaction/near-quota-plan.ts';
 import { merge, past, runSamples, since, thin } from '../../compaction/revision-history.ts';
 import { allClusters, anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { CLUSTER, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { MADE_AT } from '../../resources/outcome.ts';
+import { note } from '../../runtime/event-words.ts';
 import type { ControllerDefinition } from '../../runtime/runtime-types.ts';
 import { keptRun } from './kept-runs.ts';
 import { clusterObstacle, clusterWatch, policyController } from './policy-controller.ts';
 import { no } from './policy-status.ts';
-import type { RunKind } from './policy-types.ts';
+import type { PolicyAction, PolicyObserved, RunKind, Step } from './policy-types.ts';
+
+export const COMPACTION_POLICY_CONTROLLER = 'compactionpolicy';
 
 /** A revision that was current keepSeconds ago is known to within a tenth of that. */
 const DIVISOR = 10;
@@ -45,8 +50,37 @@ export const compactionRuns: RunKind<RaftCompactionPolicy, RaftCompaction> = {
       defragment: spec.defragment,
     },
   }),
-  steps: ({ policy, runs }, _, now) => [{ status: rememberRevisions(policy, runs, now) }],
+  steps: (observed, _, now) => [
+    { status: rememberRevisions(observed.policy, observed.runs, now) },
+    ...compactNearQuota(observed, now),
+  ],
 };
+
+/** Such a run is none of the schedule: a minute can have several, and the scheduled ones stay due. */
+function compactNearQuota(
+  { policy, space, obstacle, refused }: PolicyObserved<RaftCompactionPolicy, RaftCompaction>,
+  now: Date,
+): Step[] {
+  if (!space || obstacle) return policy.status?.nearQuota ? [{ status: { nearQuota: undefined } }] : [];
+  const { run: spec, tried, trouble, looksAgain } = planNearQuota(policy, space, now);
+  const again = looksAgain ? new Date(now.getTime() + LOOK_EVERY_MS) : undefined;
+  if (!spec) return [{ status: { nearQuota: tried }, trouble, again }];
+  // In base 36, the seconds fit after the longest name of a policy.
+  const name = `${policy.metadata.name}-q${Math.floor(now.getTime() / 1000).toString(36)}`;
+  const creation: PolicyAction[] = [
+    { kind: 'create', run: { ...compactionRuns.make(policy, name, now, now), spec } },
+    {
+      kind: 'event',
+      event: note(compactionRuns.scheduledReason, 'Schedule', `${name}, because ${spec.urgentBecause}`),
+    },
+  ];
+  if (refused?.run === undefined)
+    return [{ first: creation, status: { nearQuota: tried, lastCompactionName: name }, trouble, again }];
+  // Each try has another name. In the status, that would cause the next try at once.
+  const why = refused.run.replaceAll(/-q[0-9a-z]{6}\b/g, '-q…');
+  const message = `the cluster is short of space, but no RaftCompaction can be created: ${why}`;
+  return [{ actions: creation, trouble: { reason: 'CompactionHeldUp', message } }];
+}
 
 /** The revisions found so far. Without them in the status, an operator that restarts would know nothing of the time before. */
 function rememberRevisions(
@@ -68,11 +102,14 @@ function rememberRevisions(
   return { clusterId, revisions: thin(since(samples, keepSeconds, end), end, DIVISOR).slice(-MOST_SAMPLES) };
 }
 
-export function compactionPolicyController(deps: Dependencies): ControllerDefinition<RaftCompactionPolicy> {
+export function compactionPolicyController(
+  deps: Dependencies,
+  observeSpace: (policy: Live<RaftCompactionPolicy>) => SpaceObserved | undefined,
+): ControllerDefinition<RaftCompactionPolicy> {
   const { views } = deps;
   const { own } = selections(deps.namespace);
   return policyController(deps, {
-    name: 'compactionpolicy',
+    name: COMPACTION_POLICY_CONTROLLER,
     runs: compactionRuns,
     policyType: raftCompactionPolicy,
     policies: views.compactionPolicies,
@@ -82,7 +119,10 @@ export function compactionPolicyController(deps: Dependencies): ControllerDefini
       // Compacted history is gone for good, so no compaction starts while a field is unknown.
       if (policy.metadata.unknownFields) return { obstacle: no('SpecNotKnown', policy.metadata.unknownFields) };
       const cluster = anyCluster(views, keyBeside(policy, policy.spec.clusterName));
-      return { obstacle: clusterObstacle(policy, cluster, 'compactions', cluster ? [] : allClusters(views)) };
+      return {
+        obstacle: clusterObstacle(policy, cluster, 'compactions', cluster ? [] : allClusters(views)),
+        space: observeSpace(policy),
+      };
     },
     watches: [clusterWatch(raftCluster, own, views.compactionPolicies)],
   });

@@ -43,7 +43,7 @@ export interface PolicyControllerOptions<P extends ScheduledPolicy, R extends Sc
   look(
     policy: Live<P>,
     made: readonly Live<R>[],
-  ): Pick<PolicyObserved<P, R>, 'obstacle' | 'needed' | 'full' | 'copies' | 'restoredClusterId'>;
+  ): Pick<PolicyObserved<P, R>, 'obstacle' | 'needed' | 'full' | 'copies' | 'restoredClusterId' | 'space'>;
   /** Called before a run is deleted, so that what belongs to the run is deleted too. */
   hold?(run: Live<R>): Promise<unknown>;
   /** The queue in which runs wait for those of other policies. */

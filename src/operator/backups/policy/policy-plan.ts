@@ -245,7 +245,10 @@ function completePlan<P extends ScheduledPolicy, R extends ScheduledRun>(
     runs,
     failures,
     now,
-    trouble: failures.inARow > 0 ? runsFail(kind.run, policy, failures) : retentionHeldUp(runs, undeletable),
+    trouble:
+      failures.inARow > 0
+        ? runsFail(kind.run, policy, failures)
+        : (steps.find((step) => step.trouble)?.trouble ?? retentionHeldUp(runs, undeletable)),
     more: {
       ...(last !== undefined && !ran ? { lastScheduleTime: last } : {}),
       ...(ran ? { [kind.lastName]: ran.name, ...extra?.status } : {}),

@@ -1,7 +1,9 @@
 /** The input and the output of a policy's plan. */
+
 import type { RunStatus, ScheduledPolicy, ScheduledPolicyStatus, ScheduledRun } from '../../../api/scheduled.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
+import type { SpaceObserved } from '../../compaction/near-quota-plan.ts';
 import type { Kept, Retention } from '../../schedule/index.ts';
 import type { Trouble, Verdict } from './policy-status.ts';
 
@@ -47,6 +49,8 @@ export interface Step {
   readonly actions?: readonly PolicyAction[];
   /** Fields of the status. */
   readonly status?: Readonly<Record<string, unknown>> | undefined;
+  /** For the condition `Degraded`, unless runs fail. */
+  readonly trouble?: Trouble | undefined;
   /** When to look again even if nothing changes. */
   readonly again?: Date | undefined;
 }
@@ -76,6 +80,8 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   readonly full?: boolean;
   /** The ID that a restore or a recovery has given the cluster. Absent until the cluster serves, and while its lock is held. */
   readonly restoredClusterId?: string | undefined;
+  /** Absent: the policy does not watch its cluster's quota. */
+  readonly space?: SpaceObserved | undefined;
   /** The scheduled time, in milliseconds since 1970, that was already reported as missed. */
   readonly toldLate?: number;
   /** The clock may be ahead: no run is deleted because of its age. */

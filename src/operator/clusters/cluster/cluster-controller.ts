@@ -97,7 +97,8 @@ export function clusterController(deps: Dependencies): ClusterController {
       lastHeard: () => polls.lastHeard(key),
     };
     const { actions, operatorUpdate, healthChangesAt, requeueAfterMs } = planCluster(observed, now);
-    wakeUps.set(key, healthChangesAt);
+    const { forecast } = observed;
+    wakeUps.set(key, forecast ? Math.min(forecast.endsAt, healthChangesAt ?? forecast.endsAt) : healthChangesAt);
     updating.planned(key, operatorUpdate, now);
     let postponed: Postponed | undefined;
     try {

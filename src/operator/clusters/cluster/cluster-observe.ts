@@ -31,13 +31,15 @@ import { clusterNames, diskNames } from '../../resources/names.ts';
 import type { RefusedPods } from '../../resources/refused-pods.ts';
 import { findRelated } from '../../resources/related.ts';
 import type { PodSettings } from '../../resources/restricted.ts';
+import { findFullest } from '../../resources/space.ts';
 import type { TlsState } from '../../resources/tls-state.ts';
 import type { UsersReport } from '../../resources/users-state.ts';
 import type { Latest } from '../../runtime/latest.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
 import { isRefusal } from '../../runtime/refusals.ts';
+import { type Forecast, Growth } from './growth.ts';
 import type { LastHeard, MemberPolls, Postponed } from './members/ask-members.ts';
-import type { MemberView, MemberViews } from './members/cluster-members.ts';
+import { type MemberView, type MemberViews, statusesIn } from './members/cluster-members.ts';
 import { STEP_RETRY_MS } from './members/membership.ts';
 import type { ClusterObjects } from './objects/cluster-objects.ts';
 import { classesToGrow, isUnbound } from './objects/disks.ts';
@@ -70,6 +72,7 @@ export interface ClusterObserved {
   readonly policies: readonly Live<RaftSnapshotPolicy>[];
   /** All its runs and policies, for `status.health`. */
   readonly related?: Related;
+  readonly forecast?: Forecast | undefined;
   readonly settings: PodSettings;
   /** When the revision in the status was last written, in milliseconds since 1970. */
   readonly revisionWrittenAt?: number;
@@ -106,6 +109,7 @@ export class ClusterMemory {
   revisionWrittenAt: number | undefined;
   /** The ID of the last member whose removal the members have confirmed. */
   removed: string | undefined;
+  readonly growth = new Growth();
   #waitsFor: string | undefined;
   #tries = 0;
 
@@ -161,6 +165,7 @@ export async function observe(
     snapshots: views.snapshots.cache.byIndex('cluster', key),
     policies: views.policies.cache.byIndex('cluster', key),
     related: findRelated(views, key),
+    forecast: memory.growth.note(findFullest(cluster, statusesIn(answers)), deps.clock.now()),
     settings: deps.settings,
     revisionWrittenAt: memory.revisionWrittenAt,
     waitsFor: memory.waitsFor,

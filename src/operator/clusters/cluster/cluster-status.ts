@@ -102,6 +102,7 @@ export function clusterStatus(input: StatusInput): StatusReport {
     term: reported.term ?? old?.term,
     revision: reported.revision ?? old?.revision,
     sizeBytes: reported.sizeBytes ?? old?.sizeBytes,
+    fullTime: observed.forecast?.fullTime,
     version: reported.version ?? old?.version,
     image: listImages(members) ?? old?.image,
     formed: formed || undefined,

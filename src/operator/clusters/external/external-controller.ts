@@ -1,4 +1,5 @@
 /** Reports the state of external clusters, whose members the operator does not run. It only looks, and writes nothing but their status. */
+
 import type { ExternalCluster } from '../../../api/cluster.ts';
 import {
   raftCompaction,
@@ -13,8 +14,10 @@ import { isConflict } from '../../../kube/errors.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type ResourceType, refOf } from '../../../kube/objects.ts';
 import { changesHealth, changesProblem, recordHealth } from '../../overview/health.ts';
 import { type Dependencies, externalCluster, selections, writeClusterStatus } from '../../resources/dependencies.ts';
+import type { Seen } from '../../resources/external-members/external-members.ts';
 import { holderEnded } from '../../resources/lock.ts';
 import { findRelated } from '../../resources/related.ts';
+import { findFullest } from '../../resources/space.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,
@@ -23,6 +26,7 @@ import {
   watch,
 } from '../../runtime/runtime-types.ts';
 import { findDueTime } from '../cluster/cluster-backups.ts';
+import { Growth } from '../cluster/growth.ts';
 import { clusterEvents, worthWriting } from '../cluster/shared-status.ts';
 import { externalStatus, isTwinRecorded, scaleEvent } from './external-status.ts';
 import { twinOf } from './twin.ts';
@@ -38,12 +42,14 @@ const UNCERTAIN_MS = 3_000;
 export function externalController(deps: Dependencies): ControllerDefinition<ExternalCluster> {
   const { events, external, settings, views } = deps;
   const revisionWrittenAt = new Map<Key, number>();
+  const growths = new Map<Key, Growth>();
 
   async function reconcile(key: Key, { now }: ReconcileContext): Promise<ReconcileResult> {
     const cluster = views.external.get(key);
     if (!cluster || cluster.metadata.deletionTimestamp !== undefined) {
       external.forget(key);
       revisionWrittenAt.delete(key);
+      growths.delete(key);
       return {};
     }
     const seen = external.seen(cluster);
@@ -71,7 +77,14 @@ export function externalController(deps: Dependencies): ControllerDefinition<Ext
     );
     const written = { cluster, revisionWrittenAt: revisionWrittenAt.get(key) };
     const snapshotDueTime = findDueTime(backups, report.status.clusterId);
-    const reported = { ...report.status, ...(snapshotDueTime && { snapshotDueTime }) };
+    const growth = growths.get(key) ?? new Growth();
+    growths.set(key, growth);
+    const forecast = growth.note(findFullest(cluster, answersIn(seen)), now);
+    const reported = {
+      ...report.status,
+      ...(snapshotDueTime && { snapshotDueTime }),
+      ...(forecast && { fullTime: forecast.fullTime }),
+    };
     const { status, changesAt = Number.POSITIVE_INFINITY } = recordHealth(
       cluster,
       reported,
@@ -80,7 +93,7 @@ export function externalController(deps: Dependencies): ControllerDefinition<Ext
     );
     const { toWrite, waitMs } = worthWriting(written, status, new Date(now));
     const usualMs = twin === undefined ? CALM_MS : twin.isCertain ? TWIN_MS : UNCERTAIN_MS;
-    const againMs = Math.min(usualMs, changesAt - now);
+    const againMs = Math.min(usualMs, changesAt - now, forecast ? forecast.endsAt - now : usualMs);
     if (!toWrite) return { requeueAfterMs: waitMs ?? againMs };
     try {
       await writeClusterStatus(deps, cluster, toWrite);
@@ -110,7 +123,10 @@ export function externalController(deps: Dependencies): ControllerDefinition<Ext
 /** The last answers of an external cluster's members, by name. */
 export function externalMembers({ external, views }: Dependencies, key: Key): ReadonlyMap<string, MemberStatus> {
   const cluster = views.external.get(key);
-  const seen = cluster && external.seen(cluster);
+  return answersIn(cluster && external.seen(cluster));
+}
+
+function answersIn(seen: Seen | undefined): ReadonlyMap<string, MemberStatus> {
   const members = seen === undefined || 'obstacle' in seen ? [] : seen.members;
   return new Map(members.flatMap(({ name, status }) => (status ? [[name, status] as const] : [])));
 }

@@ -17,6 +17,7 @@ import type { EventInput } from '../../../kube/contract.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { ExternalMember, Seen } from '../../resources/external-members/external-members.ts';
 import { foreignLock } from '../../resources/lock.ts';
+import { findQuota } from '../../resources/space.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { backedUp, lastSnapshot, nextSnapshot } from '../cluster/cluster-backups.ts';
 import { alarmsOf, type Cures, leadership, roleOf, SEE_READY, type StatusReport } from '../cluster/shared-status.ts';
@@ -53,6 +54,7 @@ export function externalStatus(observed: ExternalObserved, now: Date): StatusRep
   const obstacle = 'obstacle' in observed.seen ? observed.seen.obstacle : undefined;
   const members = seen?.members ?? [];
   const { leader, term, revision, index, sizeBytes, version } = { ...leadership(members), ...seen?.led };
+  const quotas = members.flatMap(({ status }) => (status && findQuota(cluster, status)) ?? []);
   const clusterId = seen?.clusterId ?? old?.clusterId;
   const ready = members.filter(serves).length;
   const backups = backedUp(observed, clusterId, now);
@@ -99,6 +101,7 @@ export function externalStatus(observed: ExternalObserved, now: Date): StatusRep
     revision: revision ?? old?.revision,
     index: index ?? old?.index,
     sizeBytes: sizeBytes ?? old?.sizeBytes,
+    quotaBytes: quotas.length === 0 ? undefined : Math.min(...quotas),
     version: version || old?.version,
     formed: seen !== undefined || old?.formed || undefined,
     operation: foreignLock(cluster, holderEnded),

@@ -1,4 +1,5 @@
 /** One cluster: first what is wrong and what is going on, then its members and its backups. */
+
 import { html, nothing } from 'lit-html';
 import { explainRisk, formatMissing } from '../../overview/changes-words.ts';
 import {
@@ -11,7 +12,7 @@ import {
   type SnapshotRow,
   type Trouble,
 } from '../../overview/shown.ts';
-import { formatUtc, fromNow } from '../../overview/time-words.ts';
+import { describeTimeLeft, formatUtc, fromNow } from '../../overview/time-words.ts';
 import { counted, inUnits } from '../../resources/units.ts';
 import type { Events, History } from '../answers.ts';
 import { historyCharts, timeline } from './charts.ts';
@@ -105,7 +106,7 @@ function facts(cluster: ClusterDetails, now: number): Shown {
     ${fact('Members serving', members)}
     ${fact('Last snapshot', lastSnapshot === undefined ? 'none' : when(lastSnapshot, now), cluster.lastSnapshotNote)}
     ${changes ? fact('At risk', risk(changes), explainRisk(changes, now)) : nothing}
-    ${fact('Size', bytes(sizeBytes), quotaBytes === undefined ? '' : `of ${inUnits(quotaBytes)}`)}
+    ${fact('Size', bytes(sizeBytes), quotaBytes === undefined ? '' : [`of ${inUnits(quotaBytes)}`, ...describeTimeLeft(cluster.fullTime, now)].join(', '))}
     ${revision === undefined ? nothing : fact('Revision', number(revision))}
     ${fact('Engine', engine, about.join(', '))}
     ${cluster.image === undefined ? nothing : fact('Image', cluster.image)}

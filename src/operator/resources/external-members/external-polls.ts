@@ -1,4 +1,5 @@
 /** Asks the members of external clusters for their status, beside the reconciles, with the Secrets that their RaftCluster names. */
+
 import type { EngineType, ExternalCluster } from '../../../api/cluster.ts';
 import { isProduct } from '../../../api/external.ts';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -14,12 +15,14 @@ import { type Heard, withAnswer } from './external-answers.ts';
 import { type Answers, addressesOf, type ExternalMember, type Seen, seenIn } from './external-members.ts';
 import { type Known, mayAll, type Rights, rightsIn, whoAreWe } from './external-rights.ts';
 import { ProductPolls } from './product-polls.ts';
+import { QuotaReader } from './quota-reader.ts';
 
 /** All that code for external clusters can call. Nothing in it creates, changes or removes anything. */
 export interface Looking {
   readonly clock: Clock;
   secret(ref: ObjectRef, signal: AbortSignal): Promise<Live<Secret> | undefined>;
   status(engine: EngineType, endpoint: Endpoint, options: CallOptions): Promise<MemberStatus>;
+  quota(engine: EngineType, endpoint: Endpoint, signal: AbortSignal): Promise<number | undefined>;
   /** The user that the operator is to the members; undefined if they require none. */
   user(endpoint: Endpoint, options: CallOptions): Promise<KnownUser | undefined>;
 }
@@ -50,6 +53,8 @@ export class ExternalPolls {
   readonly #products: ProductPolls;
   /** The members that have answered at each address. There may be several behind one address. */
   readonly #met = new Map<Key, Map<string, Set<string>>>();
+  /** By address. */
+  readonly #quotas = new Map<Key, ReadonlyMap<string, QuotaReader>>();
   readonly #heard = new Map<Key, readonly Heard[]>();
 
   constructor(looking: Looking, wake: (key: Key) => void) {
@@ -144,18 +149,24 @@ export class ExternalPolls {
     const key = keyOf(cluster);
     const { endpoints } = cluster.spec.external;
     const otherUrls = () => addressesOf(endpoints, this.#members.answers(key));
+    const before = this.#quotas.get(key);
+    const quotas = new Map<string, QuotaReader>();
+    this.#quotas.set(key, quotas);
     this.#members.ask(
       key,
       otherUrls().map((url) => {
         const endpoint = { url, ...access, ...(access.user && { user: { ...access.user, otherUrls } }) };
+        const quota = before?.get(url) ?? new QuotaReader(this.#looking.clock);
+        quotas.set(url, quota);
+        const askStatus = async (signal: AbortSignal) => {
+          const status = await this.#looking.status(engine, endpoint, { signal, timeoutMs: STATUS_TIMEOUT_MS });
+          this.#meet(key, url, status);
+          return status;
+        };
         return {
           id: url,
           of: by,
-          ask: async (signal) => {
-            const status = await this.#looking.status(engine, endpoint, { signal, timeoutMs: STATUS_TIMEOUT_MS });
-            this.#meet(key, url, status);
-            return status;
-          },
+          ask: (signal) => quota.addQuota(askStatus(signal), () => this.#looking.quota(engine, endpoint, signal)),
         };
       }),
     );
@@ -191,6 +202,7 @@ export class ExternalPolls {
   forget(key: Key): void {
     this.#met.delete(key);
     this.#heard.delete(key);
+    this.#quotas.delete(key);
     this.#access.ask(key, []);
     this.#members.ask(key, []);
     this.#rights.ask(key, []);

@@ -1,6 +1,7 @@
 /** What a restore of keys or objects says about its plan and its result. It has counts, and neither names nor values. Pure. */
 
 import { isExternal } from '../../../api/cluster.ts';
+import { fillNearQuota } from '../../../api/compaction.ts';
 import { timestamp, upTo } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import { explainPutBackReason, explainUnknownQuota } from '../../../api/put-back-reasons.ts';
@@ -103,10 +104,16 @@ function describeCompaction({ cluster, compactionPolicies = [] }: Putting, now: 
   if (retention !== undefined && retention !== '0')
     return `, which its members do by auto-compaction-retention ${retention}`;
   const [first] = compactionPolicies
-    .flatMap(({ metadata: { name }, spec: { keepSeconds, keepRevisions, suspend }, status }) => {
+    .flatMap(({ metadata: { name }, spec, status }) => {
+      const { keepSeconds, keepRevisions, suspend, nearQuota } = spec;
       const next = Date.parse(status?.nextScheduleTime ?? '');
       const compacts = !suspend && (keepSeconds ?? keepRevisions) !== undefined && !Number.isNaN(next);
-      return compacts ? [{ name, at: Math.max(next, now.getTime() + 1000 * (keepSeconds ?? 0)) }] : [];
+      const after = (seconds = 0) => now.getTime() + 1000 * seconds;
+      const times = [
+        Math.max(next, after(keepSeconds)),
+        ...(nearQuota ? [after(fillNearQuota(spec).keepSeconds)] : []),
+      ];
+      return compacts ? [{ name, at: Math.min(...times) }] : [];
     })
     .sort((a, b) => a.at - b.at);
   return first

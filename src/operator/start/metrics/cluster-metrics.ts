@@ -1,17 +1,18 @@
 /** Metrics of RaftClusters and their members. */
+
 import {
   type Alarm,
   type AnyCluster,
   engineTypeOf,
   hibernates,
   type MemberStatus as ListedMember,
-  quotaOf,
   wantedMembers,
 } from '../../../api/cluster.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { MemberStatus } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { findQuota } from '../../resources/space.ts';
 import { between, holds, type Measure, secondsOf } from './measures.ts';
 
 export interface MeasuredCluster {
@@ -19,6 +20,7 @@ export interface MeasuredCluster {
   /** The snapshot that `status.lastSnapshot` names, while its object exists. */
   readonly lastSnapshot: Live<RaftSnapshot> | undefined;
   readonly leaderChanges: number;
+  readonly hasQuotaPolicy: boolean;
   readonly lag: number | undefined;
 }
 
@@ -69,6 +71,16 @@ export const clusterMeasures: readonly Measure<MeasuredCluster>[] = [
     name: 'raftsman_cluster_lag_entries',
     help: 'How many committed log entries the slowest member that answers has not applied yet.',
     of: ({ lag }) => lag,
+  },
+  {
+    name: 'raftsman_cluster_full_timestamp_seconds',
+    help: 'When the data reach the quota at their present rate. Absent unless they grow steadily, and it is within a week.',
+    of: ({ cluster }) => secondsOf(cluster.status?.fullTime),
+  },
+  {
+    name: 'raftsman_cluster_compacts_near_quota',
+    help: '1 if a RaftCompactionPolicy deletes history when the cluster nears its quota. Otherwise absent.',
+    of: ({ hasQuotaPolicy }) => hasQuotaPolicy || undefined,
   },
   {
     name: 'raftsman_cluster_certificates_ready',
@@ -150,6 +162,5 @@ export const alarmMeasures: readonly Measure<Alarm>[] = [
 ];
 
 function quotaOfMember({ answer, cluster }: MeasuredMember): number | undefined {
-  const quota = answer && (answer.quotaBytes ?? quotaOf(cluster));
-  return quota !== undefined && quota > 0 && Number.isFinite(quota) ? quota : undefined;
+  return answer && findQuota(cluster, answer);
 }

@@ -2,8 +2,10 @@
  * Metrics of the objects that this operator manages. An operator that stands by reports none: two that report the same cluster would differ
  * for a moment, and add up to twice as many.
  */
+
 import type { Registry } from 'prom-client';
 import { type AnyCluster, engineOf, hibernates } from '../../../api/cluster.ts';
+import { deletesHistory } from '../../../api/compaction.ts';
 import { isTrue } from '../../../api/conditions.ts';
 import { isPutBack, type RaftRestore, targetName } from '../../../api/restore.ts';
 import type { ScheduledPolicy, ScheduledRun } from '../../../api/scheduled.ts';
@@ -11,6 +13,7 @@ import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { type MemberStatus, mostLag } from '../../../engines/engine.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { good } from '../../backups/policy/policy-failures.ts';
+import { findQuotaPolicy } from '../../compaction/near-quota-observe.ts';
 import { changesRow } from '../../overview/changes-row.ts';
 import type { ChangesRow } from '../../overview/shown.ts';
 import type { Archived } from '../../resources/archived-changes.ts';
@@ -85,7 +88,11 @@ function registerClusters(registry: Registry, source: MetricsSource): void {
       const key = name === undefined ? undefined : keyBeside(cluster, name);
       const lastSnapshot = key === undefined ? undefined : snapshots.cache.get(key);
       const lag = mostLag(source.members(keyOf(cluster)));
-      return [labelsOf(cluster), { cluster, lastSnapshot, leaderChanges: changes.of(cluster), lag }] as const;
+      const hasQuotaPolicy = deletesHistory(findQuotaPolicy(source.views, keyOf(cluster))?.spec ?? {});
+      return [
+        labelsOf(cluster),
+        { cluster, lastSnapshot, hasQuotaPolicy, leaderChanges: changes.of(cluster), lag },
+      ] as const;
     });
   register(registry, all, clusterMeasures);
 

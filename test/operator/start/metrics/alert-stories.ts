@@ -120,6 +120,7 @@ const archiving = (spec: object, archived = condition('ChangesArchived', 'True',
 const pod = 'raftsman-a';
 const well: State = { pod, objects: [cluster(), storeOf(), policy(100_000), compactionPolicy(0)] };
 const but = (...objects: readonly Live<KubeObject>[]): State => ({ pod, objects });
+const nearQuotaPolicy = { ...compactionPolicy(0), spec: { clusterName: 'c', keepSeconds: 60, nearQuota: {} } };
 const away: State = { objects: [] };
 const etcdOf = (...up: readonly number[]): State => ({
   ...but(theirs(...up)),
@@ -273,6 +274,14 @@ export const stories: Readonly<Record<string, Story>> = {
       20: but(cluster({ alarms: [{ type: 'NoSpace', member: 'c-1', message: '' }] })),
     },
     fires: { 14: [], 16: ['RaftDatabaseNearQuota'], 27: ['RaftClusterAlarm c-1'] },
+  },
+  'data that grow towards their quota': {
+    states: { 0: but(cluster({ fullTime: at(6 * 60 + 10) })), 30: but(cluster()) },
+    fires: { 19: [], 23: ['RaftDatabaseFillingUp'], 48: [] },
+  },
+  'data that grow towards their quota, with a policy that compacts them there': {
+    states: { 0: but(cluster({ fullTime: at(180) }), nearQuotaPolicy) },
+    fires: { 23: [] },
   },
   'certificates that are not renewed': {
     states: {

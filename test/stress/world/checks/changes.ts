@@ -48,13 +48,15 @@ export class ChangesCheck {
       if (type === 'ADDED' && object.metadata.labels?.[POLICY] && ++snapshots > MOST_SNAPSHOTS)
         story.fail('changes-unarchived', 'too many snapshots');
     });
-    api.on(raftCompaction, ({ object: { metadata, status }, before }) => {
+    api.on(raftCompaction, ({ object: { metadata, spec, status }, before }) => {
       const { compactedRevision = 0, clusterId = '', startTime = '' } = status ?? {};
       if (before?.status?.compactedRevision !== undefined || time.monotonic() - wantedSince < 30_000) return;
       const state = world.members.leaders()[0]?.data.state;
+      const isAlmostFull = spec.urgentBecause !== undefined && status?.history?.endsWith('the cluster is almost full');
       const isExcused =
         time.now() - Date.parse(startTime) >= HOUR ||
         !state ||
+        isAlmostFull ||
         state.withoutSpace.length + state.withoutRoom.length > 0;
       if (compactedRevision > (followers.folders.get(clusterId)?.archived ?? 0) && !isExcused)
         story.fail('changes-unarchived', 'a compaction did not wait', metadata.name);

@@ -10,6 +10,7 @@ import type { Failure, FailureKind } from '../story.ts';
 import { SECOND } from '../time.ts';
 import { dataOn, type World } from '../world.ts';
 import { findUnarchived } from './changes.ts';
+import { findSilentPressure } from './near-quota.ts';
 import type { Promises } from './promises.ts';
 
 /** States of a record that waits for something which only a person can provide. */
@@ -57,6 +58,8 @@ export function findUnrest(world: World, { isSpecRefused, isMachineGone }: Handi
   if (stuck) return unrest('never-ends', `${stuck.kind} ${stateOf(stuck)}`);
   const unarchived = findUnarchived(world);
   if (unarchived) return unarchived;
+  const pressure = findSilentPressure(world);
+  if (pressure) return pressure;
   const writes = apiLink.writes.filter(({ at }) => at > time.monotonic() - REST_MS);
   // The figures of archived changes have their own turn, once a minute.
   const ofPolicy = writes.find(({ what }) => what.endsWith(raftSnapshotPolicy.kind));

@@ -1,0 +1,261 @@
+/** Decides whether a policy with `nearQuota` starts a compaction now, and what it reports if none helps. Pure. */
+import { type AnyCluster, engineTypeOf, productOf } from '../../api/cluster.ts';
+import {
+  deletesHistory,
+  fillNearQuota,
+  type RaftCompaction,
+  type RaftCompactionPolicy,
+  type RaftCompactionPolicyStatus,
+  type RaftCompactionSpec,
+} from '../../api/compaction.ts';
+import { findCondition, isTrue, timestamp } from '../../api/conditions.ts';
+import type { MemberStatus } from '../../engines/engine.ts';
+import { profileOf } from '../../engines/register.ts';
+import type { Live } from '../../kube/objects.ts';
+import { findFullest, type MemberSpace, percentOf } from '../resources/space.ts';
+import { inUnits } from '../resources/units.ts';
+import { hashOf } from '../runtime/manifests.ts';
+import { hasEnded, raiseOf } from './compaction-plan.ts';
+import { type Archiving, findSlowest, MAX_SPARING_PERCENT } from './compaction-work.ts';
+import { currentBefore, type Samples } from './revision-history.ts';
+
+type Answers = ReadonlyMap<string, MemberStatus>;
+type Tried = NonNullable<RaftCompactionPolicyStatus['nearQuota']>;
+
+export interface SpaceObserved {
+  readonly cluster: AnyCluster;
+  /** The last answers of the members that serve, by name. */
+  readonly answers: Answers;
+  /** The name of the policy that acts near this cluster's quota. */
+  readonly actingPolicy: string;
+  /** All of the cluster, also those of users and other policies. */
+  readonly compactions: readonly Live<RaftCompaction>[];
+  readonly archiving: readonly Archiving[];
+  readonly samples: Samples;
+}
+
+export interface NearQuotaPlan {
+  /** The compaction to create. */
+  readonly run?: RaftCompactionSpec;
+  /** For `status.nearQuota`. */
+  readonly tried?: Tried | undefined;
+  readonly trouble?: { readonly reason: string; readonly message: string } | undefined;
+  /** The plan may change by time alone, or with the members' next answers. */
+  readonly looksAgain?: boolean;
+}
+
+export const LOOK_EVERY_MS = 2_000;
+/** Members are polled every 3 seconds. For this long after a run, their answers may be from before it. */
+const STALE_MS = 5_000;
+/** An operator with very many clusters polls less often. */
+const MAX_STALE_MS = 20_000;
+/** The pause doubles with each run that leaves the cluster near its quota. */
+const FIRST_PAUSE_MS = 10_000;
+const MAX_PAUSE_MS = 3_600_000;
+const MAX_PAUSE_WHEN_FULL_MS = 300_000;
+/** If the pressure returns sooner after a run, as the alarm of a full disk does, the pauses continue to grow. */
+const RELIEF_MS = 60_000;
+/** A run that waits for longer is reported. */
+const MAX_QUIET_WAIT_MS = 30_000;
+/** Less free space in a file is not worth the time for which its member stops. */
+const MIN_FREE_PERCENT = 5;
+/** Less growth than this share of the quota does not end a pause. */
+const MIN_GROWTH_SHARE = 0.02;
+
+const isFull = (answers: Answers): boolean =>
+  [...answers.values()].some(({ alarms }) => alarms.some(({ type }) => type === 'NoSpace'));
+
+/** The clock may have been set back since. */
+const msSince = (time: string, now: Date): number => Math.abs(now.getTime() - Date.parse(time));
+
+/** Why the cluster needs a compaction. Undefined if it has room. */
+export function describePressure(
+  { spec }: RaftCompactionPolicy,
+  fullest: MemberSpace | undefined,
+  answers: Answers,
+): string | undefined {
+  if (isFull(answers)) return 'the alarm NoSpace is active';
+  if (!fullest || percentOf(fullest) < fillNearQuota(spec).percent) return undefined;
+  return `${fullest.name} uses ${Math.floor(percentOf(fullest))} % of its quota of ${inUnits(fullest.quotaBytes)}`;
+}
+
+export function planNearQuota(policy: RaftCompactionPolicy, observed: SpaceObserved, now: Date): NearQuotaPlan {
+  const { cluster, answers, compactions } = observed;
+  const ignored = explainIgnored(policy, observed);
+  if (ignored) return { trouble: { reason: 'NearQuotaIgnored', message: `spec.nearQuota has no effect: ${ignored}` } };
+  const tried = policy.status?.nearQuota;
+  const unchanged = { tried, trouble: recallTrouble(policy) };
+  if (answers.size === 0) return unchanged;
+  const fullest = findFullest(cluster, answers);
+  const pressure = describePressure(policy, fullest, answers);
+  if (pressure === undefined) {
+    const isRecent = tried !== undefined && msSince(tried.lastRunTime, now) < RELIEF_MS;
+    return { ...(isRecent && { tried, looksAgain: true }), trouble: fullest ? undefined : quotaUnknown };
+  }
+  const waiting = { ...unchanged, looksAgain: true };
+  // Other runs that wait do not count: they may wait for an hour, or until a member is back.
+  const open = compactions.find((run) => !hasEnded(run) && run.spec.urgentBecause !== undefined);
+  if (open) return { ...waiting, trouble: findHoldUp(open, now) ?? waiting.trouble };
+  const last = compactions
+    .filter(hasEnded)
+    .sort((a, b) => msSince(a.status!.completionTime!, now) - msSince(b.status!.completionTime!, now))[0];
+  if ((last && isStale(last, answers, now)) || cluster.status?.operation?.type === 'Compaction') return waiting;
+
+  // Only the first alarm is news: one that comes and goes must not end every pause.
+  const hashSituation = (hadAlarm: boolean) =>
+    hashOf([policy.spec, cluster.status?.clusterId, answers.size, fullest?.quotaBytes, hadAlarm]);
+  const next: Tried = {
+    runs: (tried?.runs ?? 0) + 1,
+    lastRunTime: timestamp(now),
+    situation: hashSituation(isFull(answers) || tried?.situation === hashSituation(true)),
+    removable: hashRemovable(policy, observed, now),
+  };
+  // The policy's status may not tell of the last run yet.
+  const successes = [
+    policy.status?.lastSuccessfulTime,
+    isTrue(last?.status?.conditions, 'Complete') ? last?.status?.completionTime : undefined,
+  ];
+  const hasSucceeded = tried !== undefined && successes.some((time = '') => time >= tried.lastRunTime);
+  if (tried?.situation === next.situation && !(hasSucceeded && hasGrown(policy, cluster, fullest, last))) {
+    const pauseMs = Math.min(
+      FIRST_PAUSE_MS * 2 ** (tried.runs - 1),
+      isFull(answers) ? MAX_PAUSE_WHEN_FULL_MS : MAX_PAUSE_MS,
+    );
+    const isFutile = hasSucceeded && tried.removable === next.removable;
+    if (isFutile || msSince(tried.lastRunTime, now) < pauseMs)
+      return { ...waiting, trouble: hasSucceeded ? explainPressure(policy, observed, fullest, now) : undefined };
+  }
+  // The last run may have been deleted at once, so that only the status tells of it.
+  if (tried && msSince(tried.lastRunTime, now) < STALE_MS) return waiting;
+  return { ...waiting, tried: next, run: specifyRun(policy, cluster, pressure) };
+}
+
+function specifyRun({ spec }: RaftCompactionPolicy, cluster: AnyCluster, urgentBecause: string): RaftCompactionSpec {
+  const { keepRevisions, keepSeconds } = fillNearQuota(spec);
+  // The policy's own thresholds could skip a member whose file is about to reach the quota.
+  const defragment = countsFile(cluster) ? { freeRatioPercent: MIN_FREE_PERCENT, minReclaimBytes: 0 } : spec.defragment;
+  return { clusterName: spec.clusterName, disarm: spec.disarm, keepRevisions, keepSeconds, defragment, urgentBecause };
+}
+
+const countsFile = (cluster: AnyCluster): boolean => profileOf(engineTypeOf(cluster)!).quotaBounds === 'sizeBytes';
+
+/**
+ * Whether clients have passed the threshold again, or used half of the room that the last run left. Then a pause could
+ * end in an outage.
+ */
+function hasGrown(
+  { spec }: RaftCompactionPolicy,
+  cluster: AnyCluster,
+  fullest?: MemberSpace,
+  last?: RaftCompaction,
+): boolean {
+  const { inUseBytesAfter: after, sizeBytesAfter = 0 } =
+    last?.status?.members?.find(({ name }) => name === fullest?.name) ?? {};
+  if (!fullest || after === undefined) return false;
+  const { inUseBytes, quotaBytes } = fullest;
+  const threshold = (quotaBytes / 100) * fillNearQuota(spec).percent;
+  const hasPassed = (countsFile(cluster) ? sizeBytesAfter : after) < threshold && fullest.countedBytes >= threshold;
+  return inUseBytes - after >= Math.max(hasPassed ? 0 : (quotaBytes - after) / 2, quotaBytes * MIN_GROWTH_SHARE);
+}
+
+/** Whether the members' answers may be from before the end of this run. */
+function isStale({ status }: RaftCompaction, answers: Answers, now: Date): boolean {
+  const { completionTime = '', revision = 0, members = [] } = status ?? {};
+  const showsOldSize = members.some(({ name, sizeBytesAfter, inUseBytesAfter }) => {
+    const answer = answers.get(name);
+    return (
+      answer &&
+      answer.revision <= revision &&
+      (answer.sizeBytes !== sizeBytesAfter || answer.sizeInUseBytes !== inUseBytesAfter)
+    );
+  });
+  return msSince(completionTime, now) < (showsOldSize ? MAX_STALE_MS : STALE_MS);
+}
+
+const newestRevision = (answers: Answers): number => Math.max(...[...answers.values()].map(({ revision }) => revision));
+
+/** The revision up to which the policy allows a compaction now. 0: none. */
+function findTarget({ spec }: RaftCompactionPolicy, { answers, samples }: SpaceObserved, now: Date): number {
+  const { keepRevisions, keepSeconds } = fillNearQuota(spec);
+  if (keepRevisions !== undefined) return Math.max(0, newestRevision(answers) - keepRevisions);
+  const known = keepSeconds === undefined ? undefined : currentBefore(samples, keepSeconds, now);
+  return known?.kind === 'known' ? known.sample.revision : 0;
+}
+
+/** While this stays the same, another run would free nothing. */
+function hashRemovable(policy: RaftCompactionPolicy, observed: SpaceObserved, now: Date): string {
+  const { cluster, answers, archiving } = observed;
+  const target = findTarget(policy, observed, now);
+  const archived = findSlowest(archiving, cluster.status?.clusterId)?.archived ?? target;
+  const free = Math.max(
+    ...[...answers.values()].map(({ sizeBytes, sizeInUseBytes }) => 100 - (100 * sizeInUseBytes) / sizeBytes),
+  );
+  // Clients may compact by themselves. A full etcd does not count what they free, so each deletion may have helped.
+  const mayHaveFreed = isFull(answers) || (countsFile(cluster) && free >= MIN_FREE_PERCENT);
+  return hashOf([
+    target,
+    Math.min(target, archived),
+    mayHaveFreed && [newestRevision(answers), Math.floor(free / MIN_FREE_PERCENT)],
+  ]);
+}
+
+function explainIgnored(
+  { metadata }: RaftCompactionPolicy,
+  { cluster, actingPolicy }: SpaceObserved,
+): string | undefined {
+  const product = productOf(cluster);
+  if (product) return `${product} has no quota. Delete this policy`;
+  if (actingPolicy === metadata.name) return undefined;
+  return `RaftCompactionPolicy "${actingPolicy}" already watches the quota of this cluster. Remove the field from one of them`;
+}
+
+const quotaUnknown = {
+  reason: 'QuotaUnknown',
+  message:
+    'spec.nearQuota acts only once the alarm NoSpace is raised, because no member reports a quota. Before etcd 3.6, the operator reads it from /metrics on the client port. Name endpoints that serve this path, or remove spec.nearQuota',
+};
+
+/** These stay until the members show otherwise, so that the cluster's health does not change with each run. */
+function recallTrouble({ status }: RaftCompactionPolicy): NearQuotaPlan['trouble'] {
+  const { reason = '', message = '' } = findCondition(status?.conditions, 'Degraded') ?? {};
+  return ['QuotaUnknown', 'DataFillQuota', 'CompactionHeldUp'].includes(reason) ? { reason, message } : undefined;
+}
+
+const heldUp = (why: string) => ({ reason: 'CompactionHeldUp', message: `the cluster is short of space, but ${why}` });
+
+function findHoldUp({ metadata, status }: Live<RaftCompaction>, now: Date): NearQuotaPlan['trouble'] {
+  const complete = findCondition(status?.conditions, 'Complete');
+  if (!complete || ['Running', 'Settling'].includes(complete.reason)) return undefined;
+  if (msSince(metadata.creationTimestamp, now) < MAX_QUIET_WAIT_MS) return undefined;
+  return heldUp(`RaftCompaction "${metadata.name}" waits: ${complete.message}`);
+}
+
+/** Why the last run has not helped. The message has no sizes, since each change of it costs a write. */
+function explainPressure(
+  policy: RaftCompactionPolicy,
+  observed: SpaceObserved,
+  fullest: MemberSpace | undefined,
+  now: Date,
+): NearQuotaPlan['trouble'] {
+  const { cluster, answers, archiving } = observed;
+  const keep = fillNearQuota(policy.spec);
+  const slowest = findSlowest(archiving, cluster.status?.clusterId);
+  if (!isFull(answers) && slowest && slowest.archived < findTarget(policy, observed, now))
+    return heldUp(
+      `RaftSnapshotPolicy "${slowest.policy}" has not archived all old changes: read its condition ChangesArchived. At ${MAX_SPARING_PERCENT} % of the quota they are compacted anyway`,
+    );
+  const absent = cluster.status?.members?.find(({ name }) => !answers.has(name));
+  if (absent && countsFile(cluster))
+    return heldUp(`members are not defragmented while ${absent.name} does not answer. Bring that member back`);
+  if (fullest && percentOf(fullest) < keep.percent)
+    return heldUp(
+      policy.spec.disarm
+        ? 'no member is near its quota. Check whether a disk is full, or a client sends a write that does not fit'
+        : 'spec.disarm is false, so the alarm NoSpace stays. Run: etcdctl alarm disarm',
+    );
+  const cure = deletesHistory(keep) ? 'keep less history (spec.nearQuota of the policy)' : 'let clients compact sooner';
+  return {
+    reason: 'DataFillQuota',
+    message: `a compaction has not freed enough: live keys, and the history that must stay, fill the quota. Delete keys, ${cure}, or ${raiseOf(cluster)}`,
+  };
+}

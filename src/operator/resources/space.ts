@@ -1,0 +1,34 @@
+/** How much of their quotas the members of a cluster use. Pure. */
+import { type AnyCluster, engineTypeOf, quotaOf } from '../../api/cluster.ts';
+import type { MemberStatus } from '../../engines/engine.ts';
+import { profileOf } from '../../engines/register.ts';
+
+export interface MemberSpace {
+  readonly name: string;
+  readonly quotaBytes: number;
+  /** The size that the quota limits. With etcd, it includes the free space in the file. */
+  readonly countedBytes: number;
+  readonly inUseBytes: number;
+}
+
+/** Undefined if the member has no quota, or the operator does not know it. */
+export function findQuota(cluster: AnyCluster, answer: MemberStatus): number | undefined {
+  const quota = answer.quotaBytes ?? quotaOf(cluster);
+  return quota > 0 && Number.isFinite(quota) ? quota : undefined;
+}
+
+/** The member that uses the largest share of its own quota. One full member stops the writes of all. */
+export function findFullest(cluster: AnyCluster, answers: ReadonlyMap<string, MemberStatus>): MemberSpace | undefined {
+  const type = engineTypeOf(cluster);
+  if (type === undefined) return undefined;
+  const { quotaBounds } = profileOf(type);
+  const members = [...answers].flatMap(([name, answer]) => {
+    const quotaBytes = findQuota(cluster, answer);
+    return quotaBytes
+      ? [{ name, quotaBytes, countedBytes: answer[quotaBounds], inUseBytes: answer.sizeInUseBytes }]
+      : [];
+  });
+  return members.sort((a, b) => percentOf(b) - percentOf(a))[0];
+}
+
+export const percentOf = ({ countedBytes, quotaBytes }: MemberSpace): number => (100 * countedBytes) / quotaBytes;

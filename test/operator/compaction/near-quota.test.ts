@@ -1,0 +1,244 @@
+/** When a policy with `nearQuota` creates compactions, and what it says if they do not help. */
+import { setImmediate as turn } from 'node:timers/promises';
+import { expect, test } from '@jest/globals';
+import type { AnyCluster } from '../../../src/api/cluster.ts';
+import type { RaftCompaction, RaftCompactionPolicy } from '../../../src/api/compaction.ts';
+import { findCondition, timestamp } from '../../../src/api/conditions.ts';
+import { raftCompactionPolicy, withDefaults } from '../../../src/api/kinds.ts';
+import { apiVersion } from '../../../src/api/meta.ts';
+import type { MemberStatus } from '../../../src/engines/engine.ts';
+import type { Live } from '../../../src/kube/objects.ts';
+import { compactionRuns } from '../../../src/operator/backups/policy/compaction-policy.ts';
+import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts';
+import { findQuotaPolicy, watchQuotas } from '../../../src/operator/compaction/near-quota-observe.ts';
+import type { SpaceObserved } from '../../../src/operator/compaction/near-quota-plan.ts';
+import { judgeCluster, recordHealth } from '../../../src/operator/overview/health.ts';
+import { manualClock } from '../../kube/manual-clock.ts';
+import { fakeDependencies } from '../resources/fake-dependencies.ts';
+import { clusterOf, condition, formedStatus, meta, now, view, viewsOf } from '../resources/objects.ts';
+
+const MiB = 1 << 20;
+const full = { alarms: [{ type: 'NoSpace', memberId: '0a' }] } as const;
+
+const policyOf = (spec: object = {}, name = 'p', more = {}) =>
+  withDefaults(raftCompactionPolicy, {
+    apiVersion,
+    kind: 'RaftCompactionPolicy',
+    metadata: meta(name, more),
+    spec: { clusterName: 'c', schedule: '@yearly', keepRevisions: 10, nearQuota: {}, ...spec },
+  }) as Live<RaftCompactionPolicy>;
+
+function using(percent: number, more: Partial<MemberStatus> = {}): Map<string, MemberStatus> {
+  const sizes = { sizeBytes: percent * MiB, sizeInUseBytes: percent * MiB, quotaBytes: 100 * MiB, revision: 100 };
+  return new Map([...viewsOf('c')].map(([name, { status }]) => [name, { ...status!, ...sizes, ...more }]));
+}
+
+/** A policy whose runs free nothing. */
+class Story {
+  policy: Live<RaftCompactionPolicy>;
+  cluster: AnyCluster = clusterOf('c', { engine: { type: 'Etcd' } }, formedStatus);
+  readonly runs: Live<RaftCompaction>[] = [];
+  outcome = 'Succeeded';
+  more: Partial<SpaceObserved> = {};
+  refused: string | undefined;
+  writes = 0;
+  #ms = now.getTime();
+
+  constructor(spec: object = {}) {
+    this.policy = policyOf(spec);
+  }
+
+  /** Reconciles every ten seconds. */
+  pass(seconds: number, answers: Map<string, MemberStatus>): this {
+    for (const end = this.#ms + seconds * 1000; this.#ms < end; this.#ms += 10_000) {
+      const { policy, cluster, runs } = this;
+      const space = {
+        cluster,
+        answers,
+        actingPolicy: 'p',
+        compactions: runs,
+        archiving: [],
+        samples: [],
+        ...this.more,
+      };
+      const observed = { policy, runs, space, refused: { run: this.refused } };
+      for (const action of planPolicy(compactionRuns, observed, new Date(this.#ms)).actions) {
+        this.writes++;
+        if (action.kind === 'status') this.policy = { ...policy, status: action.status };
+        if (action.kind === 'create' && !this.refused) this.#run(action.run as unknown as RaftCompaction, answers);
+      }
+    }
+    return this;
+  }
+
+  #run(run: RaftCompaction, answers: Map<string, MemberStatus>): void {
+    const time = timestamp(new Date(this.#ms));
+    const members = [...answers].map(([name, { sizeBytes, sizeInUseBytes }]) => ({
+      name,
+      sizeBytesBefore: sizeBytes,
+      sizeBytesAfter: sizeBytes,
+      inUseBytesBefore: sizeInUseBytes,
+      inUseBytesAfter: sizeInUseBytes,
+    }));
+    const conditions = [condition('Complete', this.outcome === 'Succeeded' ? 'True' : 'False', this.outcome)];
+    const completionTime = this.outcome.startsWith('Waiting') ? undefined : time;
+    const metadata = meta(run.metadata.name, { creationTimestamp: time });
+    this.runs.push({ ...run, metadata, status: { conditions, members, completionTime } });
+  }
+
+  get trouble(): string | undefined {
+    const { status, reason, message } = findCondition(this.policy.status?.conditions, 'Degraded') ?? {};
+    return status === 'True' ? `${reason}: ${message}` : undefined;
+  }
+}
+
+test('a run is created at the threshold and not before, records why, and leaves the schedule alone', () => {
+  const story = new Story().pass(600, using(79));
+  expect([story.runs, story.writes]).toEqual([[], 1]);
+  expect(story.pass(10, using(80)).runs).toMatchObject([
+    {
+      spec: {
+        urgentBecause: expect.stringMatching(/^c-0 uses 80 % of its quota of 100/),
+        disarm: true,
+        defragment: { minReclaimBytes: 0 },
+      },
+    },
+  ]);
+  expect(story.policy.status?.lastScheduleTime).toBeUndefined();
+});
+
+test.each([
+  ['what the policy keeps', {}, [10, undefined]],
+  ['what nearQuota keeps', { nearQuota: { keepSeconds: 60 } }, [undefined, 60]],
+  [
+    'all, if the policy only defragments',
+    { keepRevisions: undefined, nearQuota: { keepSeconds: 1 } },
+    [undefined, undefined],
+  ],
+])('it keeps %s', (_, given, kept) => {
+  const { spec } = new Story(given).pass(10, using(99, full)).runs[0]!;
+  expect([spec.keepRevisions, spec.keepSeconds]).toEqual(kept);
+});
+
+test('the embedded engine counts only the space in use, and is not defragmented', () => {
+  const story = new Story();
+  story.cluster = clusterOf('c', { engine: { type: 'Embedded' } }, formedStatus);
+  expect(story.pass(10, using(90, { sizeInUseBytes: MiB })).runs).toEqual([]);
+  expect(story.pass(10, using(90)).runs).toMatchObject([{ spec: { defragment: undefined } }]);
+});
+
+test('each member counts with its own quota', () => {
+  const answers = using(45).set('c-2', using(45, { quotaBytes: 50 * MiB }).get('c-2')!);
+  expect(new Story().pass(10, answers).runs[0]?.spec.urgentBecause).toMatch(/^c-2 uses 90 %/);
+});
+
+test('an unknown quota is reported, and the alarm still starts a run', () => {
+  const story = new Story();
+  story.cluster = { ...story.cluster, spec: { external: { engine: 'Etcd', endpoints: [] } } } as unknown as AnyCluster;
+  expect(story.pass(10, using(99, { quotaBytes: undefined })).trouble).toMatch(/^QuotaUnknown/);
+  expect(story.runs).toEqual([]);
+  expect(story.pass(10, using(99, { quotaBytes: undefined, ...full })).runs).toHaveLength(1);
+});
+
+test('a run that cannot help is repeated only after keys were deleted, and the health leads to usage', () => {
+  const story = new Story().pass(20, using(85));
+  const { writes } = story;
+  expect([story.pass(7200, using(85)).runs.length, story.writes]).toEqual([1, writes]);
+  const related = { runs: [], policies: [story.policy] };
+  const command = 'kubectl raftsman usage c -n default';
+  expect(recordHealth(story.cluster, formedStatus, related, +now).status.health).toMatchObject({
+    state: 'NeedsYou',
+    summary: 'It is near its quota, and compaction cannot free enough',
+    command,
+  });
+  const alarms = [{ type: 'NoSpace' as const, member: 'c-0', message: '' }];
+  const { status } = recordHealth(story.cluster, { ...formedStatus, alarms }, related, +now);
+  // Lists of clusters do not read policies.
+  expect(judgeCluster({ ...story.cluster, status }, { runs: [], policies: [] }, +now)).toMatchObject({
+    state: 'Down',
+    troubles: [{ command }],
+  });
+
+  expect(story.pass(10, using(85, { revision: 101 })).runs).toHaveLength(2);
+  expect([story.pass(70, using(20)).trouble, story.policy.status?.nearQuota]).toEqual([undefined, undefined]);
+});
+
+test('with new history the pauses double, but end when half of the room is used, or the alarm is raised', () => {
+  const story = new Story();
+  for (let n = 0; n < 360; n++) story.pass(10, using(84, { revision: 100 + n }));
+  expect(story.runs).toHaveLength(9);
+  expect(story.pass(10, using(91, { revision: 500 })).runs).toHaveLength(9);
+  expect(story.pass(10, using(92, { revision: 501 })).runs).toHaveLength(10);
+  expect(story.pass(10, using(92, { revision: 501, ...full })).runs).toHaveLength(11);
+  story.pass(10, using(92, { revision: 502 }));
+  expect(story.pass(10, using(92, { revision: 503, ...full })).runs).toHaveLength(11);
+});
+
+test('runs that fail are repeated less and less often', () => {
+  const story = Object.assign(new Story(), { outcome: 'Failed' }).pass(3600, using(85));
+  expect([story.runs.length, story.trouble]).toEqual([9, expect.stringMatching(/^RunsFail/)]);
+});
+
+test.each([
+  ['a run that waits', { outcome: 'WaitingForSnapshot' }, 1, 'waits: WaitingForSnapshot'],
+  ['unarchived changes', { more: { archiving: [{ policy: 's' }] } }, 1, '"s" has not archived'],
+  ['a full disk', { more: { answers: using(5, full) } }, 1, 'whether a disk is full'],
+  ['a refusal by Kubernetes', { refused: 'exceeded quota' }, 0, 'can be created: exceeded quota'],
+  ['another policy', { more: { actingPolicy: 'older' } }, 0, '"older" already watches'],
+  [
+    'a member that is down',
+    {
+      cluster: clusterOf(
+        'c',
+        { engine: { type: 'Etcd' } },
+        { ...formedStatus, members: [{ name: 'c-3', ready: false }] },
+      ),
+    },
+    1,
+    'while c-3 does not answer',
+  ],
+])('the policy reports %s', (_, given, runs, words) => {
+  const story: Story = Object.assign(new Story(), given as object).pass(600, using(85));
+  expect([story.runs.length, story.trouble]).toEqual([runs, expect.stringContaining(words)]);
+});
+
+test('of several policies, the oldest that watches the quota acts', () => {
+  const newer = policyOf({}, 'a', { creationTimestamp: timestamp(now) });
+  const compactionPolicies = view(
+    newer,
+    policyOf({ suspend: true }, 'b'),
+    policyOf({ nearQuota: undefined }, 'c'),
+    policyOf({}, 'd'),
+  );
+  expect(findQuotaPolicy(fakeDependencies({ views: { compactionPolicies } }).views, 'default/c')?.metadata.name).toBe(
+    'd',
+  );
+});
+
+test('a hundred clusters that pass the threshold together wake each policy once, and none at rest', async () => {
+  const names = Array.from({ length: 100 }, (_, at) => `c${at}`);
+  const clock = manualClock(now.getTime());
+  const views = {
+    clusters: view(...names.map((name) => clusterOf(name, {}, formedStatus))),
+    compactionPolicies: view(...names.map((name) => policyOf({ clusterName: name }, name))),
+  };
+  let answers = using(10);
+  const woken: string[] = [];
+  const stop = new AbortController();
+  const watching = watchQuotas(
+    fakeDependencies({ clock, views }),
+    { acts: () => true, members: () => answers },
+    (key) => woken.push(key),
+    stop.signal,
+  );
+  const wokenAt = async (percent: number) => {
+    woken.length = 0;
+    answers = using(percent);
+    await clock.advance(2_000);
+    await turn();
+    return woken.length;
+  };
+  expect([await wokenAt(79), await wokenAt(80), await wokenAt(81)]).toEqual([0, 100, 0]);
+  stop.abort();
+  await watching;
+});
