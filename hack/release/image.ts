@@ -39,6 +39,7 @@ async function writeSbom({ tools, files, commit }: Release, root: string, archit
   );
   // These differ with each run.
   delete sbom.serialNumber;
+  sbom.metadata.component['bom-ref'] = IMAGE;
   sbom.metadata.timestamp = commit.time;
   writeFileSync(join(files, `sbom-${architecture}.cdx.json`), `${JSON.stringify(sbom, undefined, 2)}\n`);
 }

@@ -141,7 +141,6 @@ export class Upgraded {
       clusterName,
       ({ archivedRevision = 0 }) => archivedRevision >= revision,
     );
-    expect(changes).toMatchObject({ gaps: 0, anyMomentSince: this.#archivedSince });
     await kubectl.run(['delete', 'raftcluster', clusterName]);
     const name = `${clusterName}-last`;
     const spec = {
@@ -152,6 +151,7 @@ export class Upgraded {
     await kubectl.untilCondition('raftrestore', name, complete, patienceMs);
     expect(await kubectl.get('raftrestore', name)).toHaveProperty('status.archive.changes');
     expect((await onCluster(kubectl, name, readData)).items).toEqual(items);
+    expect(changes).toMatchObject({ gaps: 0, anyMomentSince: this.#archivedSince });
   }
 
   async end(): Promise<void> {

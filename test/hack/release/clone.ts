@@ -1,4 +1,5 @@
 /** Throw-away clones to release from, since the work tree of a developer is seldom clean. */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../../hack/kubernetes/command.ts';
 import { root } from '../../../hack/kubernetes/own-programs.ts';
@@ -36,6 +37,7 @@ export function makeRelease(
 /** Call it before `fetchTools`. The tools then use neither the developer's logins nor Sigstore's servers. */
 export function isolateTools(): void {
   const [DOCKER_CONFIG, TUF_ROOT] = [newFolder(), newFolder()];
+  writeFileSync(join(DOCKER_CONFIG, 'config.json'), '{}');
   Object.assign(process.env, {
     COSIGN_PASSWORD: 'of the test',
     DOCKER_CONFIG,
