@@ -51,7 +51,15 @@ export const reasons: Vocabulary['reasons'] = {
     StartingMembers: 'The cluster is new, and its members are starting.',
     ScaleUp: 'Members are joining, one at a time.',
     ScaleDown: 'Members are leaving, one at a time.',
-    ReplaceMember: 'A member that has lost its data is being replaced.',
+    ReplaceMember: 'A member has lost its data, or gets [a new disk](../run/disks.md#new-disks).',
+    DataKeptAside:
+      'Members get [new disks](../run/disks.md#new-disks) once the data for an undo have expired, or you give them up.',
+    DiskTooSmall: 'The data do not fit the smaller `spec.storage.size`. The members keep their disks.',
+    NoExtraMember: 'The extra member for [new disks](../run/disks.md#new-disks) does not start. The message says why.',
+    ReplaceInvalid: 'An annotation `raftsman.dev/replace-MEMBER` names no member, or no time.',
+    ReplaceScheduled: 'A member gets a new disk at the time in its annotation.',
+    StorageClassNotFound: 'The new `spec.storage.storageClassName` does not exist. The members keep their disks.',
+    UpdateFirst: 'Members get new disks after an update that waits.',
     GrowDisk: 'The [disks](../run/disks.md) are being made larger.',
     Compaction: 'A [compaction](../run/compaction.md) is using the cluster.',
     Restore: 'A restore or a recovery is using the cluster.',
@@ -69,13 +77,14 @@ export const reasons: Vocabulary['reasons'] = {
       'The data of the majority, or of the only member, are gone: see [lost majority](../recover/lost-majority.md).',
     PodEnding:
       "The old pod with a new member's name has not ended. If its node has died, the message has the command that releases it.",
-    SnapshotFailed: 'The snapshot before an update failed, so no member was replaced. Fix what the message names.',
+    SnapshotFailed:
+      'The snapshot before an update, or before new disks, failed, so no member was replaced. Fix what the message names.',
     EngineInvalid:
       'Members cannot run what `spec.engine` asks for, and keep what they have. Correct the field that the message names.',
     VersionRefused:
       'Members cannot [change to this version](../run/updates.md#versions-of-etcd), and keep theirs. Correct `spec.engine.version`.',
     DiskCannotGrow:
-      'The disks cannot be made larger. Set `allowVolumeExpansion` in the StorageClass, or restore into a new cluster with larger disks.',
+      'The disks cannot be made larger. Set `allowVolumeExpansion` in the StorageClass, or use `kubectl raftsman replace`.',
     DisksInUse:
       'An earlier cluster of this name has left [disks](../run/disks.md#creating-a-cluster-again). Delete them if you do not need their data, or choose another name.',
     DisksDiffer:

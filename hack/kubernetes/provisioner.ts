@@ -18,7 +18,7 @@ export interface ProvisionerSettings {
   readonly authority: string;
   readonly certificate: string;
   readonly key: string;
-  /** The names of the StorageClass and its provisioner. */
+  /** The names of the default StorageClass and its provisioner. Other classes may name that one too. */
   readonly className: string;
   readonly provisioner: string;
   readonly node: string;
@@ -80,7 +80,7 @@ async function provision(claim: Live<Claim>): Promise<void> {
       capacity: { storage: claim.spec.resources?.requests?.storage },
       accessModes: claim.spec.accessModes,
       persistentVolumeReclaimPolicy: 'Delete',
-      storageClassName: settings.className,
+      storageClassName: claim.spec.storageClassName,
       volumeMode: 'Filesystem',
       local: { path },
       claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid, resourceVersion },
@@ -106,7 +106,10 @@ async function remove({ metadata, spec }: Live<Volume>): Promise<void> {
 const claims = new Map<string, Live<Claim>>();
 const volumes = new Map<string, Live<Volume>>();
 const needed = ({ metadata, spec }: Live<Claim>) =>
-  spec.storageClassName === settings.className && !spec.volumeName && metadata.deletionTimestamp === undefined;
+  (spec.storageClassName === settings.className ||
+    metadata.annotations?.['volume.kubernetes.io/storage-provisioner'] === settings.provisioner) &&
+  !spec.volumeName &&
+  metadata.deletionTimestamp === undefined;
 const released = ({ metadata, spec, status }: Live<Volume>) =>
   metadata.annotations?.[provisionedBy] === settings.provisioner &&
   metadata.deletionTimestamp === undefined &&

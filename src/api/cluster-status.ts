@@ -249,9 +249,7 @@ export const clusterStatus = Type.Object(
         maximum: 1000,
       }),
     ),
-    diskSize: Type.Optional(
-      text("The size of the members' largest volume, such as 10Gi. spec.storage.size cannot be smaller.", 64),
-    ),
+    diskSize: Type.Optional(text("The size of the members' largest volume, such as 10Gi.", 64)),
     operation: Type.Optional(operation),
     operatorUpdate: Type.Optional(operatorUpdate),
     operator: Type.Optional(

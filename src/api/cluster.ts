@@ -34,14 +34,19 @@ export const clusterNamePattern = '^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$';
 
 const storage = Type.Object(
   {
-    size: quantity("The size of each member's volume, such as 10Gi. At least 16Mi.", {
-      ...rules({
-        rule: '!isQuantity(string(self)) || quantity(string(self)).compareTo(quantity("16Mi")) >= 0',
-        message: 'spec.storage.size must be at least 16Mi: the volume holds the log and two snapshots of all data',
-      }),
-    }),
+    size: quantity(
+      "The size of each member's volume, such as 10Gi. At least 16Mi. With a smaller size than before, each member gets a new volume.",
+      {
+        ...rules({
+          rule: '!isQuantity(string(self)) || quantity(string(self)).compareTo(quantity("16Mi")) >= 0',
+          message: 'spec.storage.size must be at least 16Mi: the volume holds the log and two snapshots of all data',
+        }),
+      },
+    ),
     storageClassName: Type.Optional(
-      nameOf('The StorageClass of the volumes. Default: the default StorageClass of the Kubernetes cluster.'),
+      nameOf(
+        'The StorageClass of the volumes. If you change it, each member gets a new volume. Default: the default StorageClass of the Kubernetes cluster.',
+      ),
     ),
     retention: Type.Object(
       {
@@ -209,30 +214,6 @@ const archive = 'self.spec.bootstrap.restore';
  * the object because they read its status: the API server checks them with the status from before the change.
  */
 export const clusterChanges: readonly Rule[] = [
-  {
-    rule: [
-      `!(${bothHave('storage')})`,
-      `!${isFormed}`,
-      `!(${oneHas('storage.storageClassName')}) && (!has(self.spec.storage.storageClassName) || self.spec.storage.storageClassName == oldSelf.spec.storage.storageClassName)`,
-    ].join(' || '),
-    message:
-      'spec.storage.storageClassName cannot change once the cluster has formed: restore a snapshot into a new cluster with the other StorageClass',
-    fieldPath: '.spec.storage.storageClassName',
-    reason: 'FieldValueForbidden',
-  },
-  {
-    rule: [
-      `!(${bothHave('storage')})`,
-      `!${isFormed}`,
-      '!isQuantity(string(self.spec.storage.size))',
-      'quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.spec.storage.size))) >= 0',
-      '(has(self.status.diskSize) && isQuantity(self.status.diskSize) && quantity(string(self.spec.storage.size)).compareTo(quantity(self.status.diskSize)) >= 0)',
-    ].join(' || '),
-    message:
-      'spec.storage.size cannot be smaller than the volumes already are (status.diskSize): restore a snapshot into a new cluster with smaller volumes',
-    fieldPath: '.spec.storage.size',
-    reason: 'FieldValueForbidden',
-  },
   {
     rule: [
       `(!(${oneHas('bootstrap')}) && (!has(self.spec.bootstrap) || self.spec.bootstrap == oldSelf.spec.bootstrap))`,

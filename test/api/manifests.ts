@@ -943,7 +943,6 @@ export const transitions: readonly Transition[] = [
     manifest: cluster(),
     status: { formed: true },
     patch: { storage: { size: '512Mi' } },
-    message: 'spec.storage.size cannot be smaller',
   },
   { title: 'a disk size before there is a disk', manifest: cluster(), patch: { storage: { size: '512Mi' } } },
   {
@@ -951,13 +950,6 @@ export const transitions: readonly Transition[] = [
     manifest: cluster({ storage: { size: '9Gi' } }),
     status: { formed: true, diskSize: '1Gi' },
     patch: { storage: { size: '1Gi' } },
-  },
-  {
-    title: 'a size that disks could not grow to, taken back too far',
-    manifest: cluster({ storage: { size: '9Gi' } }),
-    status: { formed: true, diskSize: '1Gi' },
-    patch: { storage: { size: '1023Mi' } },
-    message: 'spec.storage.size cannot be smaller',
   },
   { title: 'a larger disk', manifest: cluster(), status: { formed: true }, patch: { storage: { size: '2Gi' } } },
   {
@@ -978,7 +970,6 @@ export const transitions: readonly Transition[] = [
       manifest: cluster({ storage }),
       status: { formed: true },
       patch: { storage: { storageClassName } },
-      message: 'spec.storage.storageClassName cannot change once the cluster has formed',
     },
     {
       title: `the class of a disk, ${how} before the cluster has formed`,

@@ -5,7 +5,7 @@ import { type Condition, findCondition, upTo } from '../../api/conditions.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { findFailedProof } from '../../api/verification.ts';
 import { isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
-import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
+import { kubectlCommand, namedAs, pluginCommand, spelledOut, splitOffCommand } from './cluster-state.ts';
 import { findMemberTrouble } from './member-troubles.ts';
 import { limitsMs, Patience } from './patience.ts';
 import { findChangesProblem, findPolicyProblem, outcomeOf, type Policy } from './rows.ts';
@@ -157,13 +157,14 @@ function findSpecTroubles(cluster: AnyCluster, patience: Patience): Trouble[] {
     status?.conditions === undefined && patience.hasRunOut(limitsMs.firstStatus, metadata.creationTimestamp);
   const unseen = { message: 'it has no status. Check that an operator runs, and that it watches this namespace' };
   const stalled = findWithStatus('Stalled', 'True');
+  const cause = stalled && splitOffCommand(stalled.message);
   const certificates = findWithStatus('CertificatesReady', 'False');
   const users = findWithStatus('UsersReady', 'False');
   const isTold = [certificates, users].some((one) => one?.reason === stalled?.reason) || status?.quorumLoss;
   const resting = findWithStatus('Ready', 'False') && findWithStatus('Progressing', 'False');
   return [
     ...warning('No operator manages it', isUnseen ? unseen : undefined, 'kubectl get pods -A -l raftsman.dev/operator'),
-    ...warning('A change cannot go on', isTold ? undefined : stalled, edit),
+    ...warning('A change cannot go on', isTold ? undefined : cause, cause?.command ?? edit),
     ...warning('It is paused, and not ready', resting?.reason === 'Paused' ? resting : undefined, edit),
     ...warning('Certificates are not in order', certificates, describe),
     ...warning('Users are not in order', users, describe),

@@ -62,6 +62,14 @@ export const FIRST_TEMPLATE = 'raftsman.dev/template';
 export const RESTART = 'raftsman.dev/restart';
 /** Set by users on a RaftCluster: the name of the member that is to lead, whenever all members serve. */
 export const LEADER = 'raftsman.dev/leader';
+/** Set by users on a RaftCluster, with a member's name after it: a time. The member gets a new disk if its own is older. */
+export const REPLACE = 'raftsman.dev/replace-';
+/** Set by users on a RaftCluster, to "true": members get new disks without an extra member beside them. */
+export const NO_EXTRA_MEMBER = 'raftsman.dev/no-extra-member';
+/** On disks: a change of `spec.storage` has outdated it (outdated-disks.ts). */
+export const OUTDATED = 'raftsman.dev/outdated';
+/** On the disk of the extra member: it is deleted once that member has left. */
+export const EXTRA = 'raftsman.dev/extra';
 /** What `kubectl rollout restart` writes into the template of a StatefulSet. */
 export const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 /** On member pods: a hash of the CAs that they trust, if members read those only when they start. */

@@ -95,7 +95,7 @@ async function offersAfter(
     const start = name !== undefined && spellsKind(kind, raftCluster) ? `${kind}/` : '';
     return looking(async (session) => named(await session.clusters()).map((one) => start + one));
   }
-  if (verb === 'move-leader' && words.length === 0) return members();
+  if ((verb === 'move-leader' || verb === 'replace') && words.length === 0) return members();
   if (verb !== 'restore' && verb !== 'undelete') return [];
   if (words.join(' ') === 'undo') return restores(true);
   // The names of deleted objects are only in a snapshot, which takes too long for a key press.

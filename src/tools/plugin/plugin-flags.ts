@@ -177,6 +177,13 @@ With CLUSTER alone, it lists what was deleted.`,
     flags: ['keep', 'yes', ...ofRuns],
   },
   'move-leader': { takes: 'CLUSTER [MEMBER]', words: [1, 2], help: 'let another member lead', flags: ['dry-run'] },
+  replace: {
+    takes: 'CLUSTER MEMBER',
+    words: [2, 2],
+    help: 'give a member a new disk, or another node',
+    more: 'An extra member joins first, and clients keep writing. For another node, first cordon the present one.',
+    flags: ['no-wait', 'dry-run'],
+  },
   logs: {
     takes: 'CLUSTER',
     words: [1, 1],

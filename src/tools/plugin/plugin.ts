@@ -24,6 +24,7 @@ const commands: Readonly<Record<Exclude<VerbName, 'version'>, () => Promise<Runn
   restore: async () => (await import('./restore.ts')).restore,
   recover: async () => (await import('./recover.ts')).recover,
   'move-leader': async () => (await import('./move-leader.ts')).moveLeader,
+  replace: async () => (await import('./replace.ts')).replace,
   logs: async () => (await import('./logs.ts')).logs,
   ui: async () => (await import('./ui.ts')).ui,
   'support-bundle': async () => (await import('./support-bundle.ts')).supportBundle,

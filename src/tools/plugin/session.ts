@@ -114,15 +114,15 @@ export class Session {
   readonly hidden = new Set<string>();
 
   /** An older operator would ignore the object, or refuse it with a message about something else. `what` begins a sentence. */
-  async expectNewOperator(cluster: string, what: string): Promise<void> {
+  async expectNewOperator(cluster: string, what: string, minor = 3): Promise<void> {
     const call = { method: 'GET', path: `/apis/${apiVersion}`, ...patiently } as const;
     const { resources } = (await this.transport.json(call).catch(explainAbsence)) as { resources: { name: string }[] };
     // After a step back the CRDs are newer than the operator, which writes its version on what it makes.
     const made = await this.client.find(services, this.ref(clusterNames(cluster).client)).catch(() => undefined);
-    const isOld = /^0\.[12]\./.test(made?.metadata.labels?.['app.kubernetes.io/version'] ?? '');
+    const isOld = Number(/^0\.(\d+)\./.exec(made?.metadata.labels?.['app.kubernetes.io/version'] ?? '')?.[1]) < minor;
     if (isOld || !resources.some(({ name }) => name === 'raftrecoveries'))
       throw new Failure(
-        `${what} needs Raftsman 0.3.0 or newer, and this Kubernetes has an older one: upgrade its Helm release`,
+        `${what} needs Raftsman 0.${minor}.0 or newer, and this Kubernetes has an older one: upgrade its Helm release`,
       );
   }
 

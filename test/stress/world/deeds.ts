@@ -9,7 +9,7 @@ import {
 } from '../../../src/api/kinds.ts';
 import { isPutBack } from '../../../src/api/restore.ts';
 import { jobs, persistentVolumeClaims } from '../../../src/kube/kinds.ts';
-import { CONFIRMED, RESTART } from '../../../src/operator/resources/labels.ts';
+import { CONFIRMED, NO_EXTRA_MEMBER, REPLACE, RESTART } from '../../../src/operator/resources/labels.ts';
 import type { Chance } from '../soak/random.ts';
 import { listFollowJobs, POLICY_NAME } from './checks/changes.ts';
 import { hasEnded, recordKinds } from './records.ts';
@@ -257,4 +257,26 @@ export const changesDeeds = {
 export const quotaDeeds = {
   /** One and a half times the quota, at 1 % of it a second. */
   rewriteKeys: ({ clients }) => clients.rewrite(Math.floor(SMALL_QUOTA_BYTES * 0.03), 50),
+} satisfies Record<string, Deed>;
+
+/** Each of these gives members new disks. */
+export const diskDeeds = {
+  changeStorage(scene, chance) {
+    const classes = ['fast', 'fast', 'fast', 'local', 'local', 'missing'].map((storageClassName) => ({
+      storageClassName,
+    }));
+    const storage = chance.pick([...classes, { size: '900Mi' }, { size: '20Mi' }, { size: '1Gi' }]);
+    // A cluster that has not formed would begin with such disks.
+    if (!scene.world.cluster()?.status?.formed) return;
+    scene.world.story.say(`>   ${JSON.stringify(storage)}`);
+    scene.editCluster({ spec: { storage } });
+  },
+  replaceMember(scene, chance) {
+    const annotations = {
+      [`${REPLACE}${CLUSTER}-${chance.below(scene.setting.size)}`]: scene.world.time.stamp(),
+      ...(chance.next() < 0.15 && { [NO_EXTRA_MEMBER]: 'true' }),
+    };
+    scene.world.story.say(`>   ${JSON.stringify(annotations)}`);
+    scene.editCluster({ metadata: { annotations } });
+  },
 } satisfies Record<string, Deed>;

@@ -17,7 +17,7 @@ const usage = `usage: main.ts [--seeds N] [--from N] [--seconds N] [--first] [--
   --seed N       tell the story of this seed. If it fails, first leave out the deeds that it does not need
   --kind KIND    the failure that counts (default: the first): ${Object.keys(failureKinds).join(', ')}
 
-CHOICE: --engine ${engineTypes.join('|')}, --only DEED,DEED or --without DEED,DEED
+CHOICE: --engine ${engineTypes.join('|')}, --only DEED,DEED, --also DEED,DEED or --without DEED,DEED
   ${Object.keys(deeds).join(', ')}
 `;
 
@@ -31,7 +31,17 @@ export interface Report {
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
 const options = {
-  ...{ seeds: text, from: text, seconds: text, seed: text, kind: text, engine: text, only: text, without: text },
+  ...{
+    seeds: text,
+    from: text,
+    seconds: text,
+    seed: text,
+    kind: text,
+    engine: text,
+    only: text,
+    also: text,
+    without: text,
+  },
   ...{ first: flag, json: flag, 'no-shrink': flag },
 };
 
@@ -47,7 +57,12 @@ function parse() {
   };
   const deedsIn = (list?: string) => list?.split(',').map((name) => oneOf(name, Object.keys(deeds) as DeedName[]));
   const engine = values.engine === undefined ? undefined : oneOf(values.engine, engineTypes);
-  const choice: Choice = { engine, only: deedsIn(values.only), without: deedsIn(values.without) };
+  const choice: Choice = {
+    engine,
+    only: deedsIn(values.only),
+    also: deedsIn(values.also),
+    without: deedsIn(values.without),
+  };
   const kind = values.kind === undefined ? undefined : oneOf(values.kind, Object.keys(failureKinds));
   const [seeds = 100, from = 1, seconds, seed] = [values.seeds, values.from, values.seconds, values.seed].map(count);
   return { ...values, seeds, from, seconds, seed, kind, choice };

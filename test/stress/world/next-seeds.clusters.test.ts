@@ -7,6 +7,12 @@ describe('the operator in a simulated Kubernetes', () => {
     expectNoFailures(await runSeeds(first, 20));
   });
 
+  test('gives members new disks among other deeds and faults', async () => {
+    const reports = await runSeeds(1, 20, '--also', 'changeStorage,replaceMember');
+    expectNoFailures(reports);
+    expect(reports.filter(({ reached }) => reached.includes('RaftCluster NewDisk')).length).toBeGreaterThan(10);
+  });
+
   test.each(['Embedded', 'Etcd'])('compacts %s near its quota, so that no write is refused', async (engine) => {
     const reports = await runSeeds(1, 2, '--only', 'rewriteKeys', '--engine', engine);
     expectNoFailures(reports);

@@ -1,12 +1,12 @@
 /** The plan of a run: a cluster, and deeds and faults with the times between them. It follows from the seed alone. */
 import { Chance } from '../soak/random.ts';
-import { changesDeeds, disturbingDeeds, harmlessDeeds, putBackDeeds, quotaDeeds } from './deeds.ts';
+import { changesDeeds, diskDeeds, disturbingDeeds, harmlessDeeds, putBackDeeds, quotaDeeds } from './deeds.ts';
 import { faults } from './faults.ts';
 import type { Setting } from './scene.ts';
 import { MINUTE, SECOND } from './time.ts';
 
 const commonDeeds = { ...harmlessDeeds, ...disturbingDeeds, ...faults };
-export const deeds = { ...commonDeeds, ...putBackDeeds, ...changesDeeds, ...quotaDeeds };
+export const deeds = { ...commonDeeds, ...putBackDeeds, ...changesDeeds, ...quotaDeeds, ...diskDeeds };
 export type DeedName = keyof typeof deeds;
 
 export interface Step {
@@ -29,12 +29,14 @@ export interface Plan {
 /** Narrows the plans of all seeds. */
 export interface Choice {
   readonly only?: readonly DeedName[] | undefined;
+  /** Each run begins with one of these, and has them among its others. */
+  readonly also?: readonly DeedName[] | undefined;
   readonly without?: readonly DeedName[] | undefined;
   readonly engine?: Setting['engine'] | undefined;
 }
 
 /** Each seed uses only some kinds of deeds: with all kinds in each run, no kind would come often enough to matter. */
-export function planOf(seed: number, { only, without = [], engine }: Choice = {}): Plan {
+export function planOf(seed: number, { only, also = [], without = [], engine }: Choice = {}): Plan {
   const chance = new Chance(Math.imul(seed, 0x9e3779b1));
   const happens = (share: number) => chance.next() < share;
   const [ofUsers, ofFaults] = [chance.pick([0.1, 0.2, 0.35]), chance.pick([0, 0.1, 0.2])];
@@ -48,7 +50,9 @@ export function planOf(seed: number, { only, without = [], engine }: Choice = {}
   const changes = seed % 20 === 9 ? ([...Object.keys(changesDeeds), 'loseStore'] as DeedName[]) : [];
   // And another one in twenty. Three times, so that most of these runs reach the quota.
   const filling = seed % 20 === 11 ? Array<DeedName>(3).fill('rewriteKeys') : [];
-  const kinds = (only ?? [restore, theme, ...some, ...parts, ...changes, ...filling]).filter(
+  // And one in ten.
+  const disks = seed % 10 === 8 ? (Object.keys(diskDeeds) as DeedName[]) : [];
+  const kinds = (only ?? [restore, theme, ...some, ...parts, ...changes, ...filling, ...disks, ...also]).filter(
     (name) => !without.includes(name),
   );
   const drawn = chance.pick(['Etcd', 'Embedded'] as const);
@@ -62,8 +66,8 @@ export function planOf(seed: number, { only, without = [], engine }: Choice = {}
     hasChanges: kinds.some((name) => name in changesDeeds),
     ...(isFilled && { quotaPolicy: kinds.length === 1 ? 'Alone' : 'AmongOthers' }),
   };
-  const steps = Array.from({ length: 4 + chance.below(10) }, () => ({
-    deed: chance.pick(kinds),
+  const steps = Array.from({ length: 4 + chance.below(10) }, (_, at) => ({
+    deed: chance.pick(at === 0 && also.length > 0 ? also : kinds),
     seed: chance.below(2 ** 32),
     waitMs: chance.below(chance.pick([3 * SECOND, 10 * SECOND, 10 * SECOND, MINUTE, 3 * MINUTE])),
     isAimed: happens(0.35),

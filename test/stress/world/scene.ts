@@ -1,4 +1,5 @@
 /** One world with its checks, and what its users remember. Deeds act on it. */
+
 import type { EngineType } from '../../../src/api/engine.ts';
 import { raftCluster, raftSnapshotPolicy, raftSnapshotStore } from '../../../src/api/kinds.ts';
 import type { ResourceType } from '../../../src/kube/objects.ts';
@@ -6,6 +7,7 @@ import { Acknowledged } from './checks/acknowledged.ts';
 import { ChangesCheck, POLICY_NAME } from './checks/changes.ts';
 import { checkLock } from './checks/lock.ts';
 import { addQuotaPolicy } from './checks/near-quota.ts';
+import { checkCopies } from './checks/new-disks.ts';
 import { Orders } from './checks/orders.ts';
 import { Promises } from './checks/promises.ts';
 import { checkPutBacks } from './checks/put-backs.ts';
@@ -56,6 +58,7 @@ export class Scene {
     checkLock(world);
     this.acknowledged = new Acknowledged(world, this.orders);
     this.promises = new Promises(world);
+    checkCopies(world, this.promises);
     this.clients = new Clients(world, this.acknowledged);
     world.writePlan = checkPutBacks(world, () => this.clients.writeAsJob());
     world.api.create(raftSnapshotStore, { metadata: { name: STORE }, spec: { s3: { bucket: 'archives' } } });

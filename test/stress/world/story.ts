@@ -8,6 +8,8 @@ export const failureKinds = {
   'writes-lost': 'acknowledged writes are gone, and no restore or acknowledged loss says so',
   'users-off': 'clients are let in while users are off, although spec turns them on',
   'aside-deleted': 'a member deleted old data before the promised time',
+  'fewer-copies': 'a member that served was removed, and too few were left',
+  'old-disks': 'a disk stays that was to go, and the status does not say why',
   'untrue-status': 'a status says what is not so',
   'shut-in-vain': 'a restore kept clients out and then failed, without any fault',
   'other-history': 'a restore began on other data than it was made for',

@@ -74,7 +74,7 @@ test.each([
 });
 
 test.each([
-  ['re', ['restore', 'recover', ':4']],
+  ['re', ['restore', 'recover', 'replace', ':4']],
   ['compact demo --k', ['--keep', '--kubeconfig', ':4']],
   ['restore demo before ', ['deletion', 'revision', ':4']],
   ['status -o ', ['json', 'yaml', 'wide', ':4']],

@@ -126,23 +126,6 @@ spec:
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$')
               message: "metadata.name must begin with a letter, and have at most 40 lower-case letters, digits and hyphens: Services
                 and pods are named after it"
-            - rule: "!(has(self.spec.storage) && has(oldSelf.spec.storage)) || !(has(self.status) && has(self.status.formed) &&
-                self.status.formed) || !(has(self.spec.storage.storageClassName) !=
-                has(oldSelf.spec.storage.storageClassName)) && (!has(self.spec.storage.storageClassName) ||
-                self.spec.storage.storageClassName == oldSelf.spec.storage.storageClassName)"
-              message: "spec.storage.storageClassName cannot change once the cluster has formed: restore a snapshot into a new cluster
-                with the other StorageClass"
-              fieldPath: .spec.storage.storageClassName
-              reason: FieldValueForbidden
-            - rule: "!(has(self.spec.storage) && has(oldSelf.spec.storage)) || !(has(self.status) && has(self.status.formed) &&
-                self.status.formed) || !isQuantity(string(self.spec.storage.size)) ||
-                quantity(string(self.spec.storage.size)).compareTo(quantity(string(oldSelf.spec.storage.size))) >= 0 ||
-                (has(self.status.diskSize) && isQuantity(self.status.diskSize) &&
-                quantity(string(self.spec.storage.size)).compareTo(quantity(self.status.diskSize)) >= 0)"
-              message: "spec.storage.size cannot be smaller than the volumes already are (status.diskSize): restore a snapshot into a
-                new cluster with smaller volumes"
-              fieldPath: .spec.storage.size
-              reason: FieldValueForbidden
             - rule: (!(has(self.spec.bootstrap) != has(oldSelf.spec.bootstrap)) && (!has(self.spec.bootstrap) || self.spec.bootstrap
                 == oldSelf.spec.bootstrap)) || (has(self.spec.bootstrap) && has(oldSelf.spec.bootstrap) &&
                 !(has(self.status) && has(self.status.formed) && self.status.formed) && !has(self.status.restoredFrom)
@@ -327,7 +310,8 @@ spec:
                     - size
                   properties:
                     size:
-                      description: The size of each member's volume, such as 10Gi. At least 16Mi.
+                      description: The size of each member's volume, such as 10Gi. At least 16Mi. With a smaller size than before, each member
+                        gets a new volume.
                       anyOf:
                         - type: integer
                         - type: string
@@ -339,7 +323,8 @@ spec:
                         - rule: '!isQuantity(string(self)) || quantity(string(self)).compareTo(quantity("16Mi")) >= 0'
                           message: "spec.storage.size must be at least 16Mi: the volume holds the log and two snapshots of all data"
                     storageClassName:
-                      description: "The StorageClass of the volumes. Default: the default StorageClass of the Kubernetes cluster."
+                      description: "The StorageClass of the volumes. If you change it, each member gets a new volume. Default: the default
+                        StorageClass of the Kubernetes cluster."
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -2958,7 +2943,7 @@ spec:
                   minimum: 0
                   maximum: 1000
                 diskSize:
-                  description: The size of the members' largest volume, such as 10Gi. spec.storage.size cannot be smaller.
+                  description: The size of the members' largest volume, such as 10Gi.
                   type: string
                   maxLength: 64
                 operation:

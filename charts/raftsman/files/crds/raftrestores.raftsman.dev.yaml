@@ -453,7 +453,8 @@ spec:
                                 - size
                               properties:
                                 size:
-                                  description: The size of each member's volume, such as 10Gi. At least 16Mi.
+                                  description: The size of each member's volume, such as 10Gi. At least 16Mi. With a smaller size than before, each member
+                                    gets a new volume.
                                   anyOf:
                                     - type: integer
                                     - type: string
@@ -466,7 +467,8 @@ spec:
                                     - rule: '!isQuantity(string(self)) || quantity(string(self)).compareTo(quantity("16Mi")) >= 0'
                                       message: "spec.storage.size must be at least 16Mi: the volume holds the log and two snapshots of all data"
                                 storageClassName:
-                                  description: "The StorageClass of the volumes. Default: the default StorageClass of the Kubernetes cluster."
+                                  description: "The StorageClass of the volumes. If you change it, each member gets a new volume. Default: the default
+                                    StorageClass of the Kubernetes cluster."
                                   type: string
                                   minLength: 1
                                   maxLength: 253

@@ -12,11 +12,14 @@ import { recordIn, withoutOldMarks } from './cluster-lineage.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked, Work } from './cluster-step.ts';
 import type { MemberObserved } from './members/cluster-members.ts';
+import { listMembers } from './members/listed-members.ts';
 import { type MembershipPlan, newcomersOf, planMembership } from './members/membership.ts';
+import { type NewDisks, planNewDisks, presentAsOne } from './members/new-disks.ts';
 import { isFrozen, proofOfQuorum, quorumLoss, unfit } from './members/quorum.ts';
 import { foreignDisk } from './objects/cluster-ownership.ts';
 import { planDisks } from './objects/disks.ts';
 import { wantedOf } from './objects/member-template.ts';
+import { RESTING } from './shared-status.ts';
 import { planUpdate, type UpdatePlan } from './updates/cluster-update.ts';
 import { templateAnnotations } from './updates/template-revision.ts';
 
@@ -25,6 +28,7 @@ export const RECHECK_MS = 10_000;
 
 export interface Decision {
   readonly membership: MembershipPlan;
+  readonly newDisks: NewDisks;
   readonly update: UpdatePlan;
   /** Why the cluster cannot be made or changed at all. */
   readonly blocked?: Blocked;
@@ -40,7 +44,7 @@ export function decide(observed: ClusterObserved, facts: ClusterFacts, now: Date
   const { cluster, disks } = observed;
   const { members, list, clusterId, size, formed } = facts;
   const { maxLearners } = profileOf(cluster.spec.engine.type);
-  const membership = planMembership({
+  const input = {
     cluster,
     members,
     list,
@@ -50,17 +54,21 @@ export function decide(observed: ClusterObserved, facts: ClusterFacts, now: Date
     formed,
     maxLearners,
     now,
-  });
+  };
+  const isRunning = formed && cluster.spec.replicas > 0 && list !== undefined;
+  const newDisks = planNewDisks(observed, isRunning ? listMembers(input, list) : [], now);
+  const membership = planMembership({ ...input, goal: newDisks.goal });
   const loss = lossOf(observed, facts, membership, now);
   const update = updateOf(observed, facts, isFrozen(loss) || membership.hasDiverged === true, now);
   const blocked = blockedBy(observed, facts, update);
   const acts = blocked === undefined && !cluster.spec.paused;
   return {
     membership,
+    newDisks,
     update,
     blocked,
     acts,
-    work: acts ? workOf(observed, facts, membership, update, now) : {},
+    work: acts ? workOf(observed, facts, { membership, newDisks, update }, now) : {},
     loss,
   };
 }
@@ -119,7 +127,12 @@ function blockedBy({ children, tls }: ClusterObserved, facts: ClusterFacts, upda
   );
 }
 
-function workOf(observed: ClusterObserved, facts: ClusterFacts, membership: Work, update: UpdatePlan, now: Date): Work {
+function workOf(
+  observed: ClusterObserved,
+  facts: ClusterFacts,
+  { membership, newDisks, update }: Pick<Decision, 'membership' | 'newDisks' | 'update'>,
+  now: Date,
+): Work {
   const { cluster, children, disks, foreignDisks, mayGrow = new Map(), users } = observed;
   const { members, size, formed } = facts;
   const sight = planSight(cluster, members, users);
@@ -127,13 +140,23 @@ function workOf(observed: ClusterObserved, facts: ClusterFacts, membership: Work
   if (sight.waiting ?? sight.recheckMs) return sight;
   const reopening = planReopening(observed, facts);
   if (reopening) return reopening;
-  const renewable = !update.keepsTemplate && update.refused === undefined;
+  const renewable = !update.keepsTemplate && update.refused === undefined && !newDisks.isUnusable;
   const growth = planDisks({ cluster, disks, size, formed, statefulSet: children.statefulSet, renewable, mayGrow });
-  return firstWork(observed, members, onOwnDisks(membership, foreignDisks), [
-    update,
-    growth,
-    planLeader(cluster, facts, now),
-  ]);
+  const { before = {} } = newDisks;
+  const renews = before.step?.kind === 'renewStatefulSet';
+  // Ahead of the membership: a learner may wait for a disk that the old template never gives it.
+  if (renews && renewable) return firstWork(observed, members, {}, [before]);
+  const ofDisks = renews
+    ? waiting(
+        'UpdateFirst',
+        'members get new disks after the update that waits. To begin that now, set the annotation raftsman.dev/restart',
+      )
+    : before;
+  const ofMembers = presentAsOne(observed, newDisks, onOwnDisks(membership, foreignDisks), now);
+  // A wait that calls for no action must not hide one that does.
+  const rests = ({ waiting }: Work) => Number(RESTING.has(waiting?.reason ?? ''));
+  const others = [update, ofDisks, growth, planLeader(cluster, facts, now)].sort((a, b) => rests(a) - rests(b));
+  return firstWork(observed, members, ofMembers, others);
 }
 
 /** A restore or recovery has ended while no majority could let clients in. The lock keeps the next one from shutting them out meanwhile. */

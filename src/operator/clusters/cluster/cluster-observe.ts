@@ -42,7 +42,8 @@ import type { LastHeard, MemberPolls, Postponed } from './members/ask-members.ts
 import { type MemberView, type MemberViews, statusesIn } from './members/cluster-members.ts';
 import { STEP_RETRY_MS } from './members/membership.ts';
 import type { ClusterObjects } from './objects/cluster-objects.ts';
-import { classesToGrow, isUnbound } from './objects/disks.ts';
+import { bornWith, classesToGrow, isUnbound } from './objects/disks.ts';
+import { getsNewDisks } from './objects/outdated-disks.ts';
 import type { Pace } from './updates/operator-update.ts';
 
 export type Part = keyof ClusterObjects;
@@ -151,13 +152,16 @@ export async function observe(
   const cached = views.disks.byIndex('cluster', key);
   const begins = children.statefulSet === undefined && !cluster.status?.formed;
   const disks = begins ? await readAgain(deps, cached, signal) : cached;
+  const getsDisks = getsNewDisks(cluster, bornWith(children.statefulSet), disks, deps.clock.now());
+  const present = children.statefulSet?.spec.replicas ?? 0;
+  const coming = diskNames(cluster.metadata.name, cluster.spec.replicas + Number(getsDisks)).slice(present);
   return {
     cluster,
     children,
     pods,
     disks,
-    foreignDisks: await foreignDisks(deps, cluster, children.statefulSet?.spec.replicas ?? 0, signal),
-    ...(await classesOf(deps, cluster, disks, signal)),
+    foreignDisks: await foreignDisks(deps, cluster, coming, signal),
+    ...(await classesOf(deps, cluster, disks, getsDisks, signal)),
     store: storeName === undefined ? undefined : views.stores.get(keyOf({ namespace, name: storeName })),
     tls: tls.kind === 'on' ? tls : undefined,
     users: deps.users.of(cluster, replacement?.lineage?.number),
@@ -252,12 +256,11 @@ async function childrenOf(
 async function foreignDisks(
   { client, views }: Dependencies,
   cluster: Live<RaftCluster>,
-  present: number,
+  coming: readonly string[],
   signal: AbortSignal,
 ): Promise<string[]> {
   const { namespace = '', name } = cluster.metadata;
-  const missing = diskNames(name, cluster.spec.replicas)
-    .slice(present)
+  const missing = coming
     .map((disk) => ({ namespace, name: disk }))
     .filter((ref) => views.disks.get(keyOf(ref)) === undefined);
   const found = await Promise.all(missing.map((ref) => client.find(persistentVolumeClaims, ref, { signal })));
@@ -269,10 +272,13 @@ async function classesOf(
   { client }: Dependencies,
   cluster: Live<RaftCluster>,
   disks: readonly Live<PersistentVolumeClaim>[],
+  getsDisks: boolean,
   signal: AbortSignal,
 ): Promise<Pick<ClusterObserved, 'mayGrow' | 'missingClasses'>> {
   const small = classesToGrow({ cluster, disks, size: cluster.status?.size ?? cluster.spec.replicas });
   const waitedFor = disks.filter(isUnbound).flatMap(({ spec }) => spec.storageClassName || []);
+  const { storageClassName } = cluster.spec.storage;
+  if (getsDisks && storageClassName) waitedFor.push(storageClassName);
   const mayGrow = new Map<string, boolean>();
   const missingClasses = new Set<string>();
   const lookups = [...new Set([...small, ...waitedFor])].map(async (name) => {

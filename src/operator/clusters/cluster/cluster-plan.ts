@@ -10,9 +10,9 @@ import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kind
 import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../../kube/objects.ts';
 import { recordHealth } from '../../overview/health.ts';
 import { keepingOrder, keptAside, nextExpiryMs, pastRestores } from '../../resources/kept-aside.ts';
-import { ASKED, FORMED, KEPT, LINEAGE, MEMBER, TOKEN } from '../../resources/labels.ts';
+import { ASKED, EXTRA, FORMED, KEPT, LINEAGE, MEMBER, OUTDATED, TOKEN } from '../../resources/labels.ts';
 import { foreignLock } from '../../resources/lock.ts';
-import { DISK, ordinalOf } from '../../resources/names.ts';
+import { DISK, diskNames, ordinalOf } from '../../resources/names.ts';
 import { podEnded } from '../../resources/pods.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 import { note, warning } from '../../runtime/event-words.ts';
@@ -23,13 +23,14 @@ import { type ClusterObserved, PARTS, type Part } from './cluster-observe.ts';
 import type { StatusInput } from './cluster-status.ts';
 import { clusterStatus, REOPENS_MS } from './cluster-status.ts';
 import type { ClusterStep, Work } from './cluster-step.ts';
-import { type DiskMark, mayGo } from './members/listed-members.ts';
+import { heldOn, mayGo } from './members/listed-members.ts';
 import { newcomersOf } from './members/membership.ts';
 import { WAKES_MS } from './members/quorum.ts';
 import type { ClusterInput } from './objects/cluster-objects.ts';
 import { type ClusterObjects, clusterObjects } from './objects/cluster-objects.ts';
 import { isDisk } from './objects/cluster-ownership.ts';
-import { isUnbound } from './objects/disks.ts';
+import { bornWith, isUnbound } from './objects/disks.ts';
+import { findOutdatedMark } from './objects/outdated-disks.ts';
 import { clusterEvents, type StatusReport, worthWriting } from './shared-status.ts';
 import type { OperatorUpdate } from './updates/operator-update.ts';
 
@@ -61,15 +62,15 @@ export type ClusterAction =
   | { readonly kind: 'shrink'; readonly object: Manifest; readonly replicas: number }
   /** Deletes an object of ours that the spec no longer wants. */
   | { readonly kind: 'withdraw'; readonly part: Part; readonly name: string; readonly uid: string }
-  /** Deletes a claim that has never had a volume. It is created again as spec says now. */
+  /** Deletes a claim that has never had a volume, or that of an extra member that has left. */
   | { readonly kind: 'dropClaim'; readonly name: string; readonly uid: string; readonly resourceVersion: string }
   /** Sets whether a disk is deleted with the cluster. */
   | ({ readonly kind: 'ownDisk' } & DiskOwners)
-  /** Writes on a disk what is known of its data. */
+  /** Writes on a disk what is known of its data. null removes an annotation. */
   | {
       readonly kind: 'markDisk';
       readonly name: string;
-      readonly annotations: Readonly<Record<string, string>>;
+      readonly annotations: Readonly<Record<string, string | null>>;
       /** The API server refuses the change if the disk has changed since. */
       readonly resourceVersion?: string;
     }
@@ -105,11 +106,12 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
   return {
     actions: inOrder({
       owners: owners(observed, facts),
-      marks: acts && facts.formed ? marks(observed, facts, decision.membership.marks) : [],
+      marks: acts && facts.formed ? marks(observed, facts, decision) : [],
       status: toWrite ? [{ kind: 'status', status: toWrite }] : [],
       objects: acts
         ? [
             ...unbound(observed),
+            ...extraDisks(observed, facts),
             ...applies(cluster, objectsOf(observed, facts, decision, keeping), children),
             ...podsToEnd(observed, facts.lineage),
           ]
@@ -210,6 +212,7 @@ function statusOf(
     outdated: acts ? update.outdated : [],
     blocked,
     waiting: work.waiting,
+    hasExtra: decision.newDisks.extra !== undefined,
     operation: operationOf(observed, loss ? { step: work.step } : work, now),
     loss,
     operatorUpdate: acts ? update.operatorUpdate : undefined,
@@ -233,7 +236,9 @@ function operationOf(
   if (work.operation === undefined) return undefined;
   const { type, message = `${type} is in progress` } = work.operation;
   const waits = waitsFor === undefined || work.step === undefined ? '' : `; waits: ${waitsFor}`;
-  const goesOn = old !== undefined && old.holder === undefined && old.type === type;
+  // Each member's new disk has a deadline of its own.
+  const isNext = type === 'ReplaceMember' && old?.member !== work.operation.member;
+  const goesOn = old !== undefined && old.holder === undefined && old.type === type && !isNext;
   // The schema limits the message, and the last words of members can be longer.
   return {
     ...work.operation,
@@ -303,6 +308,19 @@ function unbound({ cluster, children, disks }: ClusterObserved): ClusterAction[]
     .map(({ metadata: { name, uid, resourceVersion } }) => ({ kind: 'dropClaim', name, uid, resourceVersion }));
 }
 
+/** Deletes the disk of an extra member that a majority has removed, whatever `retention` says: no user asked for it. */
+function extraDisks({ cluster, children, disks }: ClusterObserved, { size, list }: ClusterFacts): ClusterAction[] {
+  const running = children.statefulSet?.spec.replicas;
+  if (list === undefined || running === undefined || cluster.status?.keptAside?.length) return [];
+  const inUse = diskNames(cluster.metadata.name, Math.max(size, running, cluster.spec.replicas));
+  const hasLeft = (disk: Live<PersistentVolumeClaim>) =>
+    disk.metadata.annotations?.[EXTRA] && heldOn(disk)?.as === 'left';
+  return disks
+    .filter(({ metadata }) => isDisk(cluster, metadata.name) && !inUse.includes(metadata.name))
+    .filter((disk) => disk.metadata.deletionTimestamp === undefined && (hasLeft(disk) || isUnbound(disk)))
+    .map(({ metadata: { name, uid, resourceVersion } }) => ({ kind: 'dropClaim', name, uid, resourceVersion }));
+}
+
 /** Also done while the cluster is blocked for other reasons: a user who deletes it next means what spec says now. */
 function owners({ cluster, disks }: ClusterObserved, { ownership }: ClusterFacts): ClusterAction[] {
   if (ownership.blocked !== undefined || cluster.spec.paused) return [];
@@ -314,17 +332,26 @@ function owners({ cluster, disks }: ClusterObserved, { ownership }: ClusterFacts
  * own writes. Kubernetes then tries again so late that the kubelet finds the claim unbound, and waits ten seconds more.
  */
 function marks(
-  { cluster, disks }: ClusterObserved,
+  { cluster, disks, children }: ClusterObserved,
   { ownership: { token }, lineage }: ClusterFacts,
-  known: readonly DiskMark[],
+  { membership: { marks: known }, newDisks: { extra } }: Decision,
 ): ClusterAction[] {
+  const born = bornWith(children.statefulSet);
+  const regular = diskNames(cluster.metadata.name, cluster.spec.replicas);
   return disks
     .filter(({ metadata }) => isDisk(cluster, metadata.name) && metadata.deletionTimestamp === undefined)
-    .filter(({ status }) => status?.phase !== 'Pending')
-    .flatMap(({ metadata: { name, annotations } }): ClusterAction[] => {
-      const { member, resourceVersion } = known.find(({ disk }) => disk === name) ?? {};
+    .flatMap((claim): ClusterAction[] => {
+      const { name, annotations, resourceVersion: seen } = claim.metadata;
+      const outdated = findOutdatedMark(cluster, born, claim);
+      const isNews = outdated !== annotations?.[OUTDATED];
+      if (claim.status?.phase === 'Pending' && !isNews) return [];
+      const wasExtra = annotations?.[EXTRA] !== undefined;
+      const isExtra = !regular.includes(name) && (wasExtra || name === extra?.disk?.metadata.name);
+      const { member, resourceVersion = isNews ? seen : undefined } = known.find(({ disk }) => disk === name) ?? {};
       const kept = Object.keys(KEPT).every((name) => annotations?.[name] !== undefined);
-      const added: Record<string, string> = {
+      const added: Record<string, string | null> = {
+        ...(isNews && { [OUTDATED]: outdated ?? null }),
+        ...(isExtra !== wasExtra && { [EXTRA]: isExtra ? 'true' : null }),
         ...(kept ? {} : KEPT),
         ...(annotations?.[FORMED] === token ? {} : { [FORMED]: token }),
         ...(member === undefined ? {} : { [MEMBER]: member, ...(lineage && { [LINEAGE]: String(lineage.number) }) }),

@@ -52,6 +52,8 @@ export interface StatusInput {
   /** Why the next step waits. */
   readonly waiting?: Waiting;
   readonly operation?: Operation;
+  /** An extra member stands in for each one that gets a new disk. */
+  readonly hasExtra?: boolean;
   readonly operatorUpdate?: OperatorUpdate;
   /** Absent: the data that the cluster began with were never replaced. */
   readonly lineage?: number | undefined;
@@ -168,6 +170,9 @@ function findObstacle(pod: Live<Pod>): MemberStatus['obstacle'] {
 function chooseState(member: MemberObserved, obstacle: MemberStatus['obstacle'], input: StatusInput): MemberState {
   const { state, status, pod } = member;
   if (hasJustJoined(member, input)) return 'Learning';
+  // The old pod of a removed member ends on its data.
+  const isRejoining = input.hasExtra && input.voters?.includes(member.name) === false;
+  if (isRejoining && obstacle !== 'Unschedulable' && (state === 'Dead' || state === 'Lost')) return 'Starting';
   // The operator does not ask a pod whose data are being replaced.
   if (state === 'Unseen' && pod && lineageOn(pod.metadata) < (input.lineage ?? 1)) return 'Starting';
   if (state === 'Slow' && status?.leaderId === undefined) return 'Waiting';
@@ -380,8 +385,8 @@ function degraded({ input, serve, cause, quorum, writable }: StatusFacts): Condi
     return { status: 'True', reason: first.type, message };
   }
   // A member that is added or removed on purpose is no damage.
-  const scales = operation?.type === 'ScaleUp' || operation?.type === 'ScaleDown';
-  const grows = operation?.type !== 'ReplaceMember';
+  const scales = input.hasExtra || operation?.type === 'ScaleUp' || operation?.type === 'ScaleDown';
+  const grows = input.hasExtra || operation?.type !== 'ReplaceMember';
   // A removed member ends at once, and the others may list it for a moment more.
   const leaves = operation?.type === 'ScaleDown' && writable === 'yes' ? operation.member : undefined;
   const expected = members
@@ -419,17 +424,22 @@ const STALLED: ReadonlySet<string> = new Set([
   'AuthenticationRequired',
   'AuthorityInvalid',
   'CertificateNameless',
+  'DataKeptAside',
   'DataLost',
   'DiskCannotGrow',
   'DisksDiffer',
   'DisksInUse',
+  'DiskTooSmall',
   'EngineInvalid',
   'ForeignMember',
   'MemberNotReady',
   'NameTaken',
+  'NoExtraMember',
   'PlainTextMembers',
   'Refused',
+  'ReplaceInvalid',
   'SnapshotFailed',
+  'StorageClassNotFound',
   'VersionRefused',
 ]);
 

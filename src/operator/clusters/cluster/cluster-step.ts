@@ -21,7 +21,8 @@ export type ClusterStep =
    * serve until it has applied an entry. A cluster without writes has none for it.
    */
   | { readonly kind: 'wakeLearner'; readonly member: string }
-  | { readonly kind: 'removeMember'; readonly member: string; readonly id: string }
+  /** `minCopies`: how many up-to-date voters have to stay. A majority always has to. */
+  | { readonly kind: 'removeMember'; readonly member: string; readonly id: string; readonly minCopies?: number }
   | { readonly kind: 'moveLeader'; readonly from: string; readonly to: string; readonly toId: string }
   /** Deletes the disk of a removed member, and the pod that uses it, because a new member has that name. */
   | {
@@ -50,7 +51,7 @@ export type ClusterStep =
   | { readonly kind: 'downgrade'; readonly action: 'enable' | 'cancel'; readonly to: string }
   /** Ends the alarm that keeps clients out. */
   | { readonly kind: 'letClientsIn' }
-  /** Creates a RaftSnapshot ahead of a change of version. */
+  /** Creates a RaftSnapshot ahead of a change of version, or of disks. */
   | { readonly kind: 'createSnapshot'; readonly snapshot: Manifest }
   /** Asks for a larger volume. */
   | {

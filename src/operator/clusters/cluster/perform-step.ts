@@ -14,7 +14,7 @@ import { isAlreadyExists, isConflict, isNotFound } from '../../../kube/errors.ts
 import { type PersistentVolumeClaim, persistentVolumeClaims, pods, statefulSets } from '../../../kube/kinds.ts';
 import { keyBeside, keyOf, type Live, type ObjectRef, refOf } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
-import { LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
+import { EXTRA, LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
 import { clusterNames, diskOf, identityOf } from '../../resources/names.ts';
 import { endsOf, podReady } from '../../resources/pods.ts';
 import { pause } from '../../runtime/clock.ts';
@@ -30,6 +30,7 @@ import {
 } from './members/ask-members.ts';
 import { leadsAlone } from './members/cluster-members.ts';
 import { type Held, heldOn, markFor, strangersIn, strangerWords } from './members/listed-members.ts';
+import { isDueToGo } from './objects/outdated-disks.ts';
 
 /** `already`: there was nothing left to do. */
 export type StepOutcome = 'done' | 'already' | Postponed;
@@ -140,15 +141,14 @@ async function replace(
   if (!mayLead) {
     const live = await askMembers(deps, cluster, signal);
     if ('waitsFor' in live) return live;
-    const { leader, list, present } = live;
+    const { leader, list } = live;
     if (leader.name === pod) return { waitsFor: `${pod} is the leader now` };
     const voters = list.filter(({ isLearner }) => !isLearner);
     const strangers = strangersIn(cluster, voters);
     const others = voters.filter((one) => !strangers.includes(one) && identityOf(cluster, one)?.name !== pod);
     for (const { id, name } of others) {
-      const applied = present.find(({ status }) => status.memberId === id)?.status.appliedIndex ?? 0;
       if (!serving(live, id)) return { waitsFor: `${name} does not answer` };
-      if (leader.status.appliedIndex - applied > NEAR_ENTRIES) return { waitsFor: `${name} has fallen behind` };
+      if (!keepsUp(live, id)) return { waitsFor: `${name} has fallen behind` };
     }
     if (strangers.length > 0 && others.length < quorumOf(voters.length))
       return { waitsFor: strangers.map(strangerWords).join('; ') };
@@ -235,6 +235,8 @@ async function change(
       const here = stays.filter(({ id }) => serving(live, id));
       if (!leaves.isLearner && here.length < quorumOf(stays.length))
         return { waitsFor: `only ${here.length} of the ${stays.length} members that stay answer` };
+      const copies = here.filter(({ id }) => keepsUp(live, id)).length;
+      if (copies < (step.minCopies ?? 0)) return { waitsFor: `only ${copies} of the members that stay are up to date` };
       const release = () => releaseDisk(deps, cluster, live, step, signal);
       // A learner has only data that it was sent, even if it never answered. The next member of its name must not start on them.
       if (leaves.isLearner) await release();
@@ -281,6 +283,11 @@ function serving({ present, leader }: LiveMembers, id: string): boolean {
   return present.some(({ status }) => status.memberId === id && status.leaderId === leader.status.memberId);
 }
 
+function keepsUp({ present, leader }: LiveMembers, id: string): boolean {
+  const applied = present.find(({ status }) => status.memberId === id)?.status.appliedIndex ?? 0;
+  return leader.status.appliedIndex - applied <= NEAR_ENTRIES;
+}
+
 async function add(
   deps: Dependencies,
   cluster: Live<RaftCluster>,
@@ -320,7 +327,10 @@ async function releaseDisk(
   if (held && (held.memberId !== id || held.as !== 'in')) return;
   // The next member can put older data aside. They may exist nowhere else, so the disk goes only if that member could not start on it.
   const hasOwnData = present.some(({ status }) => status.memberId === id) || endsOnItsData(deps, cluster, member);
-  if (isOlder && !hasOwnData) return;
+  const isUnwanted =
+    disk.metadata.annotations?.[EXTRA] !== undefined || isDueToGo(cluster, undefined, disk, deps.clock.now());
+  const isGivenUp = isUnwanted && cluster.status?.keptAside?.length === 0;
+  if (isOlder && !hasOwnData && !isGivenUp) return;
   // The member may have gone on alone, by --force-new-cluster, with writes that the others never had.
   const isAlone = present.some(({ status }) => status.memberId === id && leadsAlone(status, leader.status.memberId));
   const { clusterId } = leader.status;
@@ -463,7 +473,7 @@ function stepEvent(step: ClusterStep): EventInput | undefined {
       return note(
         'RenewingStatefulSet',
         'GrowDisk',
-        'the operator creates the StatefulSet again for larger disks; its pods stay',
+        'the operator creates the StatefulSet again, for disks as spec.storage says; its pods stay',
       );
   }
 }

@@ -177,4 +177,11 @@ export function clusterEvents(
 }
 
 /** Reasons of `Progressing` that call for no action: spec is met, apart from an update of the operator, which can wait for days. */
-export const RESTING: ReadonlySet<string> = new Set(['UpToDate', 'External', 'Paused', 'UpdateWaits', 'OutsideWindow']);
+export const RESTING: ReadonlySet<string> = new Set([
+  'UpToDate',
+  'External',
+  'Paused',
+  'UpdateWaits',
+  'OutsideWindow',
+  'ReplaceScheduled',
+]);

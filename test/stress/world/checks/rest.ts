@@ -1,4 +1,5 @@
 /** Whether all has come to rest after the faults, and whether the cluster's status is true then. */
+
 import { findCondition } from '../../../../src/api/conditions.ts';
 import { raftSnapshotPolicy } from '../../../../src/api/kinds.ts';
 import { persistentVolumeClaims } from '../../../../src/kube/kinds.ts';
@@ -11,6 +12,7 @@ import { SECOND } from '../time.ts';
 import { dataOn, type World } from '../world.ts';
 import { findUnarchived } from './changes.ts';
 import { findSilentPressure } from './near-quota.ts';
+import { findOldDisk } from './new-disks.ts';
 import type { Promises } from './promises.ts';
 
 /** States of a record that waits for something which only a person can provide. */
@@ -56,6 +58,8 @@ export function findUnrest(world: World, { isSpecRefused, isMachineGone }: Handi
   const mayWait = (state = '') => waitsForPerson.test(state) || (isHistoryKept && state === 'WaitingForSnapshot');
   const stuck = open.find((record) => !mayWait(stateOf(record)));
   if (stuck) return unrest('never-ends', `${stuck.kind} ${stateOf(stuck)}`);
+  const oldDisk = findOldDisk(world);
+  if (oldDisk) return oldDisk;
   const unarchived = findUnarchived(world);
   if (unarchived) return unarchived;
   const pressure = findSilentPressure(world);

@@ -41,7 +41,8 @@ export class StatefulSets {
   constructor(ground: Ground, api: ApiServer) {
     this.#ground = ground;
     this.#api = api;
-    api.create(storageClasses, { metadata: { name: 'local' }, allowVolumeExpansion: true });
+    for (const name of ['local', 'fast'])
+      api.create(storageClasses, { metadata: { name }, allowVolumeExpansion: true });
     api.on(statefulSets, ({ type, object }) => {
       if (type === 'DELETED') this.#deleteClaims(object);
       this.wake();

@@ -254,15 +254,13 @@ function newestAnswer(views: MemberViews): (MemberView & { readonly status: Memb
 }
 
 /** Why a pod's disk has no volume: the scheduler does not say it. */
-function withoutVolume({ disks, missingClasses, formed }: MembersInput, member: string): string {
+function withoutVolume({ disks, missingClasses }: MembersInput, member: string): string {
   const disk = disks?.find(({ metadata }) => metadata.name === diskOf(member));
   if (disk?.status?.phase !== 'Pending') return '';
   const { name } = disk.metadata;
   const type = disk.spec.storageClassName;
-  // Until the cluster has formed, spec can name another class.
-  const cure = formed ? 'create it' : 'create it, or set spec.storage.storageClassName to one that exists';
   if (type && missingClasses?.has(type))
-    return `; StorageClass "${type}" does not exist: ${cure} (kubectl get storageclass lists them)`;
+    return `; StorageClass "${type}" does not exist: create it, or set spec.storage.storageClassName to one that exists (kubectl get storageclass lists them)`;
   const cause = type
     ? `StorageClass "${type}" has made no volume for ${name} yet`
     : `no StorageClass makes a volume for ${name}, because none is the default: set spec.storage.storageClassName`;

@@ -25,6 +25,18 @@ export interface MembershipInput {
   /** How many learners members of a version take at once. */
   readonly maxLearners: (version: string) => number;
   readonly now: Date;
+  readonly goal?: MemberGoal | undefined;
+}
+
+/** What is wanted in place of `spec.replicas`, while members get new disks. */
+export interface MemberGoal {
+  readonly size: number;
+  /** These members leave one at a time, and join again. */
+  readonly leaving?: readonly string[];
+  /** Those of them that cannot run, and leave at once. */
+  readonly broken?: readonly string[];
+  /** How many up-to-date voters have to stay when one leaves. */
+  readonly minCopies?: number;
 }
 
 export interface DiskMark {
@@ -70,9 +82,13 @@ export interface MembershipView {
   readonly holds: ReadonlyMap<string, Held>;
 }
 
+/** The members of this cluster, lowest ordinal first. */
+export const listMembers = (input: MembershipInput, list: readonly Member[]): ListedMember[] =>
+  list.flatMap((member) => listedMember(input, member) ?? []).sort((a, b) => a.ordinal - b.ordinal);
+
 export function viewOf(input: MembershipInput, list: readonly Member[], clusterId: string): MembershipView {
-  const { replicas } = input.cluster.spec;
-  const listed = list.flatMap((member) => listedMember(input, member) ?? []).sort((a, b) => a.ordinal - b.ordinal);
+  const replicas = input.goal?.size ?? input.cluster.spec.replicas;
+  const listed = listMembers(input, list);
   const marks = marksOf(input, clusterId, listed);
   const voters = listed.filter(({ votes }) => votes);
   const good = voters.filter(serves);
@@ -135,8 +151,11 @@ function marksOf(
   const { metadata, status } = cluster;
   const own = listed.flatMap((member) => markOf(member, clusterId) ?? []);
   const ids = new Set(list.map(({ id }) => id));
+  // One of two is no majority. But the operator records a removal before it, and each of two has all confirmed writes.
+  const { type, member = '' } = status?.operation ?? {};
+  const removed = type === 'ReplaceMember' && status?.size === 2 ? diskOf(member) : undefined;
   const hadPod = (disk: string) =>
-    (ordinalOf(metadata.name, disk, `${DISK}-`) ?? 0) < (status?.size ?? Number.POSITIVE_INFINITY);
+    disk !== removed && (ordinalOf(metadata.name, disk, `${DISK}-`) ?? 0) < (status?.size ?? Number.POSITIVE_INFINITY);
   const parted = partings(disks, clusterId, ids, hadPod).map(({ disk: { metadata }, held }) => {
     const { name: disk, resourceVersion } = metadata;
     return { disk, member: markFor(held), resourceVersion };

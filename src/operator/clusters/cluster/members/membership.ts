@@ -5,7 +5,7 @@
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import { type Member, quorumOf } from '../../../../engines/engine.ts';
-import { TEMPLATE } from '../../../resources/labels.ts';
+import { EXTRA, TEMPLATE } from '../../../resources/labels.ts';
 import { diskOf, identityOf } from '../../../resources/names.ts';
 import { podReady } from '../../../resources/pods.ts';
 import type { ClusterStep, Waiting, Work } from '../cluster-step.ts';
@@ -127,7 +127,7 @@ function nextWork(view: MembershipView, strangers: readonly Member[]): Work {
   const { voters, good, missing, kept, surplus, learners, listed, input } = view;
   const lost = listed.filter(({ observed }) => observed?.state === 'Lost');
   if (strangers.length > 0) return waits('ForeignMember', strangers.map(strangerWords).join('; '));
-  if (missing.length + kept.length + surplus.length + learners.length + lost.length === 0) return {};
+  if (missing.length + kept.length + surplus.length + learners.length + lost.length === 0) return nextToLeave(view);
   // A learner that has got its vote but does not know it yet will know it in a moment. If it is cut off from the others it never will, and
   // can still be removed.
   const heard = voters.find((member) => member.observed?.state === 'Learning' && !surplus.includes(member));
@@ -153,11 +153,15 @@ function nextWork(view: MembershipView, strangers: readonly Member[]): Work {
   // is removed first: it is in that member's way.
   const fills =
     missing.length + kept.length > 0 && listed.length <= input.cluster.spec.replicas && surplus[0]?.votes !== false;
+  // The same holds until that member votes.
+  const standsIn =
+    surplus[0]?.votes && serves(surplus[0]) && learners.length > 0 && voters.length <= input.cluster.spec.replicas;
   const works = [
     ...renewals(view),
     replacement(view, lost),
+    leavingAtOnce(view),
     learning(view),
-    surplus.length > 0 && !fills ? departure(view) : undefined,
+    surplus.length > 0 && !fills && !standsIn ? scaleDown(view) : undefined,
     passing(view),
     learners[0] ? starting(view, learners[0]) : undefined,
     learners.length === 0 && missing[0] !== undefined ? arrival(view, missing[0]) : undefined,
@@ -240,8 +244,56 @@ function replacement(view: MembershipView, lost: readonly ListedMember[]): Work 
   return { operation: { type: 'ReplaceMember', member: name, message }, ...removal(member) };
 }
 
-function removal({ name: member, id }: ListedMember): Pick<Work, 'step' | 'recheckMs'> {
-  return { step: { kind: 'removeMember', member, id }, recheckMs: STEP_RETRY_MS };
+/** A member that is to get a new disk, and holds no copy that counts. */
+function leavingAtOnce({ listed, voters, input: { goal } }: MembershipView): Work | undefined {
+  const { leaving = [], broken = [] } = goal ?? {};
+  const othersServe = voters.every((voter) => serves(voter) || broken.includes(voter.name));
+  const member = listed.find(({ name, votes }) =>
+    votes ? othersServe && broken.includes(name) : leaving.includes(name),
+  );
+  return member && { operation: forNewDisk(member), ...removal(member) };
+}
+
+const forNewDisk = ({ name }: ListedMember) =>
+  ({ type: 'ReplaceMember', member: name, message: `${name} leaves, and joins again on a new disk` }) as const;
+
+/** All wanted members vote. Followers get their new disks first, and the leader last. */
+function nextToLeave(view: MembershipView): Work {
+  const { leaving = [], minCopies = 0 } = view.input.goal ?? {};
+  const due = view.voters.filter(({ name }) => leaving.includes(name));
+  const member = due.find((one) => !serves(one)) ?? due.findLast((one) => !leads(one)) ?? due[0];
+  return member ? (leavingAtOnce(view) ?? handOver(view, member, forNewDisk(member), minCopies)) : {};
+}
+
+function scaleDown(view: MembershipView): Work {
+  const member = view.surplus[0]!;
+  const operation = { type: 'ScaleDown', member: member.name, message: `${member.name} leaves` } as const;
+  const isExtra = serves(member) && member.disk?.metadata.annotations?.[EXTRA] !== undefined;
+  return isExtra
+    ? handOver(view, member, operation, view.input.cluster.spec.replicas)
+    : departure(view, member, operation);
+}
+
+type Departure = NonNullable<Work['operation']>;
+
+/** A departure that waits until the others hold enough copies, and the Service has them. */
+function handOver(view: MembershipView, member: ListedMember, operation: Departure, minCopies: number): Work {
+  const others = view.voters.filter((voter) => voter !== member);
+  const late = others.find(({ observed }) => !observed?.ready);
+  if (others.some((one) => !serves(one) && one.observed?.state !== 'Learning'))
+    return waitForOthers(view, member, others);
+  if (late === undefined) return departure(view, member, operation, minCopies);
+  return {
+    operation: { ...operation, member: late.name, message: `${late.name} is not ready yet` },
+    recheckMs: STEP_RETRY_MS,
+  };
+}
+
+const waitForOthers = (view: MembershipView, { name }: ListedMember, others: readonly ListedMember[]) =>
+  waits('MemberDown', `${name} is not removed while a member that stays is down: ${down(view, others)}`);
+
+function removal({ name: member, id }: ListedMember, minCopies?: number): Pick<Work, 'step' | 'recheckMs'> {
+  return { step: { kind: 'removeMember', member, id, ...(minCopies && { minCopies }) }, recheckMs: STEP_RETRY_MS };
 }
 
 /**
@@ -357,22 +409,14 @@ function arrival(view: MembershipView, ordinal: number): Work {
   };
 }
 
-/**
- * Removes a member that spec does not ask for. A leader first hands over to the member that is furthest along, if possible one that stays.
- */
-function departure(view: MembershipView): Work {
-  const { surplus, voters, input } = view;
-  const member = surplus[0]!;
+/** Removes a member. A leader first hands over to the member that is furthest along, if possible one that stays. */
+function departure(view: MembershipView, member: ListedMember, operation: Departure, minCopies?: number): Work {
+  const { voters, input } = view;
   const others = voters.filter((voter) => voter !== member);
-  const operation = { type: 'ScaleDown', member: member.name, message: `${member.name} leaves` } as const;
   // A member that is not part of the present quorum can always be removed. A leader is part of it, however slow.
-  if (!serves(member) && !leads(member)) return { operation, ...removal(member) };
-  if (others.length === 0 || !others.every(serves))
-    return waits(
-      'MemberDown',
-      `${member.name} is not removed while a member that stays is down: ${down(view, others)}`,
-    );
-  if (!leads(member)) return { operation, ...removal(member) };
+  if (!serves(member) && !leads(member)) return { operation, ...removal(member, minCopies) };
+  if (others.length === 0 || !others.every(serves)) return waitForOthers(view, member, others);
+  if (!leads(member)) return { operation, ...removal(member, minCopies) };
   const rank = ({ ordinal, observed }: ListedMember) =>
     (ordinal < input.cluster.spec.replicas ? 2 ** 52 : 0) + (observed?.status?.index ?? 0);
   const successor = [...others].sort((a, b) => rank(b) - rank(a))[0]!;

@@ -25,7 +25,7 @@ export interface DisksInput {
 }
 
 /** StorageClasses are not watched, so the operator reads them again this often. */
-const RECHECK_MS = 30_000;
+export const CLASS_RECHECK_MS = 30_000;
 
 /**
  * Fields that a StatefulSet keeps from its creation. The API server refuses to change them, even if the operator would write others today.
@@ -98,7 +98,7 @@ export function planDisks(input: DisksInput): Work {
   if (growing) return { operation: { type: 'GrowDisk', ...underway(growing, size) } };
   const small = behind(input);
   const waiting = small.map((disk) => obstacle(disk, mayGrow, size)).find((found) => found !== undefined);
-  if (waiting) return { waiting, recheckMs: RECHECK_MS };
+  if (waiting) return { waiting, recheckMs: CLASS_RECHECK_MS };
   const [next] = small;
   if (next) {
     const { name, uid, resourceVersion } = next.metadata;
@@ -142,7 +142,7 @@ function obstacle(
     : `PersistentVolumeClaim "${metadata.name}" has no StorageClass that could let it grow`;
   return {
     reason: 'DiskCannotGrow',
-    message: `spec.storage.size is ${size}, but ${why}. The disks stay as they are. Set allowVolumeExpansion: true in the StorageClass if its driver can grow volumes, or restore a snapshot into a new cluster with larger disks`,
+    message: `spec.storage.size is ${size}, but ${why}. The disks stay as they are. Set allowVolumeExpansion: true in the StorageClass if its driver can grow volumes, or give each member a new disk with kubectl raftsman replace`,
   };
 }
 
@@ -163,10 +163,10 @@ function underway(disk: Live<PersistentVolumeClaim>, size: string) {
   };
 }
 
-function requestOf({ spec }: Pick<PersistentVolumeClaim, 'spec'>): string | undefined {
+export function requestOf({ spec }: Pick<PersistentVolumeClaim, 'spec'>): string | undefined {
   return spec.resources?.requests?.['storage'];
 }
 
-function capacityOf({ status }: PersistentVolumeClaim): string | undefined {
+export function capacityOf({ status }: PersistentVolumeClaim): string | undefined {
   return status?.capacity?.['storage'];
 }

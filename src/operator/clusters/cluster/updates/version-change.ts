@@ -1,15 +1,9 @@
 /** Decides whether members may change to the version that spec asks for, and which snapshot comes before that. Pure. */
-import type { RaftCluster } from '../../../../api/cluster.ts';
-import { findCondition, isTrue } from '../../../../api/conditions.ts';
-import { apiVersion } from '../../../../api/meta.ts';
-import type { RaftSnapshotPolicy } from '../../../../api/policy.ts';
-import { maxRunName, type RaftSnapshot } from '../../../../api/snapshot.ts';
 import type { EngineProfile } from '../../../../engines/profile.ts';
 import { orderedVersion } from '../../../../engines/versions.ts';
-import type { Live, Manifest } from '../../../../kube/objects.ts';
-import { BEFORE_VERSION, CLUSTER, MANAGED_BY } from '../../../resources/labels.ts';
-import { hashOf } from '../../../runtime/manifests.ts';
+import { BEFORE_VERSION } from '../../../resources/labels.ts';
 import type { Waiting } from '../cluster-step.ts';
+import { planSnapshotFirst, type SnapshotFirst, type SnapshotInput } from './snapshot-first.ts';
 
 /** What is known of one member's version. */
 export interface MemberVersion {
@@ -25,34 +19,24 @@ export interface MemberVersion {
   readonly outdated: boolean;
 }
 
-export interface VersionInput {
-  readonly cluster: Live<RaftCluster>;
+export interface VersionInput extends SnapshotInput {
   readonly profile: VersionRules;
   /** The image that members should run. */
   readonly image: string;
   readonly members: readonly MemberVersion[];
   readonly formed: boolean;
-  /** Enough members serve for a snapshot to be taken. */
-  readonly quorum: boolean;
-  readonly snapshots: readonly Live<RaftSnapshot>[];
-  readonly policies: readonly Live<RaftSnapshotPolicy>[];
 }
 
 export type VersionRules = Pick<EngineProfile, 'defaultVersion' | 'isVersion' | 'problems' | 'versionChange'>;
 
 export type VersionPlan =
-  /** The version is no obstacle. `note`: what a person should know about it. */
-  | { readonly kind: 'free'; readonly note?: string }
+  | SnapshotFirst
   /** The members must not run what spec asks for. */
   | { readonly kind: 'refused'; readonly waiting: Waiting }
   /**
    * Members have to keep their data in the format of an older minor version, or no longer have to. Comes before any of them is replaced.
    */
-  | { readonly kind: 'downgrade'; readonly action: 'enable' | 'cancel'; readonly to: string; readonly message: string }
-  /** A snapshot comes first: it is created now, or is underway. */
-  | { readonly kind: 'snapshot'; readonly message: string; readonly make?: Manifest }
-  /** The snapshot that should come first has failed. */
-  | { readonly kind: 'failed'; readonly waiting: Waiting };
+  | { readonly kind: 'downgrade'; readonly action: 'enable' | 'cancel'; readonly to: string; readonly message: string };
 
 export function planVersion(input: VersionInput): VersionPlan {
   const { cluster, profile, members, image, formed } = input;
@@ -113,80 +97,13 @@ function refused(reason: string, message: string): VersionPlan {
   return { kind: 'refused', waiting: { reason, message } };
 }
 
-/**
- * One snapshot for each change of version that is tried. The name follows from the change, so that each reconcile finds the same one. Once
- * spec changes the name does, too, so that a failure is tried again. The snapshot has no owner, like those of policies: a user who deletes
- * the cluster does not mean to delete its backups.
- */
 function snapshotFirst(input: VersionInput, from: string, to: string): VersionPlan {
-  const { cluster, policies, quorum } = input;
-  const { name, there } = latestTry(input);
-  if (there !== undefined) {
-    const complete = findCondition(there.status?.conditions, 'Complete');
-    if (complete?.status === 'True') return { kind: 'free' };
-    if (there.status?.completionTime !== undefined)
-      return {
-        kind: 'failed',
-        waiting: {
-          reason: 'SnapshotFailed',
-          message: `the update from ${from} to ${to} waits: RaftSnapshot "${name}", which has to come first, has failed: ${complete?.message ?? 'no reason given'}. Fix the cause and delete that RaftSnapshot, or change spec: the operator then takes another one`,
-        },
-      };
-    const detail = complete === undefined ? '' : `: ${complete.message}`;
-    return { kind: 'snapshot', message: `RaftSnapshot "${name}" is taken before the update to ${to}${detail}` };
-  }
-  const none = (why: string): VersionPlan => ({
-    kind: 'free',
-    note: `no snapshot was taken before the update to ${to}: ${why}`,
+  return planSnapshotFirst(input, {
+    id: input.image,
+    title: `the update to ${to}`,
+    longTitle: `the update from ${from} to ${to}`,
+    annotations: { [BEFORE_VERSION]: to },
+    // If members had that version before and have gone back since, the snapshot from then lacks their present data.
+    isBygone: (done) => input.members.every(({ since }) => since !== undefined && since > done),
   });
-  if (!quorum) return none('too few members serve');
-  const storeName = storeOf(policies);
-  if (storeName === undefined) return none('no RaftSnapshotPolicy of this cluster names a store for it');
-  return {
-    kind: 'snapshot',
-    message: `RaftSnapshot "${name}" is taken before the update to ${to}`,
-    make: {
-      apiVersion,
-      kind: 'RaftSnapshot',
-      metadata: {
-        name,
-        namespace: cluster.metadata.namespace ?? 'default',
-        labels: { [MANAGED_BY]: 'raftsman', [CLUSTER]: cluster.metadata.name },
-        annotations: { [BEFORE_VERSION]: to },
-      },
-      spec: { clusterName: cluster.metadata.name, storeName, deletionPolicy: 'Retain' },
-    },
-  };
-}
-
-/**
- * The first name that is not used up, and its snapshot. If members had that version before and have gone back since, the snapshot from then
- * lacks their present data. A name is also used up if the store still has the archive of a deleted RaftSnapshot: no other is taken under
- * that name.
- */
-function latestTry({ cluster, image, members, snapshots }: VersionInput) {
-  const isBygone = (done: string) => members.every(({ since }) => since !== undefined && since > done);
-  for (let turn = 0; ; turn++) {
-    const name = snapshotName(cluster, image, turn);
-    const there = snapshots.find(({ metadata }) => metadata.name === name);
-    const done = there?.status?.completionTime;
-    const isUsedUp = findCondition(there?.status?.conditions, 'Complete')?.reason === 'Rejected';
-    if (done === undefined || !(isUsedUp || isBygone(done))) return { name, there };
-  }
-}
-
-/** Its length is limited by the API. The hash distinguishes clusters whose names begin alike. */
-export function snapshotName({ metadata, spec }: Live<RaftCluster>, image: string, turn = 0): string {
-  const { uid, generation = 0 } = metadata;
-  const all = [uid, generation, spec.engine.version, image, ...(turn === 0 ? [] : [turn])];
-  const tail = `-before-${hashOf(all).slice(0, 10)}`;
-  return `${metadata.name.slice(0, maxRunName - tail.length)}${tail}`;
-}
-
-/** The store of a policy that can take snapshots at present, or else of any policy. */
-function storeOf(policies: readonly Live<RaftSnapshotPolicy>[]): string | undefined {
-  const own = policies
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-  return (own.find(({ status }) => isTrue(status?.conditions, 'Ready')) ?? own[0])?.spec.storeName;
 }

@@ -41,7 +41,7 @@ test('their disks are kept, and with them a write that only they had confirmed',
       for (const action of actions)
         if (action.kind === 'markDisk')
           disks = disks.map((disk) => {
-            const annotations = { ...disk.metadata.annotations, ...action.annotations };
+            const annotations = { ...disk.metadata.annotations, ...action.annotations } as Record<string, string>;
             return disk.metadata.name === action.name ? { ...disk, metadata: { ...disk.metadata, annotations } } : disk;
           });
       return actions;

@@ -70,7 +70,7 @@ test('a pod without a node that waits for a volume names its disk and StorageCla
     `pod "c-2" cannot be scheduled: ${message}; StorageClass "fsat" has made no volume for data-c-2 yet (kubectl describe pvc data-c-2 says more)`,
   );
   expect(said('typo', 'Pending')).toBe(
-    `pod "c-2" cannot be scheduled: ${message}; StorageClass "typo" does not exist: create it (kubectl get storageclass lists them)`,
+    `pod "c-2" cannot be scheduled: ${message}; StorageClass "typo" does not exist: create it, or set spec.storage.storageClassName to one that exists (kubectl get storageclass lists them)`,
   );
   expect(said(undefined, 'Pending')).toContain('set spec.storage.storageClassName');
   expect(said('fast', 'Bound')).toBe(`pod "c-2" cannot be scheduled: ${message}`);

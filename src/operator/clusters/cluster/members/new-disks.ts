@@ -1,0 +1,179 @@
+/**
+ * Gives members new disks. Pure, and without a state of its own: it asks membership.ts for one member more, and names
+ * those that leave. Their places are filled like any that are missing.
+ */
+import { timestamp } from '../../../../api/conditions.ts';
+import { quantity } from '../../../../kube/quantity.ts';
+import { lastLineageOf } from '../../../resources/kept-aside.ts';
+import { CONFIRMED, EXTRA, NO_EXTRA_MEMBER, REPLACE } from '../../../resources/labels.ts';
+import { foreignLock } from '../../../resources/lock.ts';
+import { inUnits } from '../../../resources/units.ts';
+import type { ClusterObserved } from '../cluster-observe.ts';
+import type { Waiting, Work } from '../cluster-step.ts';
+import { bornWith, CLASS_RECHECK_MS, requestOf } from '../objects/disks.ts';
+import { hasStorageChanged, isAboveSpec, isDueToGo, isOrderedAway, readOrders } from '../objects/outdated-disks.ts';
+import { planSnapshotFirst } from '../updates/snapshot-first.ts';
+import { heldOn, type ListedMember, type MemberGoal, serves } from './listed-members.ts';
+import { isHopeless, isStuck } from './quorum.ts';
+
+/** A pod is unschedulable for a moment while its volume is made. */
+const EXTRA_PATIENCE_MS = 60_000;
+/** An embedded member has up to three snapshots and its newer values. The log of each engine takes less than this. */
+const ROOM = { copies: 4, logBytes: 400 * 2 ** 20 };
+const MAX_RECHECK_MS = 3_600_000;
+
+export interface NewDisks {
+  readonly goal?: MemberGoal;
+  /** The members that still have old disks. */
+  readonly left: readonly string[];
+  /** The extra member, while it is on the list. */
+  readonly extra?: ListedMember | undefined;
+  /** What has to happen before the next member leaves, or why it cannot. */
+  readonly before?: Work | undefined;
+  /** A disk as spec says would be of no use, so repairs keep the StatefulSet's template. */
+  readonly isUnusable?: boolean;
+}
+
+/** `listed`: empty while no member tells the list. */
+export function planNewDisks(observed: ClusterObserved, listed: readonly ListedMember[], now: Date): NewDisks {
+  const { cluster, children, clockAheadMs = 0 } = observed;
+  const { replicas } = cluster.spec;
+  const born = bornWith(children.statefulSet);
+  const serverNow = now.getTime() - Math.max(0, clockAheadMs);
+  // A learner's disk may still be that of the member before it.
+  const isDue = ({ id, disk }: ListedMember) =>
+    disk !== undefined &&
+    disk.metadata.deletionTimestamp === undefined &&
+    (heldOn(disk)?.memberId ?? id) === id &&
+    isDueToGo(cluster, born, disk, serverNow);
+  const due = listed.filter((member) => member.ordinal < replicas && isDue(member));
+  const left = due.map(({ name }) => name);
+  const above = listed.find(({ ordinal }) => ordinal === replicas);
+  const marked = above?.disk?.metadata.annotations?.[EXTRA] === undefined ? undefined : above;
+  const hasChanged = hasStorageChanged(cluster, born);
+  if (listed.length === 0) return { left, isUnusable: hasChanged };
+  if (marked && isOnlyKeeper(observed, marked))
+    return { left, extra: marked, goal: { size: replicas + 1 }, before: { waiting: findKeptData(observed) } };
+  if (due.length === 0 && !hasChanged) return { left, extra: marked, before: reportOrders(observed, serverNow) };
+  const unusable = findUnusable(observed, due);
+  if (unusable)
+    return { left, extra: marked, isUnusable: true, before: { waiting: unusable, recheckMs: CLASS_RECHECK_MS } };
+  const kept = due.length > 0 && findKeptData(observed);
+  if (kept || due.length === 0)
+    return { left, extra: marked, before: renewTemplate(observed) ?? (kept ? { waiting: kept } : undefined) };
+
+  const before = renewTemplate(observed) ?? waitForTurn(observed);
+  // Such a member is no copy, and no member can be added while it is down.
+  const broken = due.filter((member) => isOrderedAway(cluster, member.disk!, serverNow) && cannotRun(member, now));
+  const isWithout = replicas > 1 && cluster.metadata.annotations?.[NO_EXTRA_MEMBER] === 'true';
+  const hasExtra = above
+    ? !isDue(above) && (above.votes || !isWithout)
+    : !isWithout && !before && due.some((member) => member.votes && !broken.includes(member));
+  const size = replicas + Number(hasExtra);
+  const leaving = { leaving: left, broken: broken.map(({ name }) => name), minCopies: replicas - Number(isWithout) };
+  return { left, extra: hasExtra ? above : marked, before, goal: { size, ...(!before && leaving) } };
+}
+
+function cannotRun(member: ListedMember, now: Date): boolean {
+  const pod = member.observed?.pod;
+  return !serves(member) && pod !== undefined && (isHopeless(pod) || isStuck(pod, now));
+}
+
+/** A restore came while the extra member was the only one. */
+const isOnlyKeeper = ({ cluster }: ClusterObserved, { name }: ListedMember): boolean =>
+  cluster.status?.keptAside?.some(({ members }) => members?.join() === name) ?? false;
+
+const formatAnnotate = ({ cluster: { metadata } }: ClusterObserved, annotation: string): string =>
+  `kubectl annotate raftcluster ${metadata.name} --namespace ${metadata.namespace} --overwrite ${annotation}`;
+
+/** Orders that have no effect, or none yet. */
+function reportOrders({ cluster }: ClusterObserved, now: number): Work | undefined {
+  const orders = readOrders(cluster);
+  const wrong = orders.find(({ time }) => Number.isNaN(time));
+  if (wrong) {
+    const example = `${REPLACE}${cluster.metadata.name}-0: "${cluster.metadata.creationTimestamp}"`;
+    const message = `the annotation ${REPLACE}${wrong.member} has no effect: name a member and the present time, in the form ${example}`;
+    return { waiting: { reason: 'ReplaceInvalid', message } };
+  }
+  const [next] = orders.filter(({ time }) => time > now).sort((a, b) => a.time - b.time);
+  if (next === undefined) return undefined;
+  const message = `${next.member} gets a new disk at ${timestamp(new Date(next.time))}`;
+  return { waiting: { reason: 'ReplaceScheduled', message }, recheckMs: Math.min(next.time - now, MAX_RECHECK_MS) };
+}
+
+function findUnusable({ cluster, missingClasses }: ClusterObserved, due: readonly ListedMember[]): Waiting | undefined {
+  const { size, storageClassName } = cluster.spec.storage;
+  if (storageClassName !== undefined && missingClasses?.has(storageClassName))
+    return {
+      reason: 'StorageClassNotFound',
+      message: `StorageClass "${storageClassName}" does not exist, so the members keep their disks: create it, or correct spec.storage.storageClassName (kubectl get storageclass lists them)`,
+    };
+  const { sizeBytes = 0 } = cluster.status ?? {};
+  const needed = ROOM.copies * sizeBytes + ROOM.logBytes;
+  const shrinks = due.some(({ disk }) => isAboveSpec(cluster, requestOf(disk!)));
+  if (!shrinks || (quantity(size) ?? needed) >= needed) return undefined;
+  return {
+    reason: 'DiskTooSmall',
+    message: `spec.storage.size is ${size}, but a member needs ${inUnits(needed)} for its data, snapshots and log. The members keep their disks: set a larger size, or compact the cluster`,
+  };
+}
+
+function findKeptData(observed: ClusterObserved): Waiting | undefined {
+  const { keptAside = [] } = observed.cluster.status ?? {};
+  if (keptAside.length === 0) return undefined;
+  const ends = keptAside.map(({ until }) => until).sort();
+  const until = ends.includes(undefined) ? 'you give those up' : ends.at(-1);
+  const command = formatAnnotate(observed, `${CONFIRMED}=${Math.max(...keptAside.map(lastLineageOf))}`);
+  return {
+    reason: 'DataKeptAside',
+    message: `the present disks have the data from before a restore or recovery (status.keptAside), so they stay until ${until}. To give up the undo now: ${command}`,
+  };
+}
+
+/** A StatefulSet's template for disks cannot change. */
+function renewTemplate({ cluster, children: { statefulSet } }: ClusterObserved): Work | undefined {
+  const message = 'the operator creates the StatefulSet again, for disks as spec.storage says; its pods stay';
+  const operation = { type: 'ReplaceMember', message } as const;
+  if (statefulSet === undefined || statefulSet.metadata.deletionTimestamp !== undefined) return { operation };
+  const born = bornWith(statefulSet);
+  const isOther = hasStorageChanged(cluster, born) || quantity(born?.size) !== quantity(cluster.spec.storage.size);
+  return isOther ? { operation, step: { kind: 'renewStatefulSet', uid: statefulSet.metadata.uid } } : undefined;
+}
+
+/** The lock, and then the snapshot. */
+function waitForTurn(observed: ClusterObserved): Work | undefined {
+  const { cluster, holderEnded } = observed;
+  const lock = foreignLock(cluster, holderEnded);
+  if (lock) return { waiting: { reason: 'Locked', message: `waits for ${lock.holder} (${lock.type})` } };
+  const id = JSON.stringify([cluster.status?.lineage, readOrders(cluster)]);
+  const first = planSnapshotFirst({ ...observed, quorum: true }, { id, title: 'the change of disks' });
+  if (first.kind !== 'snapshot') return first.kind === 'failed' ? { waiting: first.waiting } : undefined;
+  const { message, make } = first;
+  return { operation: { type: 'ReplaceMember', message }, step: make && { kind: 'createSnapshot', snapshot: make } };
+}
+
+/** Presents the steps of the membership as one operation, with its progress. */
+export function presentAsOne(observed: ClusterObserved, { goal, left, extra }: NewDisks, work: Work, now: Date): Work {
+  if (work.operation === undefined || (goal?.leaving === undefined && extra === undefined)) return work;
+  const progress = left.length === 0 ? 'no old disk is left' : `still on old disks: ${left.join(', ')}`;
+  const message = `${work.operation.message}; ${progress}`;
+  const operation = { ...work.operation, type: 'ReplaceMember', message } as const;
+  return { ...work, operation, ...(extra?.votes === false && !work.step && explainAbsence(observed, extra, now)) };
+}
+
+function explainAbsence(observed: ClusterObserved, { name, observed: member }: ListedMember, now: Date): Work {
+  const { pod, message } = member ?? {};
+  if (pod ? !isHopeless(pod) : observed.refusedPods?.[name] === undefined) return {};
+  const waitMs = pod ? Date.parse(pod.metadata.creationTimestamp) + EXTRA_PATIENCE_MS - now.getTime() : 0;
+  if (waitMs > 0) return { recheckMs: waitMs };
+  const way =
+    observed.cluster.spec.replicas > 1
+      ? `If only room for one more is missing, you can continue with one member fewer for a while: ${formatAnnotate(observed, `${NO_EXTRA_MEMBER}=true`)}`
+      : 'A cluster of one cannot continue without it';
+  return {
+    waiting: {
+      reason: 'NoExtraMember',
+      message: `the extra member ${name} does not start, so the others keep their disks: ${message}. Fix that, or take your change back. ${way}`,
+    },
+  };
+}

@@ -1,0 +1,65 @@
+/** `replace`: orders a new disk for a member by an annotation, and shows the operator's progress. */
+import { isExternal } from '../../api/cluster.ts';
+import { findCondition, isTrue, timestamp } from '../../api/conditions.ts';
+import { pause, systemClock } from '../../kube/clock.ts';
+import { kubectlCommand, pluginCommand, splitOffCommand } from '../../operator/overview/cluster-state.ts';
+import { REPLACE } from '../../operator/resources/labels.ts';
+import { memberNames } from '../../operator/resources/names.ts';
+import { toAppliedManifest } from './applied-manifest.ts';
+import type { PluginCommand } from './plugin-flags.ts';
+import { anyCluster, Failure, type Session } from './session.ts';
+
+const LOOK_MS = 500;
+/** The status may still be that from before the order. */
+const PATIENCE_MS = { stalled: 5_000, idle: 60_000 };
+
+export async function replace(
+  session: Session,
+  { words: [name = '', given = ''], flags }: PluginCommand,
+): Promise<void> {
+  const { client, screen } = session;
+  const cluster = await session.cluster(name);
+  if (isExternal(cluster))
+    throw new Failure(`Raftsman does not run the members of ${name}, so it does not replace them`);
+  if (cluster.spec.paused) throw new Failure(`spec.paused of ${name} is true, so the operator changes nothing`);
+  await session.expectNewOperator(name, 'replace', 4);
+  const names = memberNames(name, cluster.spec.replicas);
+  const member = /^\d+$/.test(given) ? `${name}-${given}` : given;
+  if (!names.includes(member))
+    throw new Failure(`${name} has no member ${member}: it has ${names.join(', ') || 'none'}`);
+  const ref = session.ref(name);
+  if (!isTrue(cluster.status?.conditions, 'Available'))
+    throw new Failure(
+      `${name} does not serve, so a new member could get no data. To see why:`,
+      pluginCommand('status', ref),
+    );
+  const annotations = { [REPLACE + member]: timestamp(new Date(session.now)) };
+  if (flags['dry-run']) return screen.data(toAppliedManifest(cluster, annotations), flags.output ?? 'yaml');
+  await client.patch(anyCluster, ref, { metadata: { annotations } });
+  if (flags['no-wait'])
+    return screen.tell(`${member} gets a new disk. To watch that:`, pluginCommand('status', ref, '--watch'));
+  const before = cluster.status?.members?.find((one) => one.name === member);
+  const { id, node } = await waitForSuccessor(session, name, member, before?.id);
+  if (flags.output)
+    screen.data({ ...ref, member, id, node, previousId: before?.id, previousNode: before?.node }, flags.output);
+  else screen.print([`${member} serves from a new disk${node ? `, on node ${node}` : ''}`]);
+}
+
+async function waitForSuccessor(session: Session, name: string, member: string, oldId: string | undefined) {
+  for (let movedAt = performance.now(); ; await pause(systemClock, LOOK_MS, session.signal)) {
+    const { kind, status: { members, conditions, operation } = {} } = await session.cluster(name);
+    const found = members?.find((one) => one.name === member);
+    const stalled = isTrue(conditions, 'Stalled');
+    if (found?.ready && found.id !== oldId && operation === undefined && !stalled) return found;
+    const { reason, message = '' } = findCondition(conditions, 'Progressing') ?? {};
+    if (operation && !stalled) movedAt = performance.now();
+    if (performance.now() - movedAt > PATIENCE_MS[stalled ? 'stalled' : 'idle']) {
+      const undo = `${kubectlCommand('annotate', kind, session.ref(name))} ${REPLACE}${member}-`;
+      session.screen.tell('The order stays. To take it back:', undo);
+      if (reason === 'UpToDate') throw new Failure('nothing has begun: check that the operator runs');
+      const cause = splitOffCommand(message);
+      throw new Failure(cause.message, ...(cause.command ? [cause.command] : []));
+    }
+    session.screen.progress(`${member} gets a new disk`, reason === 'UpToDate' ? '' : message);
+  }
+}

@@ -1,0 +1,196 @@
+/** Members get new disks under a writer and a watcher that know only the Service. Prints how long the writer has waited. */
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { NODE_NAME } from '../../hack/kubernetes/credentials.ts';
+import { FurtherNode, furtherTaint, placeVolume } from '../../hack/kubernetes/further-nodes.ts';
+import { storageClass } from '../../hack/kubernetes/storage.ts';
+import { findCondition } from '../../src/api/conditions.ts';
+import { apiVersion } from '../../src/api/meta.ts';
+import { patienceMs } from '../setup/until.ts';
+import { policyWithChanges } from './archiving.ts';
+import { install } from './install.ts';
+import type { Kubectl } from './kubectl.ts';
+import { LiveCluster } from './live-cluster.ts';
+import { example, localName, newNamespace, removeNamespace } from './namespace.ts';
+import { localValues, release } from './operator.ts';
+import { commandsOf, pageOf } from './pages.ts';
+import { newPluginUser, type PluginUser } from './plugin-user.ts';
+import { bringReleased } from './released.ts';
+import { expectData, keepPods, runRestore, writeBatch } from './restoring.ts';
+import { underClients } from './service-clients.ts';
+import { image, imageArchive } from './setup.ts';
+
+const [changeStorage, moveMember] = commandsOf(pageOf('docs/run/disks.md'), 'New disks') as [string, string];
+const engines = ['Embedded', 'Etcd'];
+let kubectl: Kubectl;
+let user: PluginUser;
+
+beforeAll(async () => {
+  kubectl = await newNamespace('e2e-new-disks');
+  user = await newPluginUser(kubectl);
+  await kubectl.apply(example('store-s3.yaml'));
+  const byHand = { provisioner: 'kubernetes.io/no-provisioner', volumeBindingMode: 'WaitForFirstConsumer' };
+  for (const [name, own] of Object.entries({ fast: {}, empty: byHand, 'of-nodes': byHand }))
+    await kubectl.apply(JSON.stringify({ ...storageClass, metadata: { name }, ...own }));
+}, patienceMs);
+
+afterAll(async () => {
+  user?.reader.leave();
+  await removeNamespace(kubectl);
+}, patienceMs);
+
+async function create(name: string, type: string, replicas: number, more = {}) {
+  const spec = { replicas, engine: { type }, storage: { size: '1Gi' }, ...more };
+  await kubectl.apply(JSON.stringify({ apiVersion, kind: 'RaftCluster', metadata: { name }, spec }));
+  const cluster = await LiveCluster.of(kubectl, name);
+  await cluster.calm(replicas);
+  const remove = async () => {
+    await cluster.close();
+    await kubectl.run(['delete', 'raftcluster', name, '--cascade=foreground']);
+  };
+  return Object.assign(cluster, { [Symbol.asyncDispose]: remove });
+}
+
+const paste = ({ name }: LiveCluster, block: string) =>
+  user.reader.type(`PATH=$PWD/bin:$PATH\n${block.replaceAll('demo', name)}`);
+const readDiskIds = async (cluster: LiveCluster) => (await cluster.disks()).map(({ metadata }) => metadata.uid);
+
+/** The extra member and its disk are gone too. */
+async function untilDisks(cluster: LiveCluster, count: number, wanted = 'fast 900Mi'): Promise<void> {
+  await cluster.until(`to have ${count} disks of ${wanted}`, 600_000, async () => {
+    const disks = await cluster.disks();
+    return (
+      disks.length === count &&
+      disks.every(({ spec, status }) => `${spec.storageClassName} ${status?.capacity?.['storage']}` === wanted)
+    );
+  });
+  await cluster.calm(count);
+}
+
+async function followAdvice(cluster: LiveCluster, reason: string, message: RegExp): Promise<void> {
+  const { status } = await cluster.untilCondition('Stalled', { reason, message }, patienceMs);
+  await paste(cluster, /kubectl annotate .*/.exec(findCondition(status?.conditions, 'Stalled')!.message)![0]);
+}
+
+test.each([1, 3])('clusters of %i change class and size after a snapshot, and clients miss nothing', async (size) => {
+  const tell = async (type: string) => {
+    await using cluster = await create(`${type.toLowerCase()}${size}`, type, size);
+    await kubectl.apply(policyWithChanges(cluster.name, 10));
+    const waitMs = await underClients(cluster, async () => {
+      await paste(cluster, changeStorage);
+      await cluster.untilCondition(
+        'Progressing',
+        { reason: 'ReplaceMember', message: /still on old disks/ },
+        patienceMs,
+      );
+      const shown = await user.type(`status ${cluster.name}`);
+      process.stderr.write(shown);
+      expect(shown).toMatch(/old\s+disk/);
+      await untilDisks(cluster, size);
+    });
+    expect(await kubectl.run(['get', 'raftsnapshots'])).toMatch(
+      new RegExp(`^${cluster.name}-before-\\w+ +\\w+ +True`, 'm'),
+    );
+    await kubectl.run(['delete', 'raftsnapshotpolicy', `--field-selector=spec.clusterName=${cluster.name}`]);
+    process.stderr.write(`${type}, ${size}: the longest write took ${waitMs} ms\n`);
+    process.stderr.write(
+      await kubectl.run([
+        'get',
+        'events',
+        `--field-selector=involvedObject.kind=RaftCluster,involvedObject.name=${cluster.name}`,
+      ]),
+    );
+  };
+  await Promise.all(engines.map(tell));
+});
+
+test('a wrong class or size costs no disk; after a restore and under a quota, the printed commands continue', async () => {
+  await using cluster = await create('careful', 'Embedded', 3);
+  const disks = await readDiskIds(cluster);
+  await underClients(cluster, async () => {
+    for (const [storage, reason, message] of [
+      [{ size: '20Mi' }, 'DiskTooSmall', /needs 40\d\.\d MiB/],
+      [{ size: '1Gi', storageClassName: 'fats' }, 'StorageClassNotFound', /"fats"/],
+      [{ storageClassName: 'empty' }, 'NoExtraMember', /"empty" has made no volume/],
+    ] as const) {
+      await cluster.edit({ storage });
+      await cluster.untilCondition('Stalled', { reason, message }, patienceMs);
+    }
+    await cluster.edit({ storage: { storageClassName: null } });
+    await untilDisks(cluster, 3, 'standard 1Gi');
+  });
+  expect(await readDiskIds(cluster)).toEqual(disks);
+
+  const wanted = await writeBatch(cluster, 'a');
+  await writeBatch(cluster, 'b');
+  expect(await runRestore(cluster, 'back', wanted.source)).toMatchObject({ reason: 'Succeeded' });
+  const claims = (await kubectl.list('pvc')).length;
+  await kubectl.run(['create', 'quota', 'full', `--hard=persistentvolumeclaims=${claims}`]);
+  try {
+    await expect(user.type('replace careful 1')).rejects.toThrow(/status\.keptAside/);
+    await followAdvice(cluster, 'DataKeptAside', /give up the undo/);
+    await followAdvice(cluster, 'NoExtraMember', /exceeded quota/);
+    await cluster.until(
+      'to lose the old disk',
+      patienceMs,
+      async () => !(await readDiskIds(cluster)).includes(disks[1]!),
+    );
+    await expectData(cluster, wanted);
+  } finally {
+    await kubectl.run(['delete', 'quota', 'full']);
+  }
+  expect(await readDiskIds(cluster)).toEqual([disks[0], expect.any(String), disks[2]]);
+});
+
+test('a member leaves a cordoned node with local disks, and only once', async () => {
+  const node = await FurtherNode.start(localName(), 2, [imageArchive(localName())]);
+  const offerVolume = async (on: string, name: string) => {
+    await placeVolume(localName(), on, { namespace: kubectl.namespace, name, size: '1Gi' });
+    const patch = JSON.stringify({ spec: { claimRef: null, storageClassName: 'of-nodes' } });
+    await kubectl.run(['patch', 'pv', `${kubectl.namespace}-${name}`, '--type=merge', `--patch=${patch}`]);
+  };
+  try {
+    for (const name of ['a', 'b']) await offerVolume(node.name, name);
+    await using cluster = await create('moving', 'Embedded', 1, {
+      storage: { size: '1Gi', storageClassName: 'of-nodes' },
+      podTemplate: { tolerations: [{ ...furtherTaint, operator: 'Exists' }] },
+    });
+    for (const name of ['c', 'd']) await offerVolume(NODE_NAME, name);
+    await underClients(cluster, async () => {
+      expect(await paste(cluster, moveMember.replace('NODE', node.name))).toContain(
+        `moving-0 serves from a new disk, on node ${NODE_NAME}`,
+      );
+      await untilDisks(cluster, 1, 'of-nodes 1Gi');
+    });
+    // The annotation is still there, as GitOps would keep it.
+    expect((await cluster.calm(1)).metadata.annotations).toHaveProperty(['raftsman.dev/replace-moving-0']);
+  } finally {
+    await node.remove();
+  }
+});
+
+test('the last release makes the clusters whole in the middle of it, and an upgrade continues', async () => {
+  const old = await bringReleased({ version: '0.3.0-changes', commit: 'a3100798' });
+  await using embedded = await create('back-embedded', 'Embedded', 3);
+  await using etcd = await create('back-etcd', 'Etcd', 1);
+  const both = [
+    [embedded, 3],
+    [etcd, 1],
+  ] as const;
+  const stopMidway = async ([cluster]: (typeof both)[number]) => {
+    const letPodsGo = await keepPods(cluster);
+    await paste(cluster, changeStorage);
+    await cluster.untilTold('RemovingMember', cluster.name);
+    return letPodsGo;
+  };
+  await underClients(embedded, () =>
+    underClients(etcd, async () => {
+      const held = await Promise.all(both.map(stopMidway));
+      await install({ ...release(), ...old, values: localValues }, patienceMs);
+      await Promise.all(held.map((letPodsGo) => letPodsGo()));
+      for (const [cluster, size] of both) await cluster.calm(size, 2 * patienceMs);
+      expect((await embedded.disks()).map(({ spec }) => spec.storageClassName)).toContain('standard');
+      await install({ ...release(), image, values: localValues }, patienceMs);
+      for (const [cluster, size] of both) await untilDisks(cluster, size);
+    }),
+  );
+});
