@@ -83,6 +83,24 @@ test.each(['Embedded', 'Etcd'])(
   },
 );
 
+test('the advice of changes brings back all keys of one deletion, and a whole restore first counts what it loses', async () => {
+  await kubectl.apply(example('cluster.yaml', { 'name: demo': 'name: advised', 'replicas: 3': 'replicas: 1' }));
+  await ready(kubectl, 'advised');
+  const etcdctl = (words: string) => user.type(`connect advised -- etcdctl ${words}`);
+  for (const key of ['apples', 'pears', 'plums']) await etcdctl(`put /shop/${key} ${key.length}`);
+  const before = await etcdctl('get /shop/ --prefix');
+  await etcdctl('del /shop/ --prefix');
+  const [, advice] = /kubectl raftsman (restore .* --key.*)/.exec(await user.type('changes advised'))!;
+  await user.type(`${advice} --yes`);
+  expect(await etcdctl('get /shop/ --prefix')).toBe(before);
+
+  await etcdctl('put /shop/later 1');
+  const asked = await user.answer('restore advised before deletion of /shop/pears', 'y');
+  expect(asked).toMatch(/Revision +4\s+Loses +all that was written later: 4 puts and 3 deletions so far.*\[y\/N\]/s);
+  expect(await until('the restored keys', () => etcdctl('get /shop/ --prefix'))).toBe(before);
+  await expect(user.answer('restore advised 2 days ago', 'n')).rejects.toThrow('was created after that time');
+});
+
 test('the recipe for a store inside the cluster prints keys; in the operator’s pod, the command names TMPDIR', async () => {
   await kubectl.apply(example('cluster.yaml'));
   await kubectl.apply(example('store-s3.yaml'));

@@ -13,6 +13,7 @@ import { type DigestedRecord, inTurns } from '../../archives/state/digest/digest
 import type { ChangeHistory, OnChange } from '../../archives/state/state-history.ts';
 import { type ChangedObject, type ChangeLayout, keyText, type ListedChange } from './change-lines.ts';
 import type { Bound, LogCommand } from './history-flags.ts';
+import { type KeysToUndo, RevisionKeys } from './revision-keys.ts';
 
 export type WantedChanges = Pick<LogCommand, 'prefix' | 'since' | 'until' | 'what'>;
 
@@ -34,7 +35,8 @@ export interface WayBack {
   readonly revision?: number;
   /** What the last change did to its key. An object counts as deleted from its first `Terminating` value on. */
   readonly what: 'created' | 'changed' | 'deleted';
-  readonly key: Buffer;
+  /** All listed keys of that revision, if a command can name them. */
+  readonly keys: KeysToUndo | undefined;
   /** If the key is that of an object of Kubernetes. */
   readonly object: ChangedObject | undefined;
 }
@@ -67,6 +69,7 @@ export async function listChanges(
   const layout = chooseLayout(longestKey, findObject);
   let block = '';
   const timeOf = makeTimeLookup(times);
+  const together = new RevisionKeys();
   let last: ListedChange | undefined;
   const key = Buffer.from(lastKey, 'latin1');
   const deletions = new KeyDeletions(key, history.oldest);
@@ -88,6 +91,7 @@ export async function listChanges(
     };
     block += (last === undefined ? layout.head : (layout.between ?? '')) + layout.line(change);
     last = change;
+    together.note(change);
     if (block.length < blockLength) return;
     write(block);
     block = '';
@@ -98,7 +102,12 @@ export async function listChanges(
   const { revision, version } = last;
   const deletion = deletions.all.find(({ began, ended = revision }) => began <= revision && revision <= ended);
   const what = deletion ? 'deleted' : version === 1 ? 'created' : 'changed';
-  return { ...adviseWayBack(history, keyText(key), revision, deletion), what, key, object: findObject(key) };
+  return {
+    ...adviseWayBack(history, keyText(key), revision, deletion),
+    what,
+    keys: together.select(wanted.prefix),
+    object: findObject(key),
+  };
 }
 
 function makeObjectLookup(prefixes: readonly string[]): (key: Buffer) => ChangedObject | undefined {

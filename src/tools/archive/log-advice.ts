@@ -1,7 +1,6 @@
 /** The commands that undo the last change that `raftsman archive log` has listed, the gentlest first. Pure. */
 import { qualifyResource } from '../../archives/kubernetes/object-keys.ts';
 import { formatKindAndName } from '../put-back/name-list.ts';
-import { isText } from './change-lines.ts';
 import type { LogCommand } from './history-flags.ts';
 import type { WayBack } from './list-changes.ts';
 import { formatCommand, toFlags, toSourceWords } from './typed-command.ts';
@@ -10,10 +9,10 @@ import { formatCommand, toFlags, toSourceWords } from './typed-command.ts';
 export function adviseCommands(command: LogCommand, key: string | undefined, way: WayBack, revision: number): string[] {
   const { source } = command;
   const { what, object } = way;
-  const words = [...toSourceWords(command, key), ...toSelectorWords(command, way), ...toFlags({ at: revision })];
+  const words = [...toSourceWords(command, key), ...toSelectorWords(way), ...toFlags({ at: revision })];
   const format = (verb: string, ...more: string[]) => formatCommand(['raftsman', 'archive', verb, ...words, ...more]);
   const into = toFlags({ into: source.kind === 'members' ? source.endpoints : 'URL' });
-  const mode = toFlags({ mode: { created: 'Exact', changed: 'Overwrite', deleted: undefined }[what] });
+  const mode = toFlags({ mode: object ? undefined : way.keys?.mode });
   const steps = {
     'look at it': what !== 'created' && format('get', '-o', 'yaml'),
     'put only that back':
@@ -25,12 +24,10 @@ export function adviseCommands(command: LogCommand, key: string | undefined, way
   return Object.entries(steps).flatMap(([aim, step]) => (step ? [`  ${`${aim}:`.padEnd(19)}  ${step}`] : []));
 }
 
-function toSelectorWords({ prefix }: LogCommand, { key, object, what }: WayBack): string[] {
+function toSelectorWords({ keys, object, what }: WayBack): string[] {
   if (object === undefined) {
-    // One request often deletes a whole prefix.
-    if (prefix !== '' && what === 'deleted') return toFlags({ prefix });
-    const text = key.toString();
-    return [isText(key, text) && !/^-|\0/.test(text) ? text : 'KEY'];
+    const { prefix, names = ['KEY'] } = keys ?? {};
+    return prefix === undefined ? names.map((name) => (name.startsWith('-') ? 'KEY' : name)) : toFlags({ prefix });
   }
   const { kind, name, namespace, resource, etcdPrefix } = object;
   const others = toFlags({ 'etcd-prefix': etcdPrefix });

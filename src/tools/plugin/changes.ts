@@ -2,7 +2,6 @@
 import { type AnyCluster, isExternal } from '../../api/cluster.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { quoteWord } from '../../operator/overview/context-flag.ts';
-import { isText } from '../archive/change-lines.ts';
 import { listChanges, spanOf, type WantedChanges, type WayBack } from '../archive/list-changes.ts';
 import { chooseLayout } from './change-layouts.ts';
 import { parseBound } from './moment-words.ts';
@@ -37,7 +36,7 @@ export async function changes(session: Session, { words: [name = ''], flags }: P
           : `There is no such change. The newest revision is ${history.newest}.`,
       );
     if (way.doubt) screen.tell(way.doubt);
-    adviseWayBack(session, name, whole.cluster, way, wanted);
+    adviseWayBack(session, name, whole.cluster, way);
   } finally {
     await close();
   }
@@ -70,9 +69,8 @@ function adviseWayBack(
   name: string,
   cluster: AnyCluster | undefined,
   way: WayBack,
-  { prefix }: WantedChanges,
 ): void {
-  const { revision, what, key, object, words } = way;
+  const { revision, what, keys, object, words } = way;
   const named = { namespace, name };
   const ofHistory = formatHistoryFlags(flags);
   if (cluster && object && what === 'deleted')
@@ -90,12 +88,13 @@ function adviseWayBack(
     screen.tell(words, restore(' --size 10Gi'));
     return;
   }
-  const text = key.toString();
-  if (!object && isText(key, text) && !/\p{C}/u.test(text)) {
-    const mode = { deleted: '', changed: ' --mode Overwrite', created: ' --mode Exact' }[what];
-    // One revision may have deleted many keys.
-    const some = what === 'deleted' && prefix !== '' ? `--prefix=${quoteWord(prefix)}` : `--key=${quoteWord(text)}`;
-    screen.tell('To undo the last change, and leave other keys as they are:', restore(` ${some}${mode}`));
+  if (!object && keys) {
+    const { names, prefix = '', mode } = keys;
+    const some = names?.map((one) => ` --key=${quoteWord(one)}`).join('') ?? ` --prefix=${quoteWord(prefix)}`;
+    screen.tell(
+      'To undo the last change, and leave other keys as they are:',
+      restore(some + (mode ? ` --mode ${mode}` : '')),
+    );
   }
   if (isExternal(cluster)) return;
   screen.tell('A restore of all data also takes back every later write.');

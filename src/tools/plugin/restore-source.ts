@@ -25,6 +25,8 @@ export interface Source {
   readonly revision?: number | undefined;
   /** Said in place of that number. */
   readonly revisionText?: string | undefined;
+  /** What clients have written since, in words. */
+  readonly laterWrites?: string;
   /** Set if the data may be a snapshot with archived changes. */
   readonly mayUseChanges?: boolean;
 }

@@ -11,7 +11,6 @@ import { type EngineType, engineTypes } from '../../api/engine.ts';
 import { isProduct } from '../../api/external.ts';
 import { raftRestore, raftSnapshot } from '../../api/kinds.ts';
 import { type RaftRestore, targetName } from '../../api/restore.ts';
-import { firstSeen, resolveTime } from '../../archives/format/revision-times.ts';
 import type { Live } from '../../kube/objects.ts';
 import { quantity } from '../../kube/quantity.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
@@ -24,12 +23,12 @@ import { counted } from '../../operator/resources/units.ts';
 import { formatTime } from '../archive/time-zones.ts';
 import { askToGoOn, describeTime, type Fact, tellFacts } from './consent.ts';
 import { copySpec } from './copy-spec.ts';
+import { lookUpMoment } from './moment-preview.ts';
 import { type Moment, momentIn, type PastMoment } from './moment-words.ts';
 import { type Flags, formatHistoryFlags, type PluginCommand, refuseClusterId } from './plugin-flags.ts';
 import { resumePutBack } from './put-back.ts';
 import { findKeysToUndo, parseKeys, restoreKeys, undoKeys } from './restore-keys.ts';
 import { findSource, type Source } from './restore-source.ts';
-import { readRevisionRecord } from './revision-lookup.ts';
 import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report } from './runs.ts';
 import { Failure, type Session } from './session.ts';
 import { UsageError } from './usage.ts';
@@ -80,7 +79,7 @@ export async function restore(
     tellFacts(session, REPLACES, name, [...facts, ...describeEffects(cluster, known, isOwnHistory)]);
     if (!flags.yes) await askToGoOn(session);
   }
-  let run = await client.create(raftRestore, manifest);
+  let run = await client.create(raftRestore, { ...manifest, spec: { ...manifest.spec, source: known.source } });
   if (flags['no-wait']) return report(session, run);
   const asks = (one: RaftRestore) => awaitedValue(one) !== undefined;
   run = await follow(session, raftRestore, run, asks);
@@ -112,30 +111,6 @@ function adviseGentleWay(
   );
 }
 
-/** The revision of a time, or the time of a revision, as far as the operator's samples tell. */
-async function lookUpMoment(
-  session: Session,
-  cluster: Live<AnyCluster>,
-  moment: Moment,
-  { mayUseChanges }: Source,
-): Promise<Partial<Source>> {
-  if (!('time' in moment || 'revision' in moment)) return {};
-  const { times = [] } = (await readRevisionRecord(session, cluster)) ?? {};
-  if ('revision' in moment) {
-    const reached = firstSeen(times, moment.revision);
-    return { time: reached ? `${describeTime(session, reached.time)} or earlier` : 'unknown' };
-  }
-  const { before, after, revision } = resolveTime(times, moment.time);
-  if (before === undefined || (after !== undefined && revision === undefined)) return {};
-  // The newest samples are not saved yet. So a time after the last saved one is known only if the cluster has not changed since.
-  // Archived changes have times of their own, which are more exact than the samples.
-  const next = after?.revision ?? cluster.status?.revision;
-  if ((after === undefined || mayUseChanges) && before.revision !== next)
-    return { revisionText: `${before.revision} or later: the operator looks it up` };
-  const reached = formatTime(firstSeen(times, before.revision)!.time, moment.zone);
-  return { revision: before.revision, revisionText: `${before.revision}, reached by ${reached}` };
-}
-
 function describeSource({ data, time, revision, revisionText }: Source): Fact[] {
   return [
     ['Data', data],
@@ -144,18 +119,24 @@ function describeSource({ data, time, revision, revisionText }: Source): Fact[] 
   ];
 }
 
-function describeEffects({ status }: AnyCluster, { revision, mayUseChanges }: Source, isOwnHistory: boolean): Fact[] {
+function describeEffects(
+  { status }: AnyCluster,
+  { revision, laterWrites, mayUseChanges }: Source,
+  isOwnHistory: boolean,
+): Fact[] {
   const present = status?.revision;
   // A restore raises the revision by a billion, so a difference across one counts no writes.
   const behind = revision === undefined || present === undefined ? 0 : present - revision;
-  const count = behind > 0 && behind < 500_000_000 ? `: at least ${counted(behind, 'revision')}` : '';
+  const count = laterWrites ?? (behind > 0 && behind < 500_000_000 && `at least ${counted(behind, 'revision')}`);
   const users = mayUseChanges
     ? 'if the data come from the store, those of the snapshot before the moment'
     : 'those of a snapshot or an undo';
   return [
     [
       'Loses',
-      isOwnHistory ? `all that was written later${count}` : 'all present data that this history did not have then',
+      isOwnHistory
+        ? `all that was written later${count ? `: ${count}` : ''}`
+        : 'all present data that this history did not have then',
     ],
     ['Clients', 'wait for some seconds'],
     ['Leases', 'each one that loses or gains a key ends, and its keys go. So locks and elections start again'],
