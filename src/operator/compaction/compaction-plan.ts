@@ -205,7 +205,14 @@ function work(observed: CompactionObserved, live: LiveView, now: Date): Compacti
       const why = waiting(next.reason, next.message);
       // While nothing is, or has been, done to the members, other operations may go on.
       const early = status.compactedAt === undefined && !status.members?.some(({ result }) => result);
-      return (early ? wait : patiently)(observed, why, now, next.waitMs, begun ? {} : status);
+      // The look right after taking the lock always has to settle. A run that released it then would never act.
+      return (early && next.reason !== 'Settling' ? wait : patiently)(
+        observed,
+        why,
+        now,
+        next.waitMs,
+        begun ? {} : status,
+      );
     }
     case 'skip': {
       const members = withMembers(

@@ -694,3 +694,13 @@ describe('an urgent compaction', () => {
     expect(says(look({ spec: urgent, readers: ['RaftRestore "r"'] })).condition?.reason).toBe('WaitingForSnapshot');
   });
 });
+
+test('a run that only defragments keeps the lock that it has just taken, although that look is too soon to compare sizes', () => {
+  const run = new Run({ defragment: {} }, { 'c-0': holey, 'c-1': holey, 'c-2': holey });
+  run.once();
+  run.more = { inUseBefore: undefined };
+  run.once();
+  run.more = {};
+  run.once();
+  expect(run.trail).toEqual(['lock defragments c-1', 'defragment']);
+});

@@ -23,6 +23,7 @@ import {
 import { type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
 import type { Related } from '../../overview/health.ts';
 import type { Dependencies, Views } from '../../resources/dependencies.ts';
+import { type Forecast, Growth } from '../../resources/growth.ts';
 import type { Replacers } from '../../resources/kept-aside.ts';
 import { replacersOf } from '../../resources/kept-aside.ts';
 import { CLUSTER, isMember } from '../../resources/labels.ts';
@@ -37,7 +38,6 @@ import type { UsersReport } from '../../resources/users-state.ts';
 import type { Latest } from '../../runtime/latest.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
 import { isRefusal } from '../../runtime/refusals.ts';
-import { type Forecast, Growth } from './growth.ts';
 import type { LastHeard, MemberPolls, Postponed } from './members/ask-members.ts';
 import { type MemberView, type MemberViews, statusesIn } from './members/cluster-members.ts';
 import { STEP_RETRY_MS } from './members/membership.ts';

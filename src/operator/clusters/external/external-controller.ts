@@ -15,6 +15,7 @@ import { type Key, type KubeObject, keyBeside, keyOf, type ResourceType, refOf }
 import { changesHealth, changesProblem, recordHealth } from '../../overview/health.ts';
 import { type Dependencies, externalCluster, selections, writeClusterStatus } from '../../resources/dependencies.ts';
 import type { Seen } from '../../resources/external-members/external-members.ts';
+import { Growth } from '../../resources/growth.ts';
 import { holderEnded } from '../../resources/lock.ts';
 import { findRelated } from '../../resources/related.ts';
 import { findFullest } from '../../resources/space.ts';
@@ -26,7 +27,6 @@ import {
   watch,
 } from '../../runtime/runtime-types.ts';
 import { findDueTime } from '../cluster/cluster-backups.ts';
-import { Growth } from '../cluster/growth.ts';
 import { clusterEvents, worthWriting } from '../cluster/shared-status.ts';
 import { externalStatus, isTwinRecorded, scaleEvent } from './external-status.ts';
 import { twinOf } from './twin.ts';

@@ -120,7 +120,10 @@ const archiving = (spec: object, archived = condition('ChangesArchived', 'True',
 const pod = 'raftsman-a';
 const well: State = { pod, objects: [cluster(), storeOf(), policy(100_000), compactionPolicy(0)] };
 const but = (...objects: readonly Live<KubeObject>[]): State => ({ pod, objects });
-const nearQuotaPolicy = { ...compactionPolicy(0), spec: { clusterName: 'c', keepSeconds: 60, nearQuota: {} } };
+const nearQuotaPolicy = {
+  ...compactionPolicy(0),
+  spec: { clusterName: 'c', keepSeconds: 60, schedule: '@daily', nearQuota: {} },
+};
 const away: State = { objects: [] };
 const etcdOf = (...up: readonly number[]): State => ({
   ...but(theirs(...up)),

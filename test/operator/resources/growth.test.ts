@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { type Forecast, Growth } from '../../../../src/operator/clusters/cluster/growth.ts';
-import { clusterDetails } from '../../../../src/operator/overview/cluster-details.ts';
-import { clusterLines } from '../../../../src/tools/plugin/cluster-lines.ts';
-import { clusterOf, formedStatus, now } from '../../resources/objects.ts';
+import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
+import { type Forecast, Growth } from '../../../src/operator/resources/growth.ts';
+import { clusterLines } from '../../../src/tools/plugin/cluster-lines.ts';
+import { clusterOf, formedStatus, now } from './objects.ts';
 
 /** What the plugin says after these minutes, with a quota of 1000. */
 function timeLeftAfter(minutes: number, sizeAt: (minute: number) => number): string | undefined {
