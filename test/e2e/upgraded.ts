@@ -132,7 +132,7 @@ export class Upgraded {
     this.#archivedSince = (await untilArchived(kubectl, name)).anyMomentSince;
   }
 
-  /** Restores the last write from the store alone: from a snapshot of the old version, and all changes since. */
+  /** Restores the last write from the store alone, whose changes must have no gap since before the upgrade. */
   async restoreChanges(): Promise<void> {
     const { kubectl, name: clusterName } = this.#cluster;
     const { revision, items } = await onCluster(kubectl, clusterName, readData);
