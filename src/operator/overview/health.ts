@@ -2,9 +2,10 @@
 
 import { type AnyCluster, hibernates, type RaftClusterStatus } from '../../api/cluster.ts';
 import { type Condition, findCondition, upTo } from '../../api/conditions.ts';
+import { findIgnoredInCluster, findIgnoredInPolicy, type IgnoredSetting } from '../../api/ignored-settings.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { findFailedProof } from '../../api/verification.ts';
-import { isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
+import { FLEET, isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut, splitOffCommand } from './cluster-state.ts';
 import { findMemberTrouble } from './member-troubles.ts';
 import { limitsMs, Patience } from './patience.ts';
@@ -55,11 +56,13 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const isOfSnapshot = ({ about }: Trouble) => about?.startsWith('RaftSnapshot/');
   const lesser = [
     ofSpace,
+    describeIgnored(cluster, findIgnoredInCluster(cluster)),
     ...ofRuns.filter((trouble) => !isOfSnapshot(trouble)),
     backups.trouble,
     findBadArchive(runs),
     ...ofRuns.filter(isOfSnapshot),
     ...policies.map((policy) => findPolicyTrouble(cluster, policy) ?? findChangesTrouble(cluster, policy, patience)),
+    ...policies.map((policy) => describeIgnored(policy, findIgnoredInPolicy(policy, cluster))),
   ];
   const found = [
     ofMembers,
@@ -110,6 +113,7 @@ export function changesHealth(before: Run, after: Run, now: number): boolean {
 /** The same for a policy. */
 export const changesProblem = (before: Policy, after: Policy): boolean =>
   before.spec.suspend !== after.spec.suspend ||
+  before.metadata.generation !== after.metadata.generation ||
   [findPolicyProblem, findChangesProblem].some((find) => find(before)?.reason !== find(after)?.reason);
 
 /** What the operator has concluded from an object that the caller does not see. */
@@ -169,6 +173,21 @@ function findSpecTroubles(cluster: AnyCluster, patience: Patience): Trouble[] {
     ...warning('Certificates are not in order', certificates, describe),
     ...warning('Users are not in order', users, describe),
   ];
+}
+
+function describeIgnored(object: AnyCluster | Policy, ignored: readonly IgnoredSetting[]): Trouble | undefined {
+  const [first] = ignored;
+  if (first === undefined || !isLasting(object)) return undefined;
+  // A policy that selects clusters writes the specs of its parts.
+  const named = { ...namedAs(object), name: object.metadata.labels?.[FLEET] ?? object.metadata.name };
+  const about = object.kind === 'RaftCluster' ? undefined : nameWithKind(object);
+  return {
+    isOutage: false,
+    title: `${about ? `Policy ${named.name}: ` : ''}${first.field} has no effect`,
+    message: ignored.map(({ field, why }) => `${field}: ${why}`).join('. '),
+    command: kubectlCommand('edit', object.kind, named),
+    ...(about && { about }),
+  };
 }
 
 function findRunTrouble(run: Run, patience: Patience): Trouble | undefined {
