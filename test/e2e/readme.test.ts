@@ -1,5 +1,5 @@
 /** Follows the README on a Kubernetes without Raftsman, with the chart of the work tree. */
-import { afterAll, beforeAll, test } from '@jest/globals';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { localChart, nameImages } from './anew.ts';
 import type { Kubectl } from './kubectl.ts';
 import { kubeconfig, localName, newNamespace, removeNamespace } from './namespace.ts';
@@ -25,3 +25,11 @@ test('the README leads from a clone to a cluster, a backup and a restored cluste
     reader.leave();
   }
 }, 900_000);
+
+test("the example in Helm's notes gives a ready cluster when it is pasted", async () => {
+  const reader = await Reader.of(kubeconfig());
+  await reader.type(`kubectl config set-context --current --namespace ${kubectl.namespace}`);
+  const notes = await reader.type('helm get notes raftsman --namespace raftsman-system');
+  const [pasted] = /^ *kubectl apply .*?\n\n/ms.exec(notes)!;
+  expect(await reader.type(pasted)).toContain('first condition met');
+});
