@@ -1,0 +1,153 @@
+/** Follows the manual from an installed operator to production, repairs wrong values, and then loses the whole region. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import type { Cluster } from '../../hack/kubernetes/cluster.ts';
+import { tool } from '../../hack/kubernetes/go-build.ts';
+import type { RaftSnapshot } from '../../src/api/snapshot.ts';
+import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
+import { patientClient } from '../etcd/client.ts';
+import { newFolder } from '../setup/folder.ts';
+import { until } from '../setup/until.ts';
+import { newKubernetes, registry } from './anew.ts';
+import { untilArchived } from './archiving.ts';
+import { differences, readData, writeData } from './data.ts';
+import { Kubectl } from './kubectl.ts';
+import { example, kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
+import { commandsOf, pageOf, Reader } from './pages.ts';
+import { newPluginUser } from './plugin-user.ts';
+import { onCluster, type Target } from './target.ts';
+import { localNode } from './theirs/local.ts';
+
+/** Twice `everySeconds`, and time for the copy. */
+const MAX_LOST_MS = 30_000;
+const regionPage = 'docs/recover/region.md';
+
+let kubectl: Kubectl;
+let firstBucket: S3Server | undefined;
+let secondBucket: S3Server;
+let secondRegion: Cluster | undefined;
+
+beforeAll(async () => {
+  const address = localNode(kubeconfig()).addresses.host;
+  firstBucket = await startS3({ address });
+  secondBucket = await startS3({ address });
+  kubectl = await newNamespace('e2e-production');
+});
+
+afterAll(async () => {
+  await secondRegion?.stop();
+  if (await kubectl.get('namespace', kubectl.namespace)) await removeNamespace(kubectl);
+  await Promise.all([firstBucket?.close(), secondBucket.close()]);
+});
+
+/** A reader who has put this bucket into the pages' commands and into production.yaml. */
+async function newReader({ kubeconfig, namespace }: Kubectl, { bucket, endpoint, credentials }: S3Server) {
+  const file = join(newFolder(), 'production.yaml');
+  const edits = {
+    'mycompany-backups': bucket,
+    '# endpoint: https://s3.example.com': `endpoint: ${endpoint}`,
+    '# forcePathStyle': 'forcePathStyle',
+  };
+  writeFileSync(file, example('production.yaml', edits));
+  const reader = await Reader.of(kubeconfig!, {
+    REGISTRY: registry,
+    NAMESPACE: namespace,
+    BUCKET: bucket,
+    PREFIX: 'raftsman',
+    REGION: 'us-east-1',
+    ENDPOINT: endpoint,
+    'ACCESS-KEY': credentials.accessKeyId,
+    'SECRET-KEY': credentials.secretAccessKey,
+    'examples/production.yaml': file,
+  });
+  await reader.type(`kubectl config set-context --current --namespace ${namespace}`);
+  return reader;
+}
+
+/** Writes five new keys a second. Returns when each revision was acknowledged. */
+async function writeSteadily({ url, tls }: Target, forMs: number) {
+  const client = patientClient({ endpoints: [url], tls });
+  const writes: { revision: number; at: number }[] = [];
+  try {
+    for (const end = Date.now() + forMs; Date.now() < end; await sleep(200)) {
+      const key = Buffer.from(`/orders/${writes.length}`);
+      const { header } = await until('a write', () => client.put({ key, value: key }));
+      writes.push({ revision: header!.revision, at: Date.now() });
+    }
+    return writes;
+  } finally {
+    client.close();
+  }
+}
+
+const report = (what: string, ms: number) => process.stderr.write(`${what}: ${(ms / 1000).toFixed(1)} s\n`);
+
+test('one Secret and one apply give a healthy cluster with continuous backup and a passed restore test', async () => {
+  const reader = await newReader(kubectl, firstBucket!);
+  const start = Date.now();
+  await reader.follow('docs/start/production.md', 'One file');
+  report('from the Secret to a passed restore test', Date.now() - start);
+
+  const snapshots = (await kubectl.list('raftsnapshots')) as unknown as RaftSnapshot[];
+  expect(snapshots.map(({ status }) => status?.verification?.mode)).toContain('Restore');
+  await untilArchived(kubectl, 'demo');
+  await kubectl.untilCondition('raftcompactionpolicy', 'demo', { type: 'Ready', status: 'True' }, 60_000);
+  expect((await kubectl.get('raftcluster', 'demo'))?.status?.['health']).toEqual({ state: 'Healthy' });
+});
+
+test.each([
+  ['docs/recover/README.md', 'before 14:03'],
+  ['docs/recover/keys.md', '10 minutes ago'],
+])('the command for wrong keys in %s resets a wrong value, and keeps a later write', async (page, moment) => {
+  const user = await newPluginUser(kubectl);
+  const written = await onCluster(kubectl, 'demo', (target) => writeData(target, '/shop', 100));
+  await until('the mistake', () => user.type('connect demo -- etcdctl put /shop/000001 wrong'));
+  await until('a later write', () => user.type(`connect demo -- etcdctl put /later ${page}`));
+
+  const [words] = /(?<=kubectl raftsman )restore [^`\n]*--prefix[^`\n]*/.exec(pageOf(page))!;
+  await user.answer(words.replace(moment, `revision ${written.revision}`), 'y');
+
+  const expected = new Map(written.expected).set('/later', Buffer.from(page).toString('hex'));
+  expect(differences(expected, (await onCluster(kubectl, 'demo', readData)).items)).toEqual([]);
+});
+
+test('after the loss of a region, a second Kubernetes has all but the last seconds, and backs up again', async () => {
+  await (await newReader(kubectl, secondBucket)).follow(regionPage, 'Prepare');
+  const writes = await onCluster(kubectl, 'demo', (target) => writeSteadily(target, 1.5 * MAX_LOST_MS));
+  // Copies are read from the first bucket, so a pod that ends in good order cannot save its last changes either.
+  const lostAt = Date.now();
+  await firstBucket!.close();
+  firstBucket = undefined;
+  const before = await onCluster(kubectl, 'demo', readData);
+  const removed = removeNamespace(kubectl);
+  removed.catch(() => {});
+  secondRegion = await newKubernetes();
+  await removed;
+
+  const { namespace } = kubectl;
+  const there = new Kubectl({ kubectl: await tool('kubectl'), kubeconfig: secondRegion.kubeconfig, namespace });
+  const reader = await newReader(there, secondBucket);
+  const bucketPage = 'docs/recover/only-the-bucket.md';
+  const start = Date.now();
+  await reader.follow(bucketPage, '1. Install the operator');
+  // The second block is for encrypted archives.
+  await reader.type(commandsOf(pageOf(bucketPage), '2. Create the store')[0]!);
+  await reader.follow(bucketPage, '3. List the snapshots');
+  const [restore] = commandsOf(pageOf(regionPage), 'Restore');
+  await (await newPluginUser(there)).type(restore!.replace('kubectl raftsman ', '').trim());
+  report('RTO, from helm install to the restored cluster', Date.now() - start);
+
+  const { items } = await onCluster(there, 'demo', readData);
+  const reached = Math.max(...items.map(({ modRevision }) => modRevision));
+  expect(items).toEqual(before.items.filter(({ modRevision }) => modRevision <= reached));
+  const lostMs = lostAt - (writes.find(({ revision }) => revision > reached)?.at ?? lostAt);
+  report(`RPO, with ${items.length} keys restored`, lostMs);
+  expect(lostMs).toBeLessThan(MAX_LOST_MS);
+
+  await reader.follow(regionPage, 'Back up again');
+  await untilArchived(there, 'demo');
+  await there.run(['wait', 'raftcluster/demo', '--for=jsonpath={.status.health.state}=Healthy', '--timeout=5m']);
+  expect((await until('the data', () => onCluster(there, 'demo', readData))).items).toEqual(items);
+});
