@@ -1,5 +1,6 @@
 /** Types the README's commands that come after the install, and compares the restored data. */
 import { expect } from '@jest/globals';
+import { until } from '../setup/until.ts';
 import { differences, readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
 import { commandsOf, pageOf, type Reader } from './pages.ts';
@@ -9,11 +10,18 @@ export async function followReadme(reader: Reader, kubectl: Kubectl): Promise<vo
   await reader.type(`kubectl config set-context --current --namespace ${kubectl.namespace}`);
   const [, story, ...more] = commandsOf(pageOf('README.md'), 'Install it');
   expect(more).toEqual([]);
-  const [created, rest] = story!.split(/^(?=kubectl apply -f examples\/store)/m);
-  await reader.type(created!);
+  const type = (block: string) => reader.type(`HOME=$PWD\nPATH=~/.local/bin:$PATH\n${block}`);
+  await type(commandsOf(pageOf('docs/reference/plugin.md'), 'Installing it')[0]!);
+  const [create, put, restore] = story!.split(/^(.* etcdctl put .*\n)/m);
+  await type(create!);
+  // A busy machine can cost a cluster its leader at any moment. A reader would then repeat the write.
+  await until('the first key', () => type(put!));
   const written = await onCluster(kubectl, 'demo', (target) => writeData(target, 'readme', 300));
-  const said = await reader.type(rest!);
-  for (const name of ['demo', 'demo-restored']) expect(said).toMatch(new RegExp(`^${name} +True +3/3 `, 'm'));
+  expect(await type(restore!)).toContain(/^```text\n(.*?)^```/ms.exec(pageOf('README.md'))![1]);
+  const listed = await type('kubectl get raftclusters');
+  for (const name of ['demo', 'demo-restored'])
+    expect(listed).toMatch(new RegExp(`^${name} +True +3/3 .*Healthy`, 'm'));
+  const expected = new Map(written.expected).set('/shop/apples', Buffer.from('3').toString('hex'));
   const restored = await onCluster(kubectl, 'demo-restored', readData);
-  expect(differences(written.expected, restored.items)).toEqual([]);
+  expect(differences(expected, restored.items)).toEqual([]);
 }

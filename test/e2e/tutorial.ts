@@ -32,7 +32,8 @@ export async function followTutorial(reader: Reader): Promise<void> {
     const [mistake, look] = step('5. Delete by mistake');
     await until('the mistake', () => type(mistake!));
     const damaged = await onCluster(kubectl, 'demo', readData);
-    expect(differences(written.expected, damaged.items)).toEqual([]);
+    const expected = new Map(written.expected).set('/orders/1', Buffer.from('paid').toString('hex'));
+    expect(differences(expected, damaged.items)).toEqual([]);
     const shop = { '/shop/apples': '3', '/shop/pears': '5', '/shop/plums': '8' };
     const changes = await type(look!);
     for (const key of Object.keys(shop)) expect(changes).toMatch(new RegExp(` delete +${key}$`, 'm'));
@@ -43,10 +44,11 @@ export async function followTutorial(reader: Reader): Promise<void> {
     const asked = await type(`printf 'y\\n' | script -qec 'bash -eu undo.sh' /dev/null`);
     expect(asked).toMatch(/members'\s+history.*\[y\/N\]/s);
     expect(await type(read!)).toBe(/^```text\n(.*?)^```/ms.exec(page)![1]);
-    const expected = new Map(written.expected);
     for (const [key, value] of Object.entries(shop)) expected.set(key, Buffer.from(value).toString('hex'));
     const restored = await onCluster(kubectl, 'demo', readData);
     expect(differences(expected, restored.items)).toEqual([]);
+    // One transaction: a restore of the whole cluster would raise the revision by a billion.
+    expect(restored.revision).toBe(damaged.revision + 1);
 
     await type(step('7. Clean up')[0]!);
     expect(await kubectl.list('raftclusters')).toEqual([]);
