@@ -194,7 +194,7 @@ With CLUSTER alone, it lists what was deleted.`,
   ui: {
     takes: '',
     words: [0, 0],
-    help: 'open the page in a browser',
+    help: 'open the web UI in a browser',
     flags: ['port', 'account', 'operator', 'no-browser'],
   },
   'support-bundle': { takes: 'CLUSTER', words: [1, 1], help: 'collect what a bug report needs', flags: ['file'] },

@@ -72,7 +72,7 @@ async function tryProxy({ transport, signal }: Session, operator: Named): Promis
     signal.throwIfAborted();
     if (isForbidden(error))
       throw new Failure(
-        `you may not use the proxy to the page's Service. To see your own namespace, ask for the RoleBinding below, and name a ServiceAccount of that namespace in --account. ${describeWideRole(operator)}`,
+        `you may not use the proxy to the web UI's Service. To see your own namespace, ask for the RoleBinding below, and name a ServiceAccount of that namespace in --account. ${describeWideRole(operator)}`,
         formatBinding(namespace, `${name}-page-narrow`),
       );
     if (isNotFound(error))
@@ -120,7 +120,7 @@ async function openForward(session: Session, { namespace, name }: Named, signal:
     });
     return transport.relay;
   };
-  session.screen.tell('The API server does not reach the operator, so the page comes through a port-forward.');
+  session.screen.tell('The API server does not reach the operator, so the web UI comes through a port-forward.');
   current = open();
   await current.catch((error) => {
     if (!(error instanceof Failure)) throw error;
@@ -164,7 +164,7 @@ async function serve(session: Session, port: number, get: (path: string) => Prom
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}${root}/`;
   if (flags.output) screen.item({ url }, flags.output);
   else screen.print([url]);
-  screen.tell('The page is at this address until you press Ctrl-C.');
+  screen.tell('The web UI is at this address until you press Ctrl-C.');
   if (screen.isTerminal && !flags['no-browser'])
     spawn(process.platform === 'darwin' ? 'open' : 'xdg-open', [url], { stdio: 'ignore', detached: true })
       .on('error', () => {})
