@@ -28,6 +28,8 @@ const unused = [
   'undici/index',
   '@kubernetes/client-node/dist/gen/models/\\w+',
   '@grpc/proto-loader/build/src/index',
+  // Members have a server of their own.
+  '@grpc/grpc-js/build/src/server(-credentials|-interceptors)?',
 ];
 const fewerModules = {
   name: 'fewer-modules',
@@ -92,6 +94,11 @@ const plugin = build({
   ...forNode,
   entryPoints: ['src/tools/plugin/one-file.ts'],
   outfile: pluginFile,
+  // It opens a store only with the store's Secret, and never with an identity of its machine.
+  external: [
+    '@aws-sdk/nested-clients',
+    ...['ini', 'process', 'sso', 'web-identity'].map((one) => `@aws-sdk/credential-provider-${one}`),
+  ],
   minifyIdentifiers: true,
   target: 'node20',
   // A file without an ending is CommonJS or an ES module, as a package.json above it says. This code runs as both.

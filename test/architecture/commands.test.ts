@@ -53,11 +53,11 @@ const unchecked: Readonly<Record<string, string>> = {
 
 /** Kinds of Kubernetes, cert-manager and Kamaji, as the pages name them. */
 const otherKinds =
-  'statefulset secret secrets configmap pvc pod pods pdb service services serviceaccount leases deployment namespace certificate crd datastore rolebinding'.split(
+  'node statefulset secret secrets configmap pvc pod pods pdb service services serviceaccount leases deployment namespace certificate crd datastore rolebinding'.split(
     ' ',
   );
 const kubectlVerbs =
-  'annotate apply config cp create delete describe edit exec explain get label logs patch port-forward replace rollout scale wait'.split(
+  'annotate apply config cordon cp create delete describe edit exec explain get label logs patch port-forward replace rollout scale wait'.split(
     ' ',
   );
 

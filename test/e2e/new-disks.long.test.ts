@@ -83,7 +83,6 @@ test.each([1, 3])('clusters of %i change class and size after a snapshot, and cl
         patienceMs,
       );
       const shown = await user.type(`status ${cluster.name}`);
-      process.stderr.write(shown);
       expect(shown).toMatch(/old\s+disk/);
       await untilDisks(cluster, size);
     });
@@ -92,13 +91,6 @@ test.each([1, 3])('clusters of %i change class and size after a snapshot, and cl
     );
     await kubectl.run(['delete', 'raftsnapshotpolicy', `--field-selector=spec.clusterName=${cluster.name}`]);
     process.stderr.write(`${type}, ${size}: the longest write took ${waitMs} ms\n`);
-    process.stderr.write(
-      await kubectl.run([
-        'get',
-        'events',
-        `--field-selector=involvedObject.kind=RaftCluster,involvedObject.name=${cluster.name}`,
-      ]),
-    );
   };
   await Promise.all(engines.map(tell));
 });

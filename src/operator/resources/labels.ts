@@ -66,7 +66,7 @@ export const LEADER = 'raftsman.dev/leader';
 export const REPLACE = 'raftsman.dev/replace-';
 /** Set by users on a RaftCluster, to "true": members get new disks without an extra member beside them. */
 export const NO_EXTRA_MEMBER = 'raftsman.dev/no-extra-member';
-/** On disks: a change of `spec.storage` has outdated it (outdated-disks.ts). */
+/** On disks: a change of `spec.storage` has outdated it. */
 export const OUTDATED = 'raftsman.dev/outdated';
 /** On the disk of the extra member: it is deleted once that member has left. */
 export const EXTRA = 'raftsman.dev/extra';

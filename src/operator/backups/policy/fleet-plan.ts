@@ -8,7 +8,7 @@ import { maxPolicyName } from '../../../api/scheduled.ts';
 import { selects } from '../../../api/selector.ts';
 import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
 import { sumUpChanges } from '../../changes/fleet-changes.ts';
-import { troubleOf } from '../../clusters/cluster/cluster-backups.ts';
+import { troubleOf } from '../../resources/cluster-backups.ts';
 import { CLUSTER, FLEET, MANAGED_BY, PROOF, SKIP_SNAPSHOTS } from '../../resources/labels.ts';
 import { counted } from '../../resources/units.ts';
 import { same } from '../../runtime/manifests.ts';

@@ -27,6 +27,7 @@ import {
 } from '../../../kube/kinds.ts';
 import { type Key, type KubeObject, keyOf, type Manifest, type ResourceType, refOf } from '../../../kube/objects.ts';
 import { changesHealth, changesProblem } from '../../overview/health.ts';
+import { troubleOf } from '../../resources/cluster-backups.ts';
 import { byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { CLUSTER, CONFIRMED, isMember } from '../../resources/labels.ts';
 import { PodRefusals, shortOfPods } from '../../resources/refused-pods.ts';
@@ -44,7 +45,6 @@ import {
 } from '../../runtime/runtime-types.ts';
 import { WakeUps } from '../../runtime/wake-ups.ts';
 import { writeStatus } from '../../runtime/writes.ts';
-import { troubleOf } from './cluster-backups.ts';
 import type { ClusterObserved, Part } from './cluster-observe.ts';
 import { ClusterMemory, observe, partsOf } from './cluster-observe.ts';
 import { type ClusterAction, planCluster } from './cluster-plan.ts';

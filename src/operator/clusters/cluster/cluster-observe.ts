@@ -42,8 +42,7 @@ import type { LastHeard, MemberPolls, Postponed } from './members/ask-members.ts
 import { type MemberView, type MemberViews, statusesIn } from './members/cluster-members.ts';
 import { STEP_RETRY_MS } from './members/membership.ts';
 import type { ClusterObjects } from './objects/cluster-objects.ts';
-import { bornWith, classesToGrow, isUnbound } from './objects/disks.ts';
-import { getsNewDisks } from './objects/outdated-disks.ts';
+import { bornWith, classesToGrow, getsNewDisks, isUnbound } from './objects/disks.ts';
 import type { Pace } from './updates/operator-update.ts';
 
 export type Part = keyof ClusterObjects;

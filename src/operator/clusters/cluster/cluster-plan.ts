@@ -29,8 +29,7 @@ import { WAKES_MS } from './members/quorum.ts';
 import type { ClusterInput } from './objects/cluster-objects.ts';
 import { type ClusterObjects, clusterObjects } from './objects/cluster-objects.ts';
 import { isDisk } from './objects/cluster-ownership.ts';
-import { bornWith, isUnbound } from './objects/disks.ts';
-import { findOutdatedMark } from './objects/outdated-disks.ts';
+import { bornWith, findOutdatedMark, isUnbound } from './objects/disks.ts';
 import { clusterEvents, type StatusReport, worthWriting } from './shared-status.ts';
 import type { OperatorUpdate } from './updates/operator-update.ts';
 

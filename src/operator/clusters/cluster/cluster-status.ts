@@ -13,10 +13,10 @@ import { knowsLeader, type Member, quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { backedUp, findDueTime, lastSnapshot, nextSnapshot } from '../../resources/cluster-backups.ts';
 import { lineageOn, memberSelector, RESTORE_REVISION } from '../../resources/labels.ts';
 import { podReady } from '../../resources/pods.ts';
 import type { CertificatesReport } from '../../resources/tls-state.ts';
-import { backedUp, findDueTime, lastSnapshot, nextSnapshot } from './cluster-backups.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked, Waiting } from './cluster-step.ts';
 import { isPrepared, type MemberObserved } from './members/cluster-members.ts';
@@ -186,7 +186,11 @@ function chooseState(member: MemberObserved, obstacle: MemberStatus['obstacle'],
 function hasJustJoined({ name, ready, state, late }: MemberObserved, { observed, voters }: StatusInput): boolean {
   if (ready || !voters?.includes(name)) return false;
   const before = observed.cluster.status?.members?.find((member) => member.name === name);
-  return state === 'Learning' || ((state === 'Serving' || late === true) && before?.state === 'Learning');
+  // A small member can learn and vote between two writes of the status.
+  const { type, member } = observed.cluster.status?.operation ?? {};
+  const wasJoining =
+    before?.state === 'Learning' || (member === name && (type === 'ReplaceMember' || type === 'ScaleUp'));
+  return state === 'Learning' || ((state === 'Serving' || late === true) && wasJoining);
 }
 
 type ConditionBody = Omit<Observation, 'type'>;

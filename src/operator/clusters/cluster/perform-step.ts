@@ -30,7 +30,7 @@ import {
 } from './members/ask-members.ts';
 import { leadsAlone } from './members/cluster-members.ts';
 import { type Held, heldOn, markFor, strangersIn, strangerWords } from './members/listed-members.ts';
-import { isDueToGo } from './objects/outdated-disks.ts';
+import { isDueToGo } from './objects/disks.ts';
 
 /** `already`: there was nothing left to do. */
 export type StepOutcome = 'done' | 'already' | Postponed;

@@ -13,6 +13,7 @@ import type { MemberStatus } from '../../../engines/engine.ts';
 import { isConflict } from '../../../kube/errors.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type ResourceType, refOf } from '../../../kube/objects.ts';
 import { changesHealth, changesProblem, recordHealth } from '../../overview/health.ts';
+import { findDueTime } from '../../resources/cluster-backups.ts';
 import { type Dependencies, externalCluster, selections, writeClusterStatus } from '../../resources/dependencies.ts';
 import type { Seen } from '../../resources/external-members/external-members.ts';
 import { Growth } from '../../resources/growth.ts';
@@ -26,7 +27,6 @@ import {
   type Watch,
   watch,
 } from '../../runtime/runtime-types.ts';
-import { findDueTime } from '../cluster/cluster-backups.ts';
 import { clusterEvents, worthWriting } from '../cluster/shared-status.ts';
 import { externalStatus, isTwinRecorded, scaleEvent } from './external-status.ts';
 import { twinOf } from './twin.ts';

@@ -15,11 +15,11 @@ import { knowsLeader } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { backedUp, lastSnapshot, nextSnapshot } from '../../resources/cluster-backups.ts';
 import type { ExternalMember, Seen } from '../../resources/external-members/external-members.ts';
 import { foreignLock } from '../../resources/lock.ts';
 import { findQuota } from '../../resources/space.ts';
 import { warning } from '../../runtime/event-words.ts';
-import { backedUp, lastSnapshot, nextSnapshot } from '../cluster/cluster-backups.ts';
 import { alarmsOf, type Cures, leadership, roleOf, SEE_READY, type StatusReport } from '../cluster/shared-status.ts';
 import { certificatesOf, endsSoon, stamp } from '../tls/inspect-secret.ts';
 

@@ -7,12 +7,20 @@ import { quantity } from '../../../../kube/quantity.ts';
 import { lastLineageOf } from '../../../resources/kept-aside.ts';
 import { CONFIRMED, EXTRA, NO_EXTRA_MEMBER, REPLACE } from '../../../resources/labels.ts';
 import { foreignLock } from '../../../resources/lock.ts';
+import { planSnapshotFirst } from '../../../resources/snapshot-first.ts';
 import { inUnits } from '../../../resources/units.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import type { Waiting, Work } from '../cluster-step.ts';
-import { bornWith, CLASS_RECHECK_MS, requestOf } from '../objects/disks.ts';
-import { hasStorageChanged, isAboveSpec, isDueToGo, isOrderedAway, readOrders } from '../objects/outdated-disks.ts';
-import { planSnapshotFirst } from '../updates/snapshot-first.ts';
+import {
+  bornWith,
+  CLASS_RECHECK_MS,
+  hasStorageChanged,
+  isAboveSpec,
+  isDueToGo,
+  isOrderedAway,
+  readOrders,
+  requestOf,
+} from '../objects/disks.ts';
 import { heldOn, type ListedMember, type MemberGoal, serves } from './listed-members.ts';
 import { isHopeless, isStuck } from './quorum.ts';
 

@@ -2,8 +2,8 @@
 import type { EngineProfile } from '../../../../engines/profile.ts';
 import { orderedVersion } from '../../../../engines/versions.ts';
 import { BEFORE_VERSION } from '../../../resources/labels.ts';
+import { planSnapshotFirst, type SnapshotFirst, type SnapshotInput } from '../../../resources/snapshot-first.ts';
 import type { Waiting } from '../cluster-step.ts';
-import { planSnapshotFirst, type SnapshotFirst, type SnapshotInput } from './snapshot-first.ts';
 
 /** What is known of one member's version. */
 export interface MemberVersion {

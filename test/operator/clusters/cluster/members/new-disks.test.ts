@@ -105,3 +105,11 @@ test('disks are marked before the StatefulSet goes, which alone shows the change
   );
   expect(marks).toEqual(['class', 'class', null, 'renewStatefulSet']);
 });
+
+test('one of two that votes before its pod is ready is no lost majority', () => {
+  const status = { operation: { type: 'ReplaceMember', member: 'c-0' }, members: [{ name: 'c-0', state: 'Starting' }] };
+  const actions = actionsOf(observe({ disks: 'new new+', replicas: 1, leader: 1, unready: 0, status }));
+  const { conditions } = actions.find((one) => one.kind === 'status')!.status;
+  expect(conditions).toContainEqual(expect.objectContaining({ type: 'Available', status: 'True' }));
+  expect(conditions).toContainEqual(expect.objectContaining({ type: 'Degraded', status: 'False' }));
+});

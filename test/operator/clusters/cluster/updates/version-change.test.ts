@@ -2,12 +2,12 @@ import { describe, expect, test } from '@jest/globals';
 import { maxRunName } from '../../../../../src/api/snapshot.ts';
 import { embeddedProfile } from '../../../../../src/engines/embedded/embedded-profile.ts';
 import { etcdProfile } from '../../../../../src/engines/etcd/etcd-profile.ts';
-import { snapshotName } from '../../../../../src/operator/clusters/cluster/updates/snapshot-first.ts';
 import {
   type MemberVersion,
   planVersion,
   type VersionInput,
 } from '../../../../../src/operator/clusters/cluster/updates/version-change.ts';
+import { snapshotName } from '../../../../../src/operator/resources/snapshot-first.ts';
 import { clusterOf, condition, formedStatus, policyOf, settings, snapshotOf } from '../../../resources/objects.ts';
 
 interface Scene extends Partial<Omit<VersionInput, 'members' | 'cluster' | 'image'>> {

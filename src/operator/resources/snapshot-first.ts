@@ -1,13 +1,12 @@
 /** The snapshot that comes before a change of all members. Pure. */
-import type { RaftCluster } from '../../../../api/cluster.ts';
-import { findCondition, isTrue } from '../../../../api/conditions.ts';
-import { apiVersion } from '../../../../api/meta.ts';
-import type { RaftSnapshotPolicy } from '../../../../api/policy.ts';
-import { maxRunName, type RaftSnapshot } from '../../../../api/snapshot.ts';
-import type { Live, Manifest } from '../../../../kube/objects.ts';
-import { CLUSTER, type Labels, MANAGED_BY } from '../../../resources/labels.ts';
-import { hashOf } from '../../../runtime/manifests.ts';
-import type { Waiting } from '../cluster-step.ts';
+import type { RaftCluster } from '../../api/cluster.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import { apiVersion } from '../../api/meta.ts';
+import type { RaftSnapshotPolicy } from '../../api/policy.ts';
+import { maxRunName, type RaftSnapshot } from '../../api/snapshot.ts';
+import type { Live, Manifest } from '../../kube/objects.ts';
+import { hashOf } from '../runtime/manifests.ts';
+import { CLUSTER, type Labels, MANAGED_BY } from './labels.ts';
 
 export interface SnapshotInput {
   readonly cluster: Live<RaftCluster>;
@@ -34,7 +33,7 @@ export type SnapshotFirst =
   | { readonly kind: 'free'; readonly note?: string }
   /** The snapshot is created now, or is underway. */
   | { readonly kind: 'snapshot'; readonly message: string; readonly make?: Manifest }
-  | { readonly kind: 'failed'; readonly waiting: Waiting };
+  | { readonly kind: 'failed'; readonly waiting: { readonly reason: string; readonly message: string } };
 
 /**
  * One snapshot for each change that is tried. The name follows from the change, so that each reconcile finds the same one. Once

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import type { RaftClusterStatus } from '../../../../src/api/cluster.ts';
-import { backedUp, lastSnapshot } from '../../../../src/operator/clusters/cluster/cluster-backups.ts';
-import { clusterOf, condition, formedStatus, now, policyOf, snapshotOf } from '../../resources/objects.ts';
+import type { RaftClusterStatus } from '../../../src/api/cluster.ts';
+import { backedUp, lastSnapshot } from '../../../src/operator/resources/cluster-backups.ts';
+import { clusterOf, condition, formedStatus, now, policyOf, snapshotOf } from './objects.ts';
 
 function taken(name: string, clusterId: string, revision: number, time: string) {
   const conditions = [condition('Complete', 'True', 'Succeeded')];

@@ -1,11 +1,11 @@
 /** What a RaftCluster's status says of its snapshots, and of the policies that take them. Pure. */
-import type { AnyCluster, RaftClusterStatus } from '../../../api/cluster.ts';
-import { findCondition, isTrue, type Observation, timestamp } from '../../../api/conditions.ts';
-import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
-import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { givenUpBy, restoresOf } from '../../../base/given-up.ts';
-import type { Live } from '../../../kube/objects.ts';
-import { latestDue, nextAfter, readSchedule, ScheduleError } from '../../schedule/index.ts';
+import type { AnyCluster, RaftClusterStatus } from '../../api/cluster.ts';
+import { findCondition, isTrue, type Observation, timestamp } from '../../api/conditions.ts';
+import type { RaftSnapshotPolicy } from '../../api/policy.ts';
+import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { givenUpBy, restoresOf } from '../../base/given-up.ts';
+import type { Live } from '../../kube/objects.ts';
+import { latestDue, nextAfter, readSchedule, ScheduleError } from '../schedule/index.ts';
 
 interface Observed {
   readonly cluster: Live<AnyCluster>;
