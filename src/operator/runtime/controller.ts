@@ -3,17 +3,17 @@ import { ApiError, isConflict, namespaceEnds } from '../../kube/errors.ts';
 import { othersTurn } from '../../kube/event-loop.ts';
 import type { Key, KubeObject, Live } from '../../kube/objects.ts';
 import { keyOf } from '../../kube/objects.ts';
-import type { Clock } from './clock.ts';
 import type { RuntimeMetrics } from './metrics.ts';
 import { createQueue, type WorkQueue } from './queue.ts';
 import { exponential } from './rate-limiter.ts';
 import type { Cache, ControllerDefinition, Watch } from './runtime-types.ts';
+import type { WallClock } from './wall-clock.ts';
 
 export interface ControllerOptions {
   readonly definition: ControllerDefinition;
   readonly own: Cache<KubeObject>;
   readonly watched: readonly { readonly watch: Watch; readonly cache: Cache<KubeObject> }[];
-  readonly clock: Clock;
+  readonly clock: WallClock;
   readonly log: Log;
   readonly metrics: RuntimeMetrics;
 }
@@ -44,6 +44,12 @@ export function createController(options: ControllerOptions): Controller {
     waited: (milliseconds) => metrics.queueSeconds.observe(labels, milliseconds / 1000),
   });
 
+  /** By the wall clock. */
+  const dueTimes = new Map<Key, number>();
+  const wakeDue = (): void => {
+    for (const [key, time] of dueTimes) if (time <= clock.now()) queue.add(key);
+  };
+
   /** Numbers the reconciles, so that the log can tell two of the same object apart. */
   let reconciles = 0;
   const reconcile = async (key: Key, cancel: AbortSignal): Promise<void> => {
@@ -52,10 +58,12 @@ export function createController(options: ControllerOptions): Controller {
     metrics.reconcilesActive.inc(labels);
     try {
       const now = clock.now();
+      dueTimes.delete(key);
       const result = await definition.reconcile(key, { log: lookLog, clock, now, signal: cancel });
       queue.forget(key);
       const again = result?.requeueAfterMs;
       if (again !== undefined) queue.addAfter(key, again);
+      if (again !== undefined && definition.followsWallClock) dueTimes.set(key, now + again);
       metrics.reconciles.inc({ controller: name, result: again === undefined ? 'success' : 'requeue' });
     } catch (error) {
       metrics.reconciles.inc({ controller: name, result: 'error' });
@@ -131,6 +139,7 @@ export function createController(options: ControllerOptions): Controller {
         }),
       );
     }
+    if (definition.followsWallClock && clock.everyMinute) ends.push(clock.everyMinute(wakeDue));
     return ends;
   };
 

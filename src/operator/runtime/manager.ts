@@ -5,15 +5,16 @@ import { createElection, type Election } from '../../kube/leader-election.ts';
 import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import { createReflector, type Reflector } from '../../kube/reflector.ts';
 import { createCache, type FilledCache, severalIn } from './cache.ts';
-import { type Clock, pause, systemClock } from './clock.ts';
+import { pause, systemClock } from './clock.ts';
 import { type Controller, createController } from './controller.ts';
 import { createMetrics } from './metrics.ts';
 import type { CacheOptions, ControllerDefinition, LeaderOptions, Manager, Runnable } from './runtime-types.ts';
+import type { WallClock } from './wall-clock.ts';
 
 export interface ManagerOptions {
   readonly client: KubeClient;
   readonly log: Log;
-  readonly clock?: Clock;
+  readonly clock?: WallClock;
   readonly random?: () => number;
   /** Without it this process always leads. */
   readonly leader?: LeaderOptions;

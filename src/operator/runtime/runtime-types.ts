@@ -86,6 +86,8 @@ export interface ControllerDefinition<T extends KubeObject = KubeObject> {
   readonly workers?: number;
   /** How long a key rests after a reconcile before changes cause the next one, in milliseconds. Default: 100. */
   readonly restMs?: number;
+  /** Its requeues are times of a schedule. They also come when the clock was set, or the machine has slept. */
+  readonly followsWallClock?: boolean;
   /**
    * Makes the world as the object says. The key's object may be gone. An error is counted, logged and tried again with exponential delay,
    * from 5 ms to 1000 s; an ApiError's `retryAfterMs` is honoured.

@@ -44,13 +44,13 @@ import { UnknownFieldsReporter } from '../resources/unknown-fields-reporter.ts';
 import { UsersState } from '../resources/users-state.ts';
 import { recoveryController } from '../restores/recovery/recovery-controller.ts';
 import { restoreController } from '../restores/restore-controller.ts';
-import { type Clock, systemClock } from '../runtime/clock.ts';
 import { createManager, type StartedManager } from '../runtime/manager.ts';
 import { NamespaceGate } from '../runtime/namespace-gate.ts';
 import { predecessorEnded } from '../runtime/predecessor.ts';
 import { measureProcess } from '../runtime/process-metrics.ts';
 import { createResponsibility, type Patience } from '../runtime/responsibility.ts';
 import type { ControllerDefinition, LeaderOptions } from '../runtime/runtime-types.ts';
+import { type WallClock, wallClock } from '../runtime/wall-clock.ts';
 import { type MetricsSource, registerMetrics } from './metrics/metrics.ts';
 import {
   CLUSTERS_AT_ONCE,
@@ -84,7 +84,7 @@ export interface OperatorOptions {
   readonly listening?: (url: string) => void;
   /** Serves the page at that address too. */
   readonly page?: PageSettings;
-  readonly clock?: Clock;
+  readonly clock?: WallClock;
   /** Chance from 0 up to 1, for the pauses between tries; for tests. */
   readonly random?: () => number;
   /** Opens the engine that calls members of this type; for tests. */
@@ -102,7 +102,7 @@ export interface Operator {
 }
 
 export async function createOperator(options: OperatorOptions): Promise<Operator> {
-  const { log, clock = systemClock, random, engine: open = openEngine, namespace, workers = 4 } = options;
+  const { log, clock = wallClock, random, engine: open = openEngine, namespace, workers = 4 } = options;
   const { operator = 'raftsman' } = options.settings;
   const others = () =>
     (responsibility?.elsewhere() ?? []).map(([where, acts]) => ({ where: where || 'all namespaces', acts }));

@@ -33,7 +33,14 @@ const secret = (name: string, owner: string, version = 1): Live<Secret> => ({
 });
 
 function setUp(definition: Partial<ControllerDefinition<ConfigMap>>, watch?: Partial<Watch<Secret>>) {
-  const clock = manualClock();
+  const ticks = new Set<() => void>();
+  const clock = Object.assign(manualClock(), {
+    ticks,
+    everyMinute(tick: () => void) {
+      ticks.add(tick);
+      return () => ticks.delete(tick);
+    },
+  });
   const own = createCache(configMaps);
   const others = createCache(secrets);
   const lines: string[] = [];
@@ -83,6 +90,28 @@ function setUp(definition: Partial<ControllerDefinition<ConfigMap>>, watch?: Par
 }
 
 describe('controller', () => {
+  test('after the clock was set, the next minute wakes what is due by it, and nothing else', async () => {
+    const { clock, own, calls, run, stop } = setUp({
+      followsWallClock: true,
+      async reconcile(key): Promise<{ requeueAfterMs: number }> {
+        calls.push(key);
+        return { requeueAfterMs: key === 'ns/soon' ? 300_000 : 600_000 };
+      },
+    });
+    own.replace([configMap('soon'), configMap('later')]);
+    run();
+    await clock.advance(1_000);
+    clock.setWall(clock.now() + 400_000);
+    for (let minutes = 0; minutes < 2; minutes++) {
+      for (const tick of clock.ticks) tick();
+      await clock.advance(60_000);
+    }
+    expect(calls).toEqual(['ns/soon', 'ns/later', 'ns/soon']);
+    stop.abort();
+    await clock.advance(0);
+    expect(clock.ticks.size).toBe(0);
+  });
+
   test('begins with every existing object, and each change queues its key', async () => {
     const t = setUp({});
     t.own.replace([configMap('a'), configMap('b')], false);

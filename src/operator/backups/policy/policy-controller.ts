@@ -264,6 +264,7 @@ export function policyController<P extends ScheduledPolicy, R extends ScheduledR
     selector: own,
     watches: [ofPolicy, ...options.watches],
     workers: deps.workers,
+    followsWallClock: true,
     reconcile,
   };
 }

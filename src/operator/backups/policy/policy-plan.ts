@@ -21,7 +21,7 @@ import { hasSlept, no, policyStatus, type Trouble, type Verdict, yes } from './p
 import type { ExtraRun, PolicyAction, PolicyObserved, PolicyPlan, RunKind, Step } from './policy-types.ts';
 import { retire } from './retire-runs.ts';
 
-/** A timer does not notice that the clock was set, or that the machine was asleep. */
+/** Only a reconcile notices that the clock was set back, and corrects the next time in the status. */
 const LOOK_AGAIN_MS = 600_000;
 /** People would not read more names. */
 const MOST_NAMED = 10;
