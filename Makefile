@@ -36,6 +36,8 @@ DEBIAN ?=
 URL ?=
 # The test files of `test-stalled`: parts of their paths
 FILE ?=
+# Which part of `test-all` runs
+PART ?= 1/1
 # Jest's own arguments, such as ARGS='-t "HR-12"' or ARGS=test/member/raft
 ARGS ?=
 
@@ -46,7 +48,7 @@ $(INSTALLED): package.json package-lock.json
 	@command -v npm >/dev/null || { echo "make: npm is not on this machine: install Node.js (any version; the project brings its own Node 26)" >&2; exit 1; }
 	@echo "installing the project's packages (npm ci)"
 	@# Go modules come meanwhile, unless there is nothing to compile: Kubernetes comes ready built where there is a conda.
-	@if command -v go >/dev/null && ! { [ -n "$(filter release demo cluster-up test test-stories test-stalled,$(MAKECMDGOALS))" ] && command -v micromamba mamba conda >/dev/null; }; then (for folder in hack/kubernetes/build* test/stress/torture/porcupine; do (cd $$folder && GOFLAGS=-mod=readonly GOTOOLCHAIN=local go list -deps ./... tool); done >/dev/null 2>&1 &) fi
+	@if command -v go >/dev/null && ! { [ -n "$(filter release demo cluster-up test test-processes test-stories test-stalled,$(MAKECMDGOALS))" ] && command -v micromamba mamba conda >/dev/null; }; then (for folder in hack/kubernetes/build* test/stress/torture/porcupine; do (cd $$folder && GOFLAGS=-mod=readonly GOTOOLCHAIN=local go list -deps ./... tool); done >/dev/null 2>&1 &) fi
 	@npm ci --silent --no-fund --no-audit
 	@touch $@
 
@@ -56,22 +58,25 @@ demo: $(INSTALLED) ## The whole story on a real Kubernetes, in two minutes: clus
 down: $(INSTALLED) ## Remove all that `demo` and `cluster-up` made (with CONTEXT=name: what the demo made in your own cluster)
 	@$(if $(CONTEXT),$(RUN) hack/demo/demo.ts --context $(CONTEXT) --down,$(RUN) hack/kubernetes/main.ts down --name $(CLUSTER))
 
-test: lint ## Lint and the quick tests: units, members, peers, controllers, simulations. Leaves out what this machine cannot run, and says so
+test: lint ## Lint and the quick tests: units, and a few real members, controllers and simulations. Leaves out what this machine cannot run, and says so
 	@$(SUITES) quick -- $(ARGS)
+
+test-processes: $(INSTALLED) ## The other tests beside real members, etcds and API servers. Go builds etcd once
+	@$(SUITES) processes -- $(ARGS)
 
 test-stories: $(INSTALLED) ## Five whole stories on one real node: the README, a wrong write, a lost majority, an upgrade, the web UI (root)
 	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) stories -- $(ARGS)
 
-test-all: lint ## Every test: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root)
+test-all: lint ## Every test: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root; PART=3/12 for a part)
 	@# What only the long tests need is compiled beside the quick ones, after their own programs.
 	@$(RUN) hack/kubernetes/main.ts build etcd etcdctl etcdutl versitygw
 	@nice -n 19 $(MAKE) programs-of-long & programs=$$!; status=0; \
-	$(SUITES) quick,stories,long,timed -- $(ARGS) || status=$$?; \
+	$(SUITES) quick,processes,stories,long,flows,timed --part '$(PART)' -- $(ARGS) || status=$$?; \
 	wait $$programs || status=$$?; \
 	exit $$status
 
-test-stalled: $(INSTALLED) ## The quick tests, or FILE=test/member, while single processes are stopped for 1.3 s at seeded times (SEED= to repeat)
-	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) $(if $(FILE),quick$(,)stories$(,)long,quick) $(FILE:%=--file %) --stalls $(or $(SEED),$$RANDOM) -- $(ARGS)
+test-stalled: $(INSTALLED) ## The tests of `test` and `test-processes`, or FILE=test/member, while single processes are stopped for 1.3 s at seeded times (SEED= to repeat)
+	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) quick,processes$(if $(FILE),$(,)stories$(,)long$(,)flows) $(FILE:%=--file %) --stalls $(or $(SEED),$$RANDOM) -- $(ARGS)
 
 programs-of-long: $(INSTALLED)
 	@$(RUN) hack/kubernetes/main.ts build
@@ -174,4 +179,4 @@ run: $(INSTALLED) ## The operator on the host against $$KUBECONFIG, with readabl
 	@$$($(RUN) hack/kubernetes/main.ts tool kubectl) apply --server-side -f crds/
 	@RAFTSMAN_IMAGE=$(IMAGE) bin/raftsman operator --leader-elect=false --log-format text $(ARGS)
 
-.PHONY: help demo down test test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters torture sim world fuzz mutants bench lint format generate docs dist krew release image etcd-image cluster-up cluster-down run
+.PHONY: help demo down test test-processes test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters torture sim world fuzz mutants bench lint format generate docs dist krew release image etcd-image cluster-up cluster-down run

@@ -5,10 +5,15 @@ on:
 permissions: {contents: read}
 jobs:
   test-all:
+    strategy:
+      fail-fast: false
+      matrix: {part: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]}
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: ./.github/actions/tools
-      - run: sudo --preserve-env env "PATH=$PATH" make test-all
+      - run: sudo --preserve-env env "PATH=$PATH" make test-all PART="$PART"
+        env:
+          PART: ${{ matrix.part }}/${{ strategy.job-total }}

@@ -14,4 +14,4 @@ jobs:
       - uses: ./.github/actions/tools
       - run: make docs
       # The API servers of the tests run in namespaces of Linux, which need root.
-      - run: sudo --preserve-env env "PATH=$PATH" make test
+      - run: sudo --preserve-env env "PATH=$PATH" make test test-processes

@@ -1,10 +1,11 @@
 /**
- * What `make test`, `make test-stories`, `make test-all` and `make test-stalled` run:
+ * What `make test`, `make test-processes`, `make test-stories`, `make test-all` and `make test-stalled` run:
  *
- *     main.ts SUITE[,SUITE…] [--file PART OF A PATH]… [--stalls SEED] [-- ARGUMENTS OF JEST]
+ *     main.ts SUITE[,SUITE…] [--file PART OF A PATH]… [--part N/M] [--stalls SEED] [-- ARGUMENTS OF JEST]
  *
  * It looks at the machine first, and then runs Jest once for each suite. The last line counts all of them.
  */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
@@ -16,28 +17,32 @@ import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { newFolder } from '../setup/folder.ts';
 import { thisMachine } from './machine.ts';
 import { choose, needsOf } from './needs.ts';
+import { choosePart } from './parts.ts';
 import { keepStalling, stallMs } from './stalls.ts';
-import { allTestFiles, root, type Suite, suiteOf } from './suites.ts';
+import { allTestFiles, root, runsAlone, type Suite, suiteOf } from './suites.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { stalls: { type: 'string' }, file: { type: 'string', multiple: true } },
+  options: {
+    part: { type: 'string', default: '1/1' },
+    stalls: { type: 'string' },
+    file: { type: 'string', multiple: true },
+  },
 });
 const [names = 'quick', ...forJest] = positionals;
 const suites = names.split(',') as Suite[];
 
 async function jest(suite: Suite, files: readonly string[], env: NodeJS.ProcessEnv): Promise<boolean> {
-  const isAlone = suite === 'stories' || suite === 'timed';
   const words = [
     ...['--disable-warning=ExperimentalWarning', '--experimental-vm-modules', 'node_modules/jest/bin/jest.js'],
     ...forJest,
-    isAlone ? '--runInBand' : `--maxWorkers=${availableParallelism()}`,
+    runsAlone(suite) ? '--runInBand' : `--maxWorkers=${availableParallelism()}`,
     '--passWithNoTests',
     // The other files are ignored, so that a pattern in ARGS chooses among these.
     `--testPathIgnorePatterns=^(?!.*/(${files.map((file) => file.replaceAll('.', '\\.')).join('|')})$)`,
   ];
-  // Quick tests never compile a Kubernetes.
-  const release = suite === 'quick' ? { RAFTSMAN_KUBERNETES: 'ready' } : {};
+  // These never compile a Kubernetes.
+  const release = suite === 'quick' || suite === 'processes' ? { RAFTSMAN_KUBERNETES: 'ready' } : {};
   const child = spawn(process.execPath, words, { cwd: root, stdio: 'inherit', env: { ...env, ...release } });
   const ended = new AbortController();
   const stalls =
@@ -61,16 +66,19 @@ async function jest(suite: Suite, files: readonly string[], env: NodeJS.ProcessE
 async function main(): Promise<boolean> {
   if (values.stalls !== undefined && !/^\d+$/.test(values.stalls))
     throw new Failure('BAD_ARGUMENT', `SEED=${values.stalls}: must be a whole number`);
-  const files = allTestFiles()
+  const files = choosePart(allTestFiles(), values.part)
     .filter((file) => suites.includes(suiteOf(file)))
     .filter((file) => values.file?.some((part) => file.includes(part)) ?? true);
   if (files.length === 0)
     throw new Failure('BAD_ARGUMENT', `FILE=${values.file?.join(' ')}: no test file has that in its path`);
   const wanted = new Map(files.map((file) => [file, needsOf(file, readFileSync(join(root, file), 'utf8'))]));
   const { runnable, leftOut } = await choose(wanted, toStderr(), thisMachine);
-  // Only `make test` on a person's machine may run a part.
-  if (leftOut !== undefined && (names !== 'quick' || process.env['CI'] === 'true')) {
-    const why = names === 'quick' ? 'With CI=true, nothing may be left out.' : 'Only `make test` runs without them.';
+  // Only these, on a person's machine, may leave files out.
+  const isLenient = names === 'quick' || names === 'processes';
+  if (leftOut !== undefined && (!isLenient || process.env['CI'] === 'true')) {
+    const why = isLenient
+      ? 'With CI=true, nothing may be left out.'
+      : 'Only `make test` and `make test-processes` run without them.';
     throw new Failure('MISSING_COMMAND', `${leftOut} ${why}`);
   }
   const folder = newFolder();

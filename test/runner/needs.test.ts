@@ -8,14 +8,14 @@ import { allTestFiles, limitsOf, root, suiteOf } from './suites.ts';
 describe('a file’s name', () => {
   test.each([
     ['test/member/raft/log.test.ts', 'quick', []],
-    ['test/member/tls.clusters.test.ts', 'quick', []],
-    ['test/compat/tls.peers.test.ts', 'quick', ['go']],
-    ['test/kube/apply.integration.test.ts', 'quick', ['root', 'conda']],
+    ['test/member/tls.clusters.test.ts', 'processes', []],
+    ['test/compat/tls.peers.test.ts', 'processes', ['go']],
+    ['test/kube/apply.integration.test.ts', 'processes', ['root', 'conda']],
     ['test/archives/format/convert.long.test.ts', 'long', []],
     ['test/clients/stories.clients.test.ts', 'long', ['go', 'root', 'clients']],
     ['test/member/day.timed.clusters.test.ts', 'timed', []],
     ['test/e2e/readme.test.ts', 'stories', ['go', 'root', 'apt-get', 'history', 'chromium']],
-    ['test/e2e/image.long.test.ts', 'long', ['go', 'root', 'apt-get', 'history', 'chromium']],
+    ['test/e2e/image.long.test.ts', 'flows', ['go', 'root', 'apt-get', 'history', 'chromium']],
   ])('%s belongs to the suite %s, and needs %j', (file, suite, wanted) => {
     expect([suiteOf(file), needsOf(file, '')]).toEqual([suite, wanted]);
   });

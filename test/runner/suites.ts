@@ -5,24 +5,40 @@ import { resolve } from 'node:path';
 export const root = resolve(import.meta.dirname, '../..');
 
 /**
- * - quick: `make test`.
+ * - quick: `make test`. Nothing is compiled for these.
+ * - processes: `make test-processes`, beside real members, etcds and API servers.
  * - stories: `make test-stories`, one after the other on one real node.
  * - long: only `make test-all`.
+ * - flows: the same, one after the other on one real node, since some of them replace its operator.
  * - timed: the same, but with nothing beside them, because they have bounds on real time.
  */
-export type Suite = 'quick' | 'stories' | 'long' | 'timed';
+export type Suite = 'quick' | 'processes' | 'stories' | 'long' | 'flows' | 'timed';
+
+export const runsAlone = (suite: Suite): boolean => ['stories', 'flows', 'timed'].includes(suite);
+
+/** Beside the units, `make test` has a few real cases of each kind. */
+export const quickSamples: readonly string[] = [
+  'test/member/cluster.clusters.test.ts',
+  'test/operator/backups/snapshot.integration.test.ts',
+  'test/operator/restores/restore.integration.test.ts',
+  'test/operator/start/chart-values.peers.test.ts',
+  'test/stress/sim/sim.clusters.test.ts',
+  'test/tools/plugin/program.integration.test.ts',
+  'test/tools/put-back/keys-job.clusters.test.ts',
+];
 
 /** `file` is relative to the root of the repository. */
 export function suiteOf(file: string): Suite {
   if (file.includes('.timed.')) return 'timed';
+  if (file.startsWith('test/e2e/')) return file.includes('.long.') ? 'flows' : 'stories';
   if (file.includes('.long.') || file.endsWith('.clients.test.ts')) return 'long';
-  return file.startsWith('test/e2e/') ? 'stories' : 'quick';
+  return /\.(clusters|peers|integration)\./.test(file) && !quickSamples.includes(file) ? 'processes' : 'quick';
 }
 
 export const allTestFiles = (): string[] => globSync('test/**/*.test.ts', { cwd: root }).sort();
 
 /** How long a test of this file may take, and how long it waits for one thing. The wait ends first, since its message says more. */
 export function limitsOf(file: string, project: string): { readonly testMs: number; readonly patienceMs: number } {
-  if (suiteOf(file) !== 'quick') return { testMs: 900_000, patienceMs: 300_000 };
+  if (!['quick', 'processes'].includes(suiteOf(file))) return { testMs: 900_000, patienceMs: 300_000 };
   return project === 'unit' ? { testMs: 60_000, patienceMs: 45_000 } : { testMs: 300_000, patienceMs: 180_000 };
 }
