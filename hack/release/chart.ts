@@ -20,7 +20,7 @@ async function writeManifests({ tools, files }: Release, chart: string): Promise
 }
 
 /** Puts the chart for the image with this digest into the staging registry. Resolves to the chart's digest. */
-export async function stageChart(release: Release, digest: string): Promise<string> {
+export async function stageChart(release: Release, digest: string, source: string): Promise<string> {
   const { tools, work, files, registry, staging, commit } = release;
   // Helm records the times of files. git gives them that of the commit.
   await run('git', ['archive', `--output=${work}/chart.tar`, commit.id, CHART]);
@@ -30,6 +30,8 @@ export async function stageChart(release: Release, digest: string): Promise<stri
   const repository = `${registry}/${IMAGE}`;
   for (const [name, value] of Object.entries({ repository, tag: version, digest }))
     values.setIn(['image', name], value);
+  const runbook = ['monitoring', 'rules', 'runbookUrl'];
+  if (source) values.setIn(runbook, `${source}/blob/${commit.id}/${values.getIn(runbook)}`);
   writeFileSync(valuesFile, values.toString({ lineWidth: 0 }));
   utimesSync(valuesFile, commit.time, commit.time);
 

@@ -72,7 +72,7 @@ async function main(): Promise<void> {
   writeFileSync(join(files, 'cosign.pub'), `${publicKey}\n`);
   await bundle(app);
   const image = await progress.step('image and SBOMs', () => stageImage(release, { app, debian, source }));
-  const chart = await progress.step('chart and manifests', () => stageChart(release, image));
+  const chart = await progress.step('chart and manifests', () => stageChart(release, image, source));
   await progress.step('plugin, npm package and examples', () => packDownloads(release, app, url));
   await signFiles(release);
   if ((await readCleanCommit()).id !== commit.id) throw new Error('the commit has changed meanwhile: run this again');

@@ -9,6 +9,10 @@
 {{- fail (printf "monitoring.rules.disabled: there is no alert %s: %s lists them" $name $page) }}
 {{- end }}
 {{- end }}
+{{- /* Receivers show runbook_url as a link, and a path in the source is none. */}}
+{{- if eq (.runbookUrl | default $page) $page }}
+{{- $file = replace "runbook_url:" "runbook:" $file }}
+{{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:

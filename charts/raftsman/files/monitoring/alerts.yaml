@@ -16,7 +16,7 @@ groups:
           summary: RaftCluster {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.raftcluster }} has lost its quorum
           description: >-
             Clients can neither read nor write. This alone loses no data. kubectl get raftcluster
-            {{ $labels.raftcluster }} names the missing members. Bring them back. If that is impossible, create a RaftRecovery
+            {{ $labels.raftcluster }} -o wide names the missing members. Bring them back. If that is impossible, create a RaftRecovery
             with spec: {clusterName: {{ $labels.raftcluster }}}, or restore a snapshot (kubectl get raftsnapshots).
           runbook_url: docs/operations/alerts.md#raftclusterquorumlost
       - alert: RaftClusterNotReady
@@ -29,6 +29,18 @@ groups:
           summary: RaftCluster {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.raftcluster }} has not been ready for 30 minutes
           description: Members are missing, or the cluster does not start. The condition Ready says why.
           runbook_url: docs/operations/alerts.md#raftclusternotready
+      - alert: RaftClusterNeedsYou
+        expr: max by (namespace, exported_namespace, raftcluster) (raftsman_cluster_needs_you) == 1
+        for: 1h
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: RaftCluster {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.raftcluster }} has needed you for an hour
+          description: >-
+            It may have no backup, a setting without effect, or a restore that waits. kubectl raftsman status
+            {{ $labels.raftcluster }} -n {{ or $labels.exported_namespace $labels.namespace }} names the cause and the next step.
+          runbook_url: docs/operations/alerts.md#raftclusterneedsyou
       - alert: RaftMemberDown
         expr: max by (namespace, exported_namespace, raftcluster, member) (raftsman_member_ready) == 0
         for: 15m

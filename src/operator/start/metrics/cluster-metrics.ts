@@ -43,6 +43,11 @@ export const clusterMeasures: readonly Measure<MeasuredCluster>[] = [
     of: ({ cluster }) => (hibernates(cluster) ? undefined : holds(cluster, 'Ready')),
   },
   {
+    name: 'raftsman_cluster_needs_you',
+    help: '1 while HEALTH is NeedsYou or Down, as for a cluster without any backup.',
+    of: ({ cluster: { status } }) => status?.health && ['NeedsYou', 'Down'].includes(status.health.state),
+  },
+  {
     name: 'raftsman_cluster_members_wanted',
     help: 'Members that spec asks for.',
     of: ({ cluster }) => wantedMembers(cluster),

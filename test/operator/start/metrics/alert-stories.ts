@@ -5,6 +5,7 @@ import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
 import { EngineError } from '../../../../src/base/engine-error.ts';
 import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
 import { externalStatus } from '../../../../src/operator/clusters/external/external-status.ts';
+import { recordHealth } from '../../../../src/operator/overview/health.ts';
 import { type Answers, seenIn } from '../../../../src/operator/resources/external-members/external-members.ts';
 import { clusterOf, condition, formedStatus, meta, policyOf, snapshotOf, storeOf } from '../../resources/objects.ts';
 
@@ -49,6 +50,12 @@ function cluster(status: Partial<RaftClusterStatus> = {}, down: readonly number[
     ...status,
   });
 }
+
+/** With the health that the operator would record. */
+function judged(one: ReturnType<typeof cluster>) {
+  return { ...one, status: recordHealth(one, one.status!, { runs: [], policies: [] }, 0).status };
+}
+const backedUp = { lastSnapshot: { name: 'n', time: at(0) } };
 
 /** While a RaftRestore replaces its data. */
 const keptOut = cluster(
@@ -151,6 +158,14 @@ export const stories: Readonly<Record<string, Story>> = {
       38: well,
     },
     fires: { 10: [], 22: [], 31: [], 37: [], 90: [] },
+  },
+  'a cluster without any backup is reported after an hour, and so is a setting without effect': {
+    states: {
+      0: but(judged(cluster())),
+      70: but(judged(cluster(backedUp))),
+      80: but(judged(cluster(backedUp, [], { engine: { etcd: { users: { enabled: true } } } }))),
+    },
+    fires: { 59: [], 61: ['RaftClusterNeedsYou'], 79: [], 141: ['RaftClusterNeedsYou'] },
   },
   'a cluster of one member is down for a moment during an update, without an alert': {
     states: { 0: well, 10: but(cluster({}, [0, 1, 2])), 12: well },

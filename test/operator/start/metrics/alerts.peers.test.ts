@@ -208,6 +208,12 @@ describe('the chart', () => {
     expect(JSON.parse(data!)).toMatchObject({ title: 'Raftsman' });
   });
 
+  test('without the address of the runbook, an alert names its file and has no dead link', () => {
+    const rule = JSON.stringify(render(...all).find(({ kind }) => kind === 'PrometheusRule'));
+    expect(rule).toContain('"runbook":"docs/operations/alerts.md#raftclusterquorumlost"');
+    expect(rule).not.toContain('runbook_url');
+  });
+
   test('has the same rules for its own namespace, with the user’s labels, links and exceptions', () => {
     const wanted = [
       'monitoring.rules.runbookUrl=https://docs.example.com/alerts',
