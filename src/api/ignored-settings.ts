@@ -48,6 +48,7 @@ export function findIgnoredInCluster(cluster: AnyCluster): IgnoredSetting[] {
       [true, 'engine', why, { type: engine }],
       [true, 'tls networkPolicy', why, { mode: 'Disabled', enabled: false }],
       [true, 'log maintenanceWindow podTemplate.metadata podTemplate.topologySpreadConstraints', why],
+      [engine === 'Consul', 'external.verification.unsealSecretName', 'Consul has no seal. Remove it'],
       [
         isPlain,
         'external.serverName',

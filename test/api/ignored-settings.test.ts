@@ -30,6 +30,11 @@ test.each([
     'engine.etcd.users.enabled networkPolicy.clients',
   ],
   ['external: {endpoints: ["http://a:2379"], serverName: a}', 'external.serverName'],
+  [
+    'external: {engine: Consul, endpoints: [], verification: {unsealSecretName: a}}',
+    'external.verification.unsealSecretName',
+  ],
+  ['external: {engine: Nomad, endpoints: [], verification: {unsealSecretName: a}}', ''],
 ])('a cluster with %s ignores: %s', (spec, fields) => {
   expect(
     findIgnoredInCluster(toCluster(spec))

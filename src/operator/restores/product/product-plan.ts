@@ -231,6 +231,11 @@ function ask(into: Into, result: ArchiveResult & { readonly comparison: Comparis
     'Tokens that were issued after the snapshot stop working',
     ...(keys ? [keys] : []),
     ...(keyring ? [keyring] : []),
+    ...(restore.spec.target.cluster?.undoHours === undefined
+      ? []
+      : [
+          `spec.target.cluster.undoHours has no effect, since ${productName} keeps no earlier data. To go back, restore RaftSnapshot "${safetyNameOf(into)}"`,
+        ]),
   ];
   const sending = {
     step: 'Asking',

@@ -113,6 +113,13 @@ const held = (sending: Partial<Sending>) => ({
 });
 
 describe('before a user has agreed', () => {
+  test('the question says that undoHours has no effect', () => {
+    const spec = { ...restore().spec, target: { cluster: { name: 'c', undoHours: 48 } } };
+    const looked = ended('r-look', compared({}));
+    expect(plan({ ...looked, restore: { ...restore(), spec } }).message).toMatch(/undoHours has no effect.*"r-before"/);
+    expect(plan(looked).message).not.toContain('undoHours');
+  });
+
   test('a Job compares the archive with the servers. Its token is of no use at the API server', () => {
     const { pod } = plan();
     expect(pod?.containers[0]?.args.slice(0, 3)).toEqual(['job', 'compare', '--key=a.snap']);
