@@ -10,7 +10,7 @@ const usage = `raftsman ${version}: runs Raft clusters on Kubernetes, with backu
 usage: raftsman COMMAND [flags]
        raftsman COMMAND --help    list the flags of a command
 
-  status, connect, snapshot, snapshots, changes, restore, recover, compact, move-leader, logs, ui, support-bundle
+  status, connect, snapshot, snapshots, verify, changes, restore, recover, compact, move-leader, logs, ui, support-bundle
              look at clusters in Kubernetes, and work with them. These are also the commands of kubectl raftsman
   operator   run the Kubernetes operator
   node       run a member of Raftsman's own engine, which speaks etcd's v3 protocol and accepts etcd's flags

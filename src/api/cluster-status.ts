@@ -175,7 +175,7 @@ const health = Type.Object(
     command: Type.Optional(text('What to type next, if the cluster needs you.', 1024)),
     about: Type.Optional(text('The other object that the summary is about, as Kind/name.', 512)),
   },
-  { description: 'Whether the cluster is all right. The page and kubectl raftsman status give the same answer.' },
+  { description: 'Whether the cluster is all right. The web UI and kubectl raftsman status give the same answer.' },
 );
 
 export const mostPastRestores = 32;

@@ -75,7 +75,7 @@ const verification = Type.Object(
       ),
     ),
   },
-  { description: 'The server that is started to verify an archive of Vault, Nomad or Consul with mode Restore.' },
+  { description: 'The server that is started for a restore test of Vault, Nomad or Consul.' },
 );
 
 const endpoint = Type.String({

@@ -42,6 +42,7 @@ export interface KindDefinition<T extends Resource<string, unknown, unknown>> {
   readonly status: TSchema;
   /** Rules on the whole object; they may look at `self.metadata.name`. */
   readonly rules: readonly Rule[];
+  /** Without `-o wide`, they fit 100 characters. The first three never move: scripts find them by position. */
   readonly columns: readonly Column[];
   readonly selectableFields: readonly string[];
   readonly scale?: {
@@ -121,6 +122,7 @@ export const raftCluster: KindDefinition<RaftCluster> = {
       'The number of members that serve clients, out of the desired number.',
     ),
     column('Leader', 'string', '.status.leader', 'The name of the leader.'),
+    column('Health', 'string', '.status.health.state', 'Healthy, Changing by itself, Hibernated, NeedsYou or Down.'),
     column(
       'Last-Snapshot',
       'date',
@@ -128,14 +130,14 @@ export const raftCluster: KindDefinition<RaftCluster> = {
       'The time since the last successful snapshot. If the cluster has policies, only snapshots in their stores count.',
     ),
     // A column of type date prints ages, and `<invalid>` for times in the future.
-    column('Next-Snapshot', 'string', '.status.nextSnapshotTime', 'The time when the next snapshot is due.'),
-    // New columns come after the old ones: scripts may find a column by its position.
-    column('Alarm', 'string', '.status.alarms[0].type', 'An active alarm, such as NoSpace: writes are refused.'),
+    column('Next-Snapshot', 'string', '.status.nextSnapshotTime', 'The time when the next snapshot is due.', 1),
+    column('Alarm', 'string', '.status.alarms[0].type', 'An active alarm, such as NoSpace: writes are refused.', 1),
     condition(
       'BackedUp',
       'status',
       'Backed-Up',
       'Whether the last snapshot of each of its policies succeeded. Empty: it has no policy.',
+      1,
     ),
     age,
     column(
@@ -143,6 +145,7 @@ export const raftCluster: KindDefinition<RaftCluster> = {
       'string',
       '.status.quorumLoss.message',
       'Which members are missing, and what to do. Empty: a majority serves, or may serve.',
+      1,
     ),
     condition('Ready', 'reason', 'Reason', 'The reason for Ready.', 1),
     condition(
@@ -157,7 +160,6 @@ export const raftCluster: KindDefinition<RaftCluster> = {
     column('Cluster-ID', 'string', '.status.clusterId', 'The ID of the Raft cluster.', 1),
     column('Operator', 'string', '.status.operator', 'The operator that manages the cluster.', 1),
     column('Size', 'integer', '.status.sizeBytes', 'The size of the data in the largest member, in bytes.', 1),
-    column('Health', 'string', '.status.health.state', 'Healthy, Changing by itself, Hibernated, NeedsYou or Down.'),
     column('Why', 'string', '.status.health.summary', 'What is wrong or changing.'),
     column('Next-Step', 'string', '.status.health.command', 'What to type, if the cluster needs you.', 1),
   ],
@@ -187,7 +189,6 @@ export const raftSnapshotStore: KindDefinition<RaftSnapshotStore> = {
     condition('Ready', 'reason', 'Reason', 'The reason for Ready.'),
     column('Bucket', 'string', '.spec.s3.bucket', 'The bucket in S3.'),
     column('Claim', 'string', '.spec.volume.claimName', 'The PersistentVolumeClaim.'),
-    // New columns come after the old ones: scripts may find a column by its position.
     column('Archives', 'integer', '.status.archives.count', 'The number of archives of this namespace in the store.'),
     column('Newest', 'date', '.status.archives.newestTime', 'The time since the newest of these archives was taken.'),
     age,
@@ -215,17 +216,17 @@ export const raftSnapshot: KindDefinition<RaftSnapshot> = {
     condition('Complete', 'status', 'Complete', 'Whether the whole archive is in its store.'),
     condition('Complete', 'reason', 'Reason', 'The current step, or the result.'),
     column('Progress', 'integer', '.status.progress.percent', 'The progress, in percent.'),
-    column('Revision', 'integer', '.status.revision', 'The revision of the data in the archive.'),
+    column('Revision', 'integer', '.status.revision', 'The revision of the data in the archive.', 1),
     column('Size', 'integer', '.status.sizeBytes', 'The size of the archive, in bytes.'),
-    condition('Deleting', 'reason', 'Deleting', 'Why a deleted RaftSnapshot and its archive still exist.'),
+    condition('Deleting', 'reason', 'Deleting', 'Why a deleted RaftSnapshot and its archive still exist.', 1),
     condition(
       'Verified',
       'status',
       'Verified',
       'Whether the archive was verified successfully after it was taken. Unknown: the verification is not finished.',
     ),
-    column('Copy-Of', 'string', '.spec.copyOf', 'The RaftSnapshot that this one is a copy of.'),
-    column('Kept-For', 'string', '.status.keptFor', "The fields of its policy's retention that keep it."),
+    column('Copy-Of', 'string', '.spec.copyOf', 'The RaftSnapshot that this one is a copy of.', 1),
+    column('Kept-For', 'string', '.status.keptFor', "The fields of its policy's retention that keep it.", 1),
     age,
     column('Store', 'string', '.spec.storeName', 'The RaftSnapshotStore.', 1),
     column('Keys', 'integer', '.status.keys', 'The number of keys in the archive.', 1),
@@ -253,7 +254,7 @@ export const raftSnapshotPolicy: KindDefinition<RaftSnapshotPolicy> = {
     column('Suspend', 'string', '.spec.suspend', 'Whether the policy starts no new snapshots.'),
     condition('Ready', 'status', 'Ready', 'Whether the policy is active.'),
     column('Last-Success', 'date', '.status.lastSuccessfulTime', 'The time since the last successful snapshot.'),
-    column('Next', 'string', '.status.nextScheduleTime', 'The time when the next snapshot is due.'),
+    column('Next', 'string', '.status.nextScheduleTime', 'The time when the next snapshot is due.', 1),
     column(
       'Failures',
       'integer',
@@ -265,8 +266,9 @@ export const raftSnapshotPolicy: KindDefinition<RaftSnapshotPolicy> = {
       'date',
       '.status.verification.lastTime',
       'The time since an archive was last verified successfully.',
+      1,
     ),
-    age,
+    { ...age, priority: 1 },
     column('Store', 'string', '.spec.storeName', 'The RaftSnapshotStore.', 1),
     column('Last-Snapshot', 'string', '.status.lastSnapshotName', 'The last RaftSnapshot that was started.', 1),
     column(
@@ -278,8 +280,14 @@ export const raftSnapshotPolicy: KindDefinition<RaftSnapshotPolicy> = {
     ),
     column('Backed-Up', 'integer', '.status.clusters.backedUp', 'The number of them whose last snapshot succeeded.', 1),
     column('At-Risk', 'string', '.status.changes.atRisk', 'The period whose changes may not be in the store yet.'),
-    column('Any-Moment-Since', 'string', '.status.changes.anyMomentSince', 'The earliest moment that can be restored.'),
-    column('Gaps', 'integer', '.status.changes.gaps', 'The number of periods since then whose changes are missing.'),
+    column(
+      'Any-Moment-Since',
+      'string',
+      '.status.changes.anyMomentSince',
+      'The earliest moment that can be restored.',
+      1,
+    ),
+    column('Gaps', 'integer', '.status.changes.gaps', 'The number of periods since then whose changes are missing.', 1),
   ],
   selectableFields: ['.spec.clusterName', '.spec.storeName'],
 };
@@ -298,16 +306,17 @@ export const raftRestore: KindDefinition<RaftRestore> = {
   status: restoreStatus,
   rules: [namedLabel(maxRunName, 'Jobs are named after it')],
   columns: [
-    column('Target', 'string', '.spec.target.*.name', 'The RaftCluster that gets the data.'),
+    column('Target', 'string', ".spec.target.*['name','clusterName']", 'The RaftCluster that gets the data.'),
     condition('Verified', 'status', 'Verified', 'Whether the archive was verified successfully.'),
     condition('Complete', 'status', 'Complete', 'Whether the data were restored, and match the archive.'),
     condition('Complete', 'reason', 'Reason', 'The current step, or the result.'),
-    column('Progress', 'integer', '.status.progress.percent', 'The progress, in percent.'),
-    column('Revision', 'integer', '.status.archive.revision', 'The revision that is restored.'),
-    column('Undo-Until', 'string', '.status.replacement.undoUntil', 'Until when it can be undone.'),
+    column('Progress', 'integer', '.status.progress.percent', 'The progress, in percent.', 1),
+    column('Revision', 'integer', '.status.archive.revision', 'The revision that is restored.', 1),
+    column('Undo-Until', 'string', '.status.replacement.undoUntil', 'Until when it can be undone.', 1),
     age,
     column('Snapshot', 'string', '.spec.source.snapshotName', 'The RaftSnapshot that is restored.', 1),
     column('Keys', 'integer', '.status.restored.keys', 'The number of restored keys.', 1),
+    column('Scope', 'string', '.status.scope', 'What is restored: all data, or some keys or objects.'),
   ],
   selectableFields: [],
 };
@@ -388,7 +397,7 @@ export const raftCompactionPolicy: KindDefinition<RaftCompactionPolicy> = {
     column('Suspend', 'string', '.spec.suspend', 'Whether the policy starts no new compactions.'),
     condition('Ready', 'status', 'Ready', 'Whether the policy is active.'),
     column('Last-Success', 'date', '.status.lastSuccessfulTime', 'The time since the last successful compaction.'),
-    column('Next', 'string', '.status.nextScheduleTime', 'The time when the next compaction is due.'),
+    column('Next', 'string', '.status.nextScheduleTime', 'The time when the next compaction is due.', 1),
     column(
       'Failures',
       'integer',

@@ -104,7 +104,7 @@ const fields = {
   topologySpreadConstraints: Type.Optional(
     listOf(topologySpreadConstraint, {
       description:
-        'Rules for how members are spread over zones, nodes or other topology domains. Default: evenly over zones if possible. This does not apply to Jobs.',
+        'Rules for how members are spread over zones, nodes or other topology domains. Default: evenly over zones if possible. Jobs take only the rules of their RaftSnapshotStore.',
       maxItems: 16,
       keys: ['topologyKey', 'whenUnsatisfiable'],
     }),

@@ -432,6 +432,7 @@ export const restoreStatus = Type.Object(
     acknowledge: Type.Optional(text('The value for spec.acknowledge, while the restore asks for it.', 63)),
     replacement: Type.Optional(replacement),
     sending: Type.Optional(sending),
+    scope: Type.Optional(text('What is restored, such as "all data" or "3 keys".', 64)),
     putBack: Type.Optional(putBack),
     failureCode: Type.Optional(
       text('The reason for the failure, as one word for programs, such as ARCHIVE_TRUNCATED or DATA_DIFFER.', 63),

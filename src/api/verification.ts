@@ -7,7 +7,7 @@ import { choice, integer, listOf, nameOf, quantity, rules, text, time } from './
 
 const modes = ['Checksum', 'Restore'] as const;
 const MODE =
-  'Checksum: a Job reads the whole archive from the store and checks it. Restore: a cluster with one member, or one server of Vault, Nomad or Consul, is started from the archive, its data are compared, and it is deleted again.';
+  'Checksum: a Job reads the whole archive from the store and checks it. Restore: a restore test. A cluster with one member, or one server of Vault, Nomad or Consul, is started from the archive, its data are compared, and it is deleted again.';
 
 const expected = Type.Object(
   {
@@ -55,11 +55,11 @@ export const verificationSpec = Type.Object(
             nameOf("The StorageClass of the volume. Default: that of the cluster's members."),
           ),
         },
-        { description: 'The volume of the cluster that mode Restore starts. It is deleted with that cluster.' },
+        { description: 'The volume of the cluster that a restore test starts. It is deleted with that cluster.' },
       ),
     ),
     timeoutMinutes: integer(
-      'The timeout for mode Restore, in minutes. After it, everything is cleaned up, and the verification is tried again later.',
+      'The timeout for a restore test, in minutes. After it, everything is cleaned up, and the verification is tried again later.',
       {
         minimum: 1,
         maximum: 1440,
@@ -69,7 +69,7 @@ export const verificationSpec = Type.Object(
     expect: Type.Optional(
       listOf(expected, {
         description:
-          'Keys that the restored data must have, with mode Restore. They are only counted: no key or value leaves the cluster.',
+          'Keys that the restored data must have in a restore test (mode Restore). They are only counted: no key or value leaves the cluster.',
         maxItems: 32,
       }),
     ),
@@ -131,6 +131,7 @@ export const policyProofs = Type.Object(
   {
     lastTime: Type.Optional(time('The time when an archive was last verified successfully.')),
     lastScheduleTime: Type.Optional(time('The last scheduled time of spec.verification.schedule that was acted on.')),
+    nextScheduleTime: Type.Optional(time('The next time of spec.verification.schedule.')),
   },
   { description: 'The last verifications of the policy.' },
 );

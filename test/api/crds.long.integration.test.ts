@@ -277,22 +277,25 @@ describe('`kubectl get`', () => {
       lastSnapshot: { name: 's', time },
       nextSnapshotTime: '2099-01-01T02:30:00Z',
       revision: 41,
+      health: { state: 'NeedsYou', summary: 'The backup is overdue' },
       alarms: [{ type: 'NoSpace', member: 'shown-0', message: 'full' }],
     });
     const [head, row] = rows('raft', 'shown');
-    const columns = 'NAME READY MEMBERS LEADER LAST-SNAPSHOT NEXT-SNAPSHOT ALARM BACKED-UP AGE QUORUM-LOST HEALTH WHY';
+    const columns = 'NAME READY MEMBERS LEADER HEALTH LAST-SNAPSHOT AGE WHY';
     expect(head).toEqual(columns.split(' '));
     expect(row).toEqual([
       'shown',
       'True',
       '3/3',
       'shown-2',
+      'NeedsYou',
       expect.stringMatching(/^\d+[dhy]/),
-      '2099-01-01T02:30:00Z',
-      'NoSpace',
       expect.any(String),
+      'The backup is overdue',
     ]);
-    expect(rows('raft', 'shown', '--output=wide')[1]).toContain('41');
+    expect(rows('raft', 'shown', '--output=wide')[1]).toEqual(
+      expect.arrayContaining(['41', '2099-01-01T02:30:00Z', 'NoSpace']),
+    );
   });
 
   test('of the other kinds shows their state', async () => {
@@ -322,13 +325,27 @@ describe('`kubectl get`', () => {
       nextScheduleTime: time,
     });
     expect(rows('rcomp', 'shown')[1]).toEqual(expect.arrayContaining(['demo', 'True', 'Succeeded', '700', '4096']));
-    expect(rows('rcp', 'shown')[1]).toEqual(expect.arrayContaining(['demo', '30 2 * * *', 'True', time]));
+    expect(rows('rcp', 'shown', '--output=wide')[1]).toEqual(
+      expect.arrayContaining(['demo', '30 2 * * *', 'True', time]),
+    );
     expect(rows('rsstore', 'shown')[1]).toEqual(expect.arrayContaining(['False', 'BucketMissing', 'archives']));
-    expect(rows('rsnap', 'shown')[1]).toEqual(
+    expect(rows('rsnap', 'shown', '--output=wide')[1]).toEqual(
       expect.arrayContaining(['demo', 'True', 'Succeeded', '100', '9', '2048']),
     );
-    expect(rows('rsp', 'shown')[1]).toEqual(expect.arrayContaining(['30 2 * * *', 'Etc/UTC', 'false', 'True', time]));
+    expect(rows('rsp', 'shown', '--output=wide')[1]).toEqual(
+      expect.arrayContaining(['30 2 * * *', 'Etc/UTC', 'false', 'True', time]),
+    );
     expect(rows('rrestore', 'shown')[1]).toEqual(expect.arrayContaining(['again', 'True', 'False', 'Rejected']));
+    const tables = ['raft', 'rsstore', 'rsnap', 'rsp', 'rrestore', 'rcomp', 'rcp'].map((kind) =>
+      kubectl('get', kind, 'shown'),
+    );
+    expect(tables.flatMap((table) => table.split('\n')).filter((line) => line.length > 100)).toEqual([]);
+  });
+
+  test('of a put-back names its cluster, and how much it restores', async () => {
+    const spec = { source: { snapshotName: 'n' }, target: { keys: { clusterName: 'demo', prefix: '/a' } } };
+    await written({ ...restore({}, 'part'), spec }, { scope: '3 keys' });
+    expect(rows('rrestore', 'part')[1]).toEqual(['part', 'demo', expect.any(String), '3 keys']);
   });
 
   test('selects snapshots by cluster on the server', async () => {

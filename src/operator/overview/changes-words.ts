@@ -1,5 +1,5 @@
 /** What the web UI and the plugin say of archived changes. The browser runs this too. Pure. */
-import type { ChangesRow, GapRow } from './shown.ts';
+import type { ChangesRow, ClusterRow, GapRow } from './shown.ts';
 import { fromNow, spanWords } from './time-words.ts';
 
 export const isOverLimit = ({ atRiskSeconds = 0, limitSeconds }: ChangesRow): boolean => atRiskSeconds > limitSeconds;
@@ -10,6 +10,10 @@ export function formatRisk({ pause, atRiskSeconds, anyMomentSince }: ChangesRow)
   if (atRiskSeconds === undefined) return 'unknown';
   return anyMomentSince === undefined ? 'no moment yet' : spanWords(atRiskSeconds * 1000);
 }
+
+/** The same for a cluster whose changes are not archived. */
+export const formatSnapshotRisk = ({ lastSnapshot }: ClusterRow): string =>
+  lastSnapshot === undefined ? 'everything' : 'since the snapshot';
 
 /** What has to be said beside that, if anything. */
 export function explainRisk(changes: ChangesRow, now: number): string | undefined {

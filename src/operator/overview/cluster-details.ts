@@ -3,6 +3,7 @@ import { type AnyCluster, engineOf, isExternal, productOf, quotaOf } from '../..
 import { findCondition, isTrue } from '../../api/conditions.ts';
 import { isOpenBao, unmarkVersion } from '../../api/external.ts';
 import { isFleet, type RaftSnapshotPolicy } from '../../api/policy.ts';
+import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { lagOf, largest, type MemberStatus } from '../../engines/engine.ts';
 import { ports } from '../../engines/member-flags.ts';
@@ -14,7 +15,7 @@ import { namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { type Health, judgeCluster, type Related } from './health.ts';
 import { formatPutBacks } from './put-back-words.ts';
 import { clusterOf, outcomeOf, policyRow, type Run, runRow, snapshotRows, storeRow } from './rows.ts';
-import type { ClusterDetails, ClusterRow, KeptAsideRow, PolicyRow, SnapshotRow } from './shown.ts';
+import type { ClusterDetails, ClusterRow, KeptAsideRow, PolicyRow, RestoreTestRow, SnapshotRow } from './shown.ts';
 
 export interface Surroundings extends Related {
   readonly stores: readonly RaftSnapshotStore[];
@@ -26,6 +27,7 @@ export interface Surroundings extends Related {
 
 /** A retention may keep ten thousand. */
 const MOST_SNAPSHOTS = 500;
+const MAX_RESTORES = 3;
 
 /** The line of a cluster in a list. For objects that the caller leaves out, the answer in the cluster's status counts. */
 export function clusterLine(cluster: AnyCluster, runs: readonly Run[], now: number): ClusterRow {
@@ -92,12 +94,40 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
       };
     }),
     runs: runs.filter((run) => outcomeOf(run) === 'Running').map((run) => runRow(run, now)),
+    restores: runs
+      .filter((run) => run.kind === 'RaftRestore' && outcomeOf(run) !== 'Running')
+      .map((run) => runRow(run, now))
+      .sort((a, b) => b.time.localeCompare(a.time))
+      .slice(0, MAX_RESTORES),
+    restoreTest: findRestoreTest(archiving, taken),
     snapshots: snapshots.slice(0, MOST_SNAPSHOTS).map((row) => ({ ...row, ...formatRestores(cluster, row) })),
     snapshotCount: snapshots.length,
     keptAside: keptAsideRows(cluster),
     upcoming: upcoming(cluster, policies, runs, now),
     policies,
     stores: around.stores.filter(({ metadata }) => used.has(metadata.name)).map(storeRow),
+  };
+}
+
+function findRestoreTest(
+  policies: readonly RaftSnapshotPolicy[],
+  snapshots: readonly RaftSnapshot[],
+): RestoreTestRow | undefined {
+  const testing = policies.filter(({ spec }) => spec.verification?.mode === 'Restore');
+  // A policy's time may be that of a checksum, so it counts only for a reader who sees no snapshots.
+  const passed =
+    snapshots.length === 0
+      ? testing.map(({ status }) => status?.verification?.lastTime)
+      : snapshots.map(({ status }) =>
+          status?.verification?.mode === 'Restore' ? status.verification.time : undefined,
+        );
+  const lastPassed = passed.filter(Boolean).sort().at(-1);
+  if (lastPassed === undefined && testing.length === 0) return undefined;
+  const byCount = testing.find(({ spec }) => !spec.suspend && spec.verification?.schedule === undefined);
+  return {
+    lastPassed,
+    next: testing.flatMap(({ status }) => status?.verification?.nextScheduleTime ?? []).sort()[0],
+    every: byCount && (byCount.spec.verification?.every ?? 1),
   };
 }
 

@@ -1,22 +1,55 @@
 /** What lists say of a restore that puts some keys or objects back. They have counts, and no names. Pure. */
-import { isPutBack, type RaftRestore, targetName } from '../../api/restore.ts';
+import { explainPutBackReason, explainUnknownQuota } from '../../api/put-back-reasons.ts';
+import { type RaftRestore, targetName } from '../../api/restore.ts';
 import { counted } from '../resources/units.ts';
 import { namedAs, pluginCommand } from './cluster-state.ts';
-import type { Named } from './shown.ts';
+import type { Fact, Named } from './shown.ts';
 
-/** `29 objects`, or `keys` until they are counted. Undefined for a restore of all data. */
-export function describePart(run: RaftRestore): string | undefined {
-  if (!isPutBack(run)) return undefined;
-  const what = run.spec.target.keys ? 'key' : 'object';
-  const planned = run.status?.putBack?.comesBack?.reduce((sum, { count }) => sum + count, 0);
-  return planned === undefined ? `${what}s` : counted(planned, what);
+const keyTerms: Readonly<Record<string, string>> = {
+  Created: 'To bring back',
+  Overwritten: 'To overwrite',
+  Deleted: 'To delete',
+};
+
+/** The plan that a put-back asks about. */
+export function listPlanFacts({ spec, status }: RaftRestore): Fact[] | undefined {
+  if (status?.putBack?.step !== 'Asking') return undefined;
+  const { comesBack = [], leftOut = [], warnings = [], olderSnapshot: older, unknownQuota, ...plan } = status.putBack;
+  const { keys } = spec.target;
+  const explain = (term: string, rows: typeof warnings) =>
+    [...new Set(rows.map(({ reason }) => reason))].map((reason): Fact => {
+      const count = rows.reduce((sum, row) => sum + (row.reason === reason ? row.count : 0), 0);
+      return [term, `${counted(count, keys ? 'key' : 'object')}. ${explainPutBackReason(reason)}`];
+    });
+  const toFact = (term: string, text: string | undefined): Fact[] => (text ? [[term, text]] : []);
+  return [
+    ...(keys
+      ? comesBack.map(({ kind, count }): Fact => [keyTerms[kind] ?? kind, counted(count, 'key')])
+      : toFact('To bring back', comesBack.map(({ kind, count }) => `${count} ${kind}`).join(', '))),
+    ...toFact('Older data', older && `from snapshot ${older.name}, since no archive has that moment`),
+    ...toFact('Changed', plan.difference),
+    ...explain('Left out', leftOut),
+    ...explain('Warning', warnings),
+    ...toFact('Warning', unknownQuota && explainUnknownQuota(unknownQuota)),
+    ...toFact('Atomic', keys && (plan.isAtomic ? 'yes' : 'no, clients can see a part while it is written')),
+    ['Written', plan.mayHaveWritten ? 'perhaps a part of an earlier plan' : 'nothing yet'],
+  ];
+}
+
+/** Undefined unless it is a put-back that may have written something. An undo has no undo. */
+export function formatUndo(run: RaftRestore): string | undefined {
+  const { written, mayHaveWritten } = run.status?.putBack ?? {};
+  const hasWritten = written ? written.count + written.alreadyThere > 0 : mayHaveWritten;
+  return hasWritten && run.spec.source.undoOf === undefined ? formatCommand(run, 'undo') : undefined;
 }
 
 /** The command that shows the preview, and asks. */
-export function formatResume(run: RaftRestore): string {
+export const formatResume = (run: RaftRestore): string => formatCommand(run, '--resume');
+
+function formatCommand(run: RaftRestore, word: string): string {
   const { namespace, name } = namedAs(run);
   const verb = run.spec.target.keys ? 'restore' : 'undelete';
-  return pluginCommand(verb, { namespace, name: targetName(run) }, `--resume ${name}`);
+  return pluginCommand(verb, { namespace, name: targetName(run) }, `${word} ${name}`);
 }
 
 /** The commands that take a part of a snapshot, with words for the user to fill in. */

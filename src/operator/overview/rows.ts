@@ -8,11 +8,12 @@ import { isPutBack, type RaftRestore } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore } from '../../api/store.ts';
 import { TAKEN_AT } from '../resources/labels.ts';
+import { describePart } from '../resources/restored-part.ts';
 import { counted } from '../resources/units.ts';
 import { findPause } from './changes-row.ts';
 import { namedAs, spelledOut } from './cluster-state.ts';
 import { Patience } from './patience.ts';
-import { describePart } from './put-back-words.ts';
+import { formatUndo, listPlanFacts } from './put-back-words.ts';
 import { clusterOf, judgeRun, type Run } from './run-state.ts';
 import type { Outcome, PolicyRow, RunRow, SnapshotRow, StoreRow } from './shown.ts';
 import { formatUtc, spanWords } from './time-words.ts';
@@ -43,6 +44,8 @@ export function runRow(run: Run, now = 0): RunRow {
     time: timeOf(run),
     source: run.kind === 'RaftRestore' ? describeSource(run) : undefined,
     part: run.kind === 'RaftRestore' ? describePart(run) : undefined,
+    plan: run.kind === 'RaftRestore' && reason === 'NeedsAcknowledgement' ? listPlanFacts(run) : undefined,
+    undoCommand: run.kind === 'RaftRestore' && outcome !== 'Running' ? formatUndo(run) : undefined,
     isWaiting: outcome === 'Running' && isWaiting,
     ...(outcome === 'Running' && need),
   };

@@ -1,6 +1,7 @@
 /**
  * What people are shown of Raftsman's objects, by the page and by `kubectl raftsman`. This is also the JSON of both. Times are RFC 3339.
  */
+import { fromNow } from './time-words.ts';
 
 /** The states of a cluster, the one that matters most first. */
 export const states = ['Down', 'Warning', 'Changing', 'Healthy', 'Hibernated'] as const;
@@ -120,6 +121,8 @@ export interface SnapshotRow extends Named {
   readonly copies: readonly { readonly store: string; readonly outcome: Outcome }[];
 }
 
+export type Fact = readonly [term: string, text: string];
+
 /** A restore, recovery, compaction or snapshot. */
 export interface RunRow extends Named {
   readonly kind: string;
@@ -135,6 +138,10 @@ export interface RunRow extends Named {
   readonly source?: string;
   /** Set if a restore puts back only a part, such as `29 objects`. It has no names. */
   readonly part?: string;
+  /** What such a restore will write, while it waits for consent. */
+  readonly plan?: readonly Fact[];
+  /** The command that takes it back, once it has ended. */
+  readonly undoCommand?: string;
   /** It has not ended, and does no work now. */
   readonly isWaiting: boolean;
   /** Why it needs a person, such as `waits: volumes too small`. */
@@ -196,6 +203,22 @@ const keptWords: Readonly<Record<string, string>> = {
 export const describeKept = ({ keptFor }: SnapshotRow): string =>
   keptFor.map((rule) => keptWords[rule] ?? rule).join(', ');
 
+export interface RestoreTestRow {
+  readonly lastPassed?: string;
+  readonly next?: string;
+  /** Without a schedule: the number of snapshots from one test to the next. */
+  readonly every?: number;
+}
+
+/** The last test, and the next one. */
+export function describeRestoreTest({ lastPassed, next, every }: RestoreTestRow, now: number): [string, string] {
+  const byCount = every && (every === 1 ? 'after each snapshot' : `every ${every} snapshots`);
+  return [
+    lastPassed ? `passed ${fromNow(lastPassed, now)}` : 'not passed yet',
+    next ? `next ${fromNow(next, now)}` : byCount ? `runs ${byCount}` : 'none scheduled',
+  ];
+}
+
 export interface ClusterDetails extends ClusterRow {
   readonly version?: string;
   /** The version in words, such as `OpenBao 2.6.2`. */
@@ -215,6 +238,10 @@ export interface ClusterDetails extends ClusterRow {
   readonly memberRows: readonly MemberRow[];
   /** Those that have not ended. */
   readonly runs: readonly RunRow[];
+  /** The last few restores that have ended, the newest first. */
+  readonly restores: readonly RunRow[];
+  /** Absent: none has passed, and no policy asks for one. */
+  readonly restoreTest?: RestoreTestRow;
   /** The newest first. */
   readonly snapshots: readonly SnapshotRow[];
   /** How many there are, with those that `snapshots` leaves out. */

@@ -5,9 +5,13 @@ import type { Sample } from './answers.ts';
 export const SAMPLE_MS = 60_000;
 export const HISTORY_MS = 6 * 3_600_000;
 
-/** A sample has four words: its minute, the size in KiB, the lag, and the number of the leader's name. */
+/** A sample has four words: its minute, the size, the lag, and the number of the leader's name. */
 const WORDS = 4;
 const UNKNOWN = 2 ** 32 - 1;
+/** Up to here, a size counts bytes, so that a small cluster's line is exact. Above, it counts KiB, to fit a word. */
+const MAX_EXACT = 2 ** 31;
+const scaleExcess = (size: number | undefined, by: number) =>
+  size && size > MAX_EXACT ? MAX_EXACT + Math.floor((size - MAX_EXACT) * by) : size;
 
 interface Series {
   /** Only samples that differ from the one before, so a cluster at rest has one. At most 360 of them take 6 KB. */
@@ -26,7 +30,7 @@ export class RecentSamples {
     const { words, leaders: before } = this.#series.get(key) ?? { words: new Uint32Array(), leaders: [] };
     const leaders = leader === undefined || before.includes(leader) ? before : [...before, leader];
     const leads = leader === undefined ? undefined : leaders.indexOf(leader);
-    const next = [sizeBytes && Math.ceil(sizeBytes / 1024), lag, leads].map(wordOf);
+    const next = [scaleExcess(sizeBytes, 1 / 1024), lag, leads].map(wordOf);
     if (next.every((word, at) => word === words[words.length - next.length + at])) return;
     const minute = Math.floor(time / SAMPLE_MS);
     let end = words.length;
@@ -44,8 +48,7 @@ export class RecentSamples {
     const { words = new Uint32Array(), leaders = [] } = this.#series.get(key) ?? {};
     const samples: Sample[] = [];
     for (let at = firstIn(words, now); at < words.length; at += WORDS) {
-      const kibibytes = known(words[at + 1]);
-      const [time, sizeBytes] = [words[at]! * SAMPLE_MS, kibibytes && kibibytes * 1024];
+      const [time, sizeBytes] = [words[at]! * SAMPLE_MS, scaleExcess(known(words[at + 1]), 1024)];
       samples.push({ time, sizeBytes, lag: known(words[at + 2]), leader: leaders[words[at + 3]!] });
     }
     return samples;

@@ -85,6 +85,6 @@ function toHttpError(error: unknown, log: Log): HttpError {
     return new HttpError(401, 'Kubernetes does not accept this token. It may have expired.');
   if (error instanceof ApiError || error instanceof TransportError)
     return new HttpError(503, `The operator cannot ask Kubernetes what you may see: ${error.message}`);
-  log.error('the page cannot be shown', { error });
+  log.error('the web UI cannot be shown', { error });
   return new HttpError(500, 'The operator has failed to answer. Its log says why.');
 }

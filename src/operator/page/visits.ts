@@ -48,7 +48,7 @@ export class Visits {
   /** Rejects unless Kubernetes accepts the request's token and the operator can answer. */
   async admit(headers: IncomingHttpHeaders, query: Query): Promise<Visit> {
     const reader = this.#readers.of(readToken(headers));
-    if (reader === undefined) throw new HttpError(429, 'Too many readers have the page open. It tries again.');
+    if (reader === undefined) throw new HttpError(429, 'Too many readers have the web UI open. It tries again.');
     const name = await reader.name;
     // An empty list would say that there are no clusters.
     if (!Object.values(this.#sources.views).every((view) => !('cache' in view) || view.cache.synced))

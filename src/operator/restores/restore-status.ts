@@ -12,6 +12,7 @@ import {
 } from '../../api/restore.ts';
 import type { Live } from '../../kube/objects.ts';
 import { expiries } from '../resources/job-state.ts';
+import { describePart } from '../resources/restored-part.ts';
 import { counted } from '../resources/units.ts';
 import { note, warning } from '../runtime/event-words.ts';
 import { same } from '../runtime/manifests.ts';
@@ -66,6 +67,7 @@ export function restoreStatus(
     ...(facts.acknowledge && { acknowledge: facts.acknowledge }),
     observedGeneration: metadata.generation,
     conditions,
+    scope: describePart(restore, facts.putBack) ?? 'all data',
     ...(facts.started && old?.startTime === undefined ? { startTime: timestamp(now) } : {}),
     ...(facts.completed ? { completionTime: timestamp(now) } : {}),
     ...(facts.clusterName === undefined ? {} : { clusterName: facts.clusterName }),
@@ -124,7 +126,9 @@ export function planWait(
   const before = findCondition(restore.status?.conditions, 'Complete');
   const status = restoreStatus(restore, [incomplete(reason, message)], now, facts);
   const actions: RestoreAction[] = same(status, restore.status) ? [] : [{ kind: 'status', status }];
-  if (before?.reason !== reason) actions.push({ kind: 'event', event: warning(reason, 'Restore', message) });
+  // A snapshot that is held up has a warning of its own.
+  const tell = reason === 'SnapshotNotComplete' ? note : warning;
+  if (before?.reason !== reason) actions.push({ kind: 'event', event: tell(reason, 'Restore', message) });
   return { actions };
 }
 

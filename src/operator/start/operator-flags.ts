@@ -43,9 +43,9 @@ export const operatorUsage = `usage: raftsman operator [flags]        run the Ku
                             cluster.local)
   --user-ids WHOSE          the user IDs of all pods: fixed, which is 65532, or assigned by the platform, such as OpenShift
                             (default fixed)
-  --http-address HOST:PORT  the address to serve /healthz, /readyz, /metrics and the page on; "" turns them off (default :8080)
-  --page on|off             serve the page that shows clusters and backups to readers with a token of Kubernetes (default on)
-  --prometheus URL          the Prometheus from which the page takes the numbers of the last hours (default: those in this
+  --http-address HOST:PORT  the address to serve /healthz, /readyz, /metrics and the web UI on; "" turns them off (default :8080)
+  --page on|off             serve the web UI that shows clusters and backups to readers with a token of Kubernetes (default on)
+  --prometheus URL          the Prometheus from which the web UI takes the numbers of the last hours (default: those in this
                             operator's memory)
   --log-format text|json    the format of the log (default json)
   --log-level LEVEL         debug, info, warn or error (default info)

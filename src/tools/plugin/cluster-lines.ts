@@ -7,6 +7,7 @@ import {
   type ClusterDetails,
   type ClusterRow,
   describeKept,
+  describeRestoreTest,
   describeState,
   type RunRow,
   type SnapshotRow,
@@ -131,6 +132,7 @@ export function clusterLines(
       ),
       ...(shown.length === 0 && isKnown ? text('none') : []),
       ...(cluster.lastSnapshotNote === undefined ? [] : text(`last backup: ${lastSnapshotWords(cluster, now)}`)),
+      ...(cluster.restoreTest ? text(`restore test: ${describeRestoreTest(cluster.restoreTest, now).join(', ')}`) : []),
       ...listProblems(problems),
     ]),
     ...(cluster.changes

@@ -75,7 +75,7 @@ async function offersAfter(
     case 'output':
       return isVerb(verb) ? formatsOf(verb) : [];
     case 'mode':
-      return modes;
+      return verb === 'verify' ? ['Restore', 'Checksum'] : modes;
     case 'resume':
       return restores(false);
     case 'what':
@@ -96,14 +96,16 @@ async function offersAfter(
     return looking(async (session) => named(await session.clusters()).map((one) => start + one));
   }
   if ((verb === 'move-leader' || verb === 'replace') && words.length === 0) return members();
+  const snapshots = () =>
+    looking(async (session) =>
+      named((await session.visible(raftSnapshot)).filter(({ spec }) => spec.clusterName === cluster)),
+    );
+  if (verb === 'verify' && words.length === 0) return snapshots();
   if (verb !== 'restore' && verb !== 'undelete') return [];
   if (words.join(' ') === 'undo') return restores(true);
   // The names of deleted objects are only in a snapshot, which takes too long for a key press.
   if (verb === 'undelete') return words.length === 0 ? ['namespace', 'crd', 'deployment', 'undo'] : [];
-  if (words.join(' ') === 'snapshot')
-    return looking(async (session) =>
-      named((await session.visible(raftSnapshot)).filter(({ spec }) => spec.clusterName === cluster)),
-    );
+  if (words.join(' ') === 'snapshot') return snapshots();
   return momentWords.get(words.join(' ')) ?? [];
 }
 

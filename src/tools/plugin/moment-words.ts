@@ -12,7 +12,7 @@ export const MOMENTS = `  10 minutes ago, 10m, 1.5 hours ago
   2026-12-22 14:03 UTC, 14:03 Europe/Berlin, 14:03 UTC+1
   before deletion of /some/key
   revision 812344, before revision 812345
-  last moment
+  last moment, latest
   snapshot NAME
   newest backup, newest backup before 14:00
   undo, undo NAME`;
@@ -79,7 +79,8 @@ export function momentIn(words: readonly string[], now: number, around: Surround
       throw new UsageError(`"${text}" may be a time or the RaftSnapshot: say "before ${text}" or "snapshot ${text}"`);
     return { snapshot: text };
   }
-  if (/^(?:the )?(?:newest|latest|last) (?:archived )?(?:moment|change|revision)$/i.test(text)) return { last: true };
+  if (/^(?:the )?(?:newest|latest|last) (?:archived )?(?:moment|change|revision)$|^latest$/i.test(text))
+    return { last: true };
   const newest = /^(?:the )?(?:newest|latest|last) (?:backup|snapshot)(?: before (.+))?$/i.exec(text);
   if (newest && newest[1] === undefined) return { newest: {} };
   // The data of a time have no later write, so they are also those before it.

@@ -1,6 +1,6 @@
 /** The commands of `kubectl raftsman` and their flags: one table, from which the help and the completion come too. Pure. */
 import { parseArgs } from 'node:util';
-import { raftCluster, raftRestore, raftSnapshotStore } from '../../api/kinds.ts';
+import { raftCluster, raftRestore, raftSnapshot, raftSnapshotStore } from '../../api/kinds.ts';
 import { nearest } from '../../base/did-you-mean.ts';
 import { flagFault } from '../../base/flag-errors.ts';
 import { parseClusterId } from '../archive/source-flags.ts';
@@ -110,6 +110,18 @@ export const verbs = {
     help: 'list all backups',
     flags: ['all-namespaces', 'selector'],
     wide: 'more columns',
+  },
+  verify: {
+    takes: 'CLUSTER [SNAPSHOT]',
+    words: [1, 2],
+    help: 'run a restore test now',
+    more: 'It restores the newest snapshot into a temporary cluster, and compares the data. CLUSTER stays as it is.',
+    flags: ['mode', 'store', 'no-wait'],
+    ownFlags: {
+      mode: { value: 'MODE', help: 'Restore, or Checksum to only read the archive (default: Restore)' },
+      store: { value: 'NAME', help: 'take the newest snapshot in this RaftSnapshotStore' },
+      'no-wait': { help: 'do not wait for the result' },
+    },
   },
   changes: {
     takes: 'CLUSTER',
@@ -251,7 +263,8 @@ export function parsePluginCommand(argv: readonly string[], others: readonly str
   const verb = first === 'help' ? topic : first;
   if (verb === undefined || verb === 'help') return { verb: undefined, words: [], rest: [], flags: { help: true } };
   if (!isVerb(verb)) {
-    const near = nearest(verb, [...Object.keys(verbs), ...others]);
+    // Other operators call a snapshot a backup.
+    const near = nearest(verb.replace(/^back-?up/, 'snapshot'), [...Object.keys(verbs), ...others]);
     throw new UsageError(`unknown command "${verb}"${near === undefined ? '' : `: did you mean ${near}?`}`);
   }
   if (first === 'help') return { verb, words: [], rest: [], flags: { help: true } };
@@ -277,6 +290,7 @@ export function parseWords(verb: VerbName, typed: readonly string[]): readonly s
   const isKind = second !== undefined && isNoName && spellsKind(first, raftCluster);
   return typed.slice(isKind ? 1 : 0).map((word, at) => {
     if (at === 0) return parseObjectName(word, raftCluster);
+    if (verb === 'verify') return parseObjectName(word, raftSnapshot);
     return verb === 'move-leader' ? parseObjectName(word, podKind) : word;
   });
 }

@@ -17,6 +17,7 @@ const commands: Readonly<Record<Exclude<VerbName, 'version'>, () => Promise<Runn
   connect: async () => (await import('./connect.ts')).connect,
   snapshot: async () => (await import('./runs.ts')).snapshot,
   snapshots: async () => (await import('./snapshots.ts')).snapshots,
+  verify: async () => (await import('./verify.ts')).verify,
   changes: async () => (await import('./changes.ts')).changes,
   usage: async () => (await import('./show-usage.ts')).showUsage,
   compact: async () => (await import('./runs.ts')).compact,

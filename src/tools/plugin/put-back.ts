@@ -6,7 +6,7 @@ import { raftRestore } from '../../api/kinds.ts';
 import { isPutBack, type RaftRestore, storeNameOf, targetName } from '../../api/restore.ts';
 import type { Live } from '../../kube/objects.ts';
 import { kubectlCommand, pluginCommand } from '../../operator/overview/cluster-state.ts';
-import { formatResume } from '../../operator/overview/put-back-words.ts';
+import { formatResume, formatUndo } from '../../operator/overview/put-back-words.ts';
 import { describeSource, outcomeOf, runRow } from '../../operator/overview/rows.ts';
 import { fromNow } from '../../operator/overview/time-words.ts';
 import { jobNames } from '../../operator/resources/names.ts';
@@ -256,8 +256,7 @@ async function reportEnd(session: Session, run: Live<RaftRestore>): Promise<void
     if (later.length > 0) screen.tell('When their pods run, get the objects that were not written:', ...later);
     const volumes = formatVolumeUndeletes(run, names);
     if (volumes.length > 0) screen.tell('To stop the deletion of the volumes:', ...volumes);
-    if (putBack?.written ? putBack.written.count + putBack.written.alreadyThere > 0 : putBack?.mayHaveWritten)
-      tellUndo(session, run);
+    tellUndo(session, run);
   };
   // The cause of a failure comes last, where a terminal shows it.
   if (outcomeOf(run) === 'Failed') tellRest();
@@ -279,15 +278,9 @@ async function reportEnd(session: Session, run: Live<RaftRestore>): Promise<void
 }
 
 function tellUndo(session: Session, run: RaftRestore): void {
-  const cluster = session.ref(targetName(run));
-  const undo = `undo ${run.metadata.name}`;
-  if (run.spec.target.objects)
-    session.screen.tell(
-      'To undo this, delete the objects again. This prints the commands:',
-      pluginCommand('undelete', cluster, undo),
-    );
-  else if (run.spec.source.undoOf === undefined)
-    session.screen.tell('To undo this:', pluginCommand('restore', cluster, undo));
+  const command = formatUndo(run);
+  const how = run.spec.target.objects ? ', delete the objects again. This prints the commands' : '';
+  if (command !== undefined) session.screen.tell(`To undo this${how}:`, command);
 }
 
 function describeSelection({ spec: { target } }: RaftRestore): string {

@@ -12,7 +12,7 @@ import { pause, systemClock } from '../../kube/clock.ts';
 import { TransportError } from '../../kube/errors.ts';
 import { keyBeside, keyOf } from '../../kube/objects.ts';
 import { chooseChanges } from '../../operator/overview/changes-row.ts';
-import { formatRisk } from '../../operator/overview/changes-words.ts';
+import { formatRisk, formatSnapshotRisk } from '../../operator/overview/changes-words.ts';
 import { clusterDetails, clusterLine, type Surroundings } from '../../operator/overview/cluster-details.ts';
 import { byUrgency } from '../../operator/overview/cluster-state.ts';
 import { type ClusterDetails, type ClusterRow, describeState } from '../../operator/overview/shown.ts';
@@ -105,7 +105,7 @@ async function listed(session: Session): Promise<Row[]> {
 function formatRows(session: Session, rows: readonly Row[]): string[] {
   const { now } = session;
   const ofChanges: Column<Row>[] = [
-    { head: 'AT RISK', cell: ({ changes }) => changes && formatRisk(changes) },
+    { head: 'AT RISK', cell: (row) => (row.changes ? formatRisk(row.changes) : formatSnapshotRisk(row)) },
     { head: 'ANY MOMENT SINCE', cell: ({ changes }) => changes?.anyMomentSince, isWide: true },
     { head: 'GAPS', cell: ({ changes }) => changes?.gapCount, isWide: true },
   ];

@@ -167,3 +167,28 @@ test.each<[string, RaftRestore['spec']['source'], RaftRestore['status']?]>([
 ])('a restore was asked for %s', (words, source, status) => {
   expect(runRow(restoreOf(source, status)).source).toBe(words);
 });
+
+test('a checksum does not count as a restore test, and the next test is shown', () => {
+  const [earlier, lastTime, next] = ['20', '21', '29'].map((day) => `2026-11-${day}T00:00:00Z`);
+  const policy = policyOf(
+    { verification: { mode: 'Restore', schedule: '@weekly' } },
+    { verification: { lastTime, nextScheduleTime: next } },
+  );
+  const runs = [
+    snapshotOf('a', {}, { verification: { mode: 'Restore', time: earlier } }),
+    snapshotOf('b', {}, { verification: { mode: 'Checksum', time: lastTime } }),
+  ];
+  const details = clusterDetails(clusterOf('c', {}, formedStatus), { runs, policies: [policy], stores: [] }, +now);
+  const screen = { columns: 80, toned: (_: unknown, text: string) => text, formatCommand: String };
+  expect(clusterLines(details, +now, screen, [])).toContain('  restore test: passed 2 days ago, next in 6 days');
+});
+
+test('a put-back that found nothing has no count and no undo', () => {
+  const since = now.toISOString();
+  const run = restoreOf(
+    { snapshotName: 'n' },
+    { completionTime: since, putBack: { step: 'Asking', since, comesBack: [] } },
+  );
+  const spec = { ...run.spec, target: { keys: { clusterName: 'c', prefix: '/' } } };
+  expect(runRow({ ...run, spec })).toMatchObject({ part: 'keys', plan: undefined, undoCommand: undefined });
+});

@@ -29,3 +29,9 @@ test('a clock that is set back leaves the samples in their order', () => {
     { time: at(5), lag: 3 },
   ]);
 });
+
+test('small sizes are exact, so that the line does not fall to the present one', () => {
+  const recent = new RecentSamples();
+  for (const [minute, sizeBytes] of [0, 90, 200].entries()) recent.add('c', { time: at(minute), sizeBytes });
+  expect(recent.of('c', at(3)).map(({ sizeBytes }) => sizeBytes)).toEqual([0, 90, 200]);
+});

@@ -102,7 +102,9 @@ async function expectAnswer(place: Place, name: string, state: string, why: stri
   const line = `kubectl ${command} -n ${place.namespace}`;
   await until(`${name} to say: ${why}`, async () => {
     const row = execFileSync(kubectl, ['get', 'raftcluster', name, ...flags], { encoding: 'utf8' });
-    expect(row.trim().split(/ {2,}/).slice(-3)).toEqual([state.replace(' you', 'You'), why, line]);
+    const cells = row.trim().split(/ {2,}/);
+    expect(cells.slice(0, 5)).toContain(state.replace(' you', 'You'));
+    expect(cells.slice(-2)).toEqual([why, line]);
     const { printed } = await start(place, status, `status ${name}`).ended;
     expect(printed.split('\n').slice(0, 4).join(' ')).toContain(why);
     expect(printed).toMatch(new RegExp(`^${place.namespace}/${name} +${state}`));

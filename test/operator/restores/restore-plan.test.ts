@@ -218,6 +218,15 @@ describe('a restore waits while something is missing', () => {
     expect(kinds(observed)).toEqual(['status', 'event']);
   });
 
+  test.each([
+    ['Running', false],
+    ['ClusterNotReady', true],
+  ])('a snapshot with the reason %s causes no warning. An older one is advised: %s', (reason, isAdvised) => {
+    const observed = look({ snapshot: snapshotOf('n', {}, { conditions: [condition('Complete', 'False', reason)] }) });
+    expect(planRestore(observed, now).actions.at(-1)).toMatchObject({ event: { type: 'Normal' } });
+    expect(complete(observed)?.message.includes('an older RaftSnapshot')).toBe(isAdvised);
+  });
+
   test('disks of other clusters do not matter; one beyond the ordered members would block the new cluster', () => {
     expect(kinds(look({ disks: [diskOf('other', 0, 't')] }))).toContain('createJob');
     expect(complete(look({ disks: [diskOf('c2', 3, 't')] }))).toMatchObject({ reason: 'TargetDisksLeft' });

@@ -55,6 +55,7 @@ test.each<[string, Moment]>([
   ['before the deletion of /My  Key', { deletionOf: '/My  Key' }],
   ['before /a was deleted', { deletionOf: '/a' }],
   ['snapshot nightly-1', { snapshot: 'nightly-1' }],
+  ['latest', { last: true }],
   ['latest backup', { newest: {} }],
   ['newest backup before 2h ago', { newest: { notAfter: now - 7_200_000 } }],
   ['undo', { undo: true }],

@@ -56,6 +56,8 @@ test('any word is a name without a slash, or is refused with a sentence', () => 
 
 test.each([
   ['stauts', 'unknown command "stauts": did you mean status?'],
+  ['backup demo', 'did you mean snapshot?'],
+  ['backups', 'did you mean snapshots?'],
   ['nod', 'did you mean node?'],
   ['constructor', 'unknown command'],
   ['snapshot', 'snapshot takes CLUSTER'],

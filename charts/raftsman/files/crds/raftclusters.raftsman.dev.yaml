@@ -42,6 +42,10 @@ spec:
           type: string
           jsonPath: .status.leader
           description: The name of the leader.
+        - name: Health
+          type: string
+          jsonPath: .status.health.state
+          description: Healthy, Changing by itself, Hibernated, NeedsYou or Down.
         - name: Last-Snapshot
           type: date
           jsonPath: .status.lastSnapshot.time
@@ -51,14 +55,17 @@ spec:
           type: string
           jsonPath: .status.nextSnapshotTime
           description: The time when the next snapshot is due.
+          priority: 1
         - name: Alarm
           type: string
           jsonPath: .status.alarms[0].type
           description: "An active alarm, such as NoSpace: writes are refused."
+          priority: 1
         - name: Backed-Up
           type: string
           jsonPath: .status.conditions[?(@.type=="BackedUp")].status
           description: "Whether the last snapshot of each of its policies succeeded. Empty: it has no policy."
+          priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -67,6 +74,7 @@ spec:
           type: string
           jsonPath: .status.quorumLoss.message
           description: "Which members are missing, and what to do. Empty: a majority serves, or may serve."
+          priority: 1
         - name: Reason
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
@@ -102,10 +110,6 @@ spec:
           jsonPath: .status.sizeBytes
           description: The size of the data in the largest member, in bytes.
           priority: 1
-        - name: Health
-          type: string
-          jsonPath: .status.health.state
-          description: Healthy, Changing by itself, Hibernated, NeedsYou or Down.
         - name: Why
           type: string
           jsonPath: .status.health.summary
@@ -1447,7 +1451,7 @@ spec:
                                           maxLength: 317
                     topologySpreadConstraints:
                       description: "Rules for how members are spread over zones, nodes or other topology domains. Default: evenly over zones
-                        if possible. This does not apply to Jobs."
+                        if possible. Jobs take only the rules of their RaftSnapshotStore."
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: map
@@ -2612,7 +2616,7 @@ spec:
                             - rule: self.matches('^\\w[-.\\w]*(/\\w[-.\\w]*)*/?$')
                               message: spec.external.login.path must be a path as vault auth list prints it, such as kubernetes-eu/
                     verification:
-                      description: The server that is started to verify an archive of Vault, Nomad or Consul with mode Restore.
+                      description: The server that is started for a restore test of Vault, Nomad or Consul.
                       type: object
                       properties:
                         image:
@@ -2700,7 +2704,7 @@ spec:
                         type: string
                         maxLength: 32768
                 health:
-                  description: Whether the cluster is all right. The page and kubectl raftsman status give the same answer.
+                  description: Whether the cluster is all right. The web UI and kubectl raftsman status give the same answer.
                   type: object
                   required:
                     - state

@@ -54,6 +54,7 @@ spec:
           type: string
           jsonPath: .status.nextScheduleTime
           description: The time when the next compaction is due.
+          priority: 1
         - name: Failures
           type: integer
           jsonPath: .status.consecutiveFailures

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "707"
+    raftsman.dev/extent: "708"
 spec:
   group: raftsman.dev
   names:
@@ -28,7 +28,7 @@ spec:
       additionalPrinterColumns:
         - name: Target
           type: string
-          jsonPath: .spec.target.*.name
+          jsonPath: .spec.target.*['name','clusterName']
           description: The RaftCluster that gets the data.
         - name: Verified
           type: string
@@ -46,14 +46,17 @@ spec:
           type: integer
           jsonPath: .status.progress.percent
           description: The progress, in percent.
+          priority: 1
         - name: Revision
           type: integer
           jsonPath: .status.archive.revision
           description: The revision that is restored.
+          priority: 1
         - name: Undo-Until
           type: string
           jsonPath: .status.replacement.undoUntil
           description: Until when it can be undone.
+          priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -68,6 +71,10 @@ spec:
           jsonPath: .status.restored.keys
           description: The number of restored keys.
           priority: 1
+        - name: Scope
+          type: string
+          jsonPath: .status.scope
+          description: "What is restored: all data, or some keys or objects."
       schema:
         openAPIV3Schema:
           description: "A RaftRestore creates a new RaftCluster from a snapshot, replaces the data of an existing one, or puts
@@ -1589,7 +1596,7 @@ spec:
                                                       maxLength: 317
                                 topologySpreadConstraints:
                                   description: "Rules for how members are spread over zones, nodes or other topology domains. Default: evenly over zones
-                                    if possible. This does not apply to Jobs."
+                                    if possible. Jobs take only the rules of their RaftSnapshotStore."
                                   type: array
                                   maxItems: 16
                                   x-kubernetes-list-type: map
@@ -3311,6 +3318,10 @@ spec:
                       description: What went wrong while the archive was sent. It may have arrived all the same.
                       type: string
                       maxLength: 4096
+                scope:
+                  description: What is restored, such as "all data" or "3 keys".
+                  type: string
+                  maxLength: 64
                 putBack:
                   description: The plan and the progress of a restore with spec.target.keys or spec.target.objects.
                   type: object

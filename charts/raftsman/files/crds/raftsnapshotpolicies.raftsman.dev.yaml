@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "152"
+    raftsman.dev/extent: "153"
 spec:
   group: raftsman.dev
   names:
@@ -54,6 +54,7 @@ spec:
           type: string
           jsonPath: .status.nextScheduleTime
           description: The time when the next snapshot is due.
+          priority: 1
         - name: Failures
           type: integer
           jsonPath: .status.consecutiveFailures
@@ -62,10 +63,12 @@ spec:
           type: date
           jsonPath: .status.verification.lastTime
           description: The time since an archive was last verified successfully.
+          priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
           description: The time since the object was created.
+          priority: 1
         - name: Store
           type: string
           jsonPath: .spec.storeName
@@ -94,10 +97,12 @@ spec:
           type: string
           jsonPath: .status.changes.anyMomentSince
           description: The earliest moment that can be restored.
+          priority: 1
         - name: Gaps
           type: integer
           jsonPath: .status.changes.gaps
           description: The number of periods since then whose changes are missing.
+          priority: 1
       selectableFields:
         - jsonPath: .spec.clusterName
         - jsonPath: .spec.storeName
@@ -363,8 +368,8 @@ spec:
                   properties:
                     mode:
                       description: "How archives are verified. Checksum: a Job reads the whole archive from the store and checks it. Restore:
-                        a cluster with one member, or one server of Vault, Nomad or Consul, is started from the archive,
-                        its data are compared, and it is deleted again. Default: Checksum."
+                        a restore test. A cluster with one member, or one server of Vault, Nomad or Consul, is started
+                        from the archive, its data are compared, and it is deleted again. Default: Checksum."
                       type: string
                       enum:
                         - Checksum
@@ -436,7 +441,7 @@ spec:
                                 message: spec.verification.resources.limits must be an amount such as 10Gi, 500M or (for CPU) 250m, without a space and
                                   without B
                     storage:
-                      description: The volume of the cluster that mode Restore starts. It is deleted with that cluster.
+                      description: The volume of the cluster that a restore test starts. It is deleted with that cluster.
                       type: object
                       properties:
                         size:
@@ -460,7 +465,7 @@ spec:
                               message: 'spec.verification.storage.storageClassName must be the name of an object, as kubectl prints it: lower-case
                                 letters, digits, "-" and "."'
                     timeoutMinutes:
-                      description: "The timeout for mode Restore, in minutes. After it, everything is cleaned up, and the verification is
+                      description: "The timeout for a restore test, in minutes. After it, everything is cleaned up, and the verification is
                         tried again later. Default: 60."
                       type: integer
                       format: int32
@@ -468,8 +473,8 @@ spec:
                       maximum: 1440
                       default: 60
                     expect:
-                      description: "Keys that the restored data must have, with mode Restore. They are only counted: no key or value leaves
-                        the cluster."
+                      description: "Keys that the restored data must have in a restore test (mode Restore). They are only counted: no key or
+                        value leaves the cluster."
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
@@ -733,6 +738,10 @@ spec:
                       format: date-time
                     lastScheduleTime:
                       description: The last scheduled time of spec.verification.schedule that was acted on.
+                      type: string
+                      format: date-time
+                    nextScheduleTime:
+                      description: The next time of spec.verification.schedule.
                       type: string
                       format: date-time
                 retention:

@@ -46,6 +46,7 @@ spec:
           type: integer
           jsonPath: .status.revision
           description: The revision of the data in the archive.
+          priority: 1
         - name: Size
           type: integer
           jsonPath: .status.sizeBytes
@@ -54,6 +55,7 @@ spec:
           type: string
           jsonPath: .status.conditions[?(@.type=="Deleting")].reason
           description: Why a deleted RaftSnapshot and its archive still exist.
+          priority: 1
         - name: Verified
           type: string
           jsonPath: .status.conditions[?(@.type=="Verified")].status
@@ -63,10 +65,12 @@ spec:
           type: string
           jsonPath: .spec.copyOf
           description: The RaftSnapshot that this one is a copy of.
+          priority: 1
         - name: Kept-For
           type: string
           jsonPath: .status.keptFor
           description: The fields of its policy's retention that keep it.
+          priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -405,8 +409,8 @@ spec:
                       properties:
                         mode:
                           description: "How the archive is verified. Checksum: a Job reads the whole archive from the store and checks it.
-                            Restore: a cluster with one member, or one server of Vault, Nomad or Consul, is started from
-                            the archive, its data are compared, and it is deleted again."
+                            Restore: a restore test. A cluster with one member, or one server of Vault, Nomad or Consul,
+                            is started from the archive, its data are compared, and it is deleted again."
                           type: string
                           enum:
                             - Checksum

@@ -1340,7 +1340,7 @@ spec:
                                           maxLength: 317
                     topologySpreadConstraints:
                       description: "Rules for how members are spread over zones, nodes or other topology domains. Default: evenly over zones
-                        if possible. This does not apply to Jobs."
+                        if possible. Jobs take only the rules of their RaftSnapshotStore."
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: map

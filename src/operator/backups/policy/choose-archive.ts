@@ -20,6 +20,7 @@ export function chooseArchive({ policy, runs }: Observed, now: Date): Step {
   const verification: PolicyProofs = {
     ...(lastTime === undefined ? {} : { lastTime }),
     ...(due.followed === undefined ? {} : { lastScheduleTime: due.followed }),
+    ...(due.next && due.next > now && { nextScheduleTime: timestamp(due.next) }),
   };
   return {
     first: chosen

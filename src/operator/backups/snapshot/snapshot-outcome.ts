@@ -23,6 +23,13 @@ export interface Saying {
 /** Reasons of a snapshot that makes progress. With any other reason it waits for something, which is worth an event. */
 const goesOn = new Set(['Running', 'JobStarting', 'LookingForArchive']);
 
+/** A snapshot that is applied together with its cluster or store waits for their start. */
+function isOrdinaryWait({ cluster, store, firstStore }: SnapshotObserved, reason: string): boolean {
+  if (reason === 'ClusterNotReady') return !cluster?.status?.formed;
+  if (reason !== 'StoreNotReady') return reason.startsWith('Waiting');
+  return [store, firstStore].every((one) => findCondition(one?.status?.conditions, 'Ready')?.status !== 'False');
+}
+
 /** Updates the condition of a snapshot that has not ended, if it says something new, and adds further actions. */
 export function planCondition(
   observed: SnapshotObserved,
@@ -43,7 +50,7 @@ export function planCondition(
   const actions: SnapshotAction[] = same(status, snapshot.status) ? [] : [{ kind: 'status', status }];
   actions.push(...(saying.actions ?? []));
   if (!goesOn.has(reason) && before?.reason !== reason) {
-    const tell = reason.startsWith('Waiting') ? note : warning;
+    const tell = isOrdinaryWait(observed, reason) ? note : warning;
     actions.push({ kind: 'event', event: tell(reason, 'TakeSnapshot', message) });
   }
   if (starts) {

@@ -1,11 +1,12 @@
 /** One cluster: first what is wrong and what is going on, then its members and its backups. */
 
 import { html, nothing } from 'lit-html';
-import { explainRisk, formatMissing } from '../../overview/changes-words.ts';
+import { explainRisk, formatMissing, formatSnapshotRisk } from '../../overview/changes-words.ts';
 import {
   type ChangesRow,
   type ClusterDetails,
   describeKept,
+  describeRestoreTest,
   type KeptAsideRow,
   type MemberRow,
   type RunRow,
@@ -23,10 +24,12 @@ import {
   empty,
   none,
   number,
+  planOrMessage,
   policyTable,
   remark,
   risk,
   runCard,
+  runResult,
   type Shown,
   section,
   sentence,
@@ -80,6 +83,7 @@ export function clusterView(
     ${section('The last hours', history ? historyCharts(history) : empty('The numbers are being fetched.'))}
     ${section('Snapshots', snapshots(cluster, now))}
     ${cluster.changes ? section('Archived changes', archivedChanges(cluster, cluster.changes, now)) : nothing}
+    ${cluster.restores.length === 0 ? nothing : section('Last restores', restoreTable(cluster.restores, now))}
     ${cluster.keptAside.length === 0 ? nothing : section('Kept aside', keptAside(cluster.keptAside, now))}
     ${section('Policies', policies.length === 0 ? empty('No policy takes snapshots of this cluster.') : policyTable(policies, now))}
     ${stores.length === 0 ? nothing : section('Stores', storeTable(stores, now))}
@@ -105,7 +109,8 @@ function facts(cluster: ClusterDetails, now: number): Shown {
   return html`<dl class="facts">
     ${fact('Members serving', members)}
     ${fact('Last snapshot', lastSnapshot === undefined ? 'none' : when(lastSnapshot, now), cluster.lastSnapshotNote)}
-    ${changes ? fact('At risk', risk(changes), explainRisk(changes, now)) : nothing}
+    ${changes ? fact('At risk', risk(changes), explainRisk(changes, now)) : fact('At risk', formatSnapshotRisk(cluster))}
+    ${cluster.restoreTest ? fact('Restore test', ...describeRestoreTest(cluster.restoreTest, now)) : nothing}
     ${fact('Size', bytes(sizeBytes), quotaBytes === undefined ? '' : [`of ${inUnits(quotaBytes)}`, ...describeTimeLeft(cluster.fullTime, now)].join(', '))}
     ${revision === undefined ? nothing : fact('Revision', number(revision))}
     ${fact('Engine', engine, about.join(', '))}
@@ -114,7 +119,7 @@ function facts(cluster: ClusterDetails, now: number): Shown {
 }
 
 function troubleCard({ isOutage, title, message, command: line }: Trouble, run: RunRow | undefined): Shown {
-  return html`<article class="notice ${isOutage ? 'bad' : 'warn'}"><h3>${title}</h3>${sourceLine(run)}<p>${sentence(message)}</p>${command(line)}</article>`;
+  return html`<article class="notice ${isOutage ? 'bad' : 'warn'}"><h3>${title}</h3>${sourceLine(run)}${planOrMessage(run, message)}${command(line)}</article>`;
 }
 
 function access({ endpoints, connectCommand }: ClusterDetails): Shown {
@@ -181,6 +186,14 @@ function archivedChanges({ name, namespace }: ClusterDetails, changes: ChangesRo
     <p>To find a mistake, and to put keys back as they were before it:</p>
     ${command(`kubectl raftsman changes ${name} -n ${namespace} --since 1h`)}
     ${command(`kubectl raftsman restore ${name} -n ${namespace} MOMENT --prefix PREFIX`)}`;
+}
+
+function restoreTable(rows: readonly RunRow[], now: number): Shown {
+  return table('Last restores', rows, [
+    { title: 'Restore', cell: ({ name }) => html`<span class="name">${name}</span>` },
+    { title: 'Result', is: 'prose', cell: runResult },
+    { title: 'Ended', is: 'wide', cell: ({ time }) => when(time, now) },
+  ]);
 }
 
 function keptAside(rows: readonly KeptAsideRow[], now: number): Shown {

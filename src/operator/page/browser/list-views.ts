@@ -1,9 +1,9 @@
 /** The views that list objects of all namespaces. */
 import { html, nothing } from 'lit-html';
+import { formatSnapshotRisk } from '../../overview/changes-words.ts';
 import { type ClusterRow, type RunRow, states } from '../../overview/shown.ts';
 import type { Backups, Clusters, Hit, Listed } from '../answers.ts';
 import {
-  badge,
   bytes,
   clusterLink,
   empty,
@@ -14,9 +14,9 @@ import {
   remark,
   risk,
   runCard,
+  runResult,
   type Shown,
   section,
-  sourceLine,
   stateBadge,
   storeTable,
   table,
@@ -59,7 +59,11 @@ export function clustersView(clusters: Clusters, only: string | null, frame: Fra
     html`<a href=${href} aria-current=${isChosen ? 'true' : nothing}><strong>${count}</strong>${label}</a>`;
   const backup = ({ lastSnapshot, lastSnapshotNote }: ClusterRow) =>
     lastSnapshot ? html`${when(lastSnapshot, now)}${remark(lastSnapshotNote)}` : html`<span class="faint">none</span>`;
-  const atRisk = { title: 'At risk', is: 'wide', cell: ({ changes }: ClusterRow) => (changes ? risk(changes) : none) };
+  const atRisk = {
+    title: 'At risk',
+    is: 'wide',
+    cell: (row: ClusterRow) => (row.changes ? risk(row.changes) : formatSnapshotRisk(row)),
+  };
   return html`${heading('Clusters', frame)}
     <nav class="counts" aria-label="Clusters by their state">
       ${filter(address({ state: null }), only === null, all, 'All')}
@@ -114,7 +118,7 @@ export function restoresView(list: Listed<RunRow>, frame: Frame): Shown {
     {
       title: 'Result',
       is: 'prose',
-      cell: (row) => html`${badge(row.outcome, row.step)}${remark(row.message)}${sourceLine(row)}`,
+      cell: runResult,
     },
     { title: 'Kind', is: 'wide', cell: ({ kind }) => kindWord(kind) },
     { title: 'Cluster', is: 'wide', cell: (row) => clusterLink({ ...row, name: row.cluster }) },

@@ -159,9 +159,9 @@ function signIn({ message }: Failure): Shown {
     <h1 tabindex="-1">Sign in</h1>
     <p role="alert">${message}</p>
     <form @submit=${enter}>
-      <label>Token <input name="token" type="password" autocomplete="off" required /></label><button>Show the page</button>
+      <label>Token <input name="token" type="password" autocomplete="off" required /></label><button>Sign in</button>
     </form>
-    <p>You see the namespaces in which the token may list RaftClusters. This command opens the page without one:</p>
+    <p>You see the namespaces in which the token may list RaftClusters. This command opens the web UI without one:</p>
     ${command('kubectl raftsman ui')}
   </div>`;
 }

@@ -116,10 +116,19 @@ export function runCard(run: RunRow, now: number): Shown {
     </header>
     ${sourceLine(run)}
     ${percent === undefined || isWaiting || problem ? nothing : html`<progress max="100" value=${percent} aria-label=${title}></progress>`}
-    <p>${sentence(run.message)}</p>
+    ${planOrMessage(run, run.message)}
     ${run.command === undefined ? nothing : command(run.command)}
   </article>`;
 }
+
+export function planOrMessage(run: RunRow | undefined, message: string): Shown {
+  if (!run?.plan) return html`<p>${sentence(message)}</p>`;
+  return html`<dl class="plan">${run.plan.map(([term, text]) => html`<dt>${term}</dt><dd>${text}</dd>`)}</dl>
+    <p>To see the names, and to decide:</p>`;
+}
+
+export const runResult = (run: RunRow): Shown =>
+  html`${badge(run.outcome, run.step)}${remark(run.message)}${sourceLine(run)}${run.undoCommand ? command(run.undoCommand) : nothing}`;
 
 export const sourceLine = (run: RunRow | undefined): Shown =>
   remark(run?.source && `Asked for ${run.part ? `${run.part} from ` : ''}${run.source}`);

@@ -47,11 +47,15 @@ export function sourceOf({ restore, snapshot, copies = [], others }: RestoreObse
       kind: 'rejected',
       message: `RaftSnapshot "${name}" holds no archive: ${complete?.message ?? 'it failed'}`,
     };
+  // The snapshot of a cluster that is lost never completes.
+  const instead = ['ClusterNotFound', 'ClusterNotReady', 'ClusterHibernated'].includes(complete?.reason ?? '')
+    ? '. To restore earlier data now, create another RaftRestore with an older RaftSnapshot, or with an archive in spec.source.archive'
+    : '';
   if (complete?.status !== 'True' || status?.key === undefined)
     return {
       kind: 'waits',
       reason: 'SnapshotNotComplete',
-      message: `RaftSnapshot "${name}" is not complete yet: ${complete?.message ?? 'it has not begun'}. The restore continues once it is. To restore earlier data now, create another RaftRestore with an older RaftSnapshot, or with an archive in spec.source.archive`,
+      message: `RaftSnapshot "${name}" is not complete yet: ${complete?.message ?? 'it has not begun'}. The restore continues once it is${instead}`,
     };
   const { checksum } = status;
   return {

@@ -96,6 +96,7 @@ describe('on a schedule', () => {
     expect(at('2026-11-22T01:59:00Z', last, taken(1, 'True')).chosen).toBeUndefined();
     const due = at('2026-11-22T02:01:00Z', last, taken(1, 'True'), taken(2, 'False'));
     expect(due.chosen).toBe('n1');
+    expect(due.said?.nextScheduleTime).toBe('2026-11-23T02:00:00Z');
     expect(due.said?.lastScheduleTime).toBe('2026-11-22T02:00:00Z');
     expect(at('2026-11-22T02:02:00Z', '2026-11-22T02:00:00Z', taken(1, 'True')).chosen).toBeUndefined();
   });

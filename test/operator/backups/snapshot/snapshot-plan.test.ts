@@ -69,6 +69,15 @@ describe('a snapshot that cannot be taken yet waits, with what to do', () => {
     expect(statusOf(observed)?.completionTime).toBeUndefined();
   });
 
+  test.each([
+    ['a new cluster', 'Normal', look({ cluster: forming })],
+    ['a new store', 'Normal', look({ store: storeOf('s', null) })],
+    ['a lost quorum', 'Warning', look({ cluster: noQuorum })],
+    ['a broken store', 'Warning', look({ store: storeOf('s', false) })],
+  ])('the event for %s is %s', (_, type, observed) => {
+    expect(planSnapshot(observed, now).actions.find(({ kind }) => kind === 'event')).toMatchObject({ event: { type } });
+  });
+
   test.each<[string, SnapshotObserved]>([
     ['RaftCluster "c" does not exist in namespace "default" (did you mean "c1"?)', without('cluster')],
     ['RaftSnapshotStore "s" does not exist in namespace "default" (did you mean "s3"?)', without('store')],
