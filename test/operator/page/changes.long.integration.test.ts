@@ -16,7 +16,7 @@ import { freePort } from '../../setup/ports.ts';
 import { until } from '../../setup/until.ts';
 import { start } from '../../tools/plugin/typing.ts';
 import { archiving, createCluster, waitForReason, write } from '../changes/archiving.ts';
-import { clientOf, valueAt } from '../resources/data.ts';
+import { clientOf, put, valueAt } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
 import { seriesOf } from '../start/metrics/caches.ts';
 import { openTab, startChromium, type Tab } from './browser.ts';
@@ -145,4 +145,28 @@ test('a pod that does not answer does not look quiet', async () => {
   await waitForReason(ground, 'nightly', 'Archiving');
   await until(async () => (await measure('at_risk_seconds')) < 30);
   expect(tab.faults).toEqual([]);
+});
+
+test('a put-back shows its plan as fields, and the commands of the web UI accept it and undo it', async () => {
+  const client = clientOf(ground, 'orders', 1);
+  await put(client, 'a', 'newer');
+  await ground.create(kinds.restore, 'reset', {
+    source: { moment: { clusterName: 'orders', revision: 9 } },
+    target: { keys: { clusterName: 'orders', names: ['a'], mode: 'Overwrite' } },
+  });
+  const paste = async (hasText: string) => {
+    const line = await tab.page.locator('.command code', { hasText }).textContent();
+    await photograph(tab, hasText);
+    await start(shop, restore, `${line!.replace('kubectl raftsman ', '')} --yes`).ended;
+    return valueAt(client, 'a');
+  };
+  await shows('To overwrite');
+  expect((await tab.page.locator('.plan > *').allTextContents()).join('|')).toBe(
+    'To overwrite|1 key|Atomic|yes|Written|nothing yet',
+  );
+  expect(await tab.inaccessible()).toEqual([]);
+  expect((await server.client.get(kinds.restore, shop.ref('reset'))).status?.scope).toBe('1 key');
+  expect(await paste('resume reset')).toBe('value');
+  expect(await paste('undo reset')).toBe('newer');
+  client.close();
 });

@@ -24,10 +24,12 @@ import { systemClock } from '../../../src/operator/runtime/clock.ts';
 import type { LeaderOptions } from '../../../src/operator/runtime/runtime-types.ts';
 import { createOperator } from '../../../src/operator/start/operator.ts';
 import { tokensOf } from '../../../src/tools/plugin/ui.ts';
+import { verify } from '../../../src/tools/plugin/verify.ts';
 import { runPrometheus } from '../../e2e/company/prometheus.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { freePort } from '../../setup/ports.ts';
 import { until } from '../../setup/until.ts';
+import { start } from '../../tools/plugin/typing.ts';
 import { adjustableClock, createClaim, kinds, type Plane, plane, small } from '../resources/plane.ts';
 import { type StandInNode, standInNode } from '../resources/stand-in-node.ts';
 import { openTab, startChromium, type Tab } from './browser.ts';
@@ -45,8 +47,6 @@ const tokens = { all: '', billing: '' };
 /** The test lets hours pass. Timers of a minute, by which samples are taken, end when it says so. */
 const minuteTimers = new Set<() => void>();
 const clock = adjustableClock();
-// At ten past an hour, so that no snapshot becomes due unless the test wants it.
-clock.aheadMs = (4_200_000 - (Date.now() % 3_600_000)) % 3_600_000;
 clock.after = (milliseconds, wake) => {
   if (milliseconds !== SAMPLE_MS) return systemClock.after(milliseconds, wake);
   minuteTimers.add(wake);
@@ -143,8 +143,16 @@ beforeAll(async () => {
     await once(kinds.cluster, name, ({ status }) => status?.formed && status.leader);
   const retention = { last: 2, daily: 7 };
   const policy = { clusterName: 'orders', storeName: 'nearby', schedule: '@hourly', retention, verification: {} };
-  await create(kinds.policy, 'hourly', { ...policy, copies: [{ storeName: 'far-away' }] });
-  await once(kinds.policy, 'hourly', ({ status }) => status?.nextScheduleTime);
+  await create(kinds.policy, 'hourly', {
+    ...policy,
+    changes: { everySeconds: 2 },
+    copies: [{ storeName: 'far-away' }],
+  });
+  await once(kinds.policy, 'hourly', ({ status }) => status?.verification?.lastTime);
+  // Before the clock is set ahead: the certificates of the test's cluster would not be valid yet.
+  await start({ server, namespace: 'shop' }, verify, 'verify orders').ended;
+  // At ten past an hour, so that no snapshot becomes due unless the test wants it.
+  clock.aheadMs = (4_200_000 - (Date.now() % 3_600_000)) % 3_600_000;
 
   // Three hours in which the data grow, and another member comes to lead.
   const etcd = patientClient({ endpoints: [0, 1, 2].map((ordinal) => node.endpoint(`orders-${ordinal}`)) });
@@ -171,6 +179,8 @@ beforeAll(async () => {
     });
   }
   etcd.close();
+  const verification = { mode: 'Restore', schedule: '@weekly' } as const;
+  await client.patch(kinds.policy, shop('hourly'), { spec: { verification } });
   node.badImages.add('raftsman:carts');
   await client.delete(pods, shop('carts-0'));
   await once(kinds.cluster, 'carts', ({ status }) => status?.quorumLoss);
@@ -197,6 +207,7 @@ test('lists the cluster that matters most first, and says what to type', async (
     ]),
   );
   expect(await tab.inaccessible()).toEqual([]);
+  expect((await tab.rows('Clusters'))[0]![4]).toBe('everything');
   await tab.page.setViewportSize({ width: 1200, height: 500 });
   await photograph(tab, 'clusters');
   await tab.page.getByRole('link', { name: '1 Down' }).click();
@@ -237,8 +248,12 @@ test('shows the members, hours, snapshots, policies and stores of a cluster as i
       originals.map(({ metadata, status: of }) => [
         `${metadata.name} Restore`,
         expect.stringMatching(/ago$|^now$/),
-        of!.keptFor!.replaceAll(',', ', ').replace('last', 'one of the newest').replace('proven', 'last verified'),
-        expect.stringMatching(/^Read /),
+        of!
+          .keptFor!.replaceAll(',', ', ')
+          .replace('last', 'one of the newest')
+          .replace('proven', 'last verified')
+          .replace('moments', 'base of archived changes'),
+        expect.stringMatching(of!.verification!.mode === 'Restore' ? /^Restored / : /^Read /),
         'nearby, far-away',
         `${of!.revision}`,
       ]),
@@ -248,12 +263,20 @@ test('shows the members, hours, snapshots, policies and stores of a cluster as i
   await tab.page.getByRole('img', { name: /^Size, peak: 1\.\d MiB$/ }).waitFor();
   await tab.page.getByRole('img', { name: /^Leaders in turn: orders-\d, orders-\d/ }).waitFor();
   await tab.page.getByText(/Snapshot by policy hourly\s+(in \d+|now)/).waitFor();
+  await tab.page.getByText(/passed .* next in /).waitFor();
+  await tab.page.getByText('Store nearby has every moment from').waitFor();
   expect((await tab.rows('Policies')).map((row) => row.slice(0, 5))).toEqual([
-    ['hourly shop', 'Ready', 'Backs up orders to nearby, far-away', '@hourly Etc/UTC', 'last 2, 7 daily'],
+    [
+      'hourly shop',
+      'Ready',
+      'Backs up orders to nearby, far-away',
+      '@hourly Etc/UTC',
+      'last 2, 7 daily, changes for 7 days',
+    ],
   ]);
   expect((await tab.rows('Stores')).map(([name]) => name).sort()).toEqual(['far-away shop', 'nearby shop']);
   expect(await tab.inaccessible()).toEqual([]);
-  await tab.page.setViewportSize({ width: 1200, height: 1010 });
+  await tab.page.setViewportSize({ width: 1200, height: 1120 });
   await photograph(tab, 'cluster');
   expect(tab.faults).toEqual([]);
   await tab.page.context().close();
@@ -452,7 +475,7 @@ test('an operator pod on standby shows the clusters too, with size and leader of
   await shows('a sample that it has kept', async () => {
     for (const wake of [...minuteTimers]) if (minuteTimers.delete(wake)) wake();
     expect((await history()).samples).toMatchObject([
-      { leader, sizeBytes: Math.ceil(sizeBytes! / 1024) * 1024 },
+      { leader, sizeBytes },
       { leader, sizeBytes },
     ]);
   });

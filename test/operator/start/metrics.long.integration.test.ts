@@ -73,6 +73,26 @@ async function life(ground: Ground): Promise<void> {
   await ground.condition(kinds.snapshot, 'bad', 'Complete', { reason: 'Failed' });
 }
 
+/** Steady growth, which gives a time when the cluster is full. */
+async function grow(ground: Ground): Promise<void> {
+  const periodMs = 300_000;
+  await ground.create(kinds.cluster, 'g', { ...small, replicas: 1, engine: { quotaBytes: 20_000_000 } });
+  await ground.create(kinds.compactionPolicy, 'g', {
+    clusterName: 'g',
+    schedule: '0 0 1 1 *',
+    keepRevisions: 1,
+    nearQuota: {},
+  });
+  await ground.condition(kinds.cluster, 'g', 'Ready', { status: 'True' });
+  const client = clientOf(ground, 'g', 1);
+  for (let step = 1; step <= 6; step++) {
+    ground.clock.aheadMs += 1.5 * periodMs - (ground.clock.now() % periodMs);
+    await put(client, `key-${step}`, 'v'.repeat(500_000));
+    await ground.until(kinds.cluster, 'g', (one) => (one?.status?.revision ?? 0) > step);
+  }
+  client.close();
+}
+
 const namesIn = (file: string) => new Set(readFileSync(join(monitoring, file), 'utf8').match(/\braftsman_\w+/g));
 
 test('alerts and dashboard use only metrics that an operator serves, under names that Prometheus approves of', async () => {
@@ -99,6 +119,7 @@ test('alerts and dashboard use only metrics that an operator serves, under names
         expect(series.get(`raftsman_changes_gaps${of('raftcluster="t",policy="followed"')}`)).toBe(0);
         return true;
       });
+      await grow(ground);
       const text = await scrape();
       const series = seriesOf(text);
       expect(series.get(`raftsman_snapshot_policy_last_success_size_bytes${policy}`)).toBeGreaterThan(100);
