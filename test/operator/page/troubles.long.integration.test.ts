@@ -133,7 +133,7 @@ test('a cluster without a backup needs you, also while its only snapshot waits f
   await shop.put(kinds.snapshot, 'second', { clusterName: 'carts', storeName: 'archives' });
   await ground.until(kinds.cluster, 'carts', (one) => one?.status?.health?.state === 'Healthy');
   await tab.page.getByText('Restore', { exact: true }).click();
-  await tab.page.getByText(`kubectl raftsman restore carts -n ${shop.namespace} snapshot second`).waitFor();
+  await tab.page.getByText(`kubectl raftsman restore carts -n ${shop.namespace} snapshot second --context`).waitFor();
   await photograph(tab, 'healthy');
   expect(tab.faults).toEqual([]);
 });
