@@ -17,7 +17,8 @@ export function proxyFrom(
   const host = URL.parse(server ?? '')?.hostname.replace(/^\[|\]$/g, '') ?? '';
   if (proxy !== undefined)
     return { HTTP_PROXY: proxy.url, HTTPS_PROXY: proxy.url, NO_PROXY: parseExceptions(proxy.noProxy ?? [], host) };
-  const of = (name: string) => environment[name.toLowerCase()] || environment[name];
+  // Upper case wins, as for the API server, and as in Go's programs.
+  const of = (name: string) => environment[name] || environment[name.toLowerCase()];
   const none = [...(of('NO_PROXY') ?? '').split(','), 'localhost', '127.0.0.0/8', '::1'];
   const [HTTP_PROXY, HTTPS_PROXY] = [of('HTTP_PROXY'), of('HTTPS_PROXY')];
   if (!HTTP_PROXY && !HTTPS_PROXY) return undefined;

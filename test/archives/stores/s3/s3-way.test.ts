@@ -154,7 +154,7 @@ describe('a proxy', () => {
     ]);
     const environment = { https_proxy: 'http://small', HTTPS_PROXY: 'http://large', NO_PROXY: 'a.org' };
     expect(proxyFrom(undefined, environment, undefined)).toEqual({
-      HTTPS_PROXY: 'http://small',
+      HTTPS_PROXY: 'http://large',
       NO_PROXY: 'a.org,.a.org,localhost,.localhost,127.0.0.0-127.255.255.255,::1',
     });
     expect(proxyFrom(undefined, { NO_PROXY: 'a.org' }, undefined)).toBeUndefined();
