@@ -58,16 +58,21 @@ test('a cluster is restored while a change of spec is held back, and the change 
     await expectData(cluster, good);
   }));
 
-test('a second try finds an earlier moment on the volumes, and confirming it keeps the data of the first', () =>
+test('a second try finds an earlier moment on the volumes, and confirming it keeps the data of two other restores', () =>
   withBothEngines(kubectl, 'again', async (cluster) => {
     const earlier = await writeBatch(cluster, 'earlier');
     await takeBackMistake(cluster);
     expect(await runRestore(cluster, `${cluster.name}-second`, earlier.source)).toMatchObject(succeeded);
     await expectData(cluster, earlier);
-    expect(await keptAside(cluster)).toEqual([`RaftRestore/${cluster.name}`, `RaftRestore/${cluster.name}-second`]);
-    await kubectl.run(['annotate', 'raftrestore', `${cluster.name}-second`, 'raftsman.dev/confirmed=yes']);
-    await until(async () => (await keptAside(cluster))?.length !== 2);
-    expect(await keptAside(cluster)).toEqual([`RaftRestore/${cluster.name}`]);
+    const later = await writeBatch(cluster, 'later');
+    await writeBatch(cluster, 'wrong-again');
+    expect(await runRestore(cluster, `${cluster.name}-third`, later.source)).toMatchObject(succeeded);
+    await expectData(cluster, later);
+    const [first, second, third] = ['', '-second', '-third'].map((end) => `RaftRestore/${cluster.name}${end}`);
+    expect(await keptAside(cluster)).toEqual([first, second, third]);
+    await kubectl.run(['annotate', second!, 'raftsman.dev/confirmed=yes']);
+    await until(async () => (await keptAside(cluster))?.length !== 3);
+    expect(await keptAside(cluster)).toEqual([first, third]);
   }));
 
 test('a restore that is deleted and created again asks, and one that is deleted can be undone', () =>
