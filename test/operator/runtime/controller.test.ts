@@ -98,7 +98,7 @@ describe('controller', () => {
         return { requeueAfterMs: key === 'ns/soon' ? 300_000 : 600_000 };
       },
     });
-    own.replace([configMap('soon'), configMap('later')]);
+    await own.replace([configMap('soon'), configMap('later')], false);
     run();
     await clock.advance(1_000);
     clock.setWall(clock.now() + 400_000);
