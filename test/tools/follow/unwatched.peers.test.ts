@@ -82,13 +82,16 @@ test.each([
 test('no new folder begins after a compaction, a new leader, or a member that is restarted or removed', async () => {
   const { etcd, client, place } = await startEtcd(3);
   const idOf = async (at: number) => (await etcd.engine.status({ url: etcd.urls[at]! })).memberId;
+  // A member that removes itself may end before it answers.
+  const remove = async (id: string) =>
+    (await client.memberList()).members.length === 2 || etcd.ctl('', 'member', 'remove', id);
   const deeds = [
     async () => {},
     async () => client.compact((await client.readHeader()).header!.revision, true),
     async () => etcd.ctl('', 'move-leader', await idOf(1)),
     async () => etcd.ctl('', 'move-leader', await idOf(2)),
     () => etcd.kill('m1').then(() => etcd.start('m1')),
-    () => idOf(0).then((id) => until('the removal', () => etcd.ctl('', 'member', 'remove', id))),
+    () => idOf(0).then((id) => until('the removal', () => remove(id))),
   ];
   for (const [at, deed] of deeds.entries()) {
     await deed();
