@@ -25,6 +25,12 @@ test('every acknowledged write is on every member, although one was killed while
   for (const follower of followers) follower.start();
   await clients.more(100);
   await clients.stop();
+  // A put without an answer may follow the last acknowledged one. Each member must have applied it before the digests can be equal.
+  for (const member of cluster.members) {
+    await member.ready();
+    await member.client.put({ key: bytes('end'), value: bytes('') });
+  }
+  for (const { client } of cluster.members) await client.range({ key: bytes('end') });
   const found = await comparisons(clients);
   for (const { wrong, acknowledged } of found) {
     expect(wrong).toEqual([]);
