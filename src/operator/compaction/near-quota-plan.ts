@@ -221,7 +221,10 @@ function recallTrouble({ status }: RaftCompactionPolicy): NearQuotaPlan['trouble
   return ['QuotaUnknown', 'DataFillQuota', 'CompactionHeldUp'].includes(reason) ? { reason, message } : undefined;
 }
 
-const heldUp = (why: string) => ({ reason: 'CompactionHeldUp', message: `the cluster is short of space, but ${why}` });
+export const heldUp = (why: string) => ({
+  reason: 'CompactionHeldUp',
+  message: `the cluster is short of space, but ${why}`,
+});
 
 function findHoldUp({ metadata, status }: Live<RaftCompaction>, now: Date): NearQuotaPlan['trouble'] {
   const complete = findCondition(status?.conditions, 'Complete');

@@ -8,7 +8,7 @@ import { timestamp } from '../../../api/conditions.ts';
 import { raftCluster, raftCompaction, raftCompactionPolicy } from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import { keyBeside, type Live } from '../../../kube/objects.ts';
-import { LOOK_EVERY_MS, planNearQuota, type SpaceObserved } from '../../compaction/near-quota-plan.ts';
+import { heldUp, LOOK_EVERY_MS, planNearQuota, type SpaceObserved } from '../../compaction/near-quota-plan.ts';
 import { merge, past, runSamples, since, thin } from '../../compaction/revision-history.ts';
 import { allClusters, anyCluster, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { CLUSTER, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
@@ -78,8 +78,7 @@ function compactNearQuota(
     return [{ first: creation, status: { nearQuota: tried, lastCompactionName: name }, trouble, again }];
   // Each try has another name. In the status, that would cause the next try at once.
   const why = refused.run.replaceAll(/-q[0-9a-z]{6}\b/g, '-q…');
-  const message = `the cluster is short of space, but no RaftCompaction can be created: ${why}`;
-  return [{ actions: creation, trouble: { reason: 'CompactionHeldUp', message } }];
+  return [{ actions: creation, trouble: heldUp(`no RaftCompaction can be created: ${why}`) }];
 }
 
 /** The revisions found so far. Without them in the status, an operator that restarts would know nothing of the time before. */
