@@ -147,7 +147,7 @@ for (const { folder, ...facts } of packages) {
   writeFileSync(join(target, 'package.json'), `${JSON.stringify(facts)}\n`);
 }
 
-/** Each package with its licence: most ask that whoever passes them on passes that on as well. */
+/** Each package with its licence: most licences require their text in every copy. */
 const licences = packages.map(({ folder, name, version, license }) => {
   const texts = readdirSync(folder)
     .filter((file) => /^(licen[cs]e|copying|notice)/i.test(file))

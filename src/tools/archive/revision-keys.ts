@@ -1,7 +1,7 @@
 /** Selects all keys of one revision for a put-back: one request may have changed many. Pure. */
 import { isText, type ListedChange } from './change-lines.ts';
 
-/** A RaftRestore takes so many. */
+/** A RaftRestore accepts at most this many names. */
 const MAX_NAMES = 64;
 /** With more, a prefix is easier to read. */
 const FEW_NAMES = 5;
