@@ -1,6 +1,7 @@
 /** Takes the verified state of a snapshot to a later revision, by the archived changes behind it. It first proves that both are of one history. */
 import type { FileHandle } from 'node:fs/promises';
 import type { EngineType } from '../../api/engine.ts';
+import type { RevisionTime } from '../../base/revision-times.ts';
 import { findRunFrom, findRuns } from '../changes/change-chain.ts';
 import { parseFolder } from '../changes/change-keys.ts';
 import type { Change } from '../changes/change-object.ts';
@@ -9,7 +10,6 @@ import type { StoredChanges } from '../changes/list-changes.ts';
 import { MissingChanges } from '../changes/nearest-moments.ts';
 import { ChangeRange, type RangeOptions, type ReadingStore } from '../changes/read-range.ts';
 import { momentMissing } from '../format/moment.ts';
-import type { RevisionTime } from '../format/revision-times.ts';
 import { ArchiveError, type Keys } from '../format/types.ts';
 import { appendChanges, openForChanges } from './rebuild/append-changes.ts';
 import { compareHistories } from './same-history.ts';

@@ -1,8 +1,9 @@
 /** Notices that the clock of the pod that archived changes was wrong. Their times are by that clock. Pure. */
+
+import { type RevisionTime, type RevisionTimes, reachedAt } from '../../base/revision-times.ts';
 import type { StoredChanges } from '../changes/list-changes.ts';
 import { describeNearest } from '../changes/nearest-moments.ts';
 import { momentMissing } from '../format/moment.ts';
-import { type RevisionTime, type RevisionTimes, reachedAt } from '../format/revision-times.ts';
 
 /** Clocks that are nearer to each other than this count as right. */
 const TOLERATED_MS = 60_000;

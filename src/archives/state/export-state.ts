@@ -1,10 +1,10 @@
 /** Writes one revision of a state, of either engine, as etcd's own snapshot file. */
 import type { FileHandle } from 'node:fs/promises';
 import { writeAll } from '../../base/durable-files.ts';
+import type { Fingerprint } from '../../base/fingerprint.ts';
 import { Bolt } from '../format/etcd/bolt.ts';
 import { BoltWriter } from '../format/etcd/bolt-writer.ts';
 import { piecesOf, readAt } from '../format/file.ts';
-import type { Fingerprint } from '../format/fingerprint.ts';
 import { ArchiveError, type ArchiveMeta } from '../format/types.ts';
 import type { DigestOptions } from './digest/digest-file.ts';
 import { EtcdFile } from './embedded/etcd-file.ts';

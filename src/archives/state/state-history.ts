@@ -3,7 +3,7 @@
  * to any revision since then.
  */
 
-import type { Fingerprint } from '../format/fingerprint.ts';
+import type { Fingerprint } from '../../base/fingerprint.ts';
 import type { History } from '../format/moment.ts';
 import type { DigestedRecord, DigestOptions } from './digest/digest-file.ts';
 import type { Positions } from './digest/positions.ts';

@@ -1,7 +1,8 @@
 /** A pod that catches up after a pause dates all changes of that pause with its end. Only the operator knows more. Pure. */
+
+import { POLL_MS, type RevisionTimes, resolveTime } from '../../base/revision-times.ts';
 import { describeNearest } from '../changes/nearest-moments.ts';
 import { momentMissing } from '../format/moment.ts';
-import { POLL_MS, type RevisionTimes, resolveTime } from '../format/revision-times.ts';
 
 /** A pod that follows a cluster reads its revision at least every five seconds. */
 const MAX_APART_MS = 15_000;

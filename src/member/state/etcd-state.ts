@@ -1,12 +1,12 @@
 /** Reads the state of an etcd from its database file, for a new cluster that begins with an archive of it. */
 import { open } from 'node:fs/promises';
-import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { historyIn } from '../../archives/format/etcd/backend-facts.ts';
 import { Bolt, type Bucket, mostLeasePages } from '../../archives/format/etcd/bolt.ts';
 import { RecordView } from '../../archives/format/etcd/record-view.ts';
 import { type Pages, readRecords } from '../../archives/format/etcd/records.ts';
 import { readAt } from '../../archives/format/file.ts';
-import { Permission, Permission_Type } from '../../etcd/gen/permission.ts';
+import { Permission_Type } from '../../etcd/gen/permission.ts';
+import { Lease, Role, User } from '../../etcd/gen/stored.ts';
 import { Leases } from '../mvcc/leases.ts';
 import type { ValueFile } from '../mvcc/slabs.ts';
 import { MvccStore } from '../mvcc/store.ts';
@@ -56,8 +56,8 @@ function readKeys(pages: Pages, { root }: Bucket, store: MvccStore): void {
 async function leasesIn(bucket: Bucket | undefined): Promise<Uint8Array | undefined> {
   const leases = new Leases();
   for (const value of await valuesOf(bucket, mostLeasePages)) {
-    const { 1: id, 2: ttl } = numbersOf(value);
-    leases.add(String(id), Number(ttl));
+    const { id, ttl } = Lease.decode(value);
+    leases.add(id, ttl);
   }
   return leases.encode();
 }
@@ -66,17 +66,6 @@ async function valuesOf(bucket: Bucket | undefined, mostPages?: number): Promise
   const values: Uint8Array[] = [];
   if (bucket) for await (const [, value] of bucket.entries(mostPages)) values.push(value);
   return values;
-}
-
-/** The fields of a message that has only signed numbers. */
-function numbersOf(bytes: Uint8Array): Readonly<Record<number, bigint | string>> {
-  const reader = new BinaryReader(bytes);
-  const numbers: Record<number, bigint | string> = {};
-  while (reader.pos < reader.len) {
-    const [field] = reader.tag();
-    numbers[field] = reader.int64();
-  }
-  return numbers;
 }
 
 const kinds = {
@@ -104,32 +93,21 @@ async function usersIn(bolt: Bolt): Promise<Uint8Array | undefined> {
 }
 
 function userOf(bytes: Uint8Array) {
-  const { 1: [name] = [], 2: [password] = [], 3: roles = [] } = partsOf(bytes);
-  return { name: text(name), password: password?.length ? text(password) : undefined, roles: roles.map(text) };
+  const { name, password, roles } = User.decode(bytes);
+  return { name: text(name), password: password.length > 0 ? text(password) : undefined, roles: roles.map(text) };
 }
 
 function roleOf(bytes: Uint8Array) {
-  const { 1: [name] = [], 2: permissions = [] } = partsOf(bytes);
+  const { name, permissions } = Role.decode(bytes);
   return {
     name: text(name),
-    permissions: permissions.map((permission) => {
-      const { permType, key, rangeEnd } = Permission.decode(permission);
-      return { kind: kinds[permType], key: latin1(key), end: latin1(rangeEnd) };
-    }),
+    permissions: permissions.map(({ permType, key, rangeEnd }) => ({
+      kind: kinds[permType],
+      key: latin1(key),
+      end: latin1(rangeEnd),
+    })),
   };
 }
 
-/** The fields of a message that are texts or messages themselves, in their order. */
-function partsOf(bytes: Uint8Array): Readonly<Record<number, readonly Uint8Array[]>> {
-  const reader = new BinaryReader(bytes);
-  const parts: Record<number, readonly Uint8Array[]> = {};
-  while (reader.pos < reader.len) {
-    const [field, type] = reader.tag();
-    if (type === 2) parts[field] = [...(parts[field] ?? []), reader.bytes()];
-    else reader.skip(type, field);
-  }
-  return parts;
-}
-
-const text = (bytes: Uint8Array = new Uint8Array(0)): string => Buffer.from(bytes).toString();
+const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');

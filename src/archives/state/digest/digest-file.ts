@@ -1,6 +1,6 @@
 /** Computes the hash of `digestKeys` from a file that holds a member's state, at its last revision. */
 import { setImmediate } from 'node:timers/promises';
-import type { Fingerprint } from '../../format/fingerprint.ts';
+import type { Fingerprint } from '../../../base/fingerprint.ts';
 import { KeyHash, type KeyRecord } from '../../format/key-hash.ts';
 import { readWhole } from '../../format/read-whole.ts';
 import { KeyOrder } from './key-order.ts';

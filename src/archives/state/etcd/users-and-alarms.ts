@@ -2,8 +2,9 @@
  * Reads what etcd's backend file holds beside the keys. Users and alarms are part of a snapshot, and apply in the cluster that is made from
  * it.
  */
-import { BinaryReader } from '@bufbuild/protobuf/wire';
+
 import { EngineError } from '../../../base/engine-error.ts';
+import { Alarm, User } from '../../../etcd/gen/stored.ts';
 import { hexId } from '../../../etcd/ids.ts';
 import { Bolt, type Bucket, type ReadAt } from '../../format/etcd/bolt.ts';
 import type { HeldAlarm, HeldFacts, HeldUsers } from '../../format/held.ts';
@@ -14,9 +15,6 @@ const root = 'root';
 const mostNameBytes = 1_000;
 /** There can be no more than two for each member of a cluster. */
 const mostAlarms = 16;
-/** The field numbers in protobuf: of a user, and of an alarm. */
-const [nameField, rolesField] = [1, 3];
-const [memberField, alarmField] = [1, 2];
 const alarmTypes = [undefined, 'NoSpace', 'Corrupt'] as const;
 
 /** `ENGINE_SNAPSHOT_CORRUPT` when the file is no backend. */
@@ -42,7 +40,8 @@ async function rootUsers(users: Bucket | undefined): Promise<HeldUsers['root']> 
   let left = mostNameBytes;
   if (users === undefined) return names;
   for await (const [, value] of users.entries()) {
-    const { name, roles } = decoded(() => userOf(value));
+    const user = decoded(() => User.decode(value));
+    const [name = '', ...roles] = [user.name, ...user.roles].map((bytes) => Buffer.from(bytes).toString());
     left -= roles.includes(root) ? Buffer.byteLength(JSON.stringify(name)) : 0;
     if (left < 0) break;
     if (roles.includes(root)) names.push(name);
@@ -50,37 +49,14 @@ async function rootUsers(users: Bucket | undefined): Promise<HeldUsers['root']> 
   return names;
 }
 
-function userOf(bytes: Uint8Array): { name: string; roles: string[] } {
-  const reader = new BinaryReader(bytes);
-  const user = { name: '', roles: [] as string[] };
-  while (reader.pos < reader.len) {
-    const [field, type] = reader.tag();
-    if (field === nameField) user.name = reader.string();
-    else if (field === rolesField) user.roles.push(reader.string());
-    else reader.skip(type, field);
-  }
-  return user;
-}
-
-function alarmOf(bytes: Uint8Array): { memberId: string; type: HeldAlarm['type'] | undefined } {
-  const reader = new BinaryReader(bytes);
-  let [memberId, type] = ['0', 0];
-  while (reader.pos < reader.len) {
-    const [field, wire] = reader.tag();
-    if (field === memberField) memberId = hexId(String(reader.uint64()));
-    else if (field === alarmField) type = reader.int32();
-    else reader.skip(wire, field);
-  }
-  return { memberId, type: alarmTypes[type] };
-}
-
 /** An alarm is the key of its record. */
 async function alarmsIn(bucket: Bucket | undefined): Promise<HeldAlarm[]> {
   const alarms: HeldAlarm[] = [];
   if (bucket === undefined) return alarms;
   for await (const [key] of bucket.entries()) {
-    const { memberId, type } = decoded(() => alarmOf(key));
-    if (type !== undefined) alarms.push({ type, memberId });
+    const { member, kind } = decoded(() => Alarm.decode(key));
+    const type = alarmTypes[kind];
+    if (type !== undefined) alarms.push({ type, memberId: hexId(member) });
     if (alarms.length === mostAlarms) break;
   }
   return alarms;

@@ -1,8 +1,9 @@
 /** Appends changes to etcd's database file. Its pages stay in place, and new ones follow them. */
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
-import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
+import { BinaryWriter } from '@bufbuild/protobuf/wire';
 import { writeAll } from '../../../base/durable-files.ts';
+import { Lease } from '../../../etcd/gen/stored.ts';
 import { leaseEntry, revisionKey, writeLeases } from '../../format/etcd/backend-writer.ts';
 import { Bolt, mostLeasePages } from '../../format/etcd/bolt.ts';
 import { BoltWriter } from '../../format/etcd/bolt-writer.ts';
@@ -13,7 +14,6 @@ import type { OnChange } from '../state-history.ts';
 import type { StateEnd } from './state-end.ts';
 
 const keyTag = 0x0a;
-const ttlField = 2;
 
 /** `onChange` gets the changes that the file has. */
 export async function openEtcdEnd(file: FileHandle, onChange: OnChange, signal?: AbortSignal): Promise<StateEnd> {
@@ -21,7 +21,7 @@ export async function openEtcdEnd(file: FileHandle, onChange: OnChange, signal?:
   const bolt = await Bolt.open((position, length) => readAt(file, position, length));
   const leases = new Map<string, number>();
   for await (const [id, lease] of (await bolt.bucket('lease'))?.entries(mostLeasePages) ?? [])
-    leases.set(String(Buffer.from(id).readBigInt64BE()), readTtl(lease));
+    leases.set(String(Buffer.from(id).readBigInt64BE()), Lease.decode(lease).ttl);
   await inTurns(history.changes(onChange), signal);
   const writer = new BoltWriter(file, bolt);
   const records = await writer.extend('key');
@@ -44,16 +44,6 @@ export async function openEtcdEnd(file: FileHandle, onChange: OnChange, signal?:
       await file.truncate(writer.sizeBytes);
     },
   };
-}
-
-function readTtl(lease: Uint8Array): number {
-  const reader = new BinaryReader(lease);
-  while (reader.pos < reader.len) {
-    const [field, type] = reader.tag();
-    if (field === ttlField && type === WireType.Varint) return Number(reader.int64());
-    reader.skip(type);
-  }
-  return 0;
 }
 
 /** Appends the SHA-256 with which `etcdctl snapshot save` ends a database. The file must have none. */

@@ -2,11 +2,22 @@
  * Reads the write-ahead log of an etcd member as etcd itself does when it starts. Only the end of the last file may be torn: those bytes were
  * never acknowledged. All else that does not fit is damage, and is named with file and offset.
  */
+
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { crc32c } from '../../../base/crc/crc32c.ts';
 import { shutId } from '../../../base/lineage.ts';
+import {
+  ConfChange,
+  type ConfState,
+  HardState,
+  LogEntry,
+  LogOwner,
+  LogRecord,
+  LogSnapshot,
+  WritingRequest,
+} from '../../../etcd/gen/stored.ts';
 import { change, encodeMessage, entry, record } from './log-records.ts';
 
 export interface Place {
@@ -64,8 +75,6 @@ export const shutRequest = encodeMessage(
   [100, encodeMessage([1, BigInt(`0x${shutId}`)])],
 );
 
-/** The fields of a request that may write keys: a put, a deletion, a transaction, the end of a lease. */
-const writing = [4, 5, 6, 9];
 /** A write to a disk is whole or missing for each sector. */
 const sectorBytes = 512;
 const fileName = /^([0-9a-f]{16})-[0-9a-f]{16}\.wal$/;
@@ -131,7 +140,8 @@ export class LogReader {
         fail('the file ends within a record', true);
         break;
       }
-      const found = this.#recordIn(bytes.subarray(at + 8, at + 8 + length));
+      // etcd pads each record to a multiple of eight bytes.
+      const found = end % 8 === 0 ? this.#recordIn(bytes.subarray(at + 8, at + 8 + length)) : undefined;
       if (found === undefined) {
         fail('the checksum of a record is wrong', hasEmptySector(bytes, at + 8, end));
         break;
@@ -144,12 +154,15 @@ export class LogReader {
 
   /** Undefined unless its checksum fits. */
   #recordIn(bytes: Uint8Array): LogRecord | undefined {
-    let found: LogRecord & { readonly checksum: number };
+    const reader = new BinaryReader(bytes);
+    let found: LogRecord;
     try {
-      found = decodeRecord(bytes);
+      found = LogRecord.decode(reader);
     } catch {
       return undefined;
     }
+    // The decoder stops at a zero. A length that is too large would hide the records after it.
+    if (reader.pos !== bytes.length) return undefined;
     const { kind, data, checksum } = found;
     if (kind === record.checksum) {
       // The first file that there is may follow others that are no longer needed.
@@ -175,8 +188,8 @@ export class LogReader {
           this.#metadata = Uint8Array.from(data);
           return;
         case record.state: {
-          const [, term, vote, commit] = numbersIn(data);
-          this.#state = { term: Number(term ?? 0n), vote: vote ?? 0n, commit: Number(commit ?? 0n) };
+          const { term, vote, commit } = HardState.decode(data);
+          this.#state = { term, vote: BigInt(vote), commit };
           return;
         }
         case record.snapshot:
@@ -194,33 +207,14 @@ export class LogReader {
   }
 
   #takeSnapshot(data: Uint8Array): void {
-    const reader = new BinaryReader(data);
-    let [index, term] = [0, 0];
-    let members: EtcdLog['members'] = new Map();
-    while (reader.pos < reader.len) {
-      const [field, type] = reader.tag();
-      if (field === 1) index = Number(reader.uint64());
-      else if (field === 2) term = Number(reader.uint64());
-      else if (field === 3) members = membersIn(reader.bytes());
-      else reader.skip(type, field);
-    }
-    this.#snapshots.push({ index, term, members });
+    const { index, term, members } = LogSnapshot.decode(data);
+    this.#snapshots.push({ index, term, members: members ? membersIn(members) : new Map() });
     // The leader has sent it.
     if (index > this.#last.index) this.#last = { index, term };
   }
 
   #takeEntry(data: Uint8Array, { file, at }: Place): void {
-    const reader = new BinaryReader(data);
-    let [kind, term, index] = [0, 0, 0];
-    let content: Uint8Array = new Uint8Array(0);
-    while (reader.pos < reader.len) {
-      const [field, type] = reader.tag();
-      if (field === 1) kind = reader.uint32();
-      else if (field === 2) term = Number(reader.uint64());
-      else if (field === 3) index = Number(reader.uint64());
-      else if (field === 4) content = reader.bytes();
-      else reader.skip(type, field);
-    }
+    const { kind, term, index, content } = LogEntry.decode(data);
     if (index < 1) throw new Error('an entry has no index');
     if (index > this.#last.index + 1) this.#missing = { file, at, index: index - 1 };
     if (index <= this.#last.index) {
@@ -231,9 +225,9 @@ export class LogReader {
     this.#last = { index, term };
     this.#isShut = content.length === shutRequest.length && Buffer.compare(content, shutRequest) === 0;
     if (kind === entry.change) {
-      const [, , type = 0n, member = 0n] = numbersIn(content);
-      this.#changes.push({ index, kind: Number(type), member });
-    } else if (index > this.#applied && content.length > 0 && mayWrite(content)) this.#writes.push(index);
+      const changed = ConfChange.decode(content);
+      this.#changes.push({ index, kind: changed.kind, member: BigInt(changed.member) });
+    } else if (index > this.#applied && WritingRequest.decode(content).write) this.#writes.push(index);
   }
 
   /** `folder` is named where the log has no file. */
@@ -247,7 +241,7 @@ export class LogReader {
     const needed = Math.max(this.#state.commit, this.#applied);
     if (last.index < needed)
       throw new DamagedLog(end, `the log ends with entry ${last.index}, and the member had committed entry ${needed}`);
-    const [, member = 0n] = numbersIn(metadata);
+    const member = BigInt(LogOwner.decode(metadata).member);
     return {
       metadata,
       member,
@@ -263,57 +257,10 @@ export class LogReader {
   }
 }
 
-interface LogRecord {
-  readonly kind: number;
-  readonly data: Uint8Array;
-}
-
-function decodeRecord(bytes: Uint8Array): LogRecord & { readonly checksum: number } {
-  const reader = new BinaryReader(bytes);
-  let [kind, checksum] = [0, 0];
-  let data: Uint8Array = new Uint8Array(0);
-  while (reader.pos < reader.len) {
-    const [field, type] = reader.tag();
-    if (field === 1) kind = reader.uint32();
-    else if (field === 2) checksum = reader.uint32();
-    else if (field === 3) data = reader.bytes();
-    else reader.skip(type, field);
-  }
-  return { kind, checksum, data };
-}
-
-/** The numbers in a message by their fields. */
-function numbersIn(bytes: Uint8Array): (bigint | undefined)[] {
-  const reader = new BinaryReader(bytes);
-  const numbers: (bigint | undefined)[] = [];
-  while (reader.pos < reader.len) {
-    const [field, type] = reader.tag();
-    if (type === 0 && field < 8) numbers[field] = BigInt(reader.uint64());
-    else reader.skip(type, field);
-  }
-  return numbers;
-}
-
-/** Voters and learners, also those of a change that is not complete. */
-function membersIn(configuration: Uint8Array): Map<bigint, number> {
-  const reader = new BinaryReader(configuration);
-  const members = new Map<bigint, number>();
-  while (reader.pos < reader.len) {
-    const [field, type] = reader.tag();
-    if (type === 0 && field < 5) members.set(BigInt(reader.uint64()), field === 2 ? change.addLearner : change.add);
-    else reader.skip(type, field);
-  }
-  return members;
-}
-
-function mayWrite(request: Uint8Array): boolean {
-  const reader = new BinaryReader(request);
-  while (reader.pos < reader.len) {
-    const [field, type] = reader.tag();
-    if (writing.includes(field)) return true;
-    reader.skip(type, field);
-  }
-  return false;
+function membersIn({ voters, learners, outgoingVoters, nextLearners }: ConfState): Map<bigint, number> {
+  const toEntries = (ids: readonly string[]) =>
+    ids.map((id) => [BigInt(id), ids === learners ? change.addLearner : change.add] as const);
+  return new Map([voters, learners, outgoingVoters, nextLearners].flatMap(toEntries));
 }
 
 /** Whether a sector of these bytes was never written. */
