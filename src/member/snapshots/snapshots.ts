@@ -2,6 +2,7 @@
  * All that a member does with snapshots: it takes its own, sends and receives them, installs them, and deletes the log before them. The
  * driver passes Raft's commands here. Their results go back as events.
  */
+
 import type { Log } from '../../base/log.ts';
 import type { Channel } from '../peers/peer-channel.ts';
 import type { TransferCounters } from '../peers/snapshot-header.ts';
@@ -17,6 +18,7 @@ import {
 } from '../raft/types.ts';
 import type { KeyValues } from '../state/kv.ts';
 import type { FolderSnapshotStore } from '../storage/snapshots.ts';
+import { StorageError } from '../storage/storage-errors.ts';
 import type { OpenSnapshot } from '../storage/storage-types.ts';
 import type { Wal } from '../storage/wal.ts';
 import { realClock, SnapshotOutbox } from './snapshot-outbox.ts';
@@ -200,7 +202,8 @@ export class Snapshots {
     await durable;
     const { store, keyValues, log } = this.#options;
     const stored = (await store.list()).find(({ index, term }) => index === meta.index && term === meta.term);
-    if (!stored) throw new Error(`the snapshot at ${meta.index} that was just stored is gone`);
+    if (!stored)
+      throw new StorageError('SNAPSHOT_CORRUPT', `the snapshot at ${meta.index} that was just stored cannot be read`);
     const snapshot = await store.openUnchecked(stored.id);
     try {
       await keyValues.restore(until(this.#stopping.signal, snapshot.read()), {

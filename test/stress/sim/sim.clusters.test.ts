@@ -12,6 +12,10 @@ describe('simulated clusters', () => {
 
   test('keep them with 100 seeds of this commit', () => expectPromisesKept(seedOfCommit(), 100));
 
+  test('a member reports damage to a snapshot that it is about to install', async () => {
+    expect(await sim('--seed', '259953215')).toMatchObject({ code: 0 });
+  });
+
   test('the same seed gives the same run', async () => {
     const once = await sim('--seeds', '12', '--processes', '1', '--digest');
     const again = await sim('--seeds', '12', '--processes', '1', '--digest');
