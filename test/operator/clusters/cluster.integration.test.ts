@@ -8,6 +8,7 @@ import {
   networkPolicies,
   persistentVolumeClaims,
   podDisruptionBudgets,
+  pods,
   services,
   statefulSets,
 } from '../../../src/kube/kinds.ts';
@@ -150,6 +151,28 @@ describe('a RaftCluster', () => {
       const reader = clientOf(ground, 'c');
       await until(async () => (await valueAt(reader, 'a')) === 'kept');
       reader.close();
+    }));
+
+  test('deleted while it has no StatefulSet, its pods go, unless the user has asked to keep its objects', () =>
+    server.on('left', async (ground) => {
+      const { client, namespace } = ground;
+      const deletions = [
+        ['a-kept', 'Orphan'],
+        ['b-gone', 'Background'],
+      ] as const;
+      for (const [name] of deletions) await ground.create(kinds.cluster, name, { ...small, replicas: 1 });
+      for (const [name] of deletions) await ground.condition(kinds.cluster, name, 'Ready', { status: 'True' });
+      await ground.stopOperator();
+      for (const [name, propagationPolicy] of deletions) {
+        await client.delete(statefulSets, { namespace, name }, { propagationPolicy: 'Orphan' });
+        await ground.until(statefulSets, name, (one) => !one);
+        await client.delete(kinds.cluster, { namespace, name }, { propagationPolicy });
+        await ground.until(kinds.cluster, name, (one) => !one);
+      }
+      await ground.startOperator();
+      await ground.until(pods, 'b-gone-0', (one) => !one);
+      expect((await ground.get(pods, 'a-kept-0'))!.metadata.deletionTimestamp).toBeUndefined();
+      expect((await ground.get(persistentVolumeClaims, 'data-b-gone-0'))!.metadata.deletionTimestamp).toBeUndefined();
     }));
 
   test('objects of other owners are never changed; the cluster starts once they are gone', () =>

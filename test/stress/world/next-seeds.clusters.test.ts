@@ -13,6 +13,10 @@ describe('the operator in a simulated Kubernetes', () => {
     expect(reports.filter(({ reached }) => reached.includes('RaftCluster NewDisk')).length).toBeGreaterThan(10);
   });
 
+  test('leaves no pod of a cluster that is deleted while its StatefulSet is created again', async () => {
+    expectNoFailures(await runSeeds(766, 1, '--also', 'changeStorage,replaceMember'));
+  });
+
   test.each(['Embedded', 'Etcd'])('compacts %s near its quota, so that no write is refused', async (engine) => {
     const reports = await runSeeds(1, 2, '--only', 'rewriteKeys', '--engine', engine);
     expectNoFailures(reports);

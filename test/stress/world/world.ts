@@ -1,7 +1,7 @@
 /** The model put together, with the whole real operator in it. */
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { raftCluster } from '../../../src/api/kinds.ts';
-import { REPORT_PATH } from '../../../src/archives/follow-report.ts';
+import { REPORT_PATH } from '../../../src/archives/contract/follow-report.ts';
 import { createLog } from '../../../src/base/log.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { createOperator } from '../../../src/operator/start/operator.ts';

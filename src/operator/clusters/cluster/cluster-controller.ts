@@ -50,6 +50,7 @@ import { ClusterMemory, observe, partsOf } from './cluster-observe.ts';
 import { type ClusterAction, planCluster } from './cluster-plan.ts';
 import { MemberPolls, type Postponed } from './members/ask-members.ts';
 import { statusesIn, unreachableIn } from './members/cluster-members.ts';
+import { deleteLeftPods } from './objects/left-pods.ts';
 import { endPods, performStep, proveSize } from './perform-step.ts';
 import { UpdatingClusters } from './updates/operator-update.ts';
 
@@ -83,6 +84,7 @@ export function clusterController(deps: Dependencies): ClusterController {
       updating.forget(key, now);
       refusedPods.of(key, []);
       wakeUps.set(key, undefined);
+      await deleteLeftPods(deps, key, context.signal);
       return {};
     }
     const memory = memories.get(key) ?? new ClusterMemory();

@@ -29,7 +29,7 @@ import { WAKES_MS } from './members/quorum.ts';
 import type { ClusterInput } from './objects/cluster-objects.ts';
 import { type ClusterObjects, clusterObjects } from './objects/cluster-objects.ts';
 import { isDisk } from './objects/cluster-ownership.ts';
-import { bornWith, findOutdatedMark, isUnbound } from './objects/disks.ts';
+import { bornWith, findOutdatedMark, isExtraDisk, isUnbound } from './objects/disks.ts';
 import { clusterEvents, type StatusReport, worthWriting } from './shared-status.ts';
 import type { OperatorUpdate } from './updates/operator-update.ts';
 
@@ -312,8 +312,7 @@ function extraDisks({ cluster, children, disks }: ClusterObserved, { size, list 
   const running = children.statefulSet?.spec.replicas;
   if (list === undefined || running === undefined || cluster.status?.keptAside?.length) return [];
   const inUse = diskNames(cluster.metadata.name, Math.max(size, running, cluster.spec.replicas));
-  const hasLeft = (disk: Live<PersistentVolumeClaim>) =>
-    disk.metadata.annotations?.[EXTRA] && heldOn(disk)?.as === 'left';
+  const hasLeft = (disk: Live<PersistentVolumeClaim>) => isExtraDisk(disk) && heldOn(disk)?.as === 'left';
   return disks
     .filter(({ metadata }) => isDisk(cluster, metadata.name) && !inUse.includes(metadata.name))
     .filter((disk) => disk.metadata.deletionTimestamp === undefined && (hasLeft(disk) || isUnbound(disk)))
@@ -344,7 +343,7 @@ function marks(
       const outdated = findOutdatedMark(cluster, born, claim);
       const isNews = outdated !== annotations?.[OUTDATED];
       if (claim.status?.phase === 'Pending' && !isNews) return [];
-      const wasExtra = annotations?.[EXTRA] !== undefined;
+      const wasExtra = isExtraDisk(claim);
       const isExtra = !regular.includes(name) && (wasExtra || name === extra?.disk?.metadata.name);
       const { member, resourceVersion = isNews ? seen : undefined } = known.find(({ disk }) => disk === name) ?? {};
       const kept = Object.keys(KEPT).every((name) => annotations?.[name] !== undefined);

@@ -14,7 +14,7 @@ import { isAlreadyExists, isConflict, isNotFound } from '../../../kube/errors.ts
 import { type PersistentVolumeClaim, persistentVolumeClaims, pods, statefulSets } from '../../../kube/kinds.ts';
 import { keyBeside, keyOf, type Live, type ObjectRef, refOf } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
-import { EXTRA, LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
+import { LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
 import { clusterNames, diskOf, identityOf } from '../../resources/names.ts';
 import { endsOf, podReady } from '../../resources/pods.ts';
 import { pause } from '../../runtime/clock.ts';
@@ -30,7 +30,7 @@ import {
 } from './members/ask-members.ts';
 import { leadsAlone } from './members/cluster-members.ts';
 import { type Held, heldOn, markFor, strangersIn, strangerWords } from './members/listed-members.ts';
-import { isDueToGo } from './objects/disks.ts';
+import { isDueToGo, isExtraDisk, RENEWAL_MESSAGE } from './objects/disks.ts';
 
 /** `already`: there was nothing left to do. */
 export type StepOutcome = 'done' | 'already' | Postponed;
@@ -327,8 +327,7 @@ async function releaseDisk(
   if (held && (held.memberId !== id || held.as !== 'in')) return;
   // The next member can put older data aside. They may exist nowhere else, so the disk goes only if that member could not start on it.
   const hasOwnData = present.some(({ status }) => status.memberId === id) || endsOnItsData(deps, cluster, member);
-  const isUnwanted =
-    disk.metadata.annotations?.[EXTRA] !== undefined || isDueToGo(cluster, undefined, disk, deps.clock.now());
+  const isUnwanted = isExtraDisk(disk) || isDueToGo(cluster, undefined, disk, deps.clock.now());
   const isGivenUp = isUnwanted && cluster.status?.keptAside?.length === 0;
   if (isOlder && !hasOwnData && !isGivenUp) return;
   // The member may have gone on alone, by --force-new-cluster, with writes that the others never had.
@@ -470,11 +469,7 @@ function stepEvent(step: ClusterStep): EventInput | undefined {
     case 'growDisk':
       return note('GrowingDisk', 'GrowDisk', `${step.disk} grows to ${step.size}`);
     case 'renewStatefulSet':
-      return note(
-        'RenewingStatefulSet',
-        'GrowDisk',
-        'the operator creates the StatefulSet again, for disks as spec.storage says; its pods stay',
-      );
+      return note('RenewingStatefulSet', 'GrowDisk', RENEWAL_MESSAGE);
   }
 }
 

@@ -1,5 +1,5 @@
 /** What `raftsman job follow` does, and the changes that it has put into the bucket. */
-import type { ClusterReport, FollowReport } from '../../../../src/archives/follow-report.ts';
+import type { ClusterReport, FollowReport } from '../../../../src/archives/contract/follow-report.ts';
 import type { Ground } from '../ground.ts';
 import { type Life, SECOND } from '../time.ts';
 import type { Bucket } from './job-programs.ts';

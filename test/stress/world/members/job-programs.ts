@@ -1,8 +1,8 @@
 /** What `raftsman job` does in Jobs, and the bucket with the archives. */
 
-import { decodeTimes, joinTimes } from '../../../../src/archives/format/revision-times.ts';
-import { type ArchiveResult, exitStatus, type Outcome } from '../../../../src/archives/job-result.ts';
+import { type ArchiveResult, exitStatus, type Outcome } from '../../../../src/archives/contract/job-result.ts';
 import { findAtTime } from '../../../../src/archives/moments/find-moment.ts';
+import { decodeTimes, joinTimes } from '../../../../src/base/revision-times.ts';
 import { dataFolder } from '../../../../src/engines/member-containers.ts';
 import { profileOf } from '../../../../src/engines/register.ts';
 import { asideName } from '../../../../src/member/storage/aside-folders.ts';

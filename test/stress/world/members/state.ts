@@ -1,6 +1,6 @@
 /** What the members of a cluster replicate, and how entries change it. Pure. */
 import type { EngineType } from '../../../../src/api/engine.ts';
-import type { Fingerprint } from '../../../../src/archives/format/fingerprint.ts';
+import type { Fingerprint } from '../../../../src/base/fingerprint.ts';
 import type { Member } from '../../../../src/engines/engine.ts';
 import { profileOf } from '../../../../src/engines/register.ts';
 import { append, type History, noWrites, upTo, type Write } from './history.ts';

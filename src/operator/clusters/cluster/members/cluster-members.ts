@@ -1,6 +1,6 @@
 /** What is known of each member: from its pod, and from the member itself. Pure. */
 import type { MemberState, RaftCluster } from '../../../../api/cluster.ts';
-import { isFailure, parseOutcome } from '../../../../archives/job-result.ts';
+import { isFailure, parseOutcome } from '../../../../archives/contract/job-result.ts';
 import type { Unavailable } from '../../../../base/engine-error.ts';
 import type { Member, MemberStatus } from '../../../../engines/engine.ts';
 import type { Crash } from '../../../../engines/profile.ts';

@@ -5,10 +5,11 @@
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import { type Member, quorumOf } from '../../../../engines/engine.ts';
-import { EXTRA, TEMPLATE } from '../../../resources/labels.ts';
+import { TEMPLATE } from '../../../resources/labels.ts';
 import { diskOf, identityOf } from '../../../resources/names.ts';
 import { podReady } from '../../../resources/pods.ts';
 import type { ClusterStep, Waiting, Work } from '../cluster-step.ts';
+import { isExtraDisk } from '../objects/disks.ts';
 import type { MemberObserved } from './cluster-members.ts';
 import {
   type DiskMark,
@@ -268,7 +269,7 @@ function nextToLeave(view: MembershipView): Work {
 function scaleDown(view: MembershipView): Work {
   const member = view.surplus[0]!;
   const operation = { type: 'ScaleDown', member: member.name, message: `${member.name} leaves` } as const;
-  const isExtra = serves(member) && member.disk?.metadata.annotations?.[EXTRA] !== undefined;
+  const isExtra = serves(member) && isExtraDisk(member.disk);
   return isExtra
     ? handOver(view, member, operation, view.input.cluster.spec.replicas)
     : departure(view, member, operation);

@@ -5,7 +5,7 @@
 import { timestamp } from '../../../../api/conditions.ts';
 import { quantity } from '../../../../kube/quantity.ts';
 import { lastLineageOf } from '../../../resources/kept-aside.ts';
-import { CONFIRMED, EXTRA, NO_EXTRA_MEMBER, REPLACE } from '../../../resources/labels.ts';
+import { CONFIRMED, NO_EXTRA_MEMBER, REPLACE } from '../../../resources/labels.ts';
 import { foreignLock } from '../../../resources/lock.ts';
 import { planSnapshotFirst } from '../../../resources/snapshot-first.ts';
 import { inUnits } from '../../../resources/units.ts';
@@ -17,7 +17,9 @@ import {
   hasStorageChanged,
   isAboveSpec,
   isDueToGo,
+  isExtraDisk,
   isOrderedAway,
+  RENEWAL_MESSAGE,
   readOrders,
   requestOf,
 } from '../objects/disks.ts';
@@ -57,7 +59,7 @@ export function planNewDisks(observed: ClusterObserved, listed: readonly ListedM
   const due = listed.filter((member) => member.ordinal < replicas && isDue(member));
   const left = due.map(({ name }) => name);
   const above = listed.find(({ ordinal }) => ordinal === replicas);
-  const marked = above?.disk?.metadata.annotations?.[EXTRA] === undefined ? undefined : above;
+  const marked = isExtraDisk(above?.disk) ? above : undefined;
   const hasChanged = hasStorageChanged(cluster, born);
   if (listed.length === 0) return { left, isUnusable: hasChanged };
   if (marked && isOnlyKeeper(observed, marked))
@@ -140,8 +142,7 @@ function findKeptData(observed: ClusterObserved): Waiting | undefined {
 
 /** A StatefulSet's template for disks cannot change. */
 function renewTemplate({ cluster, children: { statefulSet } }: ClusterObserved): Work | undefined {
-  const message = 'the operator creates the StatefulSet again, for disks as spec.storage says; its pods stay';
-  const operation = { type: 'ReplaceMember', message } as const;
+  const operation = { type: 'ReplaceMember', message: RENEWAL_MESSAGE } as const;
   if (statefulSet === undefined || statefulSet.metadata.deletionTimestamp !== undefined) return { operation };
   const born = bornWith(statefulSet);
   const isOther = hasStorageChanged(cluster, born) || quantity(born?.size) !== quantity(cluster.spec.storage.size);

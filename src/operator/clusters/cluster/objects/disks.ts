@@ -7,7 +7,7 @@ import { upTo } from '../../../../api/conditions.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { quantity } from '../../../../kube/quantity.ts';
-import { type Labels, OUTDATED, REPLACE } from '../../../resources/labels.ts';
+import { EXTRA, type Labels, OUTDATED, REPLACE } from '../../../resources/labels.ts';
 import { DISK, diskNames, diskOf, ordinalOf } from '../../../resources/names.ts';
 import type { Waiting, Work } from '../cluster-step.ts';
 
@@ -26,6 +26,9 @@ export interface DisksInput {
 
 /** StorageClasses are not watched, so the operator reads them again this often. */
 export const CLASS_RECHECK_MS = 30_000;
+
+export const RENEWAL_MESSAGE =
+  'the operator creates the StatefulSet again, for disks as spec.storage says; its pods stay';
 
 /**
  * Fields that a StatefulSet keeps from its creation. The API server refuses to change them, even if the operator would write others today.
@@ -51,6 +54,10 @@ export function bornWith(statefulSet: Live<StatefulSet> | undefined): Born | und
   const { storageClassName } = template.spec;
   return { selector: selector?.matchLabels ?? {}, labels, annotations, size, storageClassName };
 }
+
+/** The disk of a member that the operator has added for the time of a move to new disks. */
+export const isExtraDisk = (disk: Live<PersistentVolumeClaim> | undefined): boolean =>
+  disk?.metadata.annotations?.[EXTRA] !== undefined;
 
 /** The claim has never had a volume, so it holds no data. */
 export const isUnbound = ({ metadata, spec, status }: Live<PersistentVolumeClaim>): boolean =>
