@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { changesPrefix, toArchivesPrefix } from '../../src/archives/changes/change-keys.ts';
 import { listChanges } from '../../src/archives/changes/list-changes.ts';
-import { type FollowedCluster, parseFollowReport } from '../../src/archives/follow-report.ts';
+import { type FollowedCluster, parseFollowReport } from '../../src/archives/contract/follow-report.ts';
 import { openStore } from '../../src/archives/stores/open-store.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { type S3Server, startS3 } from '../../test/archives/stores/s3/versitygw.ts';

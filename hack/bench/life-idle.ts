@@ -1,8 +1,9 @@
 /** Counts the operator's requests to the API server while nothing happens. The operator's own metrics give the numbers. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { EVERYWHERE_LEASE } from '../../src/api/operator-leases.ts';
 import { leases, pods } from '../../src/kube/kinds.ts';
 import type { KubeObject, ResourceType } from '../../src/kube/objects.ts';
-import { EVERYWHERE_LEASE, PATIENCE } from '../../src/operator/runtime/responsibility.ts';
+import { PATIENCE } from '../../src/operator/runtime/responsibility.ts';
 import { systemNamespace } from '../../test/e2e/install.ts';
 import { type Ground, Watching } from './ground.ts';
 

@@ -1,7 +1,6 @@
 /** The measures of a cluster's life and the rows of the table with their verdicts. Pure. */
 import type { EngineName } from './bare.ts';
 import { life, promises } from './figures.ts';
-import type { Figures } from './life.ts';
 import { judge, medianOfAll, type Verdict } from './limits.ts';
 import { median } from './table.ts';
 
@@ -14,6 +13,9 @@ interface Measure {
   /** The bare StatefulSet to compare with: one with the same engine, or with etcd. */
   readonly beside?: 'same' | 'Etcd';
 }
+
+/** The figures of one round, by measure. Outages are in milliseconds, and everything else is in seconds. */
+export type Figures = Map<string, number>;
 
 /** The figures of one round. A measure that failed has no figure, nor do those after it that depend on it. */
 export interface Round {

@@ -3,9 +3,9 @@ import { toStderr } from '../kubernetes/progress.ts';
 import type { EngineName } from './bare.ts';
 import { promises } from './figures.ts';
 import { makeNamespace, withGround } from './ground.ts';
-import { type Figures, Life } from './life.ts';
+import { Life } from './life.ts';
 import { idleRequests } from './life-idle.ts';
-import { bareEngines, type Crowd, crowdRow, lifeRows, type Round } from './life-measures.ts';
+import { bareEngines, type Crowd, crowdRow, type Figures, lifeRows, type Round } from './life-measures.ts';
 import { judge, type Verdict } from './limits.ts';
 import { row, title } from './table.ts';
 

@@ -28,7 +28,7 @@ import { clientTls } from '../../test/e2e/target.ts';
 import { until } from '../../test/setup/until.ts';
 import { bare, type EngineName } from './bare.ts';
 import { type Ground, makeNamespace, Watching } from './ground.ts';
-import { isWanted } from './life-measures.ts';
+import { type Figures, isWanted } from './life-measures.ts';
 import { now, Writer } from './writer.ts';
 
 export const clusters = raftCluster;
@@ -59,9 +59,6 @@ const steady = { beforeMs: 500, afterMs: 1_500, withinMs: 200, atMostMs: 60_000 
 
 /** The timeout of a write, and the time until the next. */
 const [writeMs, againMs] = [1_000, 50];
-
-/** The figures of one round, by measure. Outages are in milliseconds, and everything else is in seconds. */
-export type Figures = Map<string, number>;
 
 export class Life {
   readonly #client: KubeClient;

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { PutBackResult } from '../../src/archives/job-result.ts';
+import type { PutBackResult } from '../../src/archives/contract/job-result.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { putOp } from '../../src/etcd/requests.ts';
 import { mainFile } from '../../test/setup/program.ts';

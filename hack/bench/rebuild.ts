@@ -4,7 +4,7 @@
  */
 import { cpSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ArchiveResult, parseOutcome } from '../../src/archives/job-result.ts';
+import { type ArchiveResult, parseOutcome } from '../../src/archives/contract/job-result.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { volumeStore } from '../../test/engines/etcd/pods.ts';
 import { freePorts } from '../../test/setup/ports.ts';

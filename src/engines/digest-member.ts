@@ -3,9 +3,9 @@
  * equal before and after. Memory is bounded, however large keys and values are together.
  */
 
-import type { Fingerprint } from '../archives/format/fingerprint.ts';
 import { KeyHash } from '../archives/format/key-hash.ts';
 import { EngineError } from '../base/engine-error.ts';
+import type { Fingerprint } from '../base/fingerprint.ts';
 import type { EtcdClient } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import type { KeyValue } from '../etcd/gen/kv.ts';

@@ -5,9 +5,9 @@
 
 import type { FileHandle } from 'node:fs/promises';
 import type { EngineType } from '../api/engine.ts';
-import type { Fingerprint } from '../archives/format/fingerprint.ts';
 import type { HeldFacts } from '../archives/format/held.ts';
 import { EngineError } from '../base/engine-error.ts';
+import type { Fingerprint } from '../base/fingerprint.ts';
 import type { VolumeReport } from '../base/lineage.ts';
 import type { PasswordUser } from '../etcd/client.ts';
 import type { ChangeFeed } from './change-feed.ts';

@@ -1,8 +1,8 @@
 /** What every engine that speaks the etcd v3 protocol has in common. */
 import { createHash } from 'node:crypto';
 import type { EngineType } from '../api/cluster.ts';
-import type { Fingerprint } from '../archives/format/fingerprint.ts';
 import { EngineError, type EngineErrorCode } from '../base/engine-error.ts';
+import type { Fingerprint } from '../base/fingerprint.ts';
 import { shutId } from '../base/lineage.ts';
 import { EtcdClient } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';

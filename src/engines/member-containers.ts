@@ -1,7 +1,7 @@
 /** What the containers of members have in common, whatever the engine. Pure. */
 import { inBase64 } from '../archives/format/checksum.ts';
-import { encodeTimes } from '../archives/format/revision-times.ts';
 import { keepAsideListVariable, keepAsideVariable, lineageVariable } from '../base/lineage.ts';
+import { encodeTimes } from '../base/revision-times.ts';
 import type { EngineProfile, Json, MemberInput } from './profile.ts';
 
 export const memberContainer = 'member';

@@ -1,9 +1,9 @@
 import { tmpdir } from 'node:os';
 import { openNameless, withPlace } from '../archives/format/file.ts';
-import type { RevisionTime } from '../archives/format/revision-times.ts';
 import { stateForms } from '../archives/state/state-forms.ts';
 import type { StateHistory } from '../archives/state/state-history.ts';
 import { writeAll } from '../base/durable-files.ts';
+import type { RevisionTime } from '../base/revision-times.ts';
 import type { Endpoint, Engine } from './engine.ts';
 import { type AnyMemberOptions, ofAnyMember } from './snapshot-archive.ts';
 

@@ -1,8 +1,8 @@
-import type { Fingerprint } from '../archives/format/fingerprint.ts';
-import { joinTimes, type RevisionTimes } from '../archives/format/revision-times.ts';
 import type { ArchiveProgress, ArchiveWriting, Packing } from '../archives/format/types.ts';
 import { writeArchive } from '../archives/format/write.ts';
 import { EngineError, type EngineErrorCode } from '../base/engine-error.ts';
+import type { Fingerprint } from '../base/fingerprint.ts';
+import { joinTimes, type RevisionTimes } from '../base/revision-times.ts';
 import { type Endpoint, type Engine, knowsLeader, type OpenSnapshot, type OpenSnapshotOptions } from './engine.ts';
 
 /** How many times a snapshot is tried: its revision may be compacted before its fingerprint was taken. */

@@ -11,14 +11,14 @@ import { nodeUsage } from '../../src/member/flags/flag-table.ts';
 import { parseFlags } from '../../src/member/flags/node-options.ts';
 import { parseArchiveCommand } from '../../src/tools/archive/archive-flags.ts';
 import { usage as jobUsage } from '../../src/tools/jobs/job-usage.ts';
-import { momentIn } from '../../src/tools/plugin/moment-words.ts';
-import { isVerb, parsePluginCommand } from '../../src/tools/plugin/plugin-flags.ts';
+import { momentIn } from '../../src/tools/plugin/flags/moment-words.ts';
+import { isVerb, parsePluginCommand } from '../../src/tools/plugin/flags/plugin-flags.ts';
 
 /** Programs whose commands are not checked, except for the files of this repository that they name. */
 const unchecked: Readonly<Record<string, string>> = {
   etcdctl: 'etcd’s own client: test/compat and test/e2e run it against members',
   etcdutl: 'etcd’s own tool: test/e2e runs it over archives',
-  etcd: 'test/tools/archive/behind-kms.long.integration.test.ts types its command',
+  etcd: 'test/tools/archive/history/behind-kms.long.integration.test.ts types its command',
   'kube-apiserver': 'the same',
   echo: 'the shell’s own',
   nomad: 'test/e2e/products.long.test.ts types its commands',

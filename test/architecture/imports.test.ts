@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { circles, type Import, modulesBelow, neededBy, wayTo } from './modules.ts';
 
@@ -22,6 +22,7 @@ const folders = (of: (file: string) => string) =>
 const isBelow = (file: string, place: string) => file === place || file.startsWith(`${place}/`);
 
 const MOST_LINES = 10_000;
+const MAX_FILES = 25;
 /** They import no file of another room, except for checksums. */
 const pure = ['member/raft', 'member/mvcc', 'base/crc', 'operator/schedule', 'api'];
 
@@ -111,6 +112,11 @@ describe('rooms and their imports', () => {
     expect(folders(roomOf).filter((room) => linesIn(room) > MOST_LINES)).toEqual([]);
   });
 
+  test(`no folder of tools has more than ${MAX_FILES} files`, () => {
+    const crowded = [...Map.groupBy(texts.keys(), dirname)].filter(([, files]) => files.length > MAX_FILES);
+    expect(crowded.map(([folder]) => folder).filter((folder) => isBelow(folder, 'tools'))).toEqual([]);
+  });
+
   test('two rooms never need each other', () => {
     expect(circles(targetsOf(between(roomOf)))).toEqual([]);
   });
@@ -121,6 +127,10 @@ describe('rooms and their imports', () => {
 
   test('no files import each other in a circle', () => {
     expect(circles(targetsOf(imports))).toEqual([]);
+  });
+
+  test('nor do those of hack', () => {
+    expect(circles(targetsOf(tests.imports.filter(({ file }) => isBelow(file, 'hack'))))).toEqual([]);
   });
 
   test('a controller can be followed in a few files of its room, and each file has a limit', () => {

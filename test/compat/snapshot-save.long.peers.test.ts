@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { etcdTools } from '../../hack/kubernetes/go-build.ts';
 import { type EtcdVersion, etcdVersions } from '../../hack/kubernetes/parts.ts';
-import type { Fingerprint } from '../../src/archives/format/fingerprint.ts';
+import type { Fingerprint } from '../../src/base/fingerprint.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import { PutRequest, type RequestOp } from '../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../src/etcd/requests.ts';

@@ -9,7 +9,7 @@ import { createReadStream } from 'node:fs';
 import { cp, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
-import { parseOutcome } from '../../src/archives/job-result.ts';
+import { parseOutcome } from '../../src/archives/contract/job-result.ts';
 import { verifyAnyForm } from '../../src/archives/state/verify-any-form.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import { knownLevel } from '../../src/member/peers/member-level.ts';

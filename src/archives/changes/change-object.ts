@@ -2,9 +2,10 @@
  * Writes and reads an object of changes. It is an archive whose state is records, so it has an archive's checksums, compression and
  * encryption. Its metadata name the engine `Changes`, which no release can restore.
  */
+
+import type { RevisionTimes } from '../../base/revision-times.ts';
 import { changesEngine, isTaken } from '../format/check.ts';
 import { JsonFields } from '../format/json.ts';
-import type { RevisionTimes } from '../format/revision-times.ts';
 import {
   ArchiveError,
   type ArchiveMeta,

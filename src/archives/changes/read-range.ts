@@ -1,6 +1,7 @@
 /** Reads the changes of some revisions from a folder: each once, in their order, and only from objects that were verified whole. */
+
+import type { RevisionTime } from '../../base/revision-times.ts';
 import type { Moment } from '../format/moment.ts';
-import type { RevisionTime } from '../format/revision-times.ts';
 import { ArchiveError } from '../format/types.ts';
 import { type Store, StoreError } from '../stores/store.ts';
 import { coverRevisions, findRunFrom, findRuns } from './change-chain.ts';

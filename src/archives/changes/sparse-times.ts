@@ -1,6 +1,7 @@
 /** Keeps few of the times that archived changes carry: one for each revision of a day would not fit into a Job's memory. Pure. */
+
+import type { RevisionTime } from '../../base/revision-times.ts';
 import type { Moment } from '../format/moment.ts';
-import type { RevisionTime } from '../format/revision-times.ts';
 
 /** The first batch keeps every sample. The second keeps about one a second, and each later batch doubles that interval. */
 const batch = 20_000;

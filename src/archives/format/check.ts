@@ -1,5 +1,5 @@
+import type { RevisionTimes } from '../../base/revision-times.ts';
 import { inBase64, inHex } from './checksum.ts';
-import type { RevisionTimes } from './revision-times.ts';
 import { ArchiveError, type ArchiveFacts, type ArchiveMeta, type ArchiveSummary, type TakenFacts } from './types.ts';
 
 /** What a caller expects of an archive, besides that it is undamaged. */

@@ -1,6 +1,6 @@
+import { decodeTimes, encodeTimes, thinTimes } from '../../base/revision-times.ts';
 import { heldIn } from './held.ts';
 import { exactJson, JsonFields, parseJson, uint64Limit } from './json.ts';
-import { decodeTimes, encodeTimes, thinTimes } from './revision-times.ts';
 import { ArchiveError, type ArchiveFacts, type ArchiveMeta, type ArchiveServer, type Suffrage } from './types.ts';
 
 /** HashiCorp's module for archives refuses a `meta.json` of 8192 bytes and more (NS-22), so we write none. */

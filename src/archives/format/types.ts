@@ -1,6 +1,7 @@
 /** The nouns of the portable archive: a compressed tar of `meta.json`, `state.bin` and `SHA256SUMS` (NS-01). */
+
+import type { RevisionTimes } from '../../base/revision-times.ts';
 import type { HeldFacts } from './held.ts';
-import type { RevisionTimes } from './revision-times.ts';
 
 export type Suffrage = 'voter' | 'nonvoter' | 'staging';
 

@@ -1,9 +1,9 @@
 /** Chooses the history that a user means, before any moment is looked for in it. If two fit, it refuses. Pure. */
 import { givenUpBy, parseRestores, type Restores } from '../../base/given-up.ts';
 import { revisionStep } from '../../base/lineage.ts';
+import type { RevisionTime } from '../../base/revision-times.ts';
 import { describeNearest } from '../changes/nearest-moments.ts';
 import { type Moment, momentMissing } from '../format/moment.ts';
-import type { RevisionTime } from '../format/revision-times.ts';
 import { ArchiveError } from '../format/types.ts';
 import { type ClusterHistory, clusterIdIn } from './histories.ts';
 

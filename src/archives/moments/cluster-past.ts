@@ -1,10 +1,11 @@
 /** Reads what a store has under one cluster's name: the facts of its snapshots, and where its folders of changes begin and end. */
+
+import type { RevisionTime } from '../../base/revision-times.ts';
 import { isMarker, toChangesPrefix } from '../changes/change-keys.ts';
 import { findReach, type Reach, type ReachOptions } from '../changes/find-reach.ts';
 import { eachChangeObject, listFolders } from '../changes/list-changes.ts';
 import { isTaken, timesIn } from '../format/check.ts';
 import { readMeta } from '../format/file.ts';
-import type { RevisionTime } from '../format/revision-times.ts';
 import { ArchiveError, type Keys } from '../format/types.ts';
 import { type HistoryOrigin, readOrigins } from '../stores/history-origins.ts';
 import { type Store, StoreError } from '../stores/store.ts';

@@ -1,9 +1,9 @@
 /** Finds the revision that a user means by a moment, in a state that has it in its history. */
 import { timestamp } from '../../api/conditions.ts';
+import { firstSeen, POLL_MS, type RevisionTimes, resolveTime } from '../../base/revision-times.ts';
+import type { MomentResult } from '../contract/job-result.ts';
 import { CompactedRevision, expectRevision, type History, type Moment, momentMissing } from '../format/moment.ts';
-import { firstSeen, POLL_MS, type RevisionTimes, resolveTime } from '../format/revision-times.ts';
 import { ArchiveError } from '../format/types.ts';
-import type { MomentResult } from '../job-result.ts';
 import { type DigestOptions, inTurns } from '../state/digest/digest-file.ts';
 import type { ChangeHistory, StateHistory } from '../state/state-history.ts';
 import { type Deletion, describeUnreadable, KeyDeletions } from './key-deletions.ts';

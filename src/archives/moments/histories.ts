@@ -2,7 +2,7 @@
  * Sorts what a store has under one cluster's name into histories. A restore, a recovery and a cluster that is created
  * again each begin another one. Times and revisions count only within their history. Pure.
  */
-import type { RevisionTime } from '../format/revision-times.ts';
+import type { RevisionTime } from '../../base/revision-times.ts';
 import type { HistoryOrigin } from '../stores/history-origins.ts';
 
 /** An archive, and the newest revision in it. */

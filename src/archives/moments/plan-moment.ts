@@ -1,8 +1,9 @@
 /** Chooses the objects of one history that lead to a moment: a snapshot, and the changes behind it. `openHistory` reads them. */
+
+import type { RevisionTime } from '../../base/revision-times.ts';
 import type { Reach } from '../changes/find-reach.ts';
 import { formatMoment, type NearMoment } from '../changes/nearest-moments.ts';
 import { type Moment, momentMissing } from '../format/moment.ts';
-import type { RevisionTime } from '../format/revision-times.ts';
 import { findLead } from '../state/clock-skew.ts';
 import type { MomentPlan } from '../state/open-history.ts';
 import type { ChosenHistory } from './choose-history.ts';

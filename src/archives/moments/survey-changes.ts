@@ -1,7 +1,8 @@
 /** Tells which moments the archived changes of a store give, by the names of their objects and the facts beside the snapshots. */
+
+import type { RevisionTime } from '../../base/revision-times.ts';
 import { findGaps, findRuns, type Gap } from '../changes/change-chain.ts';
 import { listChanges, listNames } from '../changes/list-changes.ts';
-import type { RevisionTime } from '../format/revision-times.ts';
 import { changesRoot } from '../stores/archive-key.ts';
 import type { Store } from '../stores/store.ts';
 import { type PastOptions, readPast } from './cluster-past.ts';

@@ -1,5 +1,5 @@
-import type { Fingerprint } from '../../archives/format/fingerprint.ts';
 import { EngineError } from '../../base/engine-error.ts';
+import type { Fingerprint } from '../../base/fingerprint.ts';
 import { type VolumeReport, volumeReportFrom } from '../../base/lineage.ts';
 import { EtcdError } from '../../etcd/errors.ts';
 import { memberMethods } from '../../etcd/methods.ts';

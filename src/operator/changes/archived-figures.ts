@@ -3,7 +3,7 @@ import { type ChangesStatus, MOST_GAPS } from '../../api/changes.ts';
 import { timestamp, upTo } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import { parseFolder } from '../../archives/changes/change-keys.ts';
-import type { ClusterReport } from '../../archives/follow-report.ts';
+import type { ClusterReport } from '../../archives/contract/follow-report.ts';
 import { timeOf } from '../../archives/stores/parse-answers.ts';
 import { keyOf } from '../../kube/objects.ts';
 import type { Recorded } from '../resources/archived-changes.ts';

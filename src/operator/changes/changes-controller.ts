@@ -5,7 +5,7 @@ import { findCondition } from '../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshotPolicy, raftSnapshotStore } from '../../api/kinds.ts';
 import { isFleet, type RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
-import { type FollowReport, parseFollowReport, REPORT_PATH } from '../../archives/follow-report.ts';
+import { type FollowReport, parseFollowReport, REPORT_PATH } from '../../archives/contract/follow-report.ts';
 import { progressPort } from '../../engines/member-containers.ts';
 import { isConflict, isNotFound, namespaceEnds } from '../../kube/errors.ts';
 import { type Job, jobs, networkPolicies, type Pod, pods } from '../../kube/kinds.ts';

@@ -3,7 +3,7 @@ import type { AnyCluster } from '../../api/cluster.ts';
 import type { RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/policy.ts';
 import type { RaftRestore } from '../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
-import type { FollowReport } from '../../archives/follow-report.ts';
+import type { FollowReport } from '../../archives/contract/follow-report.ts';
 import type { EventInput } from '../../kube/contract.ts';
 import type { Key, Live, Manifest } from '../../kube/objects.ts';
 import type { Recorded } from '../resources/archived-changes.ts';

@@ -1,7 +1,7 @@
 /** What the condition ChangesArchived says of a cluster whose changes are to be archived. Pure. */
 import { CHANGES_ARCHIVED } from '../../api/changes.ts';
 import { findCondition } from '../../api/conditions.ts';
-import type { ClusterReport } from '../../archives/follow-report.ts';
+import type { ClusterReport } from '../../archives/contract/follow-report.ts';
 import { progressPort } from '../../engines/member-containers.ts';
 import type { Manifest } from '../../kube/objects.ts';
 import { cureOf } from '../resources/job-state.ts';

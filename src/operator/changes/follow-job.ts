@@ -4,7 +4,7 @@ import type { PodTemplate } from '../../api/pod.ts';
 import type { LabelSelector } from '../../api/selector.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { changesPrefix } from '../../archives/changes/change-keys.ts';
-import type { FollowedCluster } from '../../archives/follow-report.ts';
+import type { FollowedCluster } from '../../archives/contract/follow-report.ts';
 import { literal, progressPort } from '../../engines/member-containers.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { type Live, type Manifest, ownedBy } from '../../kube/objects.ts';

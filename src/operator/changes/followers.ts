@@ -1,5 +1,5 @@
 /** The Jobs of a store with what their pods report, and which of these Jobs are still needed. Pure. */
-import type { ClusterReport } from '../../archives/follow-report.ts';
+import type { ClusterReport } from '../../archives/contract/follow-report.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { controllerOf, type Live, type Manifest } from '../../kube/objects.ts';
 import { readJob, runningPods } from '../resources/job-state.ts';

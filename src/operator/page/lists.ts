@@ -9,6 +9,7 @@ import { chooseChanges } from '../overview/changes-row.ts';
 import { clusterDetails, clusterLine } from '../overview/cluster-details.ts';
 import { byUrgency, namedAs } from '../overview/cluster-state.ts';
 import { nameWithKind } from '../overview/health.ts';
+import type { Backups, Clusters, Events, Hit, Listed } from '../overview/page-answers.ts';
 import { clusterOf, outcomeOf, policyRow, type Run, runRow, storeRow } from '../overview/rows.ts';
 import {
   type ClusterDetails,
@@ -22,7 +23,6 @@ import type { Archived } from '../resources/archived-changes.ts';
 import { anyCluster, type Views } from '../resources/dependencies.ts';
 import { FLEET, isLasting } from '../resources/labels.ts';
 import type { Latest } from '../runtime/latest.ts';
-import type { Backups, Clusters, Events, Hit, Listed } from './answers.ts';
 import type { Reader } from './readers.ts';
 
 const MOST_EVENTS = 10;

@@ -9,11 +9,11 @@ import { largest, type MemberStatus, mostLag } from '../../engines/engine.ts';
 import type { Connection } from '../../kube/contract.ts';
 import { othersTurn } from '../../kube/event-loop.ts';
 import { type Key, keyOf } from '../../kube/objects.ts';
+import type { Sample } from '../overview/page-answers.ts';
 import type { Archived } from '../resources/archived-changes.ts';
 import { allClusters, anyCluster, type Views } from '../resources/dependencies.ts';
 import { type Clock, pause } from '../runtime/clock.ts';
 import type { Manager } from '../runtime/runtime-types.ts';
-import type { Sample } from './answers.ts';
 import { RecentSamples, SAMPLE_MS } from './recent-samples.ts';
 import { pageRoutes } from './routes.ts';
 

@@ -1,6 +1,7 @@
 /** Size, lag and leader of a cluster over the last hours, from a Prometheus that reads the operator's metrics. */
+
+import type { Sample } from '../overview/page-answers.ts';
 import type { Named } from '../overview/shown.ts';
-import type { Sample } from './answers.ts';
 
 const TIMEOUT_MS = 5_000;
 const STEPS = 360;

@@ -1,6 +1,6 @@
 /** Size, lag and leader of each cluster over the last hours, in the operator's memory. */
 import type { Key } from '../../kube/objects.ts';
-import type { Sample } from './answers.ts';
+import type { Sample } from '../overview/page-answers.ts';
 
 export const SAMPLE_MS = 60_000;
 export const HISTORY_MS = 6 * 3_600_000;

@@ -3,8 +3,8 @@ import { readFile } from 'node:fs/promises';
 import type { FastifyInstance, FastifyPluginAsync, FastifyRequest } from 'fastify';
 import type { Log } from '../../base/log.ts';
 import { ApiError, TransportError } from '../../kube/errors.ts';
+import type { ErrorBody } from '../overview/page-answers.ts';
 import type { Named } from '../overview/shown.ts';
-import type { ErrorBody } from './answers.ts';
 import { HttpError } from './http-error.ts';
 import type { Query, Sources, Visit, Visits } from './visits.ts';
 

@@ -1,6 +1,6 @@
 /** How far the changes of every cluster are archived, by the last reports of the pods. It is newer than the status of policies. */
 import type { ChangesStatus } from '../../api/changes.ts';
-import type { ClusterReport } from '../../archives/follow-report.ts';
+import type { ClusterReport } from '../../archives/contract/follow-report.ts';
 import type { Key } from '../../kube/objects.ts';
 import type { Clock } from '../runtime/clock.ts';
 

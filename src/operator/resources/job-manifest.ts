@@ -7,7 +7,7 @@ import { type AnyCluster, isExternal, type NewClusterSpec } from '../../api/clus
 import { isProduct } from '../../api/external.ts';
 import type { PodTemplate } from '../../api/pod.ts';
 import type { RaftSnapshotStoreSpec } from '../../api/store.ts';
-import { jobVerbs, type Verb, writesStore } from '../../archives/job-verbs.ts';
+import { jobVerbs, type Verb, writesStore } from '../../archives/contract/job-verbs.ts';
 import { credentialKeys, productKeys } from '../../engines/connection-credentials.ts';
 import { literal, progressPort } from '../../engines/member-containers.ts';
 import { audience } from '../../engines/products/product.ts';

@@ -8,7 +8,7 @@ import {
   isFailure,
   type JobFailure,
   parseOutcome,
-} from '../../archives/job-result.ts';
+} from '../../archives/contract/job-result.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import { controllerOf, type Live, type Manifest } from '../../kube/objects.ts';
 import { inShort } from '../runtime/event-words.ts';

@@ -3,7 +3,7 @@
  * have their plans carried out here. What to do is decided by the pure plan of each kind.
  */
 import type { RunStatus } from '../../api/scheduled.ts';
-import { type Progress, parseProgress } from '../../archives/job-result.ts';
+import { type Progress, parseProgress } from '../../archives/contract/job-result.ts';
 import { progressPort } from '../../engines/member-containers.ts';
 import type { EventInput } from '../../kube/contract.ts';
 import { isNotFound } from '../../kube/errors.ts';

@@ -1,6 +1,6 @@
 /** Whether a pod is ready, and why it does not run, whatever it is for. Pure. */
 
-import { isFailure, parseOutcome } from '../../archives/job-result.ts';
+import { isFailure, parseOutcome } from '../../archives/contract/job-result.ts';
 import { lastLine } from '../../engines/last-log-line.ts';
 import type { ContainerStatus, Pod } from '../../kube/kinds.ts';
 import type { Live } from '../../kube/objects.ts';

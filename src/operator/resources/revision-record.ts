@@ -1,6 +1,6 @@
 /** The ConfigMap in which the operator keeps which revision a cluster had at what time. The plugin reads it, too. Pure. */
 import type { AnyCluster } from '../../api/cluster.ts';
-import { decodeTimes, encodeTimes, type RevisionTimes } from '../../archives/format/revision-times.ts';
+import { decodeTimes, encodeTimes, type RevisionTimes } from '../../base/revision-times.ts';
 import type { ConfigMap } from '../../kube/kinds.ts';
 import { type Live, type ObjectRef, ownedBy } from '../../kube/objects.ts';
 import { objectLabels } from './labels.ts';

@@ -7,6 +7,7 @@
  * The pods of one installation agree on a leader by a Lease of their own. Only the pod that leads takes part here.
  */
 
+import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../api/operator-leases.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../kube/contract.ts';
 import { ApiError, isAlreadyExists } from '../../kube/errors.ts';
@@ -14,11 +15,6 @@ import { leases } from '../../kube/kinds.ts';
 import { createClaims } from './claims.ts';
 import { type Clock, pause } from './clock.ts';
 import { createTenure, type Tenure } from './tenure.ts';
-
-/** The Lease in each namespace that an installation was told to watch. */
-export const NAMESPACE_LEASE = 'raftsman-this-namespace';
-/** The Lease in `default`, which every Kubernetes cluster has. Its holder acts in all namespaces that no other installation has claimed. */
-export const EVERYWHERE_LEASE = { namespace: 'default', name: 'raftsman-all-namespaces' };
 
 export interface Patience {
   /** An installation that has not renewed its Lease for this long is gone. */

@@ -3,6 +3,7 @@
  * that any more. And another operator can take over without waiting for Leases to expire.
  */
 import { raftSnapshot } from '../../api/kinds.ts';
+import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../api/operator-leases.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { createLog, type Log } from '../../base/log.ts';
 import { connect } from '../../kube/api-connection.ts';
@@ -16,7 +17,7 @@ import { microTime } from '../../kube/micro-time.ts';
 import type { Live, ObjectRef } from '../../kube/objects.ts';
 import { ARCHIVE_FINALIZER } from '../backups/store/archive-ownership.ts';
 import { isRefusal } from '../runtime/refusals.ts';
-import { EVERYWHERE_LEASE, NAMESPACE_LEASE, PATIENCE } from '../runtime/responsibility.ts';
+import { PATIENCE } from '../runtime/responsibility.ts';
 import { OperatorUsageError, parseOperatorFlags, RELEASED_LEASE } from './operator-flags.ts';
 
 const usage = `usage: raftsman uninstall [flags]       release what an operator holds, before it is removed

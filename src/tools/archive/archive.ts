@@ -70,12 +70,12 @@ function refuseUsage({ message }: UsageError, io: Terminal): number {
 /** Loads what this command needs beyond reading a file. That is most of the program. */
 async function load(command: ArchiveCommand): Promise<void> {
   if (command.verb === 'save') await import('./save.ts');
-  if (command.verb === 'log') await import('./log.ts');
-  if (command.verb === 'get') await import('./get.ts');
-  if (command.verb === 'diff') await import('./diff.ts');
-  if (command.verb === 'put-back') await import('./put-back.ts');
+  if (command.verb === 'log') await import('./history/log.ts');
+  if (command.verb === 'get') await import('./history/get.ts');
+  if (command.verb === 'diff') await import('./history/diff.ts');
+  if (command.verb === 'put-back') await import('./history/put-back.ts');
   if (command.verb === 'usage') await import('./usage/print-usage.ts');
-  if (command.verb === 'export') await import('./export.ts');
+  if (command.verb === 'export') await import('./history/export.ts');
   if ('place' in command && command.place.kind === 'store') await import('./store-file.ts');
 }
 
@@ -99,17 +99,17 @@ async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSigna
     case 'list':
       return (await import('./list.ts')).list(command, io.env, { write: io.stdout, note: noteTo(io) }, signal);
     case 'log':
-      return (await import('./log.ts')).log(command, io, signal);
+      return (await import('./history/log.ts')).log(command, io, signal);
     case 'get':
-      return (await import('./get.ts')).get(command, io, signal);
+      return (await import('./history/get.ts')).get(command, io, signal);
     case 'diff':
-      return (await import('./diff.ts')).diff(command, io, signal);
+      return (await import('./history/diff.ts')).diff(command, io, signal);
     case 'put-back':
-      return (await import('./put-back.ts')).putBack(command, io, signal);
+      return (await import('./history/put-back.ts')).putBack(command, io, signal);
     case 'usage':
       return (await import('./usage/print-usage.ts')).printUsage(command, io, signal);
     case 'export':
-      return (await import('./export.ts')).exportMoment(command, io, signal);
+      return (await import('./history/export.ts')).exportMoment(command, io, signal);
     case 'convert': {
       const { path, summary } = await convert(command, io, signal);
       io.stdout(`converted ${path} to ${nameOf(command.place)}: ${formatSummary(summary)}\n`);

@@ -1,6 +1,6 @@
 /** Archives the changes of several clusters into one store. Each has a follower of its own, so that its trouble holds up no other. */
 import { setMaxListeners } from 'node:events';
-import { type FollowedCluster, type FollowReport, SPOOL_BYTES } from '../../archives/follow-report.ts';
+import { type FollowedCluster, type FollowReport, SPOOL_BYTES } from '../../archives/contract/follow-report.ts';
 import type { Log } from '../../base/log.ts';
 import { Follower } from './follower.ts';
 import { Keeping, type KeptStore, type KeyChange } from './keeping/keeping.ts';

@@ -1,5 +1,5 @@
 /** Archives the changes of one cluster: chooses the member, finds where to go on, and says how far it is. */
-import type { ClusterReport, FollowedCluster } from '../../archives/follow-report.ts';
+import type { ClusterReport, FollowedCluster } from '../../archives/contract/follow-report.ts';
 import { writeOrigin } from '../../archives/stores/history-origins.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Log } from '../../base/log.ts';

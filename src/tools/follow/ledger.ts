@@ -1,6 +1,6 @@
 /** What a follower has received of one history, and until when that is known to be all. Pure: times are arguments. */
 import type { Change, ChangeBatch } from '../../archives/changes/change-object.ts';
-import type { RevisionTime } from '../../archives/format/revision-times.ts';
+import type { RevisionTime } from '../../base/revision-times.ts';
 import { type HistoryNotes, MAX_LATE_MS, withUndated } from './history-notes.ts';
 import { pickWitnesses, type Witness } from './witnesses.ts';
 

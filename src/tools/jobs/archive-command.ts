@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
+import { exitStatus, isFailure, type JobFailure, type Outcome } from '../../archives/contract/job-result.ts';
+import { jobVerbs, type Verb } from '../../archives/contract/job-verbs.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
-import { exitStatus, isFailure, type JobFailure, type Outcome } from '../../archives/job-result.ts';
-import { jobVerbs, type Verb } from '../../archives/job-verbs.ts';
 import { openStore } from '../../archives/stores/open-store.ts';
 import { StoreError } from '../../archives/stores/store.ts';
 import { NotAllowedError } from '../../base/engine-error.ts';

@@ -1,8 +1,9 @@
 /** Turns what an archive says about itself into the result of a Job. */
+
+import type { ArchiveResult } from '../../archives/contract/job-result.ts';
 import { isTaken } from '../../archives/format/check.ts';
 import { entriesIn } from '../../archives/format/products/contents.ts';
 import { ArchiveError, type ArchiveSummary, type Contents, type TakenFacts } from '../../archives/format/types.ts';
-import type { ArchiveResult } from '../../archives/job-result.ts';
 
 export function toArchiveResult(
   key: string,

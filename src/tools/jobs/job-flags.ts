@@ -1,11 +1,11 @@
 import { parseArgs } from 'node:util';
 import { IsDateTime } from 'typebox/format';
-import { decodeTimes, type RevisionTimes } from '../../archives/format/revision-times.ts';
-import { type Flag, jobFlags, jobVerbs, moments, type Verb } from '../../archives/job-verbs.ts';
+import { type Flag, jobFlags, jobVerbs, moments, type Verb } from '../../archives/contract/job-verbs.ts';
 import { timeOf } from '../../archives/stores/parse-answers.ts';
 import { nearest } from '../../base/did-you-mean.ts';
 import { flagFault } from '../../base/flag-errors.ts';
 import { parseRestores } from '../../base/given-up.ts';
+import { decodeTimes, type RevisionTimes } from '../../base/revision-times.ts';
 
 export type Flags = { readonly [F in Flag]?: (typeof jobFlags)[F]['type'] extends 'boolean' ? boolean : string };
 

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
-import { type FollowReport, REPORT_PATH } from '../../archives/follow-report.ts';
+import { type FollowReport, REPORT_PATH } from '../../archives/contract/follow-report.ts';
 import {
   type DeleteResult,
   type JobFailure,
@@ -9,7 +9,7 @@ import {
   type Progress,
   terminationMessageLimit,
   toWritten,
-} from '../../archives/job-result.ts';
+} from '../../archives/contract/job-result.ts';
 import type { Log } from '../../base/log.ts';
 
 /** The progress of a job, for its progress server. */

@@ -1,4 +1,4 @@
-import { jobVerbs } from '../../archives/job-verbs.ts';
+import { jobVerbs } from '../../archives/contract/job-verbs.ts';
 import { progressPort } from '../../engines/member-containers.ts';
 
 const verbs = Object.entries(jobVerbs).map(([verb, { help }]) => `  ${verb.padEnd(8)} ${help}`);

@@ -1,8 +1,8 @@
 /** What the file of a verb gets from the command, and how it opens its stores. */
 import { engineTypes } from '../../api/engine.ts';
 import { products } from '../../api/external.ts';
+import type { Outcome } from '../../archives/contract/job-result.ts';
 import type { Keys } from '../../archives/format/types.ts';
-import type { Outcome } from '../../archives/job-result.ts';
 import type { openStore } from '../../archives/stores/open-store.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import type { Log } from '../../base/log.ts';

@@ -1,7 +1,7 @@
 /** Finds the newest good archive of a cluster in the list of its store. It is used only once it has been read whole. */
 import { isProduct } from '../../api/external.ts';
+import type { ArchiveResult, ChangesReach, DeleteResult } from '../../archives/contract/job-result.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
-import type { ArchiveResult, ChangesReach, DeleteResult } from '../../archives/job-result.ts';
 import {
   type ChosenHistory,
   chooseHistory,

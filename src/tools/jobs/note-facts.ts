@@ -1,7 +1,7 @@
 /** Writes and reads the facts beside an archive. A Job that has done its work does not fail because of them. */
 import { isProduct } from '../../api/external.ts';
+import { type ArchiveResult, type DeleteResult, isArchiveResult } from '../../archives/contract/job-result.ts';
 import { inHex } from '../../archives/format/checksum.ts';
-import { type ArchiveResult, type DeleteResult, isArchiveResult } from '../../archives/job-result.ts';
 import { type ArchiveFacts, readFacts, writeFacts } from '../../archives/stores/archive-facts.ts';
 import type { Log } from '../../base/log.ts';
 import type { Work } from './job.ts';

@@ -1,6 +1,7 @@
 /** Stores a snapshot of the servers of Vault, Nomad or Consul. */
+
+import type { ArchiveResult } from '../../archives/contract/job-result.ts';
 import type { Packing, VerifyOptions } from '../../archives/format/types.ts';
-import type { ArchiveResult } from '../../archives/job-result.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import { archiveOfServers } from '../../engines/products/sent-archive.ts';
 import { toArchiveResult } from './archive-result.ts';

@@ -2,6 +2,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { isProduct, type Product, products } from '../../api/external.ts';
+import type { Comparison } from '../../archives/contract/job-result.ts';
 import { type Expectation, expectArchive } from '../../archives/format/check.ts';
 import { gzip } from '../../archives/format/compress.ts';
 import { openNameless, piecesOf, readAt, readBytes, withPlace } from '../../archives/format/file.ts';
@@ -9,7 +10,6 @@ import type { EntrySet } from '../../archives/format/products/entry-set.ts';
 import type { ArchiveSummary, VerifyOptions } from '../../archives/format/types.ts';
 import { isGzip, unpacked } from '../../archives/format/unpack.ts';
 import { verifyArchive } from '../../archives/format/verify.ts';
-import type { Comparison } from '../../archives/job-result.ts';
 import { environmentOf } from '../../archives/stores/source-and-target.ts';
 import { writeAll } from '../../base/durable-files.ts';
 import type { EngineError } from '../../base/engine-error.ts';

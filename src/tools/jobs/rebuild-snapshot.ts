@@ -1,8 +1,8 @@
 /** Verifies archived changes: builds the state of a snapshot from the snapshot before it and the changes between them, and compares the two. */
 import { tmpdir } from 'node:os';
 import { MissingChanges } from '../../archives/changes/nearest-moments.ts';
+import type { ArchiveResult, Rebuilt } from '../../archives/contract/job-result.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
-import type { ArchiveResult, Rebuilt } from '../../archives/job-result.ts';
 import { findHistoryOf, readPast } from '../../archives/moments/cluster-past.ts';
 import { openHistory } from '../../archives/state/open-history.ts';
 import { heldAs } from '../../archives/stores/survey-archives.ts';

@@ -1,10 +1,10 @@
 /** Writes the state of a moment that lies behind an archive into a file, in the pod of a member. */
 import type { FileHandle } from 'node:fs/promises';
 import type { EngineType } from '../../api/engine.ts';
+import type { AppliedChanges } from '../../archives/contract/job-result.ts';
 import { expectEngine } from '../../archives/format/check.ts';
 import { momentMissing } from '../../archives/format/moment.ts';
 import type { ArchiveSummary } from '../../archives/format/types.ts';
-import type { AppliedChanges } from '../../archives/job-result.ts';
 import { applyChanges } from '../../archives/state/apply-changes.ts';
 import { isChanged } from '../../archives/state/convert-state.ts';
 import type { Store } from '../../archives/stores/store.ts';

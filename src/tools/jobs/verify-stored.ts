@@ -1,8 +1,8 @@
 import { tmpdir } from 'node:os';
+import type { ArchiveResult, Phase } from '../../archives/contract/job-result.ts';
 import { type Expectation, expectArchive } from '../../archives/format/check.ts';
 import { openNameless } from '../../archives/format/file.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
-import type { ArchiveResult, Phase } from '../../archives/job-result.ts';
 import { changeFor, isChanged, type StateChange } from '../../archives/state/convert-state.ts';
 import { verifyAnyForm } from '../../archives/state/verify-any-form.ts';
 import type { Store } from '../../archives/stores/store.ts';

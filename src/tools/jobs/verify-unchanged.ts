@@ -1,10 +1,11 @@
 /** Verifies archives whose checksum was recorded: they are read whole before a restore, but not unpacked. */
+
+import type { ArchiveResult } from '../../archives/contract/job-result.ts';
 import { expectArchive, isTaken } from '../../archives/format/check.ts';
 import { inBase64 } from '../../archives/format/checksum.ts';
 import { readMeta } from '../../archives/format/file.ts';
 import { Received } from '../../archives/format/received.ts';
 import { ArchiveError, type ArchiveMeta, type ArchiveSummary } from '../../archives/format/types.ts';
-import type { ArchiveResult } from '../../archives/job-result.ts';
 import { changeFor } from '../../archives/state/convert-state.ts';
 import { toArchiveResult } from './archive-result.ts';
 import { HeldState } from './held-state.ts';

@@ -2,9 +2,10 @@
  * Two pods may write the archive of one snapshot: a node that was cut off or asleep comes back after another pod has taken
  * over. The first archive that is whole stays, since its checksum is recorded, and both pods report that one.
  */
+
+import type { ArchiveResult } from '../../archives/contract/job-result.ts';
 import type { Expectation } from '../../archives/format/check.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
-import type { ArchiveResult } from '../../archives/job-result.ts';
 import { type Store, type StoredObject, StoreError } from '../../archives/stores/store.ts';
 import type { Work } from './job.ts';
 import { verifyStored } from './verify-stored.ts';

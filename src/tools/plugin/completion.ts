@@ -5,7 +5,7 @@ import { targetName } from '../../api/restore.ts';
 import { namespaces } from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import { outcomeOf } from '../../operator/overview/rows.ts';
-import { spellsKind } from './object-names.ts';
+import { spellsKind } from './flags/object-names.ts';
 import {
   describeFlag,
   type FlagName,
@@ -16,8 +16,8 @@ import {
   parseLoosely,
   parseWords,
   verbs,
-} from './plugin-flags.ts';
-import { modes } from './restore-keys.ts';
+} from './flags/plugin-flags.ts';
+import { modes } from './restore/restore-keys.ts';
 import type { Screen } from './screen.ts';
 import { Session } from './session.ts';
 

@@ -7,8 +7,8 @@ import { constants, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { isExternal, type RaftCluster } from '../../api/cluster.ts';
 import { secretsOf } from '../../operator/resources/certificates.ts';
+import type { PluginCommand } from './flags/plugin-flags.ts';
 import { MemberForward, readCertificates } from './member-forward.ts';
-import type { PluginCommand } from './plugin-flags.ts';
 import { Failure, type Session } from './session.ts';
 
 const VERSION_MS = 10_000;

@@ -1,7 +1,7 @@
 /** Says in one sentence why a command has failed. */
 import { ApiError, ConfigurationError, TransportError } from '../../kube/errors.ts';
+import { UsageError } from './flags/flag.ts';
 import { Failure, type Session } from './session.ts';
-import { UsageError } from './usage.ts';
 
 /** Throws what is a fault of the program, so that its stack is seen. */
 export function describeFailure(error: unknown, session: Session | undefined): string {

@@ -1,15 +1,15 @@
 /** The history that `compact --keep` keeps: read from the flag, and said back to the user. */
 import type { AnyCluster } from '../../api/cluster.ts';
 import type { RaftCompactionSpec } from '../../api/compaction.ts';
-import { firstSeen, reachedAt } from '../../archives/format/revision-times.ts';
+import { firstSeen, reachedAt } from '../../base/revision-times.ts';
 import type { Live } from '../../kube/objects.ts';
 import { counted } from '../../operator/resources/units.ts';
 import { durationIn } from '../archive/typed-time.ts';
 import { describeTime, type Fact } from './consent.ts';
-import { formatDuration, parseCount } from './moment-words.ts';
+import { UsageError } from './flags/flag.ts';
+import { formatDuration, parseCount } from './flags/moment-words.ts';
 import { readRevisionRecord } from './revision-lookup.ts';
 import type { Session } from './session.ts';
-import { UsageError } from './usage.ts';
 
 type Kept = Pick<RaftCompactionSpec, 'keepRevisions' | 'keepSeconds'>;
 

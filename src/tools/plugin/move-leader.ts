@@ -3,7 +3,7 @@ import { isExternal } from '../../api/cluster.ts';
 import { pause, systemClock } from '../../kube/clock.ts';
 import { LEADER } from '../../operator/resources/labels.ts';
 import { toAppliedManifest } from './applied-manifest.ts';
-import type { PluginCommand } from './plugin-flags.ts';
+import type { PluginCommand } from './flags/plugin-flags.ts';
 import { anyCluster, Failure, type Session } from './session.ts';
 
 const LOOK_MS = 250;

@@ -3,32 +3,32 @@ import { setMaxListeners } from 'node:events';
 import { version } from '../../base/version.ts';
 import { endWithReader } from '../archive/terminal.ts';
 import { describeFailure } from './failure-words.ts';
-import { helpOf, type PluginCommand, parsePluginCommand, type VerbName } from './plugin-flags.ts';
+import { UsageError } from './flags/flag.ts';
+import { helpOf, type PluginCommand, parsePluginCommand, type VerbName } from './flags/plugin-flags.ts';
 import { explained, Screen, wrapped } from './screen.ts';
 import { Failure, Session } from './session.ts';
-import { UsageError } from './usage.ts';
 
 /** Resolves to the exit status, or to nothing for 0. */
 type Running = (session: Session, command: PluginCommand) => Promise<number | undefined> | Promise<void>;
 
 /** Each loads only its own code. */
 const commands: Readonly<Record<Exclude<VerbName, 'version'>, () => Promise<Running>>> = {
-  status: async () => (await import('./status.ts')).status,
+  status: async () => (await import('./inspect/status.ts')).status,
   connect: async () => (await import('./connect.ts')).connect,
   snapshot: async () => (await import('./runs.ts')).snapshot,
-  snapshots: async () => (await import('./snapshots.ts')).snapshots,
+  snapshots: async () => (await import('./inspect/snapshots.ts')).snapshots,
   verify: async () => (await import('./verify.ts')).verify,
-  changes: async () => (await import('./changes.ts')).changes,
-  usage: async () => (await import('./show-usage.ts')).showUsage,
+  changes: async () => (await import('./history/changes.ts')).changes,
+  usage: async () => (await import('./history/show-usage.ts')).showUsage,
   compact: async () => (await import('./runs.ts')).compact,
-  undelete: async () => (await import('./undelete.ts')).undelete,
-  restore: async () => (await import('./restore.ts')).restore,
-  recover: async () => (await import('./recover.ts')).recover,
+  undelete: async () => (await import('./restore/undelete.ts')).undelete,
+  restore: async () => (await import('./restore/restore.ts')).restore,
+  recover: async () => (await import('./restore/recover.ts')).recover,
   'move-leader': async () => (await import('./move-leader.ts')).moveLeader,
   replace: async () => (await import('./replace.ts')).replace,
-  logs: async () => (await import('./logs.ts')).logs,
-  ui: async () => (await import('./ui.ts')).ui,
-  'support-bundle': async () => (await import('./support-bundle.ts')).supportBundle,
+  logs: async () => (await import('./inspect/logs.ts')).logs,
+  ui: async () => (await import('./inspect/ui.ts')).ui,
+  'support-bundle': async () => (await import('./inspect/support-bundle.ts')).supportBundle,
 };
 
 const INTERRUPTED = 130;

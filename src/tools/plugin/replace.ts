@@ -6,7 +6,7 @@ import { kubectlCommand, pluginCommand, splitOffCommand } from '../../operator/o
 import { REPLACE } from '../../operator/resources/labels.ts';
 import { memberNames } from '../../operator/resources/names.ts';
 import { toAppliedManifest } from './applied-manifest.ts';
-import type { PluginCommand } from './plugin-flags.ts';
+import type { PluginCommand } from './flags/plugin-flags.ts';
 import { anyCluster, Failure, type Session } from './session.ts';
 
 const LOOK_MS = 500;

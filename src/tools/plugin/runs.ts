@@ -13,11 +13,11 @@ import { outcomeOf, type Run, runRow } from '../../operator/overview/rows.ts';
 import { notFound } from '../../operator/resources/not-found.ts';
 import { parseQuestionFacts } from '../../operator/resources/question.ts';
 import { askToGoOn, tellFacts } from './consent.ts';
+import { UsageError } from './flags/flag.ts';
+import type { PluginCommand } from './flags/plugin-flags.ts';
 import { describeKept, parseKeep } from './kept-history.ts';
-import type { PluginCommand } from './plugin-flags.ts';
 import { wrapped } from './screen.ts';
 import { Failure, type Session } from './session.ts';
-import { UsageError } from './usage.ts';
 
 const LOOK_MS = 250;
 /** An operator writes a first status within seconds. */

@@ -13,8 +13,8 @@ import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import type { Named } from '../../operator/overview/shown.ts';
 import { clusterNames } from '../../operator/resources/names.ts';
 import { notFound } from '../../operator/resources/not-found.ts';
-import { parseRequestTimeout, pickOverrides } from './connection-flags.ts';
-import type { Flags, PluginCommand } from './plugin-flags.ts';
+import { parseRequestTimeout, pickOverrides } from './flags/connection-flags.ts';
+import type { Flags, PluginCommand } from './flags/plugin-flags.ts';
 import type { Screen } from './screen.ts';
 
 export const anyCluster = raftCluster as ResourceType<AnyCluster>;

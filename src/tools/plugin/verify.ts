@@ -7,10 +7,10 @@ import { pause, systemClock } from '../../kube/clock.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from '../../operator/overview/cluster-state.ts';
 import { snapshotRows } from '../../operator/overview/rows.ts';
 import { VERIFY } from '../../operator/resources/labels.ts';
-import type { PluginCommand } from './plugin-flags.ts';
+import { UsageError } from './flags/flag.ts';
+import type { PluginCommand } from './flags/plugin-flags.ts';
 import { wrapped } from './screen.ts';
 import { Failure, type Session } from './session.ts';
-import { UsageError } from './usage.ts';
 
 const LOOK_MS = 500;
 

@@ -1,13 +1,13 @@
 /** `version`: the plugin's and the operator's. Scripts read the first, so it is all that a pipe gets, and the command does not fail. */
 import { once } from 'node:events';
+import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../api/operator-leases.ts';
 import { version } from '../../base/version.ts';
 import { ConfigurationError, isNotFound } from '../../kube/errors.ts';
 import { leases, services } from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import { clusterNames } from '../../operator/resources/names.ts';
-import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../operator/runtime/responsibility.ts';
 import { describeFailure } from './failure-words.ts';
-import type { PluginCommand } from './plugin-flags.ts';
+import type { PluginCommand } from './flags/plugin-flags.ts';
 import type { Screen } from './screen.ts';
 import { Failure, isForbidden, Session } from './session.ts';
 

@@ -1,5 +1,5 @@
 /** Turns the names of a plan into the counts that a status shows. Pure. */
-import type { PutBackFacts, WrittenCounts } from '../../archives/job-result.ts';
+import type { PutBackFacts, WrittenCounts } from '../../archives/contract/job-result.ts';
 import type { Done } from './put-back.ts';
 import type { Preview } from './put-back-way.ts';
 

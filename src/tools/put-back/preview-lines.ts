@@ -1,6 +1,6 @@
 /** What both command lines show of a put-back. Pure. The plugin runs it on Node.js 20, which has no `Map.groupBy`. */
 import { explainPutBackReason, explainUnknownQuota, type LeftOutReason } from '../../api/put-back-reasons.ts';
-import type { WrittenCounts } from '../../archives/job-result.ts';
+import type { WrittenCounts } from '../../archives/contract/job-result.ts';
 import type { NameList, Topic } from './name-list.ts';
 import type { PreviewCounts } from './preview-counts.ts';
 import type { Named } from './put-back-way.ts';

@@ -1,8 +1,8 @@
 /** What `put-back.ts` needs to put one sort of thing back: plain keys, or objects of Kubernetes. */
 import type { PutBack } from '../../api/put-back.ts';
 import type { LeftOutReason, UnknownQuota, WarningReason } from '../../api/put-back-reasons.ts';
-import type { RevisionTimes } from '../../archives/format/revision-times.ts';
 import type { StateHistory } from '../../archives/state/state-history.ts';
+import type { RevisionTimes } from '../../base/revision-times.ts';
 import type { LiveKeys } from '../../engines/live-keys.ts';
 
 /** The source at the chosen moment. */

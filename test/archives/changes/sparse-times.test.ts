@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { addSparsely } from '../../../src/archives/changes/sparse-times.ts';
 import type { Moment } from '../../../src/archives/format/moment.ts';
-import { firstSeen, type RevisionTime, reachedAt, resolveTime } from '../../../src/archives/format/revision-times.ts';
+import { firstSeen, type RevisionTime, reachedAt, resolveTime } from '../../../src/base/revision-times.ts';
 
 /** About ten changes a second, and now and then a quiet quarter of an hour. */
 function* makeSamples(count: number): Generator<RevisionTime> {

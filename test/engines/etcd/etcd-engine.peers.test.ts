@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { versions } from '../../../hack/kubernetes/parts.ts';
+import { type ArchiveResult, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import { verifyArchiveFile } from '../../../src/archives/format/file.ts';
-import { type ArchiveResult, parseOutcome } from '../../../src/archives/job-result.ts';
 import { EngineError } from '../../../src/base/engine-error.ts';
 import { digestKeys } from '../../../src/engines/digest-member.ts';
 import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import type { ClusterReport } from '../../../src/archives/follow-report.ts';
+import type { ClusterReport } from '../../../src/archives/contract/follow-report.ts';
 import type { ChangesObserved } from '../../../src/operator/changes/changes-types.ts';
 import { ArchivedChanges } from '../../../src/operator/resources/archived-changes.ts';
 import { systemClock } from '../../../src/operator/runtime/clock.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { Check } from 'typebox/schema';
-import { followedClusterSchema } from '../../../src/archives/follow-report.ts';
+import { followedClusterSchema } from '../../../src/archives/contract/follow-report.ts';
 import type { ChangesObserved } from '../../../src/operator/changes/changes-types.ts';
 import { expectGolden } from '../resources/golden.ts';
 import { restoreOf, settings, storeOf } from '../resources/objects.ts';

@@ -2,7 +2,7 @@
 import { CHANGES_ARCHIVED } from '../../../src/api/changes.ts';
 import type { AnyCluster } from '../../../src/api/cluster.ts';
 import { findCondition, timestamp } from '../../../src/api/conditions.ts';
-import type { ClusterReport, FollowedCluster } from '../../../src/archives/follow-report.ts';
+import type { ClusterReport, FollowedCluster } from '../../../src/archives/contract/follow-report.ts';
 import type { Job, Pod } from '../../../src/kube/kinds.ts';
 import type { Live, Manifest } from '../../../src/kube/objects.ts';
 import { planChanges } from '../../../src/operator/changes/changes-plan.ts';

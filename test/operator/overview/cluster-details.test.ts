@@ -3,7 +3,7 @@ import type { RaftRestore } from '../../../src/api/restore.ts';
 import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
 import { runRow } from '../../../src/operator/overview/rows.ts';
 import { fromNow } from '../../../src/operator/overview/time-words.ts';
-import { clusterLines } from '../../../src/tools/plugin/cluster-lines.ts';
+import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
 import { clusterOf, condition, formedStatus, now, policyOf, restoreOf, snapshotOf } from '../resources/objects.ts';
 
 test('changes that have failed verification are a trouble', () => {

@@ -1,7 +1,7 @@
 /** Who sees what through the page's HTTP API. A real API server decides on tokens and rights. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { TOKEN_HEADER } from '../../../src/operator/overview/page-answers.ts';
 import type { Named } from '../../../src/operator/overview/shown.ts';
-import { TOKEN_HEADER } from '../../../src/operator/page/answers.ts';
 import { PROOF } from '../../../src/operator/resources/labels.ts';
 import { kinds, type Plane, plane } from '../resources/plane.ts';
 import { type Served, servePage } from './served.ts';

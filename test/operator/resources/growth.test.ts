@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
 import { type Forecast, Growth } from '../../../src/operator/resources/growth.ts';
-import { clusterLines } from '../../../src/tools/plugin/cluster-lines.ts';
+import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
 import { clusterOf, formedStatus, now } from './objects.ts';
 
 /** What the plugin says after these minutes, with a quota of 1000. */

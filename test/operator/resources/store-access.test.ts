@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
 import type { RaftSnapshotStoreStatus } from '../../../src/api/store.ts';
-import type { Verb } from '../../../src/archives/job-verbs.ts';
+import type { Verb } from '../../../src/archives/contract/job-verbs.ts';
 import { parseStoreSpec } from '../../../src/archives/stores/store-spec.ts';
 import { snapshotObstacle } from '../../../src/operator/backups/policy/snapshot-policy.ts';
 import { planSnapshot } from '../../../src/operator/backups/snapshot/snapshot-plan.ts';

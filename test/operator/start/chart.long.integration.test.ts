@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
+import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../../src/api/operator-leases.ts';
 import { standInFor } from '../../../src/api/restore.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { version as raftsmanVersion } from '../../../src/base/version.ts';
@@ -20,7 +21,6 @@ import {
 import type { KubeObject, Manifest, ResourceType } from '../../../src/kube/objects.ts';
 import { copyName } from '../../../src/operator/backups/policy/copies-plan.ts';
 import { POLICY } from '../../../src/operator/resources/labels.ts';
-import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../../src/operator/runtime/responsibility.ts';
 import { createOperator } from '../../../src/operator/start/operator.ts';
 import { crds, installKinds } from '../../api/install-kinds.ts';
 import { newFolder } from '../../setup/folder.ts';

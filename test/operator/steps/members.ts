@@ -2,7 +2,7 @@
 
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { RaftRestore, Replacement } from '../../../src/api/restore.ts';
-import type { Outcome } from '../../../src/archives/job-result.ts';
+import type { Outcome } from '../../../src/archives/contract/job-result.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import type { KubeObject, Live } from '../../../src/kube/objects.ts';
 import { keptAside, pastRestores } from '../../../src/operator/resources/kept-aside.ts';

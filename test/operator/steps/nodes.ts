@@ -1,7 +1,7 @@
 /** The work on the nodes: Jobs, which use buckets in memory, and the members of restored clusters. */
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { timestamp } from '../../../src/api/conditions.ts';
-import type { ArchiveResult, Outcome } from '../../../src/archives/job-result.ts';
+import type { ArchiveResult, Outcome } from '../../../src/archives/contract/job-result.ts';
 import { type ArchiveFacts, parseFacts } from '../../../src/archives/stores/archive-facts.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import type { Job } from '../../../src/kube/kinds.ts';

@@ -5,7 +5,7 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { UsageError } from '../../../src/tools/archive/flag-table.ts';
 import { parseGet } from '../../../src/tools/archive/history-flags.ts';
-import { parseBound } from '../../../src/tools/plugin/moment-words.ts';
+import { parseBound } from '../../../src/tools/plugin/flags/moment-words.ts';
 
 const now = Date.parse('2026-12-22T15:00:00Z');
 const read = (at: string) => parseGet({ at }, ['file'], now).at;

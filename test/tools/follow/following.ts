@@ -8,7 +8,11 @@ import { coverRevisions, findRuns } from '../../../src/archives/changes/change-c
 import { changesPrefix } from '../../../src/archives/changes/change-keys.ts';
 import { readChanges } from '../../../src/archives/changes/change-object.ts';
 import { listChanges, listFolders } from '../../../src/archives/changes/list-changes.ts';
-import { type ClusterReport, type FollowedCluster, parseFollowReport } from '../../../src/archives/follow-report.ts';
+import {
+  type ClusterReport,
+  type FollowedCluster,
+  parseFollowReport,
+} from '../../../src/archives/contract/follow-report.ts';
 import type { Keys } from '../../../src/archives/format/types.ts';
 import { openStore } from '../../../src/archives/stores/open-store.ts';
 import type { Store } from '../../../src/archives/stores/store.ts';

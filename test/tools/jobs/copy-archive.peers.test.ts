@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
+import { type ArchiveResult, type Outcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import type { TakenFacts } from '../../../src/archives/format/types.ts';
-import { type ArchiveResult, type Outcome, parseOutcome } from '../../../src/archives/job-result.ts';
 import { S3Store } from '../../../src/archives/stores/s3/s3.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { collect, sampleMeta, sampleState, stream, written } from '../../archives/format/samples.ts';

@@ -15,7 +15,7 @@ import { raftsmanInside } from '../../../hack/kubernetes/own-programs.ts';
 import { cachedInside, inside } from '../../../hack/kubernetes/places.ts';
 import { startPart } from '../../../hack/kubernetes/sandbox.ts';
 import type { EngineType } from '../../../src/api/engine.ts';
-import type { MomentResult } from '../../../src/archives/job-result.ts';
+import type { MomentResult } from '../../../src/archives/contract/job-result.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { newFolder } from '../../setup/folder.ts';

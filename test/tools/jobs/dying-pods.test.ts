@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { type ArchiveResult, type Outcome, parseOutcome } from '../../../src/archives/job-result.ts';
+import { type ArchiveResult, type Outcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import { parseFacts } from '../../../src/archives/stores/archive-facts.ts';
 import { runArchiveJob } from '../../../src/tools/jobs/archive-command.ts';
 import { hex } from '../../archives/format/samples.ts';

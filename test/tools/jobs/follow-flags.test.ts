@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { parseFollowReport } from '../../../src/archives/follow-report.ts';
+import { parseFollowReport } from '../../../src/archives/contract/follow-report.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { jobsOf } from './store-jobs.ts';
 

@@ -5,16 +5,16 @@ import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
-import { inHex } from '../../../src/archives/format/checksum.ts';
-import { verifyArchiveFile } from '../../../src/archives/format/file.ts';
-import type { TakenFacts } from '../../../src/archives/format/types.ts';
 import {
   type ArchiveResult,
   type JobFailure,
   type Outcome,
   parseOutcome,
   parseProgress,
-} from '../../../src/archives/job-result.ts';
+} from '../../../src/archives/contract/job-result.ts';
+import { inHex } from '../../../src/archives/format/checksum.ts';
+import { verifyArchiveFile } from '../../../src/archives/format/file.ts';
+import type { TakenFacts } from '../../../src/archives/format/types.ts';
 import { version } from '../../../src/base/version.ts';
 import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';

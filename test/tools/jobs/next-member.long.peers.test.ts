@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { parseOutcome } from '../../../src/archives/job-result.ts';
+import { parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { sampleState } from '../../archives/format/samples.ts';
 import { Pods } from '../../engines/etcd/pods.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import type { ExternalCluster } from '../../../src/api/cluster.ts';
 import type { Product } from '../../../src/api/external.ts';
-import type { ArchiveResult, JobFailure } from '../../../src/archives/job-result.ts';
+import type { ArchiveResult, JobFailure } from '../../../src/archives/contract/job-result.ts';
 import type { EndpointTls } from '../../../src/engines/engine.ts';
 import type { Identity } from '../../../src/engines/products/product.ts';
 import { systemClock } from '../../../src/kube/clock.ts';

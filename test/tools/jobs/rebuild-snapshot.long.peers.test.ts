@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { toArchivesPrefix } from '../../../src/archives/changes/change-keys.ts';
 import { type Change, readChanges, writeChanges } from '../../../src/archives/changes/change-object.ts';
-import type { ArchiveResult } from '../../../src/archives/job-result.ts';
+import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts';
 import { readFacts } from '../../../src/archives/stores/archive-facts.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { HOUR_MS } from '../../../src/tools/follow/keeping/kept-store.ts';

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
-import type { ArchiveResult } from '../../../src/archives/job-result.ts';
+import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts';
 import { S3Store } from '../../../src/archives/stores/s3/s3.ts';
 import type { Log } from '../../../src/base/log.ts';
 import { refuseOthers } from '../../../src/tools/jobs/archives-by-name.ts';

@@ -10,7 +10,7 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import type { ArchiveResult } from '../../../src/archives/job-result.ts';
+import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts';
 import { S3Store } from '../../../src/archives/stores/s3/s3.ts';
 import { sampleState, stream } from '../../archives/format/samples.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';

@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { isFailure, parseOutcome } from '../../../src/archives/job-result.ts';
+import { isFailure, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { archiveOf, metaText, type Piece, sampleMeta, sumsText } from '../../archives/format/samples.ts';
 import { newFolder } from '../../setup/folder.ts';

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Outcome, parseOutcome } from '../../../src/archives/job-result.ts';
+import { type Outcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import type { Environment, StoreSpec } from '../../../src/archives/stores/store.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { sampleState } from '../../archives/format/samples.ts';

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
 import { build, type Metafile } from 'esbuild';
-import { jobVerbs } from '../../../src/archives/job-verbs.ts';
+import { jobVerbs } from '../../../src/archives/contract/job-verbs.ts';
 import { neededBy } from '../../architecture/modules.ts';
 
 const root = resolve(import.meta.dirname, '../../..');

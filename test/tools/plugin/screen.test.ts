@@ -1,9 +1,9 @@
 import { expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
 import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
-import { chooseLayout } from '../../../src/tools/plugin/change-layouts.ts';
-import { clusterLines } from '../../../src/tools/plugin/cluster-lines.ts';
-import { findBursts } from '../../../src/tools/plugin/deleted-list.ts';
+import { chooseLayout } from '../../../src/tools/plugin/history/change-layouts.ts';
+import { findBursts } from '../../../src/tools/plugin/history/deleted-list.ts';
+import { clusterLines } from '../../../src/tools/plugin/inspect/cluster-lines.ts';
 import { Screen, tabled, wrapped } from '../../../src/tools/plugin/screen.ts';
 import { clusterOf, condition, formedStatus, now, snapshotOf } from '../../operator/resources/objects.ts';
 

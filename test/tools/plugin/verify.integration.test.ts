@@ -2,8 +2,8 @@
 import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { status } from '../../../src/tools/plugin/inspect/status.ts';
 import { snapshot } from '../../../src/tools/plugin/runs.ts';
-import { status } from '../../../src/tools/plugin/status.ts';
 import { verify } from '../../../src/tools/plugin/verify.ts';
 import { createCluster, write } from '../../operator/changes/archiving.ts';
 import { kinds, type Plane, plane, volumeStore } from '../../operator/resources/plane.ts';

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
-import { type JobFailure, type PutBackResult, parseOutcome } from '../../../src/archives/job-result.ts';
+import { type JobFailure, type PutBackResult, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import type { LiveKeys } from '../../../src/engines/live-keys.ts';
 import { openMemberState } from '../../../src/engines/member-state.ts';
 import { methods } from '../../../src/etcd/methods.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { parseOutcome, terminationMessageLimit } from '../../../src/archives/job-result.ts';
-import { toPutBackResult } from '../../../src/tools/jobs/put-back-result.ts';
+import { parseOutcome, terminationMessageLimit } from '../../../src/archives/contract/job-result.ts';
+import { toPutBackResult } from '../../../src/tools/jobs/put-back/put-back-result.ts';
 import { findChanges } from '../../../src/tools/put-back/keys/key-changes.ts';
 import { most } from '../../../src/tools/put-back/keys/key-state.ts';
 import { listPlanned } from '../../../src/tools/put-back/name-list.ts';

@@ -6,7 +6,7 @@ import { timestamp } from '../../../api/conditions.ts';
 import { isOpenBao } from '../../../api/external.ts';
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { type Comparison, isArchiveResult } from '../../../archives/job-result.ts';
+import { type Comparison, isArchiveResult } from '../../../archives/contract/job-result.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { PROVING } from '../../resources/dependencies.ts';
 import { cureOf, currentJob, remedy } from '../../resources/job-state.ts';

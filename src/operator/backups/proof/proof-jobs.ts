@@ -2,7 +2,7 @@
 import { isProduct } from '../../../api/external.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import type { Verb } from '../../../archives/job-verbs.ts';
+import type { Verb } from '../../../archives/contract/job-verbs.ts';
 import { factsText } from '../../../archives/stores/archive-facts.ts';
 import { checksumFlag, keyFlag, literal } from '../../../engines/member-containers.ts';
 import { controllerOf, type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';

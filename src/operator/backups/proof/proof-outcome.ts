@@ -2,7 +2,7 @@
 
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import type { Verification } from '../../../api/verification.ts';
-import type { ArchiveResult } from '../../../archives/job-result.ts';
+import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import type { Wanted } from '../../../engines/count-keys.ts';
 import { counted } from '../../resources/units.ts';
 

@@ -5,7 +5,7 @@
  */
 import { findCondition, timestamp } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { isArchiveResult } from '../../../archives/job-result.ts';
+import { isArchiveResult } from '../../../archives/contract/job-result.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
 import type { Live } from '../../../kube/objects.ts';

@@ -1,6 +1,6 @@
 /** The conditions of a snapshot that waits or runs, and the ways in which it can end. Pure. */
 import { findCondition, timestamp } from '../../../api/conditions.ts';
-import type { ArchiveResult, Progress } from '../../../archives/job-result.ts';
+import type { ArchiveResult, Progress } from '../../../archives/contract/job-result.ts';
 import { expiries } from '../../resources/job-state.ts';
 import { counted, entries } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';

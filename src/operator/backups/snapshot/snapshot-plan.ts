@@ -1,7 +1,7 @@
 /** Plans what to do for a RaftSnapshot, and in which order. Pure. */
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
-import { isArchiveResult } from '../../../archives/job-result.ts';
+import { isArchiveResult } from '../../../archives/contract/job-result.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { givenUpBy, restoresOf } from '../../../base/given-up.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';

@@ -1,10 +1,10 @@
 /** Drawings over time: size, lag and leader of a cluster, and its snapshots. Each says in words what it shows. */
 import { html, nothing, svg } from 'lit-html';
 import { formatMissing, isOverLimit } from '../../overview/changes-words.ts';
+import type { History, Sample } from '../../overview/page-answers.ts';
 import type { ChangesRow, SnapshotRow } from '../../overview/shown.ts';
 import { formatUtc, fromNow, spanWords } from '../../overview/time-words.ts';
 import { counted, inUnits } from '../../resources/units.ts';
-import type { History, Sample } from '../answers.ts';
 import { remark, type Shown } from './parts.ts';
 
 const [WIDTH, HEIGHT] = [600, 100];

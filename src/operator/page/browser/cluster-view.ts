@@ -2,6 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import { explainRisk, formatMissing, formatSnapshotRisk } from '../../overview/changes-words.ts';
+import type { Events, History } from '../../overview/page-answers.ts';
 import {
   type ChangesRow,
   type ClusterDetails,
@@ -15,7 +16,6 @@ import {
 } from '../../overview/shown.ts';
 import { describeTimeLeft, formatUtc, fromNow } from '../../overview/time-words.ts';
 import { counted, inUnits } from '../../resources/units.ts';
-import type { Events, History } from '../answers.ts';
 import { historyCharts, timeline } from './charts.ts';
 import {
   badge,

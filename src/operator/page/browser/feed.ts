@@ -1,5 +1,5 @@
 /** Keeps one answer of the operator up to date, by asking again and again while the tab is seen. */
-import { type Answer, type ErrorBody, TOKEN_HEADER } from '../answers.ts';
+import { type Answer, type ErrorBody, TOKEN_HEADER } from '../../overview/page-answers.ts';
 
 const RETRY_MS = 2_000;
 const TIMEOUT_MS = 20_000;

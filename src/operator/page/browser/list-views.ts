@@ -1,8 +1,8 @@
 /** The views that list objects of all namespaces. */
 import { html, nothing } from 'lit-html';
 import { formatSnapshotRisk } from '../../overview/changes-words.ts';
+import type { Backups, Clusters, Hit, Listed } from '../../overview/page-answers.ts';
 import { type ClusterRow, type RunRow, states } from '../../overview/shown.ts';
-import type { Backups, Clusters, Hit, Listed } from '../answers.ts';
 import {
   bytes,
   clusterLink,

@@ -1,8 +1,8 @@
 /** The page in the browser: shows the view that the address names, and keeps it up to date. It only reads. */
 import { html, nothing, render } from 'lit-html';
 import { keyed } from 'lit-html/directives/keyed.js';
+import type { Backups, Clusters, Events, History, Hit, Listed } from '../../overview/page-answers.ts';
 import type { ClusterDetails, RunRow } from '../../overview/shown.ts';
-import type { Backups, Clusters, Events, History, Hit, Listed } from '../answers.ts';
 import { clusterView } from './cluster-view.ts';
 import { type Failure, Feed, token } from './feed.ts';
 import { backupsView, clustersView, type Frame, restoresView, searchView } from './list-views.ts';

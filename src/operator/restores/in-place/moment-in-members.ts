@@ -2,7 +2,7 @@
 
 import type { Moment } from '../../../api/restore.ts';
 import { targetName } from '../../../api/restore.ts';
-import type { MomentResult } from '../../../archives/job-result.ts';
+import type { MomentResult } from '../../../archives/contract/job-result.ts';
 import type { KubeObject } from '../../../kube/objects.ts';
 import { ownedBy } from '../../../kube/objects.ts';
 import { currentJob, expiries } from '../../resources/job-state.ts';

@@ -1,7 +1,7 @@
 /** What a restore into a new cluster knows beside what every restore knows. */
 
 import type { RaftRestore } from '../../../api/restore.ts';
-import type { Fingerprint } from '../../../archives/format/fingerprint.ts';
+import type { Fingerprint } from '../../../base/fingerprint.ts';
 import type { Alarm } from '../../../engines/engine.ts';
 import type { CallFailure } from '../replacement/replaced-members.ts';
 import type { RestoreObserved } from '../restore-types.ts';

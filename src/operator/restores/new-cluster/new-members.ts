@@ -4,7 +4,7 @@
  */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
-import type { Fingerprint } from '../../../archives/format/fingerprint.ts';
+import type { Fingerprint } from '../../../base/fingerprint.ts';
 import type { Alarm, Endpoint, Engine, MemberStatus } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';

@@ -1,5 +1,5 @@
 /** What a user has to do so that servers can decrypt an archive that other keys have sealed. Pure. */
-import type { ArchiveResult, Comparison } from '../../../archives/job-result.ts';
+import type { ArchiveResult, Comparison } from '../../../archives/contract/job-result.ts';
 
 type Seal = NonNullable<ArchiveResult['seal']>;
 

@@ -8,7 +8,7 @@ import type { ExternalCluster } from '../../../api/cluster.ts';
 import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
 import { isOpenBao, type Product } from '../../../api/external.ts';
 import { type Sending, targetName } from '../../../api/restore.ts';
-import { type ArchiveResult, type Comparison, NOT_SENT } from '../../../archives/job-result.ts';
+import { type ArchiveResult, type Comparison, NOT_SENT } from '../../../archives/contract/job-result.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../resources/job-state.ts';
 import { TEMPLATE } from '../../resources/labels.ts';

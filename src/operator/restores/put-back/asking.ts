@@ -3,7 +3,7 @@
 import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import { storeNameIn, storeNameOf } from '../../../api/restore.ts';
-import { isPutBackResult, type PutBackResult } from '../../../archives/job-result.ts';
+import { isPutBackResult, type PutBackResult } from '../../../archives/contract/job-result.ts';
 import { currentJob, expiries, remedy } from '../../resources/job-state.ts';
 import { formatRestoreQuestion, parseQuestionFacts } from '../../resources/question.ts';
 import { hashOf } from '../../runtime/manifests.ts';

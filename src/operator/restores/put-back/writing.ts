@@ -5,7 +5,7 @@
 
 import { timestamp } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
-import { isPutBackResult, type PutBackResult } from '../../../archives/job-result.ts';
+import { isPutBackResult, type PutBackResult } from '../../../archives/contract/job-result.ts';
 import { PUT_BACK_START_MS } from '../../resources/deadlines.ts';
 import { currentJob, remedy } from '../../resources/job-state.ts';
 import { holdsLock, lockedAgainst, takeLock } from '../../resources/lock.ts';

@@ -6,7 +6,7 @@
 import type { AnyCluster, NewClusterSpec } from '../../../api/cluster.ts';
 import { quotaOf } from '../../../api/cluster.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
-import type { ArchiveResult, ChangesReach } from '../../../archives/job-result.ts';
+import type { ArchiveResult, ChangesReach } from '../../../archives/contract/job-result.ts';
 import { OPERATOR_USER } from '../../../engines/engine.ts';
 import { lettingIn } from '../../../engines/missing-rights.ts';
 import { profileOf } from '../../../engines/register.ts';

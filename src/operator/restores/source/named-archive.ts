@@ -3,7 +3,7 @@
 import type { KeptAside } from '../../../api/cluster-status.ts';
 import { findCondition, upTo } from '../../../api/conditions.ts';
 import { baseKeyOf, type RaftRestore, storeNameIn, storeNameOf } from '../../../api/restore.ts';
-import type { AppliedChanges } from '../../../archives/job-result.ts';
+import type { AppliedChanges } from '../../../archives/contract/job-result.ts';
 import type { VolumeReport } from '../../../base/lineage.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';

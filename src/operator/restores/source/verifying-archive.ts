@@ -6,7 +6,7 @@
 import { findCondition } from '../../../api/conditions.ts';
 import { type Moment, type RaftRestoreStatus, storeNameOf } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { type ArchiveResult, isArchiveResult, type Progress } from '../../../archives/job-result.ts';
+import { type ArchiveResult, isArchiveResult, type Progress } from '../../../archives/contract/job-result.ts';
 import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
 import { archiveFacts } from '../../backups/snapshot/snapshot-status.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../resources/job-state.ts';

@@ -1,8 +1,8 @@
 /** `raftsman archive usage`: what fills the database of an archive, a store or running members. */
 import { escapeJson } from '../change-lines.ts';
+import { describePast } from '../history/looking.ts';
+import { withSource } from '../history/open-source.ts';
 import type { UsageCommand } from '../history-flags.ts';
-import { describePast } from '../looking.ts';
-import { withSource } from '../open-source.ts';
 import { noteTo } from '../target.ts';
 import type { Terminal } from '../terminal.ts';
 import { measureUsage } from './measure-usage.ts';

@@ -1,6 +1,6 @@
 /** Tells whether the snapshots have what the changes lack: users, and the times of changes that came late. Pure. */
-import type { ClusterReport } from '../../../archives/follow-report.ts';
-import type { RevisionTimes } from '../../../archives/format/revision-times.ts';
+import type { ClusterReport } from '../../../archives/contract/follow-report.ts';
+import type { RevisionTimes } from '../../../base/revision-times.ts';
 import { type HistoryNotes, joinStretches, MAX_LATE_MS, type Stretch } from '../history-notes.ts';
 
 interface Dating {

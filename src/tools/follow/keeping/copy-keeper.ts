@@ -1,6 +1,6 @@
 /** Copies a cluster's changes to a further store as they are stored, and keeps them there by that store's own rules. */
 import type { StoredChanges } from '../../../archives/changes/list-changes.ts';
-import type { ReportedCopy } from '../../../archives/follow-report.ts';
+import type { ReportedCopy } from '../../../archives/contract/follow-report.ts';
 import { formatOrigin, readOrigins, writeOrigin } from '../../../archives/stores/history-origins.ts';
 import { HOUR_MS, type KeptStore } from './kept-store.ts';
 import { planCopies, type Trouble } from './plan-keeping.ts';

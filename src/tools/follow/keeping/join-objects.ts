@@ -9,8 +9,8 @@ import {
 } from '../../../archives/changes/change-object.ts';
 import type { StoredChanges } from '../../../archives/changes/list-changes.ts';
 import { Spool } from '../../../archives/changes/spool.ts';
-import { joinTimes, type RevisionTime } from '../../../archives/format/revision-times.ts';
 import { ArchiveError, type Packing } from '../../../archives/format/types.ts';
+import { joinTimes, type RevisionTime } from '../../../base/revision-times.ts';
 
 /** An object takes no further ones from this size on, unpacked. It has to fit on the disks of this pod and of restores. */
 const MOST_BYTES = 128 * 1024 * 1024;

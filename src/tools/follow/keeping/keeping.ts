@@ -3,7 +3,7 @@ import { MOST_GAPS } from '../../../api/changes.ts';
 import type { Link } from '../../../archives/changes/change-chain.ts';
 import { isMarker, parseChangeKey, parseFolder } from '../../../archives/changes/change-keys.ts';
 import type { StoredChanges } from '../../../archives/changes/list-changes.ts';
-import type { ClusterReport } from '../../../archives/follow-report.ts';
+import type { ClusterReport } from '../../../archives/contract/follow-report.ts';
 import { readOrigins } from '../../../archives/stores/history-origins.ts';
 import type { StoredObject } from '../../../archives/stores/store.ts';
 import type { Log } from '../../../base/log.ts';

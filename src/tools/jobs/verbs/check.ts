@@ -1,6 +1,6 @@
 /** `raftsman job check`: tests whether the store exists, accepts the credentials and takes archives. */
 import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts';
-import type { DeleteResult } from '../../../archives/job-result.ts';
+import type { DeleteResult } from '../../../archives/contract/job-result.ts';
 import { contentsOf } from '../../../archives/stores/namespace-contents.ts';
 import { packContents } from '../../../archives/stores/packed-archives.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';

@@ -1,9 +1,9 @@
 /** `raftsman job compare`: compares an archive with the data that the servers of Vault, Nomad or Consul have. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ArchiveResult, Comparison, KeyringComparison } from '../../../archives/contract/job-result.ts';
 import { EntrySet } from '../../../archives/format/products/entry-set.ts';
 import { weighEvidence } from '../../../archives/format/products/restore-evidence.ts';
 import type { ArchiveSummary, Keyring } from '../../../archives/format/types.ts';
-import type { ArchiveResult, Comparison, KeyringComparison } from '../../../archives/job-result.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { accessIn } from '../../../engines/connection-credentials.ts';
 import { givenIn } from '../../../engines/endpoints.ts';

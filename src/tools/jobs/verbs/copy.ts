@@ -1,10 +1,10 @@
 /** `raftsman job copy`: copies an archive from one store to another. The copy is there whole and verified, or not at all. */
 import { createHash, type Hash } from 'node:crypto';
+import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import type { Expectation } from '../../../archives/format/check.ts';
 import { checksumOf } from '../../../archives/format/checksum.ts';
 import { decrypt, encrypt } from '../../../archives/format/encryption.ts';
 import { ArchiveError, type ArchiveKey, type Keys } from '../../../archives/format/types.ts';
-import type { ArchiveResult } from '../../../archives/job-result.ts';
 import { environmentOf } from '../../../archives/stores/source-and-target.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import { expectStored } from '../expect-stored.ts';

@@ -1,10 +1,10 @@
 /** `raftsman job fetch`: writes an archive, or the state of a moment behind it, to a file, in the pod of a member. */
 import { access, type FileHandle, readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import type { ArchiveResult, DeleteResult } from '../../../archives/contract/job-result.ts';
 import { type Expectation, expectArchive } from '../../../archives/format/check.ts';
 import { partialSuffix, writeAside, writeKnown } from '../../../archives/format/file.ts';
 import type { ArchiveProgress, ArchiveSummary } from '../../../archives/format/types.ts';
-import type { ArchiveResult, DeleteResult } from '../../../archives/job-result.ts';
 import { sealDatabase } from '../../../archives/state/rebuild/etcd-end.ts';
 import { detectForm, verifyAnyForm } from '../../../archives/state/verify-any-form.ts';
 import { writeAll } from '../../../base/durable-files.ts';

@@ -1,11 +1,12 @@
 /** `raftsman job find`: finds an archive by the name of its snapshot, or the newest good one of a cluster. */
+
+import type { ArchiveResult, DeleteResult } from '../../../archives/contract/job-result.ts';
 import type { Expectation } from '../../../archives/format/check.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
-import type { ArchiveResult, DeleteResult } from '../../../archives/job-result.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { findOnlyNamed } from '../archives-by-name.ts';
 import { parseEngine, type RunVerb, type Work, withStore } from '../job.ts';
-import { parseHints } from '../moment-flags.ts';
+import { parseHints } from '../moment/moment-flags.ts';
 import { findNewest } from '../newest-archive.ts';
 import { withNoted } from '../note-facts.ts';
 import { verifyStored } from '../verify-stored.ts';

@@ -3,7 +3,11 @@ import * as Type from 'typebox';
 import { faultIn } from '../../../api/check-schema.ts';
 import { engineTypes } from '../../../api/engine.ts';
 import { parseFolder } from '../../../archives/changes/change-keys.ts';
-import { CLUSTERS_VARIABLE, type FollowedCluster, followedClusterSchema } from '../../../archives/follow-report.ts';
+import {
+  CLUSTERS_VARIABLE,
+  type FollowedCluster,
+  followedClusterSchema,
+} from '../../../archives/contract/follow-report.ts';
 import { environmentOf, type StorePart, variablePrefix } from '../../../archives/stores/source-and-target.ts';
 import { doWithoutLastCompiler, spareMemoryAtRest } from '../../../base/release-memory.ts';
 import { unknownEngine } from '../../../engines/engine.ts';

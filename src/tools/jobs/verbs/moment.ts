@@ -1,13 +1,13 @@
 /** `raftsman job moment`: finds a moment in the past of a cluster, in its archives or with its members, and verifies the data as they were then. */
 
 import { parseEngine, type RunVerb, withStore } from '../job.ts';
-import { parseHints, parseMoment } from '../moment-flags.ts';
-import { findMomentInArchives } from '../moment-in-archives.ts';
+import { parseHints, parseMoment } from '../moment/moment-flags.ts';
+import { findMomentInArchives } from '../moment/moment-in-archives.ts';
 
 export const run: RunVerb = async (job) => {
   const { given } = job;
   // Only this way needs the engines.
-  if (given.endpoints !== undefined) return (await import('../moment-of-members.ts')).findMomentInMembers(job);
+  if (given.endpoints !== undefined) return (await import('../moment/moment-of-members.ts')).findMomentInMembers(job);
   const engine = parseEngine(given);
   return withStore(job, (work) =>
     findMomentInArchives({ ...work, prefix: given.prefix ?? '', engine, ...parseHints(given) }, parseMoment(given)),

@@ -1,6 +1,6 @@
 /** `raftsman job note`: adds new facts to those beside an archive, such as that it was proven. Or it records where a history began. */
 import { toChangesPrefix } from '../../../archives/changes/change-keys.ts';
-import type { DeleteResult } from '../../../archives/job-result.ts';
+import type { DeleteResult } from '../../../archives/contract/job-result.ts';
 import { type ArchiveFacts, parseFacts, readFacts, writeFacts } from '../../../archives/stores/archive-facts.ts';
 import { parseOrigin, writeOrigin } from '../../../archives/stores/history-origins.ts';
 import { StoreError } from '../../../archives/stores/store.ts';

@@ -1,12 +1,12 @@
 /** `raftsman job save`: stores a snapshot of a member, or of the servers of a product, as an archive. */
 import { isProduct } from '../../../api/external.ts';
+import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import type { Expectation } from '../../../archives/format/check.ts';
-import type { RevisionTimes } from '../../../archives/format/revision-times.ts';
 import type { ArchiveProgress, Packing } from '../../../archives/format/types.ts';
-import type { ArchiveResult } from '../../../archives/job-result.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import type { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../../base/log.ts';
+import type { RevisionTimes } from '../../../base/revision-times.ts';
 import { readEndpoints } from '../../../engines/endpoints.ts';
 import type { Endpoint, Engine } from '../../../engines/engine.ts';
 import { whoIsRefused } from '../../../engines/missing-rights.ts';

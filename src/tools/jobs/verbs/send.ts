@@ -1,5 +1,5 @@
 /** `raftsman job send`: has the servers of Vault, Nomad or Consul restore an archive. */
-import { type ArchiveResult, NOT_SENT } from '../../../archives/job-result.ts';
+import { type ArchiveResult, NOT_SENT } from '../../../archives/contract/job-result.ts';
 import { toArchiveResult } from '../archive-result.ts';
 import type { RunVerb } from '../job.ts';
 import type { Flags } from '../job-flags.ts';

@@ -1,7 +1,7 @@
 /** `raftsman job verify`: reads a whole archive from the store. */
 import { parseEngine, type RunVerb, withStore } from '../job.ts';
 import { noteFacts, withNoted } from '../note-facts.ts';
-import { withNearKeys } from '../suggest-keys.ts';
+import { withNearKeys } from '../put-back/suggest-keys.ts';
 import { verifyStored } from '../verify-stored.ts';
 import { verifyKnown } from '../verify-unchanged.ts';
 

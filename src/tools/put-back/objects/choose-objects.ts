@@ -1,8 +1,8 @@
 /** The two ways to choose the objects of a plan: those of one moment, or those that were deleted in a period. */
 import type { LeftOutReason } from '../../../api/put-back-reasons.ts';
-import { reachedAt } from '../../../archives/format/revision-times.ts';
 import { crdResource, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import { findDeletions } from '../../../archives/moments/key-deletions.ts';
+import { reachedAt } from '../../../base/revision-times.ts';
 import type { Past, Plan, Warning } from '../put-back-way.ts';
 import type { DeletionsEnd, ObjectSelection } from '../selection.ts';
 import { endAt, type ObjectHistory, readDeletedPast, readObjectsAt, readObjectsBy } from './deleted-past.ts';

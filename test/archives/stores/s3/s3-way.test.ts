@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:https';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { parseOutcome } from '../../../../src/archives/job-result.ts';
+import { parseOutcome } from '../../../../src/archives/contract/job-result.ts';
 import { S3Store } from '../../../../src/archives/stores/s3/s3.ts';
 import { proxyFrom } from '../../../../src/archives/stores/store-proxy.ts';
 import { issueLeaf, newAuthority } from '../../../../src/operator/clusters/tls/x509.ts';

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { productPrograms } from '../../../../hack/kubernetes/products.ts';
 import type { Product } from '../../../../src/api/external.ts';
-import type { ArchiveResult, JobFailure } from '../../../../src/archives/job-result.ts';
+import type { ArchiveResult, JobFailure } from '../../../../src/archives/contract/job-result.ts';
 import type { Admin } from '../../../engines/products/real-servers.ts';
 import { run } from '../../../member/members.ts';
 import { newFolder } from '../../../setup/folder.ts';

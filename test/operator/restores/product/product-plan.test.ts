@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftRestore, Sending } from '../../../../src/api/restore.ts';
-import type { Comparison } from '../../../../src/archives/job-result.ts';
+import type { Comparison } from '../../../../src/archives/contract/job-result.ts';
 import type { Job } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { RESTORE_UID } from '../../../../src/operator/resources/labels.ts';

@@ -6,13 +6,13 @@ import { formatChangeKey } from '../../../../src/archives/changes/change-keys.ts
 import { type Change, writeChanges } from '../../../../src/archives/changes/change-object.ts';
 import { listChanges } from '../../../../src/archives/changes/list-changes.ts';
 import { ChangeRange } from '../../../../src/archives/changes/read-range.ts';
-import type { RevisionTimes } from '../../../../src/archives/format/revision-times.ts';
 import type { Keys, Packing, TakenFacts } from '../../../../src/archives/format/types.ts';
 import { verifyArchive } from '../../../../src/archives/format/verify.ts';
 import { writeArchive } from '../../../../src/archives/format/write.ts';
 import { writeFacts } from '../../../../src/archives/stores/archive-facts.ts';
 import type { Store } from '../../../../src/archives/stores/store.ts';
 import { VolumeStore } from '../../../../src/archives/stores/volume/volume.ts';
+import type { RevisionTimes } from '../../../../src/base/revision-times.ts';
 import { KeyValue } from '../../../../src/etcd/gen/kv.ts';
 import { isMerged } from '../../../../src/tools/follow/keeping/merged-names.ts';
 import type { Clock } from '../../../../src/tools/follow/keeping/rounds.ts';

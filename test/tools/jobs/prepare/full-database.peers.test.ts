@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import type { MomentResult } from '../../../../src/archives/job-result.ts';
+import type { MomentResult } from '../../../../src/archives/contract/job-result.ts';
 import { shutId } from '../../../../src/base/lineage.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../../src/etcd/gen/rpc.ts';
 import { methods } from '../../../../src/etcd/methods.ts';
@@ -10,7 +10,7 @@ import { databaseIn } from '../../../../src/tools/jobs/prepare/etcd-damage.ts';
 import { renewMember } from '../../../../src/tools/jobs/prepare/renew-member.ts';
 import { startEtcd } from '../../../compat/real-etcd.ts';
 import { newFolder } from '../../../setup/folder.ts';
-import { readKeys } from '../rebuilt-moments.ts';
+import { readKeys } from '../moment/rebuilt-moments.ts';
 import { jobsOf } from '../store-jobs.ts';
 
 test('the restored file has the size of its data, and the member takes writes again', async () => {

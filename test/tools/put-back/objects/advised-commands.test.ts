@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import { explainPutBackReason } from '../../../../src/api/put-back-reasons.ts';
 import type { Log } from '../../../../src/base/log.ts';
+import type { WayBack } from '../../../../src/tools/archive/history/list-changes.ts';
+import { adviseCommands } from '../../../../src/tools/archive/history/log-advice.ts';
+import { adviseObjectUndo } from '../../../../src/tools/archive/history/put-back.ts';
 import type { LogCommand } from '../../../../src/tools/archive/history-flags.ts';
-import type { WayBack } from '../../../../src/tools/archive/list-changes.ts';
-import { adviseCommands } from '../../../../src/tools/archive/log-advice.ts';
-import { adviseObjectUndo } from '../../../../src/tools/archive/put-back.ts';
-import { formatDeletions } from '../../../../src/tools/plugin/undo-objects.ts';
+import { formatDeletions } from '../../../../src/tools/plugin/restore/undo-objects.ts';
 import { listWritten, logNames, parseLoggedNames } from '../../../../src/tools/put-back/name-list.ts';
 import { type ObjectFacts, toNamed } from '../../../../src/tools/put-back/objects/object-facts.ts';
 import { store } from './stored-facts.ts';

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
-import { type PutBackResult, parseOutcome } from '../../../../src/archives/job-result.ts';
+import { type PutBackResult, parseOutcome } from '../../../../src/archives/contract/job-result.ts';
 import { openHistory } from '../../../../src/archives/state/open-history.ts';
 import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { readDeletedPast, readValues } from '../../../../src/tools/put-back/objects/deleted-past.ts';

@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { tool } from '../../../../hack/kubernetes/go-build.ts';
 import type { Manifest, ResourceType } from '../../../../src/kube/objects.ts';
-import { undelete } from '../../../../src/tools/plugin/undelete.ts';
+import { undelete } from '../../../../src/tools/plugin/restore/undelete.ts';
 import { patientClient } from '../../../etcd/client.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../../../operator/resources/plane.ts';
 import { acknowledge, question, succeeded } from '../../../operator/restores/put-back/mistake.ts';

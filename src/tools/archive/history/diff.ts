@@ -1,0 +1,161 @@
+/** `raftsman archive diff`: the keys, or the objects of Kubernetes, that were added, changed and deleted between two moments. */
+import { formatYaml } from '../../../archives/kubernetes/object-yaml.ts';
+import type { StoredObject } from '../../../archives/kubernetes/stored-object.ts';
+import { type ListedKey, mapKeysAt } from '../../../archives/state/records-at.ts';
+import { escapeBytes, escapeControls } from '../change-lines.ts';
+import { UsageError } from '../flag-table.ts';
+import type { DiffCommand } from '../history-flags.ts';
+import type { Terminal } from '../terminal.ts';
+import { compareMoments, type Difference } from './compare-moments.ts';
+import { diffLines } from './line-diff.ts';
+import { type Looking, type View, withLooking } from './looking.ts';
+import { printData, printTable } from './output.ts';
+import {
+  compareObjectNames,
+  describeLack,
+  formatKey,
+  formatObjectCells,
+  formatObjectName,
+  formatState,
+  hideSecret,
+  nameObject,
+  type ObjectName,
+  toTextField,
+} from './shown-value.ts';
+
+export const diff = (command: DiffCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
+  withLooking(command, io, signal, async (looking) => {
+    const [from, to] = [await looking.open(command.since), await looking.open(command.until)];
+    const [since, until] = [from.past.revision, to.past.revision];
+    if (command.until !== undefined && since > until)
+      throw new UsageError(`--since is revision ${since}, which is after revision ${until} of --until: swap them`);
+    const toSide = ({ past, selected }: View) => ({ ...past, history: past.decrypted, isWanted: selected.isWanted });
+    const differences = await compareMoments(toSide(from), toSide(to), signal);
+    const { output } = command;
+    if (differences.length === 0 && output !== 'json')
+      return looking.note(`no such ${to.selected.of} differ between revision ${since} and revision ${until}`);
+    if (output === 'yaml') return printLines(looking, from, to, differences);
+    const rows = await describeDifferences(looking, from, to, differences);
+    if (output === 'json') return printData(io, { since, until, changes: rows.map(toChangeData) }, output);
+    const names = rows[0]!.object ? ['NAMESPACE', 'KIND', 'NAME'] : ['KEY'];
+    printTable(io, ['WHAT', ...names, 'OLD REVISION', 'NEW REVISION', 'NOTE'], rows.map(formatCells));
+  });
+
+interface Row extends Difference {
+  readonly object?: ObjectName | undefined;
+  readonly note?: string | undefined;
+}
+
+/** What `take` makes of these keys' values. They are those of this moment. */
+function mapValues<T>(
+  { past }: View,
+  keys: readonly (ListedKey | undefined)[],
+  { decode, signal }: Looking,
+  take: (stored: StoredObject, key: string, value: Buffer) => T,
+): Promise<Map<string, T>> {
+  const revisions = new Map(keys.flatMap((one) => (one ? [[one.key, one.modRevision]] : [])));
+  const takeLast = ({ key, modRevision }: ListedKey, readValue: () => Buffer) => {
+    if (revisions.get(key) !== modRevision) return undefined;
+    const value = Buffer.from(readValue());
+    // Without a resourceVersion, which always differs.
+    return take(decode({ key, value }), key, value);
+  };
+  return mapKeysAt(past.history, past.revision, (key) => revisions.has(key), takeLast, signal);
+}
+
+async function describeDifferences(
+  looking: Looking,
+  from: View,
+  to: View,
+  differences: readonly Difference[],
+): Promise<readonly Row[]> {
+  const noteAgain = ({ before, after }: Difference) =>
+    before && after && after.createRevision > from.past.revision ? 'deleted, and created again' : '';
+  if (from.selected.of === 'keys' || to.selected.of === 'keys')
+    return differences.map((one) => ({ ...one, note: noteAgain(one) }));
+  const describe = (view: View, kubernetes: Parameters<typeof nameObject>[0], keys: (ListedKey | undefined)[]) =>
+    mapValues(view, keys, looking, (stored, key) => ({
+      object: nameObject(kubernetes, key, stored),
+      state: formatState(stored),
+    }));
+  const deleted = await describe(
+    from,
+    from.selected.kubernetes,
+    differences.map(({ before, after }) => (after ? undefined : before)),
+  );
+  const present = await describe(
+    to,
+    to.selected.kubernetes,
+    differences.map(({ after }) => after),
+  );
+  return differences
+    .map((one) => {
+      const { object, state } = present.get(one.key) ?? deleted.get(one.key)!;
+      return { ...one, object, note: [noteAgain(one), state].filter(Boolean).join('; ') };
+    })
+    .sort((a, b) => compareObjectNames(a.object, b.object));
+}
+
+const formatCells = ({ what, key, object, before, after, note = '' }: Row): string[] => [
+  what,
+  ...(object ? formatObjectCells(object) : [formatKey(key)]),
+  ...[before, after].map((one) => String(one?.modRevision ?? '-')),
+  note,
+];
+
+const toChangeData = ({ what, key, object, before, after }: Row) => ({
+  what,
+  ...toTextField('key', Buffer.from(key, 'latin1')),
+  ...object,
+  oldRevision: before?.modRevision,
+  newRevision: after?.modRevision,
+});
+
+interface Value {
+  readonly stored: StoredObject;
+  /** Only of a value that is no object. */
+  readonly plain: Buffer | undefined;
+}
+
+async function printLines(looking: Looking, from: View, to: View, differences: readonly Difference[]): Promise<void> {
+  const read = (view: View, side: 'before' | 'after') =>
+    mapValues(
+      view,
+      differences.map((one) => one[side]),
+      looking,
+      (stored, _key, value): Value => ({ stored, plain: stored.kind === 'other' ? value : undefined }),
+    );
+  const [earlier, later] = [await read(from, 'before'), await read(to, 'after')];
+  for (const { what, key } of differences) {
+    const [before, after] = [earlier.get(key), later.get(key)];
+    const { stored } = (after ?? before)!;
+    const { selected } = after ? to : from;
+    const name =
+      selected.of === 'keys' ? formatKey(key) : formatObjectName(nameObject(selected.kubernetes, key, stored));
+    const lack = describeLack(stored) ?? (before && describeLack(before.stored));
+    if (lack !== undefined) looking.note(`${name} ${lack}`);
+    const lines = diffLines(formatLines(before), formatLines(after, before));
+    const head = [
+      `--- ${name}${what === 'added' ? ' did not exist' : ''} at revision ${from.past.revision}`,
+      `+++ ${name}${what === 'deleted' ? ' did not exist' : ''} at revision ${to.past.revision}`,
+    ];
+    const body =
+      lines.length === 0 && what === 'changed'
+        ? ['The stored bytes differ, but not the lines that can be shown']
+        : lines;
+    looking.io.stdout(`${[...head, ...body].join('\n')}\n`);
+  }
+}
+
+function formatLines(value: Value | undefined, earlier?: Value): string[] {
+  if (value === undefined) return [];
+  const { stored, plain } = value;
+  if (plain !== undefined) return plain.length === 0 ? [] : escapeBytes(plain).replace(/\n$/, '').split('\n');
+  if (stored.kind !== 'object') return [`(${formatState(stored)})`];
+  const hidden = hideSecret(stored.object, earlier?.stored.kind === 'object' ? earlier.stored.object : undefined);
+  // kubectl diff leaves these out too: they repeat each change.
+  const { managedFields: _fields, ...metadata } = hidden.metadata;
+  return escapeControls(formatYaml({ ...hidden, metadata }))
+    .trimEnd()
+    .split('\n');
+}

@@ -1,0 +1,46 @@
+/** The commands that undo the last change that `raftsman archive log` has listed, the gentlest first. Pure. */
+import { qualifyResource } from '../../../archives/kubernetes/object-keys.ts';
+import { formatKindAndName } from '../../put-back/name-list.ts';
+import type { LogCommand } from '../history-flags.ts';
+import type { WayBack } from './list-changes.ts';
+import { formatCommand, toFlags, toSourceWords } from './typed-command.ts';
+
+/** `key`: the archive that was read, if it is in a store. */
+export function adviseCommands(command: LogCommand, key: string | undefined, way: WayBack, revision: number): string[] {
+  const { source } = command;
+  const { what, object } = way;
+  const words = [...toSourceWords(command, key), ...toSelectorWords(way), ...toFlags({ at: revision })];
+  const format = (verb: string, ...more: string[]) => formatCommand(['raftsman', 'archive', verb, ...words, ...more]);
+  const into = toFlags({ into: source.kind === 'members' ? source.endpoints : 'URL' });
+  const mode = toFlags({ mode: object ? undefined : way.keys?.mode });
+  const steps = {
+    'look at it': what !== 'created' && format('get', '-o', 'yaml'),
+    'put only that back':
+      object === undefined || what === 'deleted'
+        ? format('put-back', ...into, ...mode)
+        : what === 'changed' && `${format('get', '--clean')} | kubectl replace -f -`,
+    'take all data back': formatWholeWay(command, key, revision),
+  };
+  return Object.entries(steps).flatMap(([aim, step]) => (step ? [`  ${`${aim}:`.padEnd(19)}  ${step}`] : []));
+}
+
+function toSelectorWords({ keys, object, what }: WayBack): string[] {
+  if (object === undefined) {
+    const { prefix, names = ['KEY'] } = keys ?? {};
+    return prefix === undefined ? names.map((name) => (name.startsWith('-') ? 'KEY' : name)) : toFlags({ prefix });
+  }
+  const { kind, name, namespace, resource, etcdPrefix } = object;
+  const others = toFlags({ 'etcd-prefix': etcdPrefix });
+  if (resource === 'namespaces' && what === 'deleted') return [...toFlags({ in: name }), ...others];
+  return [formatKindAndName({ kind, name, crd: qualifyResource(object) }), ...toFlags({ in: namespace }), ...others];
+}
+
+/** Members that run have no such way without an archive. */
+function formatWholeWay({ source }: LogCommand, key: string | undefined, revision: number): string | undefined {
+  if (source.kind === 'members') return undefined;
+  if (source.kind === 'file')
+    return `${formatCommand(['raftsman', 'node', `--restore-archive=${source.path}`, `--restore-until=${revision}`])} …`;
+  const cluster = source.kind === 'cluster' ? source.cluster.split('/')[1] : key?.split('/').at(-2);
+  const history = source.kind === 'cluster' && source.clusterId ? `, clusterId: "${source.clusterId}"` : '';
+  return `source: {moment: {storeName: NAME, clusterName: ${cluster ?? 'NAME'}${history}, revision: ${revision}}}`;
+}

@@ -1,0 +1,242 @@
+/** Opens the history that `log`, `get`, `diff`, `put-back` and `export` read: of an archive, or of a snapshot that a running cluster sends. */
+
+import { open } from 'node:fs/promises';
+import { readBytes } from '../../../archives/format/file.ts';
+import { expectRevision, type Moment, momentMissing } from '../../../archives/format/moment.ts';
+import type { Keys } from '../../../archives/format/types.ts';
+import { decryptHistory } from '../../../archives/kubernetes/decrypted-history.ts';
+import type { Decryption } from '../../../archives/kubernetes/decryption.ts';
+import { describeSpan, expectPast, findRevision } from '../../../archives/moments/find-moment.ts';
+import { isBadArchive } from '../../../archives/moments/newest-first.ts';
+import { extendPlan, planSpan, type Span } from '../../../archives/moments/plan-span.ts';
+import { tryPlans } from '../../../archives/moments/try-plans.ts';
+import {
+  type MomentPlan,
+  type OpenedHistory,
+  openHistory,
+  unpackHistory,
+} from '../../../archives/state/open-history.ts';
+import type { ChangeHistory, StateHistory } from '../../../archives/state/state-history.ts';
+import type { Store } from '../../../archives/stores/store.ts';
+import { type RevisionTimes, resolveTime } from '../../../base/revision-times.ts';
+import type { HistoryCommand, When } from '../history-flags.ts';
+import { openNamedKeys } from '../named-keys.ts';
+import type { Source } from '../source-flags.ts';
+import { noteTo, openStoreAt, refuseFolder } from '../target.ts';
+import type { Terminal } from '../terminal.ts';
+
+/** Members give neither file nor summary. */
+interface Opened extends Partial<Pick<OpenedHistory, 'file' | 'summary'>> {
+  /** Present if it is from a store. */
+  readonly plan?: MomentPlan;
+  readonly history: StateHistory;
+  /** The same, with the values that `--encryption-config` opens. For each step that looks into values. */
+  readonly decrypted: ChangeHistory;
+  readonly times: RevisionTimes;
+  /** The key of the archive, if it is in a store and has the whole history. */
+  readonly key?: string;
+  /** The key of the archive that archived changes follow, if the history has some. */
+  readonly baseKey?: string;
+  close(): Promise<void>;
+}
+
+/** A history, and the revision of a moment in it. */
+export interface Past extends Omit<Opened, 'close'> {
+  readonly revision: number;
+}
+
+/** Finds the key whose deletion `before-deletion` means. */
+export type FindKey = (history: ChangeHistory) => Promise<string>;
+
+/** The histories of a source. The archives of a cluster have several, and each moment may be in another one. */
+export class OpenedSource {
+  readonly #source: Source;
+  readonly #io: Terminal;
+  readonly #signal: AbortSignal;
+  readonly #store: Store | undefined;
+  readonly #keys: Keys | undefined;
+  readonly #decryption: Decryption | undefined;
+  /** By the objects that they are made of. */
+  readonly #opened = new Map<string, Opened>();
+
+  constructor(
+    source: Source,
+    io: Terminal,
+    signal: AbortSignal,
+    access: { store?: Store; keys?: Keys; decryption?: Decryption },
+  ) {
+    this.#source = source;
+    this.#io = io;
+    this.#signal = signal;
+    this.#store = access.store;
+    this.#keys = access.keys;
+    this.#decryption = access.decryption;
+  }
+
+  /**
+   * The newest history. Among the archives of a cluster, `span` chooses one that ends at its `until` and goes back to its `since`, as far as the
+   * archived changes are unbroken. Tells the user of a gap.
+   */
+  async newest(span: Span = {}): Promise<Past> {
+    const opened = await this.#openNewest(span);
+    return { ...opened, revision: opened.history.newest };
+  }
+
+  /** Tells the user what is in doubt about the moment. Throws `ARCHIVE_MOMENT_MISSING` if the source does not have it. */
+  async at(when: When, findKey: FindKey = async () => ''): Promise<Past> {
+    if (when === undefined) return this.newest();
+    const [source, signal] = [this.#source, this.#signal];
+    const moment = toMoment(when);
+    if (source.kind !== 'cluster') return this.#findIn(await this.#openNewest(), moment, findKey);
+    const archives = {
+      store: this.#store!,
+      prefix: `${source.cluster}/`,
+      clusterId: source.clusterId,
+      keys: this.#keys,
+      signal,
+    };
+    const { found, refusals } = await tryPlans(archives, moment, async (plan, wanted) => {
+      const isInUse = this.#opened.has(namePlan(plan));
+      const opened = await this.#openPlan(plan);
+      try {
+        return await this.#findIn(opened, wanted, findKey);
+      } catch (error) {
+        // Each history takes as much temporary space as the cluster has data.
+        if (!isInUse && this.#opened.delete(namePlan(plan))) await opened.close();
+        throw error;
+      }
+    });
+    refusals.forEach(noteTo(this.#io));
+    return found;
+  }
+
+  /** Replaces a history by one without the archived changes after its moment, which have granted and ended leases. */
+  async withoutLaterChanges(past: Past): Promise<Past> {
+    const { plan, revision, history, times } = past;
+    if (plan?.changes === undefined || revision === history.newest) return past;
+    await this.#closePlan(plan);
+    const opened = await this.#openPlan({ objects: plan.objects, changes: { ...plan.changes, until: revision } });
+    return { ...opened, times, revision };
+  }
+
+  /** Replaces a history by one with the archived changes up to `until`, as far as a cluster has them. */
+  async withLaterChanges(past: Past, until: NonNullable<Span['until']>): Promise<Past> {
+    const { plan, revision } = past;
+    if (plan === undefined || this.#source.kind !== 'cluster') return past;
+    const options = { keys: this.#keys, signal: this.#signal };
+    const longer = await extendPlan(this.#store!, `${this.#source.cluster}/`, plan, until, options);
+    if (longer === undefined) return past;
+    await this.#closePlan(plan);
+    const opened = await this.#openPlan(longer).catch((error) => {
+      if (!isBadArchive(error)) throw error;
+      noteTo(this.#io)(error.message);
+      return this.#openPlan(plan);
+    });
+    return { ...opened, revision };
+  }
+
+  async #closePlan(plan: MomentPlan): Promise<void> {
+    await this.#opened.get(namePlan(plan))?.close();
+    this.#opened.delete(namePlan(plan));
+  }
+
+  async close(): Promise<void> {
+    this.#store?.close();
+    for (const opened of this.#opened.values()) await opened.close();
+  }
+
+  async #findIn(opened: Opened, moment: Moment, findKey: FindKey): Promise<Past> {
+    const { decrypted: history, times } = opened;
+    if (moment.kind === 'time' && resolveTime(times, moment.time).revision === undefined)
+      throw momentMissing(
+        `it is not known which revision was reached at ${new Date(moment.time).toISOString()}. The source has ${describeSpan(history, times)}. Name a revision, or before-deletion: raftsman archive log lists the changes`,
+      );
+    const wanted = moment.kind === 'beforeDeletion' ? { ...moment, key: await findKey(history) } : moment;
+    const { revision, notes = [] } = await findRevision(history, times, wanted, this.#signal);
+    if (this.#source.kind === 'members' && (revision < history.oldest || revision > history.newest))
+      throw momentMissing(
+        `revision ${revision} is not in the history of the members, which have ${describeSpan(history, [])}. An archive may have it`,
+      );
+    expectRevision(revision, history);
+    notes.forEach(noteTo(this.#io));
+    return { ...opened, revision };
+  }
+
+  async #openNewest({ since, until }: Span = {}): Promise<Opened> {
+    const [source, signal] = [this.#source, this.#signal];
+    switch (source.kind) {
+      case 'members':
+        return this.#openOnce('', async () => {
+          const { fetchMemberState } = await import('../ask-members.ts');
+          const { reached, ...state } = await fetchMemberState(source, this.#io.env, signal);
+          return { ...state, times: [reached] };
+        });
+      case 'file':
+        return this.#openOnce('', async () => {
+          await refuseFolder(source);
+          // Opened here: a stream that fails to open its file before it is read ends the process.
+          const file = await open(source.path);
+          const bytes = file.createReadStream({ highWaterMark: readBytes, autoClose: false });
+          return unpackHistory(bytes, { keys: this.#keys, signal }).finally(() => file.close());
+        });
+      case 'store':
+        return this.#openPlan({ objects: [source.key] });
+      case 'cluster': {
+        const store = this.#store!;
+        const options = { clusterId: source.clusterId, keys: this.#keys, signal };
+        const plan = await planSpan(store, `${source.cluster}/`, { since, until }, options);
+        plan?.notes?.forEach(noteTo(this.#io));
+        if (plan !== undefined) return this.#openPlan(plan);
+        throw new Error(
+          `${store.location} has no archive of ${source.cluster}: raftsman archive list shows what it has`,
+        );
+      }
+    }
+  }
+
+  #openPlan(plan: MomentPlan): Promise<Opened> {
+    return this.#openOnce(namePlan(plan), async () => ({
+      ...(await openHistory(this.#store!, plan, { keys: this.#keys, signal: this.#signal })),
+      plan,
+      [plan.changes === undefined ? 'key' : 'baseKey']: plan.objects[0],
+    }));
+  }
+
+  async #openOnce(name: string, open: () => Promise<Omit<Opened, 'decrypted'>>): Promise<Opened> {
+    const known = this.#opened.get(name);
+    if (known !== undefined) return known;
+    const stored = await open();
+    const opened = { ...stored, decrypted: decryptHistory(stored.history, this.#decryption) };
+    this.#opened.set(name, opened);
+    return opened;
+  }
+}
+
+/** Plans of the same name give the same history. */
+const namePlan = ({ objects, changes, time }: MomentPlan): string =>
+  [...objects, changes?.folder, changes?.until, time].join();
+
+function toMoment(when: NonNullable<When>): Moment {
+  if (when === 'last') return { kind: 'last' };
+  // Each history is asked for the key.
+  if (when === 'before-deletion') return { kind: 'beforeDeletion', key: '' };
+  if ('revision' in when) return { kind: 'revision', ...when };
+  expectPast(when.time, Date.now());
+  return { kind: 'time', ...when };
+}
+
+export async function withSource<T>(
+  { source, keys: named, decryption }: HistoryCommand & { readonly decryption?: Decryption },
+  io: Terminal,
+  signal: AbortSignal,
+  work: (opened: OpenedSource) => Promise<T>,
+): Promise<T> {
+  const keys = await openNamedKeys(named);
+  const place = 'manifest' in source ? await openStoreAt(source, io) : undefined;
+  const opened = new OpenedSource(source, io, signal, { store: place?.store, keys: keys ?? place?.keys, decryption });
+  try {
+    return await work(opened);
+  } finally {
+    await opened.close();
+  }
+}

@@ -1,0 +1,38 @@
+/** Commands that `raftsman archive` advises, as a person types them in a shell. Pure. */
+import type { HistoryCommand } from '../history-flags.ts';
+import type { MembersNamed } from '../source-flags.ts';
+
+/** A word with characters that a terminal would act on is written as bash and zsh take them. */
+function quoteWord(word: string): string {
+  if (/^[\w@%+=:,./-]+$/.test(word)) return word;
+  if (!/\p{C}/u.test(word)) return `'${word.replaceAll("'", "'\\''")}'`;
+  const toHex = (one: string) => Buffer.from(one).toString('hex').replace(/../g, '\\x$&');
+  return `$'${word.replace(/[\p{C}'\\]/gu, toHex)}'`;
+}
+
+export const formatCommand = (words: readonly string[]): string => words.map(quoteWord).join(' ');
+
+/** Flags without a value are left out. */
+export const toFlags = (values: Readonly<Record<string, string | number | undefined>>): string[] =>
+  Object.entries(values).flatMap(([name, value]) => {
+    if (value === undefined) return [];
+    return String(value).startsWith('-') ? [`--${name}=${value}`] : [`--${name}`, String(value)];
+  });
+
+/** A password is not repeated. */
+export const withoutPassword = ({ user }: MembersNamed): string | undefined => user?.split(':')[0];
+
+/** `key`: the archive that was read, if it is in a store and no archived changes followed it. */
+export function toSourceWords({ source, keys }: HistoryCommand, key: string | undefined): string[] {
+  switch (source.kind) {
+    case 'file':
+      return [source.path, ...toFlags({ keys })];
+    case 'members':
+      return toFlags({ endpoints: source.endpoints, 'tls-dir': source.tlsFolder, user: withoutPassword(source) });
+    default: {
+      const isByName = key === undefined && source.kind === 'cluster';
+      const named = isByName ? { cluster: source.cluster, 'cluster-id': source.clusterId } : { key };
+      return toFlags({ store: source.manifest, mount: source.mount, ...named, keys });
+    }
+  }
+}

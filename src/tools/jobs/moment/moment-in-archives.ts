@@ -1,0 +1,62 @@
+/** Finds the archive of a cluster whose history contains a moment, or whose archived changes lead to it, and verifies them. */
+import { tmpdir } from 'node:os';
+import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
+import { piecesOf } from '../../../archives/format/file.ts';
+import type { Moment } from '../../../archives/format/moment.ts';
+import { findFacts } from '../../../archives/moments/find-moment.ts';
+import { type ClusterArchives, tryPlans } from '../../../archives/moments/try-plans.ts';
+import { changeFor } from '../../../archives/state/convert-state.ts';
+import { type MomentPlan, type OpenedHistory, openHistory } from '../../../archives/state/open-history.ts';
+import { toArchiveResult } from '../archive-result.ts';
+import { HeldState } from '../held-state.ts';
+import type { Work } from '../job.ts';
+import { findApplied } from './applied-changes.ts';
+
+export interface MomentWork extends Omit<Work, 'key'>, Omit<ClusterArchives, keyof Work> {
+  /** The engine that the data are restored to. */
+  readonly engine: string;
+}
+
+/** The result has revision, keys and hash of the moment, and not those of the whole archive. */
+export async function findMomentInArchives(work: MomentWork, moment: Moment): Promise<ArchiveResult> {
+  const { found, refusals } = await tryPlans(work, moment, (plan, wanted) => verifyPlan(work, plan, wanted));
+  return { ...found, notes: [...(found.notes ?? []), ...refusals] };
+}
+
+async function verifyPlan(work: MomentWork, plan: MomentPlan, moment: Moment): Promise<ArchiveResult> {
+  const { store, keys, engine, tracker, signal } = work;
+  const onProgress = (bytes: number, totalBytes: number) => tracker.at('Verifying', bytes, totalBytes);
+  const opened = await openHistory(store, plan, { keys, signal, restoreInto: engine, onProgress, timesFor: moment });
+  try {
+    const { history, times, summary, file } = opened;
+    const ofArchive = toArchiveResult(plan.objects[0], summary);
+    const ofMoment = await findFacts(history, times, moment, { folder: tmpdir(), signal });
+    const held = new HeldState();
+    held.onMeta(summary.meta);
+    const changes = await findApplied(opened, ofMoment.revision, signal);
+    // Members get the archive alone if that has the moment.
+    const addedBytes = changes === undefined ? 0 : (await file.stat()).size - summary.meta.size;
+    const stateBytes = await measureState(opened, summary.meta.size + addedBytes, work);
+    const facts = { ...ofArchive, ...(await held.facts(signal, file)), ...ofMoment, stateBytes };
+    if (changes === undefined) return facts;
+    const { dbSizeInUse } = facts;
+    return { ...facts, changes, ...(dbSizeInUse !== undefined && { dbSizeInUse: dbSizeInUse + addedBytes }) };
+  } finally {
+    await opened.close();
+  }
+}
+
+/** The size of the data as members will store them. `sizeBytes`: their size in the archive's own form. */
+async function measureState(
+  { summary: { meta }, file }: OpenedHistory,
+  sizeBytes: number,
+  { engine, signal }: MomentWork,
+): Promise<number> {
+  const change = changeFor(engine, meta);
+  if (change === undefined) return sizeBytes;
+  for await (const chunk of piecesOf(file)) {
+    signal.throwIfAborted();
+    await change.write(chunk);
+  }
+  return change.end();
+}

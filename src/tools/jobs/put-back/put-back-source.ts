@@ -1,0 +1,225 @@
+/** Opens the history that `raftsman job put-back` reads: an archive or the archives of a cluster, with the changes behind them, or the members' own. */
+
+import type { AppliedChanges } from '../../../archives/contract/job-result.ts';
+import { expectArchive } from '../../../archives/format/check.ts';
+import { expectRevision, type Moment, momentMissing } from '../../../archives/format/moment.ts';
+import { ArchiveError } from '../../../archives/format/types.ts';
+import { type FoundObject, findObject } from '../../../archives/kubernetes/find-object.ts';
+import { classifyValue } from '../../../archives/kubernetes/kubernetes-value.ts';
+import { crdResource, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
+import { findRevision } from '../../../archives/moments/find-moment.ts';
+import { findDeletions } from '../../../archives/moments/key-deletions.ts';
+import { isBadArchive } from '../../../archives/moments/newest-first.ts';
+import { extendPlan } from '../../../archives/moments/plan-span.ts';
+import { tryPlans } from '../../../archives/moments/try-plans.ts';
+import { type MomentPlan, type OpenedHistory, openHistory } from '../../../archives/state/open-history.ts';
+import { readKeysAt } from '../../../archives/state/records-at.ts';
+import type { ChangeHistory, StateHistory } from '../../../archives/state/state-history.ts';
+import { environmentOf, type StorePart } from '../../../archives/stores/source-and-target.ts';
+import type { RevisionTimes } from '../../../base/revision-times.ts';
+import type { LiveKeys } from '../../../engines/live-keys.ts';
+import { PutBackError } from '../../put-back/put-back-way.ts';
+import { findDeletionsEnd, type Selection } from '../../put-back/selection.ts';
+import { type Job, type Work, withStore } from '../job.ts';
+import { parseTimes } from '../job-flags.ts';
+import { findApplied } from '../moment/applied-changes.ts';
+import { parseHints, parseMoment } from '../moment/moment-flags.ts';
+import { type OpenedMoment, openMomentInMembers } from '../moment/moment-of-members.ts';
+import { withNearKeys } from './suggest-keys.ts';
+
+export interface Source extends OpenedMoment {
+  /** Absent for the members' history. */
+  readonly archive?: { readonly key: string; readonly checksum: string; readonly changes?: AppliedChanges };
+}
+
+export interface SourceRequest {
+  readonly job: Job;
+  readonly selection: Selection;
+  readonly live: LiveKeys;
+}
+
+export async function openSource(request: SourceRequest): Promise<Source> {
+  const { job } = request;
+  const { key, changes: folder, revision, until = revision, prefix, before } = job.given;
+  const changes = folder === undefined ? undefined : { folder, until: Number(until) };
+  if (key !== undefined) return inStore(job, 'source', (work) => openNamed(request, work, { objects: [key], changes }));
+  if (prefix !== undefined) return inStore(job, 'source', (work) => openAmongArchives(request, work, prefix));
+  try {
+    return await openMomentInMembers(job, async (history, times, moment, signal) =>
+      findRevision(history, times, await resolveName(moment, history, request, expectDeleted), signal),
+    );
+  } catch (error) {
+    const isCompacted = error instanceof ArchiveError && error.code === 'ARCHIVE_MOMENT_MISSING';
+    if (!isCompacted || before === undefined) throw error;
+    // The safety snapshot has the history that the members had then.
+    const { archive: _, ...source } = await inStore(job, 'target', (work) =>
+      openNamed(request, work, { objects: [before] }),
+    );
+    return source;
+  }
+}
+
+export const openSafetySnapshot = (job: Job, key: string): Promise<OpenedHistory> =>
+  inStore(job, 'target', (work) => readArchive(work, { objects: [key] }));
+
+/** With only one store, both parts are that one. */
+const inStore = <T>(job: Job, part: StorePart, use: (work: Work) => Promise<T>): Promise<T> =>
+  withStore({ ...job, env: environmentOf(job.env, part) }, use);
+
+function readArchive(
+  { store, keys, signal, tracker }: Work,
+  plan: MomentPlan,
+  timesFor?: Moment,
+  seen?: RevisionTimes,
+): Promise<OpenedHistory> {
+  const onProgress = (bytes: number, totalBytes: number) => tracker.at('Planning', bytes, totalBytes);
+  return openHistory(store, plan, { keys, signal, checksumOnly: true, onProgress, timesFor, seen });
+}
+
+async function openNamed(request: SourceRequest, work: Work, plan: MomentPlan): Promise<Source> {
+  const [key] = plan.objects;
+  const moment = parseMoment(request.job.given);
+  const source = await openPlan(request, work, plan, moment).catch(async (error: unknown) => {
+    throw await withNearKeys(error, work.store, key, work.signal);
+  });
+  if (source instanceof Error) throw source;
+  return source;
+}
+
+async function openAmongArchives(request: SourceRequest, work: Work, prefix: string): Promise<Source> {
+  const { given } = request.job;
+  const archives = { ...work, prefix, ...parseHints(given) };
+  const { found, refusals } = await tryPlans(archives, parseMoment(given), async (plan, moment) => {
+    const end = findDeletionsEnd(request.selection.objects);
+    const longer = end && (await extendPlan(work.store, prefix, plan, end, work));
+    const source = await openPlan(request, work, plan, moment);
+    if (!longer || source instanceof Error) return source;
+    // Each history takes as much temporary space as the cluster has data.
+    await source.close();
+    const reopen = async (one: MomentPlan, ...notes: string[]) => {
+      const opened = await openPlan(
+        request,
+        work,
+        one,
+        { kind: 'revision', revision: source.revision },
+        'time' in end ? { kind: 'time', ...end } : undefined,
+      );
+      return opened instanceof Error ? opened : { ...opened, notes: [...(source.notes ?? []), ...notes] };
+    };
+    return reopen(longer).catch((error) => (isBadArchive(error) ? reopen(plan, error.message) : Promise.reject(error)));
+  });
+  if (found instanceof Error) throw found;
+  return { ...found, notes: [...(found.notes ?? []), ...refusals] };
+}
+
+/** Throws if this archive lacks the moment. Returns the error instead if no older archive can have it either. */
+async function openPlan(
+  request: SourceRequest,
+  work: Work,
+  plan: MomentPlan,
+  typed: Moment,
+  timesFor = typed,
+): Promise<Source | ArchiveError> {
+  const { job, live } = request;
+  const { given, signal } = job;
+  const [key] = plan.objects;
+  const { history, summary, close, times, ...opened } = await readArchive(work, plan, timesFor, parseTimes(given));
+  let source: Source | undefined;
+  try {
+    expectArchive(summary, { checksum: given.checksum });
+    const moment = await resolveName(typed, history, request);
+    if (moment.kind === 'beforeDeletion' && (await isDeletedSince(moment.key, history, live, signal)))
+      return momentMissing(
+        opened.changes
+          ? `key ${JSON.stringify(moment.key)} was deleted after revision ${history.newest}, where the archived changes behind "${key}" end. Name that revision, or use the members' history`
+          : `key ${JSON.stringify(moment.key)} was deleted after the archive "${key}" was taken, so no archive has that deletion. Name the last moment of that archive, revision ${history.newest}, or use the members' history`,
+      );
+    const found = await findRevision(history, times, moment, signal);
+    expectRevision(found.revision, history);
+    const last = findDeletionsEnd(request.selection.objects) ? history.newest : found.revision;
+    const changes = await findApplied({ history, changes: opened.changes }, last, signal);
+    const archive = { key, checksum: summary.checksum, ...(changes && { changes }) };
+    source = { ...found, history, times, close, archive };
+    return source;
+  } finally {
+    if (source === undefined) await close();
+  }
+}
+
+/** If so, a deletion in this history is an earlier one than the user means. */
+async function isDeletedSince(
+  text: string,
+  history: StateHistory,
+  live: LiveKeys,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const key = Buffer.from(text).toString('latin1');
+  const isAlive = (one: { readonly value: Buffer } | undefined) =>
+    one !== undefined && classifyValue(one.value) !== 'terminating';
+  for await (const now of live.read({ key })) if (isAlive(now)) return false;
+  return isAlive((await readKeysAt(history, history.newest, (one) => one === key, signal)).get(key));
+}
+
+const fields = { etcdPrefix: 'spec.target.objects.etcdPrefix', namespace: 'spec.target.objects.namespaces' };
+
+/** Turns the deletion of `KIND/NAME` into that of its key. The keys of Kubernetes begin with a slash. */
+async function resolveName(
+  moment: Moment,
+  history: ChangeHistory,
+  request: SourceRequest,
+  check?: typeof expectDeleted,
+): Promise<Moment> {
+  const { signal, log } = request.job;
+  const { objects } = request.selection;
+  if (objects === undefined || moment.kind !== 'beforeDeletion' || moment.key.startsWith('/')) return moment;
+  const { namespaces = [], etcdPrefix } = objects;
+  const namespace = namespaces.length === 1 ? namespaces[0] : undefined;
+  try {
+    const found = await findObject(history, moment.key, { namespace, etcdPrefix, fields, signal });
+    await check?.(moment.key, found, history, request);
+    return { ...moment, key: Buffer.from(found.key, 'latin1').toString() };
+  } catch (error) {
+    if (!(error instanceof ArchiveError) || !error.code.startsWith('ARCHIVE_OBJECT_')) throw error;
+    // This message names other objects, which a status must not.
+    log.warn('cannot find the object', { hint: error.message });
+    if (error.code === 'ARCHIVE_OBJECT_AMBIGUOUS')
+      throw new ArchiveError(
+        error.code,
+        `${moment.key} matches several objects. Name it as KIND/NAME, with its one namespace. The log of the Job lists them`,
+      );
+    // An older history may have the object.
+    throw momentMissing(`this history has no ${moment.key}. The log of the Job has similar names`);
+  }
+}
+
+/**
+ * Ends the search for an object that exists: no older data could bring it back. A Namespace or a CRD may have been
+ * created again without its objects, so the search for their deletion continues.
+ */
+async function expectDeleted(
+  typed: string,
+  { key, resource, namespace }: FoundObject,
+  history: ChangeHistory,
+  { job: { given, signal }, live, selection }: SourceRequest,
+): Promise<void> {
+  const { names, etcdPrefix } = selection.objects!;
+  if (resource === namespaceResource || resource === crdResource || names?.join() !== typed) return;
+  if ((await findDeletions(history, 0, (one) => one === key, signal)).size > 0) return;
+  for await (const { value, version, modRevision } of live.read({ key })) {
+    if (classifyValue(value) === 'terminating') return;
+    const isInMembers = version > 1 && modRevision > history.oldest;
+    const tls = given.endpoints?.includes('https:') ? ' --tls-dir FOLDER' : '';
+    const words = [
+      isInMembers ? `--endpoints ${given.endpoints}${tls}` : '--store STORE.yaml --cluster NAMESPACE/CLUSTER',
+      typed,
+      namespace && `--in ${namespace}`,
+      etcdPrefix && `--etcd-prefix ${etcdPrefix}`,
+      `--at ${version > 1 ? modRevision - 1 : 'before-deletion'}`,
+    ];
+    throw new PutBackError(
+      'PUT_BACK_OBJECT_EXISTS',
+      `${typed} exists, and was ${version > 1 ? 'last changed' : 'created'} at revision ${modRevision}. The log of the Job has the command that gives it its earlier content`,
+      { hint: `raftsman archive get ${words.filter(Boolean).join(' ')} --clean | kubectl replace -f -` },
+    );
+  }
+}

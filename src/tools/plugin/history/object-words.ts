@@ -1,0 +1,24 @@
+/** An object of Kubernetes, in the words that `undelete` takes. Pure. */
+import { kindOfKey, matchesKind, type ObjectKey, qualifyResource } from '../../../archives/kubernetes/object-keys.ts';
+import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { quoteWord } from '../../../operator/overview/context-flag.ts';
+import type { Named } from '../../../operator/overview/shown.ts';
+import { plain } from '../screen.ts';
+
+type Located = ObjectKey & { readonly etcdPrefix?: string | undefined };
+
+/** `deployment/web --in shop`. A custom resource has its group, since its kind alone may mean another one. */
+export function formatObject({ resource, name, namespace, etcdPrefix }: Located): string {
+  const kind = matchesKind('crd', { resource })
+    ? 'crd'
+    : (qualifyResource({ resource }) ?? kindOfKey({ resource }).toLowerCase());
+  const words = [
+    `${kind}/${name}`,
+    ...(namespace === undefined ? [] : ['--in', namespace]),
+    ...(etcdPrefix === undefined ? [] : ['--etcd-prefix', etcdPrefix]),
+  ];
+  return plain(words.map(quoteWord).join(' '));
+}
+
+export const formatUndelete = (cluster: Named, object: Located): string =>
+  pluginCommand('undelete', cluster, formatObject(object));

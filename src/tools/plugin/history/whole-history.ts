@@ -1,0 +1,116 @@
+/** The history that `changes` and `undelete` list: that of the members, and the archived changes for what they have compacted. */
+import type { AnyCluster } from '../../../api/cluster.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import { raftSnapshotPolicy } from '../../../api/kinds.ts';
+import type { Span } from '../../../archives/moments/plan-span.ts';
+import type { ChangeHistory } from '../../../archives/state/state-history.ts';
+import { joinTimes } from '../../../base/revision-times.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
+import { FLEET } from '../../../operator/resources/labels.ts';
+import { spanOf } from '../../archive/history/list-changes.ts';
+import { findArchivedChanges } from '../changes-policy.ts';
+import { UsageError } from '../flags/flag.ts';
+import { storeFor } from '../runs.ts';
+import { Failure, type Session } from '../session.ts';
+import { fetchHistory, type MemberHistory } from './member-history.ts';
+import type { StoreHistory } from './store-history.ts';
+
+export interface WholeHistory extends MemberHistory, Pick<StoreHistory, 'changes'> {
+  /** Absent: it is gone. */
+  readonly cluster: Live<AnyCluster> | undefined;
+  /** The store that was read, if any. */
+  readonly store?: string;
+  /** The store with the cluster's archived changes, whether it was read or not. */
+  readonly changesStore: string | undefined;
+}
+
+/** `verb`: the command that needs it. Without `span.since`, the members' history is enough. With `--store` or `--cluster-id`, they are not asked. */
+export async function openWholeHistory(
+  session: Session,
+  name: string,
+  verb: string,
+  span: Span,
+): Promise<WholeHistory> {
+  const { flags, screen } = session;
+  const storeFlag = (['store', 'cluster-id'] as const).find((flag) => flags[flag] !== undefined);
+  if (storeFlag !== undefined && flags.member !== undefined)
+    throw new UsageError(`use --member or --${storeFlag}, not both`);
+  const [found, changes] = await Promise.all([session.findCluster(name), findArchivedChanges(session, name)]);
+  const changesStore = changes?.store;
+  const readStore = async (store: string) =>
+    (await import('./store-history.ts')).readStoreHistory(session, name, store, span, verb);
+  const isSilent = !found || findCondition(found.status?.conditions, 'Available')?.status === 'False';
+  if (storeFlag !== undefined || (changesStore !== undefined && isSilent && flags.member === undefined)) {
+    const store = changesStore ?? (await storeFor(session, name));
+    if (storeFlag === undefined)
+      screen.tell(`${name} ${found ? 'does not serve' : 'does not exist'}. Looking in store ${store}.`);
+    const stored = await readStore(store);
+    if (span.until === undefined && verb !== 'usage')
+      screen.tell(`The list ends with revision ${stored.history.newest}, as the store has it.`);
+    return { ...stored, cluster: found, store, changesStore };
+  }
+  const cluster = found ?? (await session.cluster(name));
+  const recent = await fetchHistory(session, cluster, verb);
+  const alone = { ...recent, cluster, changesStore };
+  const { isShort, to } = spanOf(
+    { since: span.since, until: span.until, prefix: '', what: [] },
+    recent.history,
+    recent.times,
+  );
+  if (changesStore === undefined || !isShort) return alone;
+  let stored: StoreHistory;
+  try {
+    stored = await readStore(changesStore);
+  } catch (error) {
+    if (!(error instanceof Failure)) return recent.close().then(() => Promise.reject(error));
+    screen.tell(`Only the members' history is listed, because ${error.message}`, ...error.commands);
+    return alone;
+  }
+  const isOwn = stored.clusterId === cluster.status?.clusterId;
+  if (isOwn && stored.history.oldest < recent.history.oldest && recent.history.oldest <= stored.history.newest)
+    return { ...joinHistories(stored, recent), cluster, store: changesStore, changesStore };
+  // The two do not meet: there is a gap or a restore between them, or the list is to end before the members' history.
+  if (to <= recent.history.oldest)
+    return recent.close().then(() => ({ ...stored, cluster, store: changesStore, changesStore }));
+  await stored.close();
+  if (!isOwn || stored.history.newest < recent.history.oldest)
+    screen.tell(
+      `The archived changes do not lead up to the members' history. To list them, add --store ${changesStore}.`,
+    );
+  return alone;
+}
+
+/** The store lacks the last seconds, in which the mistake may have been made. `newer` has to begin within `older`. */
+function joinHistories(older: MemberHistory, newer: MemberHistory): MemberHistory {
+  const { oldest, newest: seam } = older.history;
+  const newest = Math.max(seam, newer.history.newest);
+  const history: ChangeHistory = {
+    oldest,
+    newest,
+    *changes(onChange) {
+      yield* older.history.changes(onChange);
+      yield* newer.history.changes((buffer, record, revision, isDeletion, readValue) => {
+        if (revision > seam) onChange(buffer, record, revision, isDeletion, readValue);
+      });
+    },
+  };
+  return {
+    history,
+    times: joinTimes([...older.times, ...newer.times.filter(({ revision }) => revision > seam)], newest),
+    close: async () => void (await Promise.all([older.close(), newer.close()])),
+  };
+}
+
+/** For a user who misses compacted history: how to have it next time. */
+export async function adviseArchiving(session: Session, cluster: string): Promise<void> {
+  const policies = await session.visible(raftSnapshotPolicy);
+  const policy = policies.find(({ spec }) => spec.clusterName === cluster);
+  if (policy === undefined) return;
+  // A policy that selects clusters would take the field out of its parts again.
+  const named = { ...namedAs(policy), name: policy.metadata.labels?.[FLEET] ?? policy.metadata.name };
+  session.screen.tell(
+    'To keep every change from now on:',
+    `${kubectlCommand('patch', policy.kind, named)} --type merge -p '{"spec":{"changes":{}}}'`,
+  );
+}

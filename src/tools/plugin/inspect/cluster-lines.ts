@@ -1,0 +1,210 @@
+/** One cluster as lines for a terminal. Pure. */
+
+import { raftSnapshot } from '../../../api/kinds.ts';
+import { explainRisk, formatMissing, formatRisk, isOverLimit } from '../../../operator/overview/changes-words.ts';
+import {
+  type ChangesRow,
+  type ClusterDetails,
+  type ClusterRow,
+  describeKept,
+  describeRestoreTest,
+  describeState,
+  type RunRow,
+  type SnapshotRow,
+  type State,
+} from '../../../operator/overview/shown.ts';
+import { describeTimeLeft, fromNow, spanWords } from '../../../operator/overview/time-words.ts';
+import { inUnits } from '../../../operator/resources/units.ts';
+import { formatTime } from '../../archive/time-zones.ts';
+import { explained, plain, type Screen, type Tone, tabled, wrapped } from '../screen.ts';
+
+const MOST_SNAPSHOTS = 3;
+const MOST_GAPS = 2;
+const EARLIEST = 'Earliest moment';
+/** Of one message. `-o json` has all of it. */
+const MOST_LINES = 6;
+/** The height of a usual terminal, without the prompt. */
+const SCREEN_LINES = 22;
+
+const tones: Readonly<Record<State, Tone>> = {
+  Down: 'red',
+  Warning: 'yellow',
+  Changing: 'cyan',
+  Healthy: 'green',
+  Hibernated: 'dim',
+};
+
+export function lastSnapshotWords({ lastSnapshot, lastSnapshotNote }: ClusterRow, now: number): string {
+  if (lastSnapshot === undefined) return 'none';
+  return `${fromNow(lastSnapshot, now)}${lastSnapshotNote === undefined ? '' : `, ${lastSnapshotNote}`}`;
+}
+
+/** `hidden`: kinds that the user may not list. */
+export function clusterLines(
+  cluster: ClusterDetails,
+  now: number,
+  screen: Pick<Screen, 'columns' | 'toned' | 'formatCommand'>,
+  hidden: readonly string[],
+): string[] {
+  const { columns } = screen;
+  const { name, namespace, state, engine, sizeBytes, quotaBytes, revision, memberRows, snapshots, snapshotCount } =
+    cluster;
+  const part = (title: string, lines: readonly string[]) =>
+    lines.length === 0 ? [] : ['', screen.toned('bold', title), ...lines];
+  const text = (words: string) => {
+    const lines = wrapped(words, columns, '  ');
+    return lines.length > MOST_LINES ? [...lines.slice(0, MOST_LINES - 1), '  … (-o json has the rest)'] : lines;
+  };
+  const toType = (line: string | undefined) =>
+    line === undefined ? [] : [`  ${screen.toned('cyan', screen.formatCommand(line))}`];
+  const facts = [
+    `${engine}${cluster.isExternal ? ', external' : ''}`,
+    ...(cluster.release === undefined ? [] : [cluster.release]),
+    ...(sizeBytes === undefined
+      ? []
+      : [`${inUnits(sizeBytes)}${quotaBytes === undefined ? '' : ` of ${inUnits(quotaBytes)}`}`]),
+    ...describeTimeLeft(cluster.fullTime, now),
+    ...(revision === undefined ? [] : [`revision ${revision}`]),
+  ];
+  const shown = snapshots.slice(0, MOST_SNAPSHOTS);
+  const { troubles } = cluster;
+  // While the cluster is down, all that waits for it quotes its status.
+  const isDown = state === 'Down';
+  const failed = shown.filter(({ outcome }) => outcome !== 'Running').map((one) => ({ ...one, problem: one.message }));
+  const problems = [...(isDown ? [] : cluster.policies), ...cluster.stores, ...failed];
+  const messages = troubles.map(({ message }) => message);
+  const listProblems = (some: readonly { name: string; problem?: string }[]) =>
+    some.flatMap(({ name, problem }) => {
+      if (!problem || messages.some((one) => one.includes(problem))) return [];
+      messages.push(problem);
+      return text(`${name}: ${problem}`);
+    });
+  const runs = cluster.runs.filter((run) => !troubles.some(({ about }) => about === `${run.kind}/${run.name}`));
+  const runLines = (run: RunRow) => {
+    const title = `${run.kind} ${run.name}${run.source ? ` of ${run.part ? `${run.part} from ` : ''}${run.source}` : ''}${run.percent === undefined ? '' : `, ${run.percent}%`}`;
+    if (isDown && run.isWaiting && run.kind !== 'RaftRecovery') return text(`${title}: ${run.step.toLowerCase()}`);
+    return [...text(`${title}: ${run.message}`), ...toType(run.command === cluster.command ? undefined : run.command)];
+  };
+  const isKnown = !hidden.includes(raftSnapshot.plural);
+  const title = plain(`${namespace}/${name}`);
+  const answer = `${describeState(state)}${cluster.summary === undefined ? '' : `: ${cluster.summary}`}`;
+  const [first = '', ...rest] = wrapped(answer, columns - title.length - 2);
+  const fits = rest.length === 0;
+  const lines = [
+    `${screen.toned('bold', title)}  ${screen.toned(tones[state], fits ? first : describeState(state))}`,
+    ...wrapped(facts.join(', '), columns),
+    ...troubles.flatMap(({ isOutage, title, message, command }) => [
+      '',
+      ...wrapped(title, columns).map((line) => screen.toned(isOutage ? 'red' : 'yellow', line)),
+      ...text(message),
+      ...toType(command),
+    ]),
+    ...part('Waiting', runs.filter(({ problem, isWaiting }) => problem ?? isWaiting).flatMap(runLines)),
+    ...part('Going on', [
+      ...runs.filter(({ problem, isWaiting }) => !(problem ?? isWaiting)).flatMap(runLines),
+      ...cluster.notes.flatMap(text),
+    ]),
+    ...part(`Members ${plain(cluster.members ?? '')}`, [
+      ...tabled(
+        memberRows.map((member) => [
+          member.name,
+          member.obstacle ?? member.state,
+          member.role ?? '',
+          member.node ?? '',
+        ]),
+        columns,
+        '  ',
+      ),
+      ...(troubles.length > 0
+        ? []
+        : listProblems(memberRows.map((member) => ({ ...member, problem: member.message })))),
+    ]),
+    ...part(snapshotCount > shown.length ? `Snapshots, the newest of ${snapshotCount}` : 'Snapshots', [
+      ...tabled(
+        shown.map((one) => [
+          one.name,
+          one.outcome === 'Running' ? 'not taken yet' : fromNow(one.time, now),
+          describeOutcome(one),
+          describeKept(one),
+        ]),
+        columns,
+        '  ',
+      ),
+      ...(shown.length === 0 && isKnown ? text('none') : []),
+      ...(cluster.lastSnapshotNote === undefined ? [] : text(`last backup: ${lastSnapshotWords(cluster, now)}`)),
+      ...(cluster.restoreTest ? text(`restore test: ${describeRestoreTest(cluster.restoreTest, now).join(', ')}`) : []),
+      ...listProblems(problems),
+    ]),
+    ...(cluster.changes
+      ? part(plain(`Changes, archived in store ${cluster.changes.store}`), changesLines(cluster.changes, now, screen))
+      : []),
+    ...part(
+      'Kept aside on each volume',
+      tabled(
+        cluster.keptAside.map(({ what, sizeBytes: size, until }) => [
+          what,
+          size === undefined ? '' : inUnits(size),
+          until === undefined ? 'until you confirm' : `ends ${fromNow(until, now)}`,
+        ]),
+        columns,
+        '  ',
+      ),
+    ),
+    ...part(
+      'Next',
+      cluster.upcoming.length === 0
+        ? []
+        : explained(
+            cluster.upcoming.map(({ time, what }) => [fromNow(time, now), what]),
+            columns,
+            '  ',
+          ),
+    ),
+    ...(hidden.length === 0
+      ? []
+      : ['', ...wrapped(`Not shown, since you may not list them: ${hidden.toSorted().join(', ')}`, columns)]),
+  ];
+  // A terminal shows the end of a long text.
+  return lines.length > SCREEN_LINES ? [...lines, ...part('Type next', toType(cluster.command))] : lines;
+}
+
+function changesLines(changes: ChangesRow, now: number, screen: Pick<Screen, 'columns' | 'toned'>): string[] {
+  const { anyMomentSince, gapCount = 0, gaps } = changes;
+  const at = (time: string) => formatTime(Date.parse(time));
+  const lines = (...rows: string[][]) =>
+    explained(
+      rows.map(([term = '', text = '']) => [term.padEnd(EARLIEST.length), text]),
+      screen.columns,
+      '  ',
+    );
+  const risk = lines(['At risk', [formatRisk(changes), explainRisk(changes, now)].filter(Boolean).join(', ')]);
+  const shown = gaps.slice(0, MOST_GAPS);
+  return [
+    ...(isOverLimit(changes) ? risk.map((line) => screen.toned('yellow', line)) : risk),
+    ...lines(
+      [
+        EARLIEST,
+        anyMomentSince
+          ? `${at(anyMomentSince)} (${fromNow(anyMomentSince, now)})`
+          : 'none yet: changes need a snapshot to build on',
+      ],
+      [
+        'Gaps',
+        gapCount === 0
+          ? 'none'
+          : `${gapCount}${gapCount > shown.length && shown.length > 0 ? ', of which the newest:' : ''}`,
+      ],
+      ...shown.map((gap) => [
+        '',
+        `${formatMissing(gap)}${gap.from && gap.until ? `, for ${spanWords(Date.parse(gap.until) - Date.parse(gap.from))} from ${at(gap.from)}` : ''}`,
+      ]),
+    ),
+  ];
+}
+
+export function describeOutcome({ outcome, isWaiting, verified, givenUpBy }: SnapshotRow): string {
+  if (isWaiting) return 'waiting';
+  if (outcome !== 'Succeeded') return outcome.toLowerCase();
+  if (givenUpBy !== undefined && verified?.outcome !== 'Failed') return 'given up';
+  return verified?.outcome === 'Succeeded' ? 'verified' : verified?.outcome === 'Failed' ? 'bad' : 'complete';
+}

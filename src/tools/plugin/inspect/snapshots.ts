@@ -1,0 +1,86 @@
+/** `snapshots`: all RaftSnapshots of a cluster, or of all clusters, the newest first. They outlive their cluster, so it need not exist. */
+
+import { raftSnapshot } from '../../../api/kinds.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { isNotFound } from '../../../kube/errors.ts';
+import { keyBeside } from '../../../kube/objects.ts';
+import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { formatPutBacks } from '../../../operator/overview/put-back-words.ts';
+import { snapshotRows } from '../../../operator/overview/rows.ts';
+import { describeKept, type SnapshotRow } from '../../../operator/overview/shown.ts';
+import { fromNow } from '../../../operator/overview/time-words.ts';
+import { isLasting } from '../../../operator/resources/labels.ts';
+import { counted, inUnits } from '../../../operator/resources/units.ts';
+import { formatTime } from '../../archive/time-zones.ts';
+import { findArchivedChanges } from '../changes-policy.ts';
+import type { PluginCommand } from '../flags/plugin-flags.ts';
+import type { Session } from '../session.ts';
+import { describeOutcome } from './cluster-lines.ts';
+import { type Column, describeEmptyList, formatList, listSelected } from './lists.ts';
+
+type Row = SnapshotRow & { readonly cluster: string };
+
+export async function snapshots(session: Session, { words: [name], flags }: PluginCommand): Promise<void> {
+  const { client, screen, signal } = session;
+  // Not `visible`: for a user without the right, an empty list would say that there is no backup.
+  const { items } = await listSelected(session, (where) => client.listAll(raftSnapshot, { ...where, signal })).catch(
+    async (error) => {
+      // This says that Raftsman is not installed.
+      if (isNotFound(error)) await session.clusters();
+      throw error;
+    },
+  );
+  const rows = listRows(items.filter((one) => isLasting(one) && (name === undefined || one.spec.clusterName === name)));
+  // Tells a mistyped name from a cluster without snapshots.
+  if (rows.length === 0 && name !== undefined && !flags['all-namespaces'] && !flags.selector)
+    await session.cluster(name);
+  if (flags.output) return screen.data(rows, flags.output);
+  if (rows.length === 0) return screen.print(describeEmptyList(session, `RaftSnapshot${name ? ` of ${name}` : ''}`));
+  screen.print(formatList(session, rows, chooseColumns(session.now, name === undefined)));
+  const example = { namespace: flags['all-namespaces'] ? 'NAMESPACE' : session.namespace, name: name ?? 'CLUSTER' };
+  if (!screen.isTerminal) return;
+  screen.tell('To put back only some keys or objects of one:', ...formatPutBacks(example, 'NAME'));
+  screen.tell('To replace all data with it:', pluginCommand('restore', example, 'snapshot NAME'));
+  const changes = name === undefined || flags['all-namespaces'] ? undefined : await findArchivedChanges(session, name);
+  if (changes?.anyMomentSince === undefined) return;
+  const gaps = changes.gapCount ? `, with ${counted(changes.gapCount, 'gap')}` : '';
+  screen.tell(
+    `Store ${changes.store} also has the changes since ${formatTime(Date.parse(changes.anyMomentSince))}${gaps}. Name a time, or for the newest data:`,
+    pluginCommand('restore', example, 'last moment'),
+  );
+}
+
+function listRows(all: readonly RaftSnapshot[]): Row[] {
+  const byCluster = new Map<string, RaftSnapshot[]>();
+  for (const one of all) {
+    const key = keyBeside(one, one.spec.clusterName);
+    if (!byCluster.has(key)) byCluster.set(key, []);
+    byCluster.get(key)!.push(one);
+  }
+  return [...byCluster.values()]
+    .flatMap((some) => snapshotRows(some).map((row) => ({ ...row, cluster: some[0]!.spec.clusterName })))
+    .sort((a, b) => Date.parse(b.time) - Date.parse(a.time));
+}
+
+function chooseColumns(now: number, namesCluster: boolean): Column<Row>[] {
+  return [
+    { head: 'STATE', cell: describeOutcome },
+    { head: 'WHEN', cell: ({ time }) => fromNow(time, now) },
+    { head: 'CLUSTER', cell: ({ cluster }) => cluster, isWide: !namesCluster },
+    { head: 'REVISION', cell: ({ revision }) => revision },
+    { head: 'SIZE', cell: ({ sizeBytes }) => (sizeBytes === undefined ? undefined : inUnits(sizeBytes)) },
+    { head: 'STORE', cell: ({ store }) => store },
+    { head: 'TIME', cell: ({ time }) => time, isWide: true },
+    { head: 'KEYS', cell: ({ keys }) => keys, isWide: true },
+    {
+      head: 'COPIES',
+      cell: ({ copies }) =>
+        copies
+          .map(({ store, outcome }) => (outcome === 'Succeeded' ? store : `${store} (${outcome.toLowerCase()})`))
+          .join(', '),
+      isWide: true,
+    },
+    { head: 'KEPT AS', cell: describeKept, isWide: true },
+    { head: 'MESSAGE', cell: ({ message }) => message, isWide: true },
+  ];
+}

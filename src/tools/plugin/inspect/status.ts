@@ -1,0 +1,130 @@
+/** `status`: one cluster on one screen, or a line for each. It reads only objects, so it works while the operator is down. */
+import {
+  raftCompaction,
+  raftCompactionPolicy,
+  raftRecovery,
+  raftRestore,
+  raftSnapshot,
+  raftSnapshotPolicy,
+  raftSnapshotStore,
+} from '../../../api/kinds.ts';
+import { pause, systemClock } from '../../../kube/clock.ts';
+import { TransportError } from '../../../kube/errors.ts';
+import { keyBeside, keyOf } from '../../../kube/objects.ts';
+import { chooseChanges } from '../../../operator/overview/changes-row.ts';
+import { formatRisk, formatSnapshotRisk } from '../../../operator/overview/changes-words.ts';
+import { clusterDetails, clusterLine, type Surroundings } from '../../../operator/overview/cluster-details.ts';
+import { byUrgency } from '../../../operator/overview/cluster-state.ts';
+import { type ClusterDetails, type ClusterRow, describeState } from '../../../operator/overview/shown.ts';
+import { fromNow } from '../../../operator/overview/time-words.ts';
+import { isLasting } from '../../../operator/resources/labels.ts';
+import { inUnits } from '../../../operator/resources/units.ts';
+import type { PluginCommand } from '../flags/plugin-flags.ts';
+import { wrapped } from '../screen.ts';
+import type { Session } from '../session.ts';
+import { clusterLines, lastSnapshotWords } from './cluster-lines.ts';
+import { type Column, describeEmptyList, formatList, listSelected } from './lists.ts';
+
+const AGAIN_MS = 1_000;
+
+export async function status(session: Session, { words: [name] }: PluginCommand): Promise<void> {
+  const { screen, flags, signal } = session;
+  const { output } = flags;
+  const look = async () => {
+    if (name === undefined) {
+      const rows = await listed(session);
+      const lines = rows.length === 0 ? describeEmptyList(session, 'RaftCluster') : formatRows(session, rows);
+      return { data: rows, lines };
+    }
+    const [cluster, around] = await Promise.all([session.cluster(name), surroundings(session)]);
+    const details = clusterDetails(cluster, around, session.now);
+    const lines = clusterLines(details, session.now, screen, [...session.hidden]);
+    return { data: details, lines: flags.wide ? [...lines, '', ...formatRows(session, [details])] : lines };
+  };
+  let seen = await look();
+  if (!flags.watch) return output ? screen.data(seen.data, output) : screen.print(seen.lines);
+  for (let before = '', silence: string[] = []; !signal.aborted; ) {
+    const json = JSON.stringify(seen.data);
+    if (screen.isTerminal && !output) screen.redraw([...silence, ...seen.lines]);
+    else if (json !== before) output ? screen.item(seen.data, output) : screen.print([...seen.lines, '']);
+    before = json;
+    await pause(systemClock, AGAIN_MS, signal);
+    try {
+      seen = await look();
+      silence = [];
+    } catch (error) {
+      if (!(error instanceof TransportError)) throw error;
+      if (silence.length === 0)
+        silence = wrapped(`Kubernetes does not answer since ${new Date().toLocaleTimeString()}.`, screen.columns);
+    }
+  }
+}
+
+export async function surroundings(session: Session): Promise<Surroundings> {
+  const [recoveries, restores, compactions, snapshots, policies, compactionPolicies, stores] = await Promise.all([
+    session.visible(raftRecovery),
+    session.visible(raftRestore),
+    session.visible(raftCompaction),
+    session.visible(raftSnapshot),
+    session.visible(raftSnapshotPolicy),
+    session.visible(raftCompactionPolicy),
+    session.visible(raftSnapshotStore),
+  ]);
+  const runs = [...recoveries, ...restores, ...compactions, ...snapshots];
+  return { runs, policies: [...policies, ...compactionPolicies], stores };
+}
+
+type Row = ClusterRow & Pick<ClusterDetails, 'version' | 'revision'>;
+
+async function listed(session: Session): Promise<Row[]> {
+  const [clusters, snapshots, policies] = await listSelected(session, (where) =>
+    // The labels are those of clusters.
+    Promise.all([
+      session.clusters(where),
+      session.visible(raftSnapshot, { namespace: where.namespace }),
+      session.visible(raftSnapshotPolicy, { namespace: where.namespace }),
+    ]),
+  );
+  const taken = new Map(clusters.map((cluster) => [keyOf(cluster), [] as (typeof snapshots)[number][]]));
+  for (const one of snapshots) taken.get(keyBeside(one, one.spec.clusterName))?.push(one);
+  const archiving = policies.filter(({ spec }) => spec.changes !== undefined && spec.clusterName !== undefined);
+  return clusters
+    .filter(isLasting)
+    .map((cluster) => ({
+      ...clusterLine(cluster, taken.get(keyOf(cluster))!, session.now),
+      changes: chooseChanges(
+        archiving.filter((one) => keyBeside(one, one.spec.clusterName) === keyOf(cluster)),
+        session.now,
+      ),
+      version: cluster.status?.version,
+      revision: cluster.status?.revision,
+    }))
+    .sort(byUrgency);
+}
+
+function formatRows(session: Session, rows: readonly Row[]): string[] {
+  const { now } = session;
+  const ofChanges: Column<Row>[] = [
+    { head: 'AT RISK', cell: (row) => (row.changes ? formatRisk(row.changes) : formatSnapshotRisk(row)) },
+    { head: 'ANY MOMENT SINCE', cell: ({ changes }) => changes?.anyMomentSince, isWide: true },
+    { head: 'GAPS', cell: ({ changes }) => changes?.gapCount, isWide: true },
+  ];
+  return formatList(session, rows, [
+    { head: 'STATE', cell: ({ state }) => describeState(state) },
+    { head: 'MEMBERS', cell: ({ members }) => members },
+    { head: 'LAST SNAPSHOT', cell: (row) => lastSnapshotWords(row, now) },
+    ...(rows.some(({ changes }) => changes) ? ofChanges : []),
+    { head: 'NEXT SNAPSHOT', cell: ({ nextSnapshot }) => nextSnapshot && fromNow(nextSnapshot, now), isWide: true },
+    { head: 'ENGINE', cell: ({ engine }) => engine, isWide: true },
+    // The embedded engine reports the version of etcd's API that it speaks.
+    {
+      head: 'VERSION',
+      cell: ({ engine, version }) => (engine === 'Embedded' ? version && `API ${version}` : version),
+      isWide: true,
+    },
+    { head: 'LEADER', cell: ({ leader }) => leader, isWide: true },
+    { head: 'SIZE', cell: ({ sizeBytes }) => (sizeBytes === undefined ? undefined : inUnits(sizeBytes)), isWide: true },
+    { head: 'REVISION', cell: ({ revision }) => revision, isWide: true },
+    { head: 'WHY', cell: ({ summary }) => summary },
+  ]);
+}

@@ -1,0 +1,137 @@
+/** Turns a moment into the source of a RaftRestore, for `restore` and `undelete`. */
+import type { AnyCluster } from '../../../api/cluster.ts';
+import { findCondition, timestamp } from '../../../api/conditions.ts';
+import { raftSnapshot } from '../../../api/kinds.ts';
+import type { RaftRestoreSpec } from '../../../api/restore.ts';
+import { snapshotRows } from '../../../operator/overview/rows.ts';
+import type { ChangesRow } from '../../../operator/overview/shown.ts';
+import { notFound } from '../../../operator/resources/not-found.ts';
+import { heldWords } from '../../../operator/resources/units.ts';
+import { findArchivedChanges } from '../changes-policy.ts';
+import { describeTime } from '../consent.ts';
+import type { PastMoment } from '../flags/moment-words.ts';
+import { refuseClusterId } from '../flags/plugin-flags.ts';
+import { storeFor } from '../runs.ts';
+import { Failure, type Session } from '../session.ts';
+
+const FOUND_LATER = 'not known yet: the operator looks it up';
+
+/** Where the data come from, and what the user is told about them. */
+export interface Source {
+  readonly source: RaftRestoreSpec['source'];
+  readonly data: string;
+  readonly time?: string | undefined;
+  /** In the history of the cluster that the user has named. */
+  readonly revision?: number | undefined;
+  /** Said in place of that number. */
+  readonly revisionText?: string | undefined;
+  /** What clients have written since, in words. */
+  readonly laterWrites?: string;
+  /** Set if the data may be a snapshot with archived changes. */
+  readonly mayUseChanges?: boolean;
+}
+
+/**
+ * A time, a revision or a deletion is looked for in `--store`, or else in the history of the members and then in the archived changes.
+ * `cluster`: undefined if its members cannot be the source.
+ */
+export async function findSource(
+  session: Session,
+  clusterName: string,
+  moment: PastMoment,
+  cluster: AnyCluster | undefined,
+): Promise<Source> {
+  if ('snapshot' in moment) return snapshotNamed(session, moment.snapshot, clusterName);
+  const changes = await findArchivedChanges(session, clusterName);
+  if ('newest' in moment) return findNewestArchive(session, clusterName, moment.newest, changes);
+  // The policy's status is about the living cluster, which may have another history.
+  if (session.flags['cluster-id'] !== undefined) {
+    const storeName = changes?.store ?? (await storeFor(session, clusterName));
+    return { ...describeMoment(session, clusterName, moment, storeName), mayUseChanges: true };
+  }
+  const mayUseChanges = changes !== undefined;
+  // The operator would wait for the members before it turns to the store.
+  const isDown = findCondition(cluster?.status?.conditions, 'Available')?.status === 'False';
+  if (cluster && session.flags.store === undefined && !('last' in moment) && !(isDown && changes)) {
+    const found = describeMoment(session, clusterName, moment);
+    const data = changes ? `${found.data}, or else from the archived changes in store ${changes.store}` : found.data;
+    return { ...found, data, mayUseChanges };
+  }
+  const found = describeMoment(session, clusterName, moment, changes?.store ?? (await storeFor(session, clusterName)));
+  const safeUntil = 'last' in moment ? changes?.safeUntil : undefined;
+  const time = safeUntil === undefined ? found.time : `${describeTime(session, Date.parse(safeUntil))} or later`;
+  return { ...found, time, mayUseChanges };
+}
+
+/** Without a store, the source is the members' history. */
+export function describeMoment(
+  session: Session,
+  clusterName: string,
+  moment: Exclude<PastMoment, { snapshot: unknown } | { newest: unknown }>,
+  storeName?: string,
+): Source {
+  const { 'cluster-id': clusterId } = session.flags;
+  const found = (what: object, when: string) => ({
+    source: { moment: { clusterName, ...(storeName && { storeName }), ...(clusterId && { clusterId }), ...what } },
+    data: `as they were ${when}, from ${storeName ? describeStore(storeName, clusterId) : "the members' history"}`,
+  });
+  if ('last' in moment)
+    return { ...found(moment, 'at the last archived revision'), time: FOUND_LATER, revisionText: FOUND_LATER };
+  if ('revision' in moment) return { ...found(moment, 'at this revision'), revision: moment.revision };
+  if ('time' in moment)
+    return {
+      ...found({ time: timestamp(new Date(moment.time)) }, 'at this time'),
+      time: describeTime(session, moment.time, moment.zone),
+      revisionText: FOUND_LATER,
+    };
+  // The layout would make one space of several.
+  const key = JSON.stringify(moment.deletionOf).replace(/(?<= ) /g, '\\u0020');
+  return { ...found({ before: moment }, `right before ${key} was last deleted`), revisionText: FOUND_LATER };
+}
+
+const describeStore = (name: string, clusterId: string | undefined): string =>
+  `${clusterId === undefined ? '' : `history ${clusterId} in `}store ${name}`;
+
+async function findNewestArchive(
+  session: Session,
+  clusterName: string,
+  { notAfter, zone }: Extract<PastMoment, { newest: unknown }>['newest'],
+  changes: ChangesRow | undefined,
+): Promise<Source> {
+  const storeName = await storeFor(session, clusterName);
+  const { 'cluster-id': clusterId } = session.flags;
+  const newest = {
+    storeName,
+    clusterName,
+    ...(clusterId && { clusterId }),
+    verified: false,
+    ...(notAfter !== undefined && { notAfter: timestamp(new Date(notAfter)) }),
+  };
+  if (changes)
+    session.screen.tell(
+      `The changes of ${clusterName} are archived, and this leaves out those after the snapshot. To get them too, say ${notAfter === undefined ? '"last moment"' : 'only the time'} instead.`,
+    );
+  return {
+    source: { newest },
+    data: `those in the newest good archive in ${describeStore(storeName, clusterId)}`,
+    time: notAfter === undefined ? FOUND_LATER : `${describeTime(session, notAfter, zone)} or earlier`,
+  };
+}
+
+async function snapshotNamed(session: Session, name: string, clusterName: string): Promise<Source> {
+  refuseClusterId(session.flags, 'a named snapshot');
+  const snapshot = await session.client.find(raftSnapshot, session.ref(name));
+  if (!snapshot) throw new Failure(notFound('RaftSnapshot', session.ref(name), await session.visible(raftSnapshot)));
+  // The row of a copy has the time of its original.
+  const { outcome, message, time } = snapshotRows([snapshot])[0]!;
+  if (outcome === 'Failed') throw new Failure(`RaftSnapshot ${name} has failed, and has no archive: ${message}`);
+  const { spec, status = {} } = snapshot;
+  const isOwn = spec.clusterName === clusterName;
+  const held = heldWords(status);
+  return {
+    source: { snapshotName: name },
+    data: `those in snapshot ${name}${isOwn ? '' : ` of ANOTHER cluster, ${spec.clusterName}`}${held && ` (${held})`}`,
+    time: outcome === 'Succeeded' ? describeTime(session, Date.parse(time)) : 'unknown: the snapshot is not complete',
+    revision: isOwn ? status.revision : undefined,
+  };
+}

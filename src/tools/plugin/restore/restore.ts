@@ -1,0 +1,244 @@
+/** `restore`: turns a moment into a RaftRestore, says what that will do, asks, and waits. */
+import {
+  type AnyCluster,
+  clusterNamePattern,
+  engineTypeOf,
+  isExternal,
+  maxClusterName,
+  productOf,
+} from '../../../api/cluster.ts';
+import { type EngineType, engineTypes } from '../../../api/engine.ts';
+import { isProduct } from '../../../api/external.ts';
+import { raftRestore, raftSnapshot } from '../../../api/kinds.ts';
+import { type RaftRestore, targetName } from '../../../api/restore.ts';
+import type { Live } from '../../../kube/objects.ts';
+import { quantity } from '../../../kube/quantity.ts';
+import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
+import { quoteWord } from '../../../operator/overview/context-flag.ts';
+import { outcomeOf, runRow } from '../../../operator/overview/rows.ts';
+import type { RunRow } from '../../../operator/overview/shown.ts';
+import { fromNow } from '../../../operator/overview/time-words.ts';
+import { notFound } from '../../../operator/resources/not-found.ts';
+import { counted } from '../../../operator/resources/units.ts';
+import { formatTime } from '../../archive/time-zones.ts';
+import { askToGoOn, describeTime, type Fact, tellFacts } from '../consent.ts';
+import { UsageError } from '../flags/flag.ts';
+import { type Moment, momentIn, type PastMoment } from '../flags/moment-words.ts';
+import { type Flags, formatHistoryFlags, type PluginCommand, refuseClusterId } from '../flags/plugin-flags.ts';
+import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report } from '../runs.ts';
+import { Failure, type Session } from '../session.ts';
+import { copySpec } from './copy-spec.ts';
+import { lookUpMoment } from './moment-preview.ts';
+import { resumePutBack } from './put-back.ts';
+import { findKeysToUndo, parseKeys, restoreKeys, undoKeys } from './restore-keys.ts';
+import { findSource, type Source } from './restore-source.ts';
+
+export async function restore(
+  session: Session,
+  { words: [name = '', ...momentWords], flags }: PluginCommand,
+): Promise<void> {
+  const { client, screen } = session;
+  if (flags.resume !== undefined) return resumePutBack(session, name, momentWords);
+  const keys = parseKeys(flags);
+  const cluster = await session.findCluster(name);
+  const snapshots =
+    momentWords.length === 1 ? (await session.visible(raftSnapshot)).map(({ metadata }) => metadata.name) : [];
+  const moment = momentIn(momentWords, session.now, { snapshots });
+  if ('undo' in moment) {
+    refuseClusterId(flags, 'undo');
+    const undone = cluster && flags.into === undefined && (await findKeysToUndo(session, cluster, moment.of, keys));
+    if (undone) return undoKeys(session, undone);
+  } else if (keys) return restoreKeys(session, name, moment, keys);
+  const isNew = flags.into !== undefined || cluster === undefined;
+  if (!isNew && (flags.size ?? flags.engine) !== undefined)
+    throw new UsageError('--size and --engine are for a new cluster: add --into');
+  if (!isNew && isExternal(cluster) && !productOf(cluster))
+    throw new Failure(
+      `Raftsman does not run the members of ${name}, so it cannot replace their data. Put a part back with --prefix, --key or undelete, or restore into a new cluster with --into NAME`,
+    );
+  const copy = isNew ? await planNewCluster(session, name, cluster, moment) : undefined;
+  const target = copy ? { newCluster: { name: flags.into ?? name, spec: copy.spec } } : { cluster: { name } };
+  if (!isNew || !('snapshot' in moment || 'newest' in moment)) await session.expectNewOperator(name, 'this restore');
+  const found =
+    'undo' in moment
+      ? await undoOf(session, isNew ? undefined : cluster, moment.of)
+      : await findSource(session, name, moment, isNew ? undefined : cluster);
+  const manifest = manifestOf(session, raftRestore, flags.into ?? name, { source: found.source, target });
+  if (flags['dry-run']) return printManifest(session, manifest);
+  // The living cluster's times and revisions say nothing about another history.
+  const isOwnHistory = flags['cluster-id'] === undefined;
+  const known = { ...found, ...(cluster && isOwnHistory && (await lookUpMoment(session, cluster, moment, found))) };
+  const facts = describeSource(known);
+  if (isNew) {
+    const leftOut = ['Left out', copy?.leftOut.join(', ') || undefined] as const;
+    const heading = `This creates a cluster with the data of ${name}. No existing cluster changes.`;
+    tellFacts(session, heading, targetName(manifest), [...facts, leftOut]);
+  } else if (!productOf(cluster)) {
+    // Vault, Nomad and Consul have a question of their own, once the archive has been read.
+    if (!('undo' in moment)) adviseGentleWay(session, name, moment, momentWords);
+    tellFacts(session, REPLACES, name, [...facts, ...describeEffects(cluster, known, isOwnHistory)]);
+    if (!flags.yes) await askToGoOn(session);
+  }
+  let run = await client.create(raftRestore, { ...manifest, spec: { ...manifest.spec, source: known.source } });
+  if (flags['no-wait']) return report(session, run);
+  const asks = (one: RaftRestore) => awaitedValue(one) !== undefined;
+  run = await follow(session, raftRestore, run, asks);
+  while (outcomeOf(run) === 'Running')
+    run = await follow(session, raftRestore, await passOnConsent(session, run, facts), asks);
+  report(session, run);
+  const { undoUntil } = run.status?.replacement ?? {};
+  if (undoUntil !== undefined)
+    screen.tell(
+      `To undo this, until ${formatTime(Date.parse(undoUntil))}:`,
+      pluginCommand('restore', session.ref(name), 'undo'),
+    );
+}
+
+const REPLACES = 'This replaces all data of a cluster.';
+
+function adviseGentleWay(
+  { screen, namespace, flags }: Session,
+  name: string,
+  moment: PastMoment,
+  typed: readonly string[],
+): void {
+  const when =
+    'deletionOf' in moment ? `before deletion of ${quoteWord(moment.deletionOf)}` : typed.map(quoteWord).join(' ');
+  screen.tell(
+    'If only some keys or objects are lost, put these back instead. All other writes then stay:',
+    pluginCommand('restore', { namespace, name }, `${when} --prefix PREFIX${formatHistoryFlags(flags)}`),
+    pluginCommand('undelete', { namespace, name }) + formatHistoryFlags(flags),
+  );
+}
+
+function describeSource({ data, time, revision, revisionText }: Source): Fact[] {
+  return [
+    ['Data', data],
+    ['Time', time],
+    ['Revision', revisionText ?? revision?.toString()],
+  ];
+}
+
+function describeEffects(
+  { status }: AnyCluster,
+  { revision, laterWrites, mayUseChanges }: Source,
+  isOwnHistory: boolean,
+): Fact[] {
+  const present = status?.revision;
+  // A restore raises the revision by a billion, so a difference across one counts no writes.
+  const behind = revision === undefined || present === undefined ? 0 : present - revision;
+  const count = laterWrites ?? (behind > 0 && behind < 500_000_000 && `at least ${counted(behind, 'revision')}`);
+  const users = mayUseChanges
+    ? 'if the data come from the store, those of the snapshot before the moment'
+    : 'those of a snapshot or an undo';
+  return [
+    [
+      'Loses',
+      isOwnHistory
+        ? `all that was written later${count ? `: ${count}` : ''}`
+        : 'all present data that this history did not have then',
+    ],
+    ['Clients', 'wait for some seconds'],
+    ['Leases', 'each one that loses or gains a key ends, and its keys go. So locks and elections start again'],
+    ['Users', `${users} replace the present ones, with their passwords`],
+    ['Undo', 'possible for 24 hours'],
+  ];
+}
+
+async function passOnConsent(
+  session: Session,
+  run: Live<RaftRestore>,
+  facts: readonly Fact[],
+): Promise<Live<RaftRestore>> {
+  const ref = session.ref(run.metadata.name);
+  // Vault, Nomad and Consul always ask. Any other restore asks only if it would do something else than `--yes` has agreed to.
+  const isUsual = run.status?.sending !== undefined;
+  if (!isUsual && !session.screen.canAsk)
+    throw new Failure(`RaftRestore ${ref.name} waits, and --yes does not answer this question: ${runRow(run).message}`);
+  tellFacts(session, isUsual ? REPLACES : 'The operator asks once more.', targetName(run), facts);
+  session.screen.tell(describeQuestion(run));
+  try {
+    if (!(isUsual && session.flags.yes)) await askToGoOn(session);
+  } catch (error) {
+    await session.client.delete(raftRestore, ref);
+    throw error;
+  }
+  return session.client.patch(raftRestore, ref, { spec: { acknowledge: awaitedValue(run) } });
+}
+
+/** The API server would refuse these with the path of a field that the user has not written. */
+function checkNewCluster({ into, size, engine }: Flags): EngineType | undefined {
+  if (into !== undefined && !new RegExp(clusterNamePattern).test(into))
+    throw new UsageError(
+      `--into is "${into}": use at most ${maxClusterName} lower-case letters, digits and "-", and begin with a letter`,
+    );
+  if (size !== undefined && !((quantity(size) ?? 0) >= 16 * 2 ** 20))
+    throw new UsageError(`--size is "${size}": use a size such as 10Gi, without B, and at least 16Mi`);
+  const type = engineTypes.find((one) => one.toLowerCase() === engine?.toLowerCase());
+  if (engine !== undefined && type === undefined)
+    throw new UsageError(`--engine is "${engine}": use ${engineTypes.join(' or ')}`);
+  return type;
+}
+
+/** Like the old one, as far as that is known. */
+async function planNewCluster(session: Session, name: string, cluster: AnyCluster | undefined, moment: Moment) {
+  const { into = name, size } = session.flags;
+  const engine = checkNewCluster(session.flags);
+  if (cluster && !isExternal(cluster)) {
+    const { spec, leftOut } = copySpec(cluster, into);
+    const storage = { ...spec.storage, size: size ?? spec.storage.size };
+    if (engine === undefined || engine === spec.engine.type) return { spec: { ...spec, storage }, leftOut };
+    return { spec: { ...spec, storage, engine: { type: engine } }, leftOut: [...leftOut, 'the settings in engine'] };
+  }
+  const snapshots = (await session.visible(raftSnapshot)).filter(({ metadata, spec }) =>
+    'snapshot' in moment ? metadata.name === moment.snapshot : spec.clusterName === name,
+  );
+  const archived = snapshots.findLast(({ status }) => status?.engine)?.status?.engine;
+  const product = productOf(cluster) ?? (isProduct(archived) ? archived : undefined);
+  if (product)
+    throw new Failure(
+      `Raftsman cannot create a cluster of ${product}: start the servers, create a RaftCluster with spec.external for them, and restore into that`,
+    );
+  if (size === undefined) {
+    const why = cluster ? `${name} is external` : notFound('RaftCluster', session.ref(name), await session.clusters());
+    throw new Failure(`${why}. To create ${into} with the data, say how large its volumes are: --size 10Gi`);
+  }
+  const type = engine ?? engineTypeOf(cluster) ?? archived;
+  return { spec: { ...(type === undefined ? {} : { engine: { type } }), storage: { size } }, leftOut: [] };
+}
+
+async function undoOf(session: Session, cluster: AnyCluster | undefined, named: string | undefined): Promise<Source> {
+  if (!cluster) throw new UsageError('undo is for the existing cluster whose data were replaced');
+  const { metadata, status } = cluster;
+  const remembered = status?.pastRestores?.findLast(({ name }) => name === (named ?? name));
+  const last = remembered ?? (await lastRestoreOf(session, metadata.name, named));
+  if (!last)
+    throw new Failure(
+      `no RaftRestore ${named === undefined ? '' : `"${named}" `}has replaced the data of ${metadata.name}, so there is nothing to undo`,
+    );
+  if (remembered && !status?.keptAside?.some(({ uid }) => uid === remembered.uid))
+    throw new Failure(
+      `the members no longer keep the data that ${metadata.name} had before RaftRestore ${last.name} (${fromNow(last.time, session.now)}). Restore a snapshot instead. To see them:`,
+      pluginCommand('status', session.ref(metadata.name)),
+    );
+  return {
+    source: { undoOf: last.name },
+    data: `those from before RaftRestore ${last.name}`,
+    time: describeTime(session, Date.parse(last.time)),
+    revision: remembered?.from.revision,
+  };
+}
+
+/** With an operator of version 0.3, a cluster does not remember its restores. */
+async function lastRestoreOf(
+  session: Session,
+  cluster: string,
+  named: string | undefined,
+): Promise<RunRow | undefined> {
+  const number = ({ status }: RaftRestore) => status?.replacement?.lineage?.number ?? 0;
+  const [last] = (await session.visible(raftRestore))
+    .filter((one) => targetName(one) === cluster && one.status?.replacement?.undoUntil !== undefined)
+    .filter(({ metadata }) => metadata.name === (named ?? metadata.name))
+    .sort((a, b) => number(b) - number(a));
+  return last && runRow(last);
+}

@@ -1,0 +1,75 @@
+/** `raftsman archive export` from an encrypted store. Revision N is written in minute N − 1. */
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { beforeAll, expect, test } from '@jest/globals';
+import { stringify } from 'yaml';
+import { readEtcdState } from '../../../../src/member/state/etcd-state.ts';
+import { ArchivedCluster, Bucket } from '../../../archives/changes/archived-cluster.ts';
+import { keysAt } from '../../../archives/state/random-store.ts';
+import { newFolder } from '../../../setup/folder.ts';
+import { archive } from '../run.ts';
+
+const bucket = new Bucket();
+const cluster = new ArchivedCluster(bucket);
+const key = Buffer.alloc(32, 7);
+const secret = {
+  kind: 'Secret',
+  metadata: { name: 'keys' },
+  data: { old: btoa('0'.repeat(64)), '2026-12': btoa(key.toString('base64')) },
+};
+let [source, snapshot] = [[''], ''];
+
+function saved(content: string | Buffer): string {
+  const path = join(newFolder(), 'file');
+  writeFileSync(path, content);
+  return path;
+}
+
+beforeAll(async () => {
+  source = [...(await bucket.flags()), '--cluster=prod/demo', '--keys', saved(key)];
+  cluster.packing = { key: { id: '2026-12', key }, compression: 'Zstd' };
+  snapshot = join(bucket.path, await cluster.write('a=1', 'b=1').skip().snapshot({ compact: false }));
+  await cluster.write('a=2', 'b', 'c=1').archive();
+});
+
+async function expectExport(words: readonly string[], revision: number, to = join(newFolder(), 'db')) {
+  expect(await archive('export', ...words, '--to', to)).toMatchObject({
+    status: 0,
+    out: expect.stringContaining(`at revision ${revision}`),
+  });
+  expect(keysAt((await readEtcdState(to, revision)).store, 0)).toEqual(keysAt(cluster.data, revision));
+  expect([readdirSync(dirname(to)).length, statSync(to).mode & 0o777]).toEqual([1, 0o600]);
+}
+
+test.each<[string[], number]>([
+  [[], 6],
+  [['--at=1'], 1],
+  [['--at=2'], 2],
+  [['--at=5'], 5],
+  [['--at=2026-01-05 10:03:30 UTC'], 4],
+])('with %j, the file has the keys of revision %i', (flags, revision) => expectExport([...source, ...flags], revision));
+
+test.each([
+  ['YAML', stringify(secret)],
+  ['a list in JSON', JSON.stringify({ kind: 'List', items: [secret] })],
+  ['UTF-16', Buffer.from(`\ufeff${stringify(secret)}`, 'utf16le')],
+])('--keys takes the saved Secret as %s', (_, content) => expectExport([snapshot, '--keys', saved(content)], 3));
+
+test('an existing file is replaced only with --force, and only by a whole one', async () => {
+  const to = saved('before');
+  expect((await archive('export', ...source, '--to', to)).err).toContain('add --force');
+  const cut = saved(readFileSync(snapshot).subarray(0, -20));
+  for (const words of [[...source, '--at=7'], [snapshot], [cut, '--keys', saved(key)]])
+    expect((await archive('export', ...words, '--force', '--to', to)).status).toBe(1);
+  expect(readFileSync(to, 'utf8')).toBe('before');
+  await expectExport([...source, '--force'], 6, to);
+});
+
+test.each([
+  ['file', 'needs --to'],
+  ['file -o db', 'use --to'],
+  ['--to db', 'needs a FILE'],
+  ['file --to db --at before-deletion', 'archive log'],
+])('export %s is refused', async (line, words) => {
+  expect(await archive('export', ...line.split(' '))).toMatchObject({ status: 2, err: expect.stringContaining(words) });
+});
