@@ -1,6 +1,7 @@
 /** Checks against a schema what no API server has checked, such as a file or an environment variable. */
 import type { TSchema } from 'typebox';
 import { Errors } from 'typebox/schema';
+import { isObject } from './is-object.ts';
 import { type Rule, TAKES } from './schema.ts';
 
 /** Keywords that restrict the form of a text. Files and Jobs may name what no resource could, such as a bucket with capitals. */
@@ -79,10 +80,6 @@ export function faultIn(schema: TSchema, value: unknown, name: string, strict = 
     const fits = error.keyword === 'pattern' ? `${takes}: ${JSON.stringify(value)}` : `${error.message}${allowed}`;
     return `${field} ${value === '' ? 'must not be empty' : fits} (${description})`;
   }
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function firstOf<T>(list: readonly T[], faultOf: (one: T, at: number) => string | undefined): string | undefined {

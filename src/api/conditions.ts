@@ -1,6 +1,7 @@
 /** `metav1.Condition`: one observation of a resource's state, and the rules by which a list of them changes. */
 import * as Type from 'typebox';
 import { listOf, text, time } from './schema.ts';
+import { timestamp } from './timestamp.ts';
 
 const schema = Type.Object(
   {
@@ -65,11 +66,6 @@ export interface Observation {
   readonly message: string;
   /** The `metadata.generation` that was looked at. */
   readonly observedGeneration?: number | undefined;
-}
-
-/** RFC 3339 in UTC with whole seconds, as `metav1.Time` is written. */
-export function timestamp(now: Date): string {
-  return `${now.toISOString().slice(0, 19)}Z`;
 }
 
 /**

@@ -1,14 +1,11 @@
 /** Turns a kind's schema into its CustomResourceDefinition, and that into the YAML that is checked in. Pure and deterministic. */
 import { stringify } from 'yaml';
+import { isObject } from './is-object.ts';
 import type { AnyKind } from './kinds.ts';
 import { group } from './meta.ts';
 import { fillDefaults, TAKES } from './schema.ts';
 
 type Json = Readonly<Record<string, unknown>>;
-
-function isObject(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 /** Replaces a pattern by a rule with a readable message. The status keeps its patterns, because users do not write it. */
 function inWords(schema: Json, path: string): Json {

@@ -5,6 +5,7 @@
 import { type AnyCluster, clusterSpec, isExternal, productOf } from './cluster.ts';
 import type { RaftCompactionPolicy } from './compaction.ts';
 import { engineTypes } from './engine.ts';
+import { isObject } from './is-object.ts';
 import { type FleetPolicy, policySpec, type RaftSnapshotPolicy } from './policy.ts';
 import { fillDefaults } from './schema.ts';
 
@@ -19,7 +20,7 @@ const read = (object: unknown, path: string): unknown => path.split('.').reduce(
 
 /** The paths of the values that are none of the `usual` ones. */
 function listUnusual(path: string, value: unknown, ...usual: readonly unknown[]): string[] {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value))
+  if (isObject(value))
     return Object.entries(value).flatMap(([name, inner]) =>
       listUnusual(`${path}.${name}`, inner, ...usual.map((one) => Object(one)[name])),
     );

@@ -6,6 +6,7 @@
  * it. It is *optional* in the CRD, so that users can leave it out.
  */
 import * as Type from 'typebox';
+import { isObject } from './is-object.ts';
 
 /** One CEL rule of a field. The message names the field and says what to do. */
 export interface Rule {
@@ -180,12 +181,6 @@ export function withoutTransitions<Schema extends Type.TSchema>(schema: Schema):
 
 /** An object before its defaults are filled in. Only the schema knows which fields have one, so any may be missing here. */
 export type AsWritten<Value> = { readonly [Field in keyof Value]?: AsWritten<Value[Field]> };
-
-type Json = Readonly<Record<string, unknown>>;
-
-function isObject(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 /**
  * `value` with every missing field that has a default filled in, as the API server does it. A default applies where the field

@@ -3,6 +3,8 @@
  * them, and Kubernetes has dropped them while CRDs of an older version were in force. It drops fields that the CRD lacks
  * without a word, but managedFields still name them. Pure.
  */
+
+import { isObject } from './is-object.ts';
 import type { AnyKind } from './kinds.ts';
 import type { ObjectMeta } from './meta.ts';
 
@@ -87,8 +89,4 @@ function fieldOf({ properties, additionalProperties }: Fields, name: string): Fi
   if (properties && Object.hasOwn(properties, name)) return properties[name];
   if (typeof additionalProperties === 'object') return additionalProperties;
   return properties && !additionalProperties ? 'unknown' : undefined;
-}
-
-function isObject(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

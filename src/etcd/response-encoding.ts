@@ -2,6 +2,8 @@
  * Encodes by hand the responses that are sent tens of thousands of times a second. The generated code spends most of its time on numbers: it
  * converts each one of 64 bits to a BigInt, and ids to a string as well.
  */
+
+import { varintSize, writeVarint } from '../base/varint.ts';
 import { asBuffer } from './as-buffer.ts';
 import { KeyValue } from './gen/kv.ts';
 import { PutResponse, RangeResponse, type ResponseHeader, SnapshotResponse } from './gen/rpc.ts';
@@ -20,21 +22,6 @@ function idBytes(clusterId: string, memberId: string): Uint8Array {
     encodedIds = { clusterId, memberId, bytes };
   }
   return encodedIds.bytes;
-}
-
-/** Writes a number from 0 to 2^53, and returns where it ends. */
-export function writeVarint(bytes: Uint8Array, at: number, value: number): number {
-  let rest = value;
-  while (rest > 0x7fffffff) {
-    bytes[at++] = (rest % 128) | 128;
-    rest = Math.floor(rest / 128);
-  }
-  while (rest > 127) {
-    bytes[at++] = (rest & 127) | 128;
-    rest >>>= 7;
-  }
-  bytes[at++] = rest;
-  return at;
 }
 
 /**
@@ -75,7 +62,7 @@ export function encodeRangeResponse(response: RangeResponse): Uint8Array {
   const { header, kvs, more, count } = response;
   const leases = kvs.map(leaseOf);
   const sizes = kvs.map((record, at) => sizeOf(record) + leases[at]!.length);
-  const kvsBytes = sizes.reduce((sum, size) => sum + 1 + varintBytes(size) + size, 0);
+  const kvsBytes = sizes.reduce((sum, size) => sum + 1 + varintSize(size) + size, 0);
   const encoded = encodeHeader(header, kvsBytes + 2 + 1 + longestVarint);
   if (encoded === undefined) return RangeResponse.encode(response).finish();
   const { bytes } = encoded;
@@ -98,15 +85,8 @@ export function encodeRangeResponse(response: RangeResponse): Uint8Array {
 const leaseOf = ({ lease }: KeyValue): Uint8Array =>
   lease === '0' ? noBytes : KeyValue.encode({ ...noLease, lease }).finish();
 
-/** How many bytes a number from 0 to 2^53 takes. */
-function varintBytes(value: number): number {
-  let bytes = 1;
-  for (let rest = value; rest > 127; rest = Math.floor(rest / 128)) bytes++;
-  return bytes;
-}
-
-const numberBytes = (value: number): number => (value === 0 ? 0 : 1 + varintBytes(value));
-const partBytes = ({ length }: Uint8Array): number => (length === 0 ? 0 : 1 + varintBytes(length) + length);
+const numberBytes = (value: number): number => (value === 0 ? 0 : 1 + varintSize(value));
+const partBytes = ({ length }: Uint8Array): number => (length === 0 ? 0 : 1 + varintSize(length) + length);
 
 const sizeOf = ({ key, createRevision, modRevision, version, value }: KeyValue): number =>
   partBytes(key) + numberBytes(createRevision) + numberBytes(modRevision) + numberBytes(version) + partBytes(value);

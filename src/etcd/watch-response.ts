@@ -1,9 +1,10 @@
 /** Encodes answers to watchers. The events are encoded once for all watchers: only the header and the watch id differ. */
 import type { MethodDefinition } from '@grpc/grpc-js';
+import { writeVarint } from '../base/varint.ts';
 import type { Event } from './gen/kv.ts';
 import { type WatchRequest, WatchResponse } from './gen/rpc.ts';
 import { methods } from './methods.ts';
-import { encodeHeader, longestVarint, writeVarint } from './response-encoding.ts';
+import { encodeHeader, longestVarint } from './response-encoding.ts';
 
 export interface WatchAnswer extends Omit<WatchResponse, 'events'> {
   /** Already encoded, as the last field of the answer. */

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
+import { type Clock, pause } from '../base/clock.ts';
 import { version } from '../base/version.ts';
-import { type Clock, pause } from './clock.ts';
 import type { Connection, Credentials } from './contract.ts';
 import { ApiError, type Status, TransportError } from './errors.ts';
 import { othersTurn } from './event-loop.ts';

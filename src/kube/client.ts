@@ -1,5 +1,5 @@
+import { type Clock, systemClock } from '../base/clock.ts';
 import { type Call, createTransport, type Transport } from './api-transport.ts';
-import { type Clock, systemClock } from './clock.ts';
 import {
   type ApplyOptions,
   type CallOptions,

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
+import { type Clock, pause, systemClock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
-import { type Clock, pause, systemClock } from './clock.ts';
 import type { EventInput, EventRecorder, KubeClient } from './contract.ts';
 import { ApiError, isAlreadyExists, isNotFound, namespaceEnds } from './errors.ts';
 import { type Event, events, type ObjectReference } from './kinds.ts';

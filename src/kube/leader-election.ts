@@ -1,5 +1,5 @@
+import { type Clock, pause, systemClock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
-import { type Clock, pause, systemClock } from './clock.ts';
 import type { KubeClient } from './contract.ts';
 import { isAbsent, isAlreadyExists, isConflict } from './errors.ts';
 import { type Lease, leases } from './kinds.ts';

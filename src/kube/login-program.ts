@@ -5,7 +5,7 @@ import { delimiter, resolve } from 'node:path';
 import { isatty } from 'node:tty';
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
-import { systemClock } from './clock.ts';
+import { systemClock } from '../base/clock.ts';
 import { ConfigurationError } from './errors.ts';
 import { homeFile } from './kubeconfig-choice.ts';
 import { type Cluster, type Exec, readSettings } from './kubeconfig-files.ts';

@@ -1,3 +1,4 @@
+import { isObject } from '../base/is-object.ts';
 import { FIELD_MANAGER } from './contract.ts';
 import type { KubeObject, Live, ManagedFieldsEntry } from './objects.ts';
 import { quantity } from './quantity.ts';
@@ -94,7 +95,7 @@ export function ownedValues(live: unknown, owned: Node): unknown {
       return item === undefined ? null : [key, ownedValues(item, asNode(owned[key]))];
     });
   }
-  if (!isRecord(live)) return live;
+  if (!isObject(live)) return live;
   const values: Record<string, unknown> = {};
   for (const key of keys) if (key.startsWith('f:')) values[key] = ownedValues(live[key.slice(2)], asNode(owned[key]));
   return values;
@@ -102,8 +103,8 @@ export function ownedValues(live: unknown, owned: Node): unknown {
 
 function differs(desired: unknown, live: unknown, owned: Node, path: Path): boolean {
   const keys = Object.keys(owned).filter((key) => key !== '.');
-  if (isRecord(desired)) {
-    if (!isRecord(live)) return !isEmpty(desired);
+  if (isObject(desired)) {
+    if (!isObject(live)) return !isEmpty(desired);
     // No fields are recorded below: this is one atomic value, and is compared as a whole.
     if (keys.length === 0) return !sameAtomic(desired, live, path);
     for (const [field, value] of Object.entries(desired)) {
@@ -153,7 +154,7 @@ function matches(key: string, item: unknown): boolean {
     return false;
   }
   if (key.startsWith('v:')) return item === wanted;
-  if (!key.startsWith('k:') || !isRecord(item) || !isRecord(wanted)) return false;
+  if (!key.startsWith('k:') || !isObject(item) || !isObject(wanted)) return false;
   const entries = Object.entries(wanted);
   return (
     entries.some(([field]) => item[field] !== undefined) &&
@@ -170,8 +171,8 @@ export function sameAtomic(desired: unknown, live: unknown, path: Path = []): bo
       desired.every((item, i) => sameAtomic(item, live[i], path))
     );
   }
-  if (!isRecord(desired)) return sameScalar(desired, live, path);
-  if (!isRecord(live)) return isEmpty(desired) && isEmpty(live);
+  if (!isObject(desired)) return sameScalar(desired, live, path);
+  if (!isObject(live)) return isEmpty(desired) && isEmpty(live);
   for (const [field, value] of Object.entries(desired)) {
     if (isEmpty(value) && isEmpty(live[field])) continue;
     if (!sameAtomic(value, live[field], [...path, field])) return false;
@@ -204,7 +205,7 @@ function isQuantity(path: Path): boolean {
 function isEmpty(value: unknown): boolean {
   if (value === undefined || value === null || value === false || value === 0 || value === '') return true;
   if (Array.isArray(value)) return value.length === 0;
-  return isRecord(value) && Object.values(value).every((inner) => inner === undefined || inner === null);
+  return isObject(value) && Object.values(value).every((inner) => inner === undefined || inner === null);
 }
 
 function withoutIdentity(object: KubeObject): Record<string, unknown> {
@@ -227,9 +228,5 @@ function union(a: Node, b: Node): Node {
 }
 
 function asNode(value: unknown): Node {
-  return isRecord(value) ? value : {};
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+  return isObject(value) ? value : {};
 }

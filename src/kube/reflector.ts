@@ -1,5 +1,6 @@
+import { backoffMs } from '../base/backoff.ts';
+import { type Clock, pause, systemClock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
-import { type Clock, pause, systemClock } from './clock.ts';
 import type { KubeClient, Selection, WatchEvent } from './contract.ts';
 import { ApiError, isGone } from './errors.ts';
 import { compareVersions, type KubeObject, type Live, type ResourceType } from './objects.ts';
@@ -223,7 +224,7 @@ function backoff(firstMs: number, mostMs: number, random: () => number): Backoff
   let failures = 0;
   return {
     next() {
-      const whole = Math.min(mostMs, firstMs * 2 ** Math.min(failures, 30));
+      const whole = backoffMs(firstMs, mostMs, failures);
       failures++;
       return whole * (0.5 + random() / 2);
     },

@@ -23,8 +23,9 @@ const isBelow = (file: string, place: string) => file === place || file.startsWi
 
 const MOST_LINES = 10_000;
 const MAX_FILES = 25;
-/** They import no file of another room, except for checksums. */
-const pure = ['member/raft', 'member/mvcc', 'base/crc', 'operator/schedule', 'api'];
+const pureBase = ['base/crc', 'base/time-units.ts', 'base/varint.ts'];
+/** They import no file of another room, except for those of `pureBase`. */
+const pure = ['member/raft', 'member/mvcc', ...pureBase, 'operator/schedule', 'api'];
 
 /** The rows of a table in the page on the architecture, by their first cell. Each has what its other cells have in backticks. */
 function tableOf(heading: string): Map<string, string[][]> {
@@ -151,9 +152,9 @@ describe('rooms and their imports', () => {
     expect(counts.filter(([file, count]) => count === 0 || count > limits[file]!)).toEqual([]);
   });
 
-  test('the pure rooms import nothing but checksums', () => {
+  test('the pure rooms import nothing but the pure files of base', () => {
     const isWrong = ({ file, target }: Import) =>
-      pure.some((place) => isBelow(file, place) && !isBelow(target, place) && !isBelow(target, 'base/crc'));
+      pure.some((place) => isBelow(file, place) && ![place, ...pureBase].some((allowed) => isBelow(target, allowed)));
     expect(ownImports.filter(isWrong)).toEqual([]);
   });
 
@@ -162,9 +163,9 @@ describe('rooms and their imports', () => {
     expect(dangling).toEqual([]);
   });
 
-  test('raft, mvcc and crc are pure: no node:*, no clock, no timer, no randomness', () => {
+  test('raft, mvcc and what they may import are pure: no node:*, no clock, no timer, no randomness', () => {
     const impure = [...texts]
-      .filter(([file]) => ['member/raft', 'member/mvcc', 'base/crc'].some((place) => isBelow(file, place)))
+      .filter(([file]) => ['member/raft', 'member/mvcc', ...pureBase].some((place) => isBelow(file, place)))
       .flatMap(([file, text]) => {
         const code = text.replace(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
         return [

@@ -1,7 +1,7 @@
 /** What users do to a cluster on a bad night: restore with a change pending, try again, delete records, undo too late, and disarm the alarm. */
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { timestamp } from '../../src/api/conditions.ts';
+import { timestamp } from '../../src/api/timestamp.ts';
 import { shutId } from '../../src/base/lineage.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../src/etcd/gen/rpc.ts';
 import { methods } from '../../src/etcd/methods.ts';

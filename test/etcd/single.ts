@@ -2,6 +2,7 @@
  * A cluster of one member without a disk, which serves over real gRPC. Proposals are applied in order in the next turn of the event loop.
  */
 
+import type { Clock } from '../../src/base/clock.ts';
 import { createLog } from '../../src/base/log.ts';
 import { type EtcdError, etcdError } from '../../src/etcd/errors.ts';
 import { type EtcdServer, serveEtcd } from '../../src/etcd/server.ts';
@@ -10,7 +11,6 @@ import { defaultQuotaBytes } from '../../src/member/flags/node-options.ts';
 import { configurationOf } from '../../src/member/raft/configuration.ts';
 import { asIndex, asMemberId } from '../../src/member/raft/types.ts';
 import type { MemberDriver } from '../../src/member/run/member-driver.ts';
-import type { LeaseClock } from '../../src/member/serve/lease/lease-clock.ts';
 import { Membership } from '../../src/member/serve/membership.ts';
 import { Quota } from '../../src/member/serve/quota.ts';
 import { Services } from '../../src/member/serve/services.ts';
@@ -31,7 +31,7 @@ export interface Single {
 export interface SingleOptions extends KeyValuesOptions {
   readonly quotaBytes?: number;
   readonly auth?: Partial<AuthOptions>;
-  readonly leaseClock?: LeaseClock;
+  readonly leaseClock?: Clock;
   readonly watchProgressMs?: number;
 }
 

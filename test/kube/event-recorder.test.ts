@@ -5,7 +5,7 @@ import { ApiError, TransportError } from '../../src/kube/errors.ts';
 import { createRecorder } from '../../src/kube/event-recorder.ts';
 import type { Event } from '../../src/kube/kinds.ts';
 import type { KubeObject, Live } from '../../src/kube/objects.ts';
-import { manualClock } from './manual-clock.ts';
+import { manualClock } from '../base/manual-clock.ts';
 
 /** Keeps events by name, as the server does. */
 function written() {

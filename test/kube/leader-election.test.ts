@@ -7,7 +7,7 @@ import type { Lease } from '../../src/kube/kinds.ts';
 import { createElection, LeadershipLostError } from '../../src/kube/leader-election.ts';
 import { microTime } from '../../src/kube/micro-time.ts';
 import type { Live } from '../../src/kube/objects.ts';
-import { type ManualClock, manualClock, settle } from './manual-clock.ts';
+import { type ManualClock, manualClock, settle } from '../base/manual-clock.ts';
 
 /** One object with compare-and-set: an election needs no more of the server. */
 function register() {

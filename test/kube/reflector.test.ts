@@ -6,7 +6,7 @@ import { type ConfigMap, configMaps } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
 import { createReflector, type ReflectorEvent } from '../../src/kube/reflector.ts';
 import { createCache } from '../../src/operator/runtime/cache.ts';
-import { manualClock, settle } from './manual-clock.ts';
+import { manualClock, settle } from '../base/manual-clock.ts';
 
 const item = (name: string, version: number, uid = name): Live<ConfigMap> => ({
   apiVersion: 'v1',

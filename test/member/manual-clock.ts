@@ -1,5 +1,5 @@
 /** A clock that only moves when a test moves it. */
-import type { Clock } from '../../src/member/snapshots/snapshot-outbox.ts';
+import type { Clock } from '../../src/base/clock.ts';
 
 export class ManualClock implements Clock {
   #now = 0;
@@ -10,7 +10,12 @@ export class ManualClock implements Clock {
     return () => this.#due.delete(action);
   }
 
+  /** The date stands still: a member must not measure time by it. */
   now(): number {
+    return 0;
+  }
+
+  monotonic(): number {
     return this.#now;
   }
 

@@ -1,3 +1,4 @@
+import { isObject } from '../../base/is-object.ts';
 import { inHex } from '../format/checksum.ts';
 import { type HeldFacts, heldIn } from '../format/held.ts';
 import type { KindCount, Seal } from '../format/types.ts';
@@ -370,9 +371,7 @@ function parseObject(text: string | undefined): Record<string, unknown> | undefi
   if (text === undefined) return undefined;
   try {
     const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null && !Array.isArray(value)
-      ? (value as Record<string, unknown>)
-      : undefined;
+    return isObject(value) ? value : undefined;
   } catch {
     return undefined;
   }

@@ -4,6 +4,7 @@
  */
 import { engineTypes } from '../../api/engine.ts';
 import { products } from '../../api/external.ts';
+import { HOUR_SECONDS } from '../../base/time-units.ts';
 
 /** The flags of all verbs, as `parseArgs` takes them. */
 export const jobFlags = {
@@ -74,7 +75,7 @@ const hints = ['restores', 'cluster-id', 'created-at', 'safe'] as const;
 export const moments = ['revision', 'time', 'before-deletion-of', 'last'] as const;
 
 /** A whole archive of the largest embedded state takes minutes. */
-const HOUR = 3600;
+const ARCHIVE_DEADLINE_SECONDS = HOUR_SECONDS;
 
 export interface JobVerb {
   /** If it does not, its pod mounts the volume of a store read-only. */
@@ -99,7 +100,7 @@ const rows = {
   save: {
     writesStore: true,
     readsArchive: false,
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: ['key', 'endpoints'],
     optional: ['cluster', 'engine', ...access, ...login, 'lock-days', 'once', 'refuse-others', 'times'],
     help: `store a member's snapshot as an archive
@@ -125,7 +126,7 @@ const rows = {
   copy: {
     writesStore: true,
     readsArchive: true,
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: ['from', 'key'],
     optional: ['checksum', 'size', 'lock-days'],
     help: `copy an archive from another store, and verify it on the way
@@ -138,7 +139,7 @@ const rows = {
   verify: {
     writesStore: { withFlag: 'note' },
     readsArchive: true,
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: ['key'],
     optional: ['checksum', 'engine', 'note', 'rebuild'],
     help: `read a whole archive from the store
@@ -152,7 +153,7 @@ const rows = {
   find: {
     writesStore: false,
     readsArchive: true,
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: ['prefix'],
     optional: ['engine', 'newest', 'not-after', 'proven', 'restores', 'cluster-id'],
     help: `verify the archive PREFIX????????.snap (eight hexadecimal digits). If there is none, the result has an empty key
@@ -169,7 +170,7 @@ const rows = {
   moment: {
     writesStore: false,
     readsArchive: true,
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: [],
     optional: ['prefix', 'endpoints', 'engine', ...access, ...moments, 'times', 'aside', 'volume', ...hints],
     exactlyOneOf: [['prefix', 'endpoints'], moments],
@@ -196,7 +197,7 @@ const rows = {
   'put-back': {
     writesStore: false,
     readsArchive: true,
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: ['endpoints', 'selection'],
     optional: [
       ...(['engine', ...access, 'key', 'checksum', 'prefix', ...moments, 'times', 'aside', 'volume'] as const),
@@ -222,7 +223,7 @@ const rows = {
   fetch: {
     writesStore: false,
     readsArchive: true,
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: ['key', 'output'],
     optional: ['checksum', 'engine', 'unless-exists', 'if-older', 'extract', 'clear', 'changes', 'until'],
     help: `write an archive to a file, and verify it on the way
@@ -240,7 +241,7 @@ const rows = {
     writesStore: true,
     readsArchive: false,
     permanentCodes: ['STORE_ACCESS_DENIED', 'STORE_NOT_WRITABLE'],
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: ['key'],
     optional: [],
     help: `delete an archive, and the facts beside it. It is no error if there is none
@@ -249,7 +250,7 @@ const rows = {
   note: {
     writesStore: true,
     readsArchive: false,
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: [],
     optional: ['key', 'facts', 'prefix', 'origin'],
     exactlyOneOf: [['key', 'origin']],
@@ -263,7 +264,7 @@ const rows = {
     writesStore: true,
     readsArchive: false,
     permanentCodes: 'all',
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: [],
     optional: ['prefix', 'earlier-than'],
     help: `test whether the store exists and accepts the credentials, and whether a volume is writable
@@ -274,7 +275,7 @@ const rows = {
     writesStore: false,
     readsArchive: true,
     permanentCodes: 'all',
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: ['key', 'engine', 'endpoints'],
     optional: ['checksum', ...access, ...login, 'before'],
     help: `compare an archive of ${products.join(', ')} with the data that the servers have
@@ -290,7 +291,7 @@ const rows = {
     permanentCodes: 'all',
     // A second try would replace what clients have written since the first.
     runsOnce: true,
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: ['key', 'engine', 'endpoints'],
     optional: ['checksum', ...access, ...login, 'force'],
     help: `have the servers restore an archive. It takes the flags of compare, except --before
@@ -299,7 +300,7 @@ const rows = {
   try: {
     writesStore: true,
     readsArchive: true,
-    deadlineSeconds: HOUR,
+    deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: ['key', 'engine', 'program'],
     optional: ['checksum', 'unseal-dir', 'count'],
     help: `start a server on this machine, restore an archive into it, and compare its data

@@ -1,4 +1,5 @@
 /** JSON as Go programs write and read it: integers of 64 bits, and field names without regard to case. */
+import { isObject } from '../../base/is-object.ts';
 
 /**
  * A number that JSON.stringify writes with all its digits: ECMAScript's JSON.rawJSON, which TypeScript's es2024 library
@@ -33,7 +34,7 @@ export class JsonFields {
 
   /** `what` names the object in the error. */
   constructor(value: unknown, what: string, invalid: Invalid) {
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) throw invalid(`${what} is not an object`);
+    if (!isObject(value)) throw invalid(`${what} is not an object`);
     this.#fields = new Map(Object.entries(value).map(([key, field]) => [key.toLowerCase(), field]));
     this.#invalid = invalid;
   }

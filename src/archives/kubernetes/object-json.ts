@@ -1,4 +1,5 @@
 /** Objects of Kubernetes as plain data, and their JSON. */
+import { isObject } from '../../base/is-object.ts';
 
 /** An integer beyond 2^53 is a bigint. */
 export type Json = null | boolean | number | bigint | string | Json[] | JsonObject;
@@ -39,8 +40,7 @@ export interface KubernetesObject {
 /** An object with more levels counts as damaged, so that no code that walks one runs out of stack. */
 export const mostLevels = 300;
 
-export const isJsonObject = (value: unknown): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
+export const isJsonObject = (value: unknown): value is JsonObject => isObject(value);
 
 /** The value at this path, or undefined: `fieldAt(service, 'spec', 'clusterIP')`. */
 export const fieldAt = (value: unknown, ...path: readonly string[]): Json | undefined =>

@@ -1,5 +1,5 @@
 /** Finds the revision that a user means by a moment, in a state that has it in its history. */
-import { timestamp } from '../../api/conditions.ts';
+import { timestamp } from '../../api/timestamp.ts';
 import { firstSeen, POLL_MS, type RevisionTimes, resolveTime } from '../../base/revision-times.ts';
 import type { MomentResult } from '../contract/job-result.ts';
 import { CompactedRevision, expectRevision, type History, type Moment, momentMissing } from '../format/moment.ts';

@@ -2,6 +2,7 @@
 import * as Type from 'typebox';
 import { faultIn } from '../../api/check-schema.ts';
 import { type PlaceKind, placeOf, places, storeSpec } from '../../api/store.ts';
+import { isObject } from '../../base/is-object.ts';
 import { StoreError, type StoreSpec } from './store.ts';
 
 /** Where pods find the keys of encrypted archives. */
@@ -33,8 +34,7 @@ const namespaceName = Type.String({ description: 'Only archives of this namespac
 
 /** The API server has checked a spec as a resource; from outside it may be anything. */
 export function parseStoreSpec(value: unknown): StoreSpec {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw invalidSpecError('spec must be an object');
+  if (!isObject(value)) throw invalidSpecError('spec must be an object');
   const { namespace, ...spec } = plainSpec(value);
   const fault =
     faultIn(storeSpec, spec, 'spec') ??

@@ -1,4 +1,6 @@
 /** Finds out what a store holds by the names of its keys, without opening an archive. The memory for it does not grow with their number. */
+
+import { DAY_MS } from '../../base/time-units.ts';
 import { type ArchiveFacts, isKeyOfFacts, readFacts } from './archive-facts.ts';
 import { isKeyOfChanges } from './archive-key.ts';
 import { describeForeignObject } from './foreign-archives.ts';
@@ -100,7 +102,6 @@ export function heldAs(object: StoredObject): Held | undefined {
   };
 }
 
-const DAY_MS = 86_400_000;
 /** Raftsman is not older than this. */
 const first = Date.parse('2020-01-01T00:00:00Z');
 

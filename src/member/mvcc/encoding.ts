@@ -1,4 +1,6 @@
 /** The encoding of a change in a snapshot: a marker, then varints (unsigned LEB128, as in protobuf) and bytes. */
+
+import { varintSize, writeVarint } from '../../base/varint.ts';
 import type { Change } from './history.ts';
 import { noLease } from './types.ts';
 
@@ -9,12 +11,6 @@ export const sectionMarker = 3;
 export const trailerBytes = 13;
 /** The most bytes that a record takes beside its key and value. */
 export const recordOverhead = 1 + 7 * 10;
-
-export function varintSize(value: number): number {
-  let size = 1;
-  for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) size++;
-  return size;
-}
 
 /** Leases are signed 64-bit numbers in decimal; written as their two's complement. */
 function leaseBits(lease: string): bigint {
@@ -39,21 +35,6 @@ export function encodedSize(change: Change): number {
     varintSize(change.version);
   if (change.version === 0) return head;
   return head + varintSize(change.createRevision) + leaseSize(change.lease) + varintSize(change.size) + change.size;
-}
-
-export function writeVarint(bytes: Uint8Array, at: number, value: number): number {
-  let rest = value;
-  // Bit operations hold 32 bits only.
-  while (rest > 0x7fffffff) {
-    bytes[at++] = (rest % 128) | 128;
-    rest = Math.floor(rest / 128);
-  }
-  while (rest > 127) {
-    bytes[at++] = (rest & 127) | 128;
-    rest >>>= 7;
-  }
-  bytes[at++] = rest;
-  return at;
 }
 
 export function writeLease(bytes: Uint8Array, at: number, lease: string): number {

@@ -1,5 +1,7 @@
 /** Writes changes as etcd's database stores them: in its bucket `key`, a `mvccpb.KeyValue` under each revision. */
-import { leaseSize, varintSize, writeKey, writeLease, writeVarint } from './encoding.ts';
+
+import { varintSize, writeVarint } from '../../base/varint.ts';
+import { leaseSize, writeKey, writeLease } from './encoding.ts';
 import { type Change, changesOf, type HistoryView, survives } from './history.ts';
 import { SlabReader } from './slabs.ts';
 import { noLease, type RecordBucket } from './types.ts';

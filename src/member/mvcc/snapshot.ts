@@ -11,16 +11,8 @@
  *     trailer            13   marker, number of records, CRC-32C of everything before
  */
 import { crc32c } from '../../base/crc/crc32c.ts';
-import {
-  recordOverhead,
-  sectionMarker,
-  trailerBytes,
-  trailerMarker,
-  varintSize,
-  writeKey,
-  writeRecordHead,
-  writeVarint,
-} from './encoding.ts';
+import { varintSize, writeVarint } from '../../base/varint.ts';
+import { recordOverhead, sectionMarker, trailerBytes, trailerMarker, writeKey, writeRecordHead } from './encoding.ts';
 import { fillBucket } from './etcd-records.ts';
 import { changesOf, type History, type HistoryView } from './history.ts';
 import { SlabReader, type ValueSlabs } from './slabs.ts';

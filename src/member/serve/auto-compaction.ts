@@ -4,13 +4,13 @@
  */
 
 import type { Log } from '../../base/log.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 import { EtcdError } from '../../etcd/errors.ts';
 import { CompactionRequest } from '../../etcd/gen/rpc.ts';
 import type { AutoCompaction as Settings } from '../flags/node-options.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
 import type { KeyValues } from '../state/kv.ts';
 
-const hourMs = 3_600_000;
 /** Time between checks when revisions are counted. */
 const revisionEveryMs = 300_000;
 
@@ -37,7 +37,7 @@ class Periodic implements Retention {
 
   constructor(periodMs: number, now: number, revision: number) {
     this.#periodMs = periodMs;
-    this.everyMs = Math.min(periodMs, hourMs) / 10;
+    this.everyMs = Math.min(periodMs, HOUR_MS) / 10;
     this.#seen = [revision];
     this.#waitMs = periodMs;
     this.#last = now;
@@ -50,7 +50,7 @@ class Periodic implements Retention {
     const isDue = leads && now - this.#last >= this.#waitMs && oldest !== this.#compacted;
     if (!isDue) return undefined;
     // The first compaction waits for a whole period, later ones for an hour at most.
-    this.#waitMs = Math.min(this.#periodMs, hourMs);
+    this.#waitMs = Math.min(this.#periodMs, HOUR_MS);
     return oldest;
   }
 

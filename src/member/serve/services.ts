@@ -1,5 +1,6 @@
 /** All that a member serves to clients: the calls of the etcd protocol, and the work behind them. */
 
+import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { Route } from '../../etcd/routes.ts';
 import type { NodeOptions } from '../flags/node-options.ts';
@@ -10,7 +11,6 @@ import { callChecks, Guard } from './call-guard.ts';
 import { clusterRoutes } from './cluster-service.ts';
 import { HealthService } from './health-service.ts';
 import { keyRoutes } from './key-service.ts';
-import type { LeaseClock } from './lease/lease-clock.ts';
 import { LeaseService } from './lease/lease-service.ts';
 import { electionRoutes } from './locks/election-service.ts';
 import { LocalClient } from './locks/local-client.ts';
@@ -31,7 +31,7 @@ export interface ServiceParts extends Pick<MaintenanceServiceParts, 'measureVolu
   readonly options: Pick<NodeOptions, 'heartbeatMs' | 'electionMs' | 'leaseCheckpoints' | 'limits' | 'watchProgressMs'>;
   readonly requestTimeoutMs: number;
   /** Default: the machine's clock. */
-  readonly leaseClock?: LeaseClock | undefined;
+  readonly leaseClock?: Clock | undefined;
   readonly log: Log;
 }
 

@@ -3,6 +3,8 @@
  * That is so while it is still being prepared (`ready` resolves when that has ended), and while it is being sent to another follower (Raft
  * asks again with the next heartbeat's answer).
  */
+
+import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { OpenSnapshot } from '../storage/storage-types.ts';
 
@@ -12,22 +14,10 @@ import type { OpenSnapshot } from '../storage/storage-types.ts';
  */
 export const clearUnusedAfterMs = 5000;
 
-/** Time, which tests control (ES-23). */
-export interface Clock {
-  /** Runs `action` once after `ms` milliseconds, unless the returned function is called before. */
-  after(ms: number, action: () => void): () => void;
-}
-
-export const realClock: Clock = {
-  after: (ms, action) => {
-    const timer = setTimeout(action, ms).unref();
-    return () => clearTimeout(timer);
-  },
-};
-
 export interface SnapshotOutboxOptions {
   /** Opens a verified snapshot that reaches this index, and takes a new one if there is none. */
   readonly prepare: (atLeast: number) => Promise<OpenSnapshot>;
+  /** Time, which tests control (ES-23). */
   readonly clock: Clock;
   readonly log: Log;
 }

@@ -3,6 +3,8 @@
  * it is stored durably, or not at all. If a connection breaks, what has come is kept for a while, and the next stream of the same snapshot
  * goes on there.
  */
+
+import { type Clock, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { ChannelEndedError, FrameInbox } from '../peers/frame-inbox.ts';
 import { OnceLog } from '../peers/once-log.ts';
@@ -17,7 +19,6 @@ import {
 } from '../peers/snapshot-header.ts';
 import type { MemberId, SnapshotMessage } from '../raft/types.ts';
 import type { SnapshotSink, StoredSnapshotMeta } from '../storage/storage-types.ts';
-import { type Clock, realClock } from './snapshot-outbox.ts';
 
 /** How long the beginning of a broken stream is kept, in milliseconds. */
 export const keepSpoolMs = 60_000;
@@ -176,7 +177,7 @@ export class SnapshotReceiver {
       return;
     }
     this.#kept = spool;
-    this.#forget = (this.#options.clock ?? realClock).after(keepSpoolMs, () => void this.#drop());
+    this.#forget = (this.#options.clock ?? systemClock).after(keepSpoolMs, () => void this.#drop());
   }
 
   async #drop(): Promise<void> {

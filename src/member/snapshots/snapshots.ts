@@ -3,6 +3,7 @@
  * driver passes Raft's commands here. Their results go back as events.
  */
 
+import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { Channel } from '../peers/peer-channel.ts';
 import type { TransferCounters } from '../peers/snapshot-header.ts';
@@ -21,7 +22,7 @@ import type { FolderSnapshotStore } from '../storage/snapshots.ts';
 import { StorageError } from '../storage/storage-errors.ts';
 import type { OpenSnapshot } from '../storage/storage-types.ts';
 import type { Wal } from '../storage/wal.ts';
-import { realClock, SnapshotOutbox } from './snapshot-outbox.ts';
+import { SnapshotOutbox } from './snapshot-outbox.ts';
 import { SnapshotReceiver, type Verdict } from './snapshot-receiver.ts';
 import { pause, sendSnapshot } from './snapshot-sender.ts';
 import { Snapshotter } from './snapshotter.ts';
@@ -111,7 +112,7 @@ export class Snapshots {
         return this.compact(Math.min(meta.index, raft.status().firstIndex - 1));
       },
     });
-    this.#outbox = new SnapshotOutbox({ prepare: (atLeast) => this.#prepare(atLeast), clock: realClock, log });
+    this.#outbox = new SnapshotOutbox({ prepare: (atLeast) => this.#prepare(atLeast), clock: systemClock, log });
     this.#receiver = new SnapshotReceiver({
       self,
       store,

@@ -2,6 +2,8 @@
  * Checks what other members propose. An entry that cannot be applied stops every member that has it, and stops it again at each start. So
  * it must never get into the log.
  */
+
+import { isObject } from '../../base/is-object.ts';
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -85,8 +87,7 @@ function isSound({ kind, payload }: KvEntry): boolean {
 
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
 
-const isLeft = (value: unknown): boolean =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && Object.values(value).every(isCount);
+const isLeft = (value: unknown): boolean => isObject(value) && Object.values(value).every(isCount);
 
 const fieldsOf = (payload: Uint8Array): Readonly<Record<string, unknown>> =>
   JSON.parse(Buffer.from(payload).toString()) as Record<string, unknown>;

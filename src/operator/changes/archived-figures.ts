@@ -1,7 +1,8 @@
 /** Finds how far the changes of a cluster are archived: from the reports of pods, or from what was known before. Pure. */
 import { type ChangesStatus, MOST_GAPS } from '../../api/changes.ts';
-import { timestamp, upTo } from '../../api/conditions.ts';
+import { upTo } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
+import { timestamp } from '../../api/timestamp.ts';
 import { parseFolder } from '../../archives/changes/change-keys.ts';
 import type { ClusterReport } from '../../archives/contract/follow-report.ts';
 import { timeOf } from '../../archives/stores/parse-answers.ts';

@@ -1,7 +1,8 @@
 /** Decides when `status.changes` and the condition ChangesArchived of a policy are written, and with which events. Pure. */
 import { CHANGES_ARCHIVED, type ChangesStatus, describeRisk, STATUS_EVERY_SECONDS } from '../../api/changes.ts';
-import { findCondition, setCondition, timestamp } from '../../api/conditions.ts';
+import { findCondition, setCondition } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/policy.ts';
+import { timestamp } from '../../api/timestamp.ts';
 import { changesPrefix } from '../../archives/changes/change-keys.ts';
 import type { EventInput } from '../../kube/contract.ts';
 import type { Live } from '../../kube/objects.ts';

@@ -1,7 +1,8 @@
 /** Sums up how far the changes of all clusters are archived, for a policy that selects them. Pure. */
 import { CHANGES_ARCHIVED, type ChangesStatus, describeRisk, STATUS_EVERY_SECONDS } from '../../api/changes.ts';
-import { findCondition, setCondition, timestamp } from '../../api/conditions.ts';
+import { findCondition, setCondition } from '../../api/conditions.ts';
 import type { FleetPolicy, RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/policy.ts';
+import { timestamp } from '../../api/timestamp.ts';
 import { counted } from '../resources/units.ts';
 import type { Verdict } from './wanted-changes.ts';
 

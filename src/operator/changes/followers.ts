@@ -1,5 +1,6 @@
 /** The Jobs of a store with what their pods report, and which of these Jobs are still needed. Pure. */
 import type { ClusterReport } from '../../archives/contract/follow-report.ts';
+import { backoffMs } from '../../base/backoff.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { controllerOf, type Live, type Manifest } from '../../kube/objects.ts';
 import { readJob, runningPods } from '../resources/job-state.ts';
@@ -60,7 +61,7 @@ export function needsNewCredentials(
     ...(report.code === DENIED ? [storeName] : []),
     ...(report.copies ?? []).flatMap(({ store, code }) => (code === DENIED && copies[store - 1]) || []),
   ]);
-  const pauseMs = Math.min(MOST_MS, FIRST_RENEWAL_MS * 2 ** readAttempt(job));
+  const pauseMs = backoffMs(FIRST_RENEWAL_MS, MOST_MS, readAttempt(job));
   return refusing.flatMap((name) => stores.get(name) ?? []).some(isUsable) && isOlder(job, pauseMs, now);
 }
 

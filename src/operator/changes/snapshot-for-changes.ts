@@ -1,10 +1,11 @@
 /** Decides when a policy takes a snapshot outside of its schedule, because its archived changes need one. Pure. */
 import { CHANGES_ARCHIVED } from '../../api/changes.ts';
-import { findCondition, isTrue, timestamp } from '../../api/conditions.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { timestamp } from '../../api/timestamp.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
 
-const MINUTE_MS = 60_000;
 const [LEAST_PAUSE_MS, MOST_PAUSE_MS] = [MINUTE_MS, 60 * MINUTE_MS];
 /** The pod finds a new archive in the store within this time. */
 const NOTICED_MS = 3 * MINUTE_MS;

@@ -2,8 +2,10 @@
 
 import { isExternal } from '../../api/cluster.ts';
 import type { RaftCompactionStatus } from '../../api/compaction.ts';
-import { timestamp, upTo } from '../../api/conditions.ts';
+import { upTo } from '../../api/conditions.ts';
 import { raftCompaction } from '../../api/kinds.ts';
+import { timestamp } from '../../api/timestamp.ts';
+import type { Clock } from '../../base/clock.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { whoIsRefused } from '../../engines/missing-rights.ts';
 import type { EventInput } from '../../kube/contract.ts';
@@ -14,7 +16,6 @@ import { writeLock } from '../resources/lock.ts';
 import { writeRecord } from '../resources/outcome.ts';
 import { inUnits } from '../resources/units.ts';
 import { carryOut } from '../runtime/carry-out.ts';
-import type { Clock } from '../runtime/clock.ts';
 import { note } from '../runtime/event-words.ts';
 import type { ReconcileContext } from '../runtime/runtime-types.ts';
 import type { RunMemory } from './compaction-memory.ts';

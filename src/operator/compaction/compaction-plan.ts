@@ -2,7 +2,8 @@
 
 import { type AnyCluster, hibernates, isExternal, type Operation, productOf, quotaOf } from '../../api/cluster.ts';
 import type { CompactedMember, RaftCompaction, RaftCompactionStatus } from '../../api/compaction.ts';
-import { findCondition, timestamp, upTo } from '../../api/conditions.ts';
+import { findCondition, upTo } from '../../api/conditions.ts';
+import { timestamp } from '../../api/timestamp.ts';
 import type { EventInput } from '../../kube/contract.ts';
 import type { Live } from '../../kube/objects.ts';
 import type { LockAction } from '../resources/lock.ts';

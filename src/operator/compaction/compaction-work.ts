@@ -6,7 +6,7 @@ import {
   type RaftCompactionSpec,
   type RaftCompactionStatus,
 } from '../../api/compaction.ts';
-import { timestamp } from '../../api/conditions.ts';
+import { timestamp } from '../../api/timestamp.ts';
 import { type Alarm, type Member, type MemberStatus, NEAR_ENTRIES, quorumOf } from '../../engines/engine.ts';
 import { counted, inUnits } from '../resources/units.ts';
 import { currentBefore, type Samples } from './revision-history.ts';

@@ -1,9 +1,9 @@
 /** Observes the space of clusters for policies with `nearQuota`. It reads the members' last answers, and makes no request. */
 import type { RaftCompactionPolicy } from '../../api/compaction.ts';
+import { pause } from '../../base/clock.ts';
 import { type Key, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
 import { anyCluster, type Dependencies, type Views } from '../resources/dependencies.ts';
 import { findFullest } from '../resources/space.ts';
-import { pause } from '../runtime/clock.ts';
 import { listArchiving } from './compaction-observe.ts';
 import { describePressure, LOOK_EVERY_MS, type SpaceObserved } from './near-quota-plan.ts';
 import type { RevisionMemory } from './revision-history.ts';

@@ -8,7 +8,9 @@ import {
   type RaftCompactionPolicyStatus,
   type RaftCompactionSpec,
 } from '../../api/compaction.ts';
-import { findCondition, isTrue, timestamp } from '../../api/conditions.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import { timestamp } from '../../api/timestamp.ts';
+import { backoffMs } from '../../base/backoff.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
 import { profileOf } from '../../engines/register.ts';
 import type { Live } from '../../kube/objects.ts';
@@ -117,10 +119,7 @@ export function planNearQuota(policy: RaftCompactionPolicy, observed: SpaceObser
   ];
   const hasSucceeded = tried !== undefined && successes.some((time = '') => time >= tried.lastRunTime);
   if (tried?.situation === next.situation && !(hasSucceeded && hasGrown(policy, cluster, fullest, last))) {
-    const pauseMs = Math.min(
-      FIRST_PAUSE_MS * 2 ** (tried.runs - 1),
-      isFull(answers) ? MAX_PAUSE_WHEN_FULL_MS : MAX_PAUSE_MS,
-    );
+    const pauseMs = backoffMs(FIRST_PAUSE_MS, isFull(answers) ? MAX_PAUSE_WHEN_FULL_MS : MAX_PAUSE_MS, tried.runs - 1);
     const isFutile = hasSucceeded && tried.removable === next.removable;
     if (isFutile || msSince(tried.lastRunTime, now) < pauseMs)
       return { ...waiting, trouble: hasSucceeded ? explainPressure(policy, observed, fullest, now) : undefined };

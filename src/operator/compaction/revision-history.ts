@@ -4,7 +4,7 @@
  */
 import type { AnyCluster } from '../../api/cluster.ts';
 import type { RaftCompactionStatus, RevisionSample } from '../../api/compaction.ts';
-import { timestamp } from '../../api/conditions.ts';
+import { timestamp } from '../../api/timestamp.ts';
 import { type RevisionTimes, thinTimes } from '../../base/revision-times.ts';
 import type { Live } from '../../kube/objects.ts';
 import type { RevisionRecord } from '../resources/revision-record.ts';

@@ -4,6 +4,7 @@
  * that nothing has changed in between.
  */
 import type { AnyCluster } from '../../api/cluster.ts';
+import { pause } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
 import { namespaceEnds } from '../../kube/errors.ts';
@@ -12,7 +13,6 @@ import { type Key, keyOf, type Live } from '../../kube/objects.ts';
 import { allClusters, type Dependencies } from '../resources/dependencies.ts';
 import { isLasting } from '../resources/labels.ts';
 import { decodeRecord, encodeRecord, isRecordOf, recordRefOf } from '../resources/revision-record.ts';
-import { pause } from '../runtime/clock.ts';
 import { RevisionMemory } from './revision-history.ts';
 
 export interface SampleSource {

@@ -1,6 +1,5 @@
 /** How long a state may last before it needs a person. Pure. */
-
-const MINUTE_MS = 60_000;
+import { MINUTE_MS } from '../../base/time-units.ts';
 
 export const limitsMs = {
   /** Objects that are applied together come in any order, and a new pod waits a moment for its volume. */

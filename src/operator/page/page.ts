@@ -4,6 +4,7 @@
  */
 
 import type { FastifyPluginAsync } from 'fastify';
+import { type Clock, pause } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { largest, type MemberStatus, mostLag } from '../../engines/engine.ts';
 import type { Connection } from '../../kube/contract.ts';
@@ -12,7 +13,6 @@ import { type Key, keyOf } from '../../kube/objects.ts';
 import type { Sample } from '../overview/page-answers.ts';
 import type { Archived } from '../resources/archived-changes.ts';
 import { allClusters, anyCluster, type Views } from '../resources/dependencies.ts';
-import { type Clock, pause } from '../runtime/clock.ts';
 import type { Manager } from '../runtime/runtime-types.ts';
 import { RecentSamples, SAMPLE_MS } from './recent-samples.ts';
 import { pageRoutes } from './routes.ts';

@@ -3,11 +3,11 @@
  * and cannot show more than kubectl would.
  */
 import { createHash } from 'node:crypto';
+import type { Clock } from '../../base/clock.ts';
 import { createClient } from '../../kube/client.ts';
 import type { Connection, KubeClient } from '../../kube/contract.ts';
 import { type Event, events } from '../../kube/kinds.ts';
 import { apiVersionOf, type KubeObject, type Live, type ResourceType } from '../../kube/objects.ts';
-import type { Clock } from '../runtime/clock.ts';
 
 /** A right that is taken away, or a token that expires, counts for this long. */
 const REMEMBERED_MS = 60_000;

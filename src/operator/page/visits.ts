@@ -2,6 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { unescape as decode } from 'node:querystring';
 import { raftCluster } from '../../api/kinds.ts';
+import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
 import type { Connection } from '../../kube/contract.ts';
@@ -10,7 +11,6 @@ import { type Answer, CONTEXT_HEADER, type History, type Sample, TOKEN_HEADER } 
 import { type Named, states } from '../overview/shown.ts';
 import type { Archived } from '../resources/archived-changes.ts';
 import { anyCluster, type Views } from '../resources/dependencies.ts';
-import type { Clock } from '../runtime/clock.ts';
 import { HttpError } from './http-error.ts';
 import { Lists } from './lists.ts';
 import { samplesFrom } from './prometheus.ts';

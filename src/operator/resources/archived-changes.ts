@@ -1,8 +1,8 @@
 /** How far the changes of every cluster are archived, by the last reports of the pods. It is newer than the status of policies. */
 import type { ChangesStatus } from '../../api/changes.ts';
 import type { ClusterReport } from '../../archives/contract/follow-report.ts';
+import type { Clock } from '../../base/clock.ts';
 import type { Key } from '../../kube/objects.ts';
-import type { Clock } from '../runtime/clock.ts';
 
 /** The changes of one cluster in one store. Without a report, the figures are those of the policy's status. */
 export interface Archived

@@ -1,8 +1,9 @@
 /** What a RaftCluster's status says of its snapshots, and of the policies that take them. Pure. */
 import type { AnyCluster, RaftClusterStatus } from '../../api/cluster.ts';
-import { findCondition, isTrue, type Observation, timestamp } from '../../api/conditions.ts';
+import { findCondition, isTrue, type Observation } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { timestamp } from '../../api/timestamp.ts';
 import { givenUpBy, restoresOf } from '../../base/given-up.ts';
 import type { Live } from '../../kube/objects.ts';
 import { latestDue, nextAfter, readSchedule, ScheduleError } from '../schedule/index.ts';

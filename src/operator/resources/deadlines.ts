@@ -5,8 +5,7 @@
 
 import type { RecoveryStep } from '../../api/recovery.ts';
 import type { Replacement } from '../../api/restore.ts';
-
-const MINUTE_MS = 60_000;
+import { MINUTE_MS } from '../../base/time-units.ts';
 
 interface Row {
   readonly deadlineMs: number;

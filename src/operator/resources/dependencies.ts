@@ -31,6 +31,7 @@ import type { RaftSnapshotStore } from '../../api/store.ts';
 import { describeUnknownFields, known } from '../../api/unknown-fields.ts';
 import type { OpenOptions } from '../../archives/stores/open-store.ts';
 import type { Store as ArchiveStore, Environment, StoreSpec } from '../../archives/stores/store.ts';
+import type { Clock } from '../../base/clock.ts';
 import type { Engine } from '../../engines/engine.ts';
 import type { Applier } from '../../kube/apply.ts';
 import type { EventRecorder, KubeClient } from '../../kube/contract.ts';
@@ -52,7 +53,6 @@ import {
   statefulSets,
 } from '../../kube/kinds.ts';
 import { type Key, type KubeObject, keyOf, type Live, type Manifest, type ResourceType } from '../../kube/objects.ts';
-import type { Clock } from '../runtime/clock.ts';
 import { Latest } from '../runtime/latest.ts';
 import { partOf } from '../runtime/part.ts';
 import type { Manager, Store } from '../runtime/runtime-types.ts';

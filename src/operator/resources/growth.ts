@@ -1,5 +1,5 @@
 /** Predicts when a cluster is full, from the sizes that its members report anyway. A new operator starts over. */
-import { timestamp } from '../../api/conditions.ts';
+import { timestamp } from '../../api/timestamp.ts';
 import type { MemberSpace } from './space.ts';
 
 /** kube-apiserver compacts this often. The peaks of such periods show the trend without that rise and fall. */

@@ -6,10 +6,12 @@
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { KeptAside, PastRestore } from '../../api/cluster-status.ts';
 import { mostPastRestores } from '../../api/cluster-status.ts';
-import { isTrue, timestamp } from '../../api/conditions.ts';
+import { isTrue } from '../../api/conditions.ts';
 import { raftRecovery, raftRestore } from '../../api/kinds.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
 import type { RaftRestore } from '../../api/restore.ts';
+import { timestamp } from '../../api/timestamp.ts';
+import { HOUR_MS } from '../../base/time-units.ts';
 import type { ClusterConfig } from '../../engines/profile.ts';
 import type { Live } from '../../kube/objects.ts';
 import { keyOf } from '../../kube/objects.ts';
@@ -40,8 +42,6 @@ export interface Remembered extends Replacers {
   /** What the members were told so far. It counts for data that no record speaks of, as after an update from version 0.3. */
   readonly configured: Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'>;
 }
-
-const HOUR_MS = 3_600_000;
 
 /** Until when the members keep the data that this restore has replaced, if it ends at `endedAt`. */
 export const undoTime = ({ spec }: RaftRestore, endedAt: Date): string =>

@@ -1,9 +1,9 @@
 /** The one lock of a cluster, `status.operation`. Only this file decides who holds it, and writes it for other holders than the cluster. */
 
 import type { AnyCluster, Operation } from '../../api/cluster.ts';
-import { timestamp } from '../../api/conditions.ts';
 import { raftCompaction, raftRecovery, raftRestore } from '../../api/kinds.ts';
 import { isPutBack, type RaftRestore, type Replacement } from '../../api/restore.ts';
+import { timestamp } from '../../api/timestamp.ts';
 import { type KubeObject, keyOf, type Live } from '../../kube/objects.ts';
 import { OWN_DEADLINE_MS } from './deadlines.ts';
 import type { Dependencies, Views } from './dependencies.ts';

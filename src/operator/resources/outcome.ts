@@ -7,11 +7,12 @@ import { Check } from 'typebox/schema';
 import { type Condition, findCondition, setRun } from '../../api/conditions.ts';
 import { kinds } from '../../api/kinds.ts';
 import type { RunStatus } from '../../api/scheduled.ts';
+import { isObject } from '../../base/is-object.ts';
 import type { KubeClient } from '../../kube/contract.ts';
 import { ApiError } from '../../kube/errors.ts';
 import { type KubeObject, keyOf, type Live, type ResourceType, refOf } from '../../kube/objects.ts';
 import type { Latest } from '../runtime/latest.ts';
-import { isRecord, same } from '../runtime/manifests.ts';
+import { same } from '../runtime/manifests.ts';
 import { writeStatus } from '../runtime/writes.ts';
 import { POLICY, SCHEDULED_AT } from './labels.ts';
 
@@ -201,11 +202,11 @@ function readOutcome({ kind, metadata }: OnceRecord): Outcome | undefined {
   } catch {
     return undefined;
   }
-  if (!isRecord(value)) return undefined;
+  if (!isObject(value)) return undefined;
   const { kind: itsKind, name, about, status } = value;
   const definition = kinds.find((one) => one.kind === kind);
-  if (itsKind !== kind || typeof name !== 'string' || !isRecord(about) || !definition) return undefined;
-  if (!isRecord(status) || !Check(definition.status, status)) return undefined;
+  if (itsKind !== kind || typeof name !== 'string' || !isObject(about) || !definition) return undefined;
+  if (!isObject(status) || !Check(definition.status, status)) return undefined;
   const run = status as RunStatus;
   if (run.completionTime === undefined || !findCondition(run.conditions, 'Complete')) return undefined;
   return { order: { kind, name, about }, status: run };

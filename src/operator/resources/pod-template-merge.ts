@@ -6,8 +6,8 @@ import type { NewClusterSpec } from '../../api/cluster.ts';
 import type { PodTemplate } from '../../api/pod.ts';
 import type { RaftSnapshotStoreSpec } from '../../api/store.ts';
 import { secretOf } from '../../archives/stores/store-secret.ts';
+import { isObject } from '../../base/is-object.ts';
 import { quantity } from '../../kube/quantity.ts';
-import { isRecord } from '../runtime/manifests.ts';
 import type { PodSettings } from './restricted.ts';
 import { accessOf } from './store-access.ts';
 
@@ -23,7 +23,7 @@ export function mergePodTemplates(...templates: readonly (PodTemplate | undefine
 
 function join(under: unknown, over: unknown): unknown {
   if (over === undefined) return under;
-  if (!isRecord(under) || !isRecord(over)) return over;
+  if (!isObject(under) || !isObject(over)) return over;
   const fields = { ...under };
   for (const [name, value] of Object.entries(over)) fields[name] = join(under[name], value);
   return fields;

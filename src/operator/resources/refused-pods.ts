@@ -2,9 +2,10 @@
  * Why Kubernetes does not create a pod that should exist: a quota, an admission policy, a missing service account. Only
  * events of the StatefulSet or Job say it. They are read only while a pod is missing.
  */
+
+import { pause } from '../../base/clock.ts';
 import { type Event, events, type Job, type Pod, type StatefulSet } from '../../kube/kinds.ts';
 import { controllerOf, type Key, type KubeObject, type Live } from '../../kube/objects.ts';
-import { pause } from '../runtime/clock.ts';
 import { inShort } from '../runtime/event-words.ts';
 import { Polls } from '../runtime/polls.ts';
 import type { Dependencies } from './dependencies.ts';

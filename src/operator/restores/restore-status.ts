@@ -1,7 +1,7 @@
 /** The status of a restore while it runs, waits and ends, and the event that goes with it. Pure. */
 
 import { productOf } from '../../api/cluster.ts';
-import { findCondition, type Observation, setCondition, setRun, timestamp } from '../../api/conditions.ts';
+import { findCondition, type Observation, setCondition, setRun } from '../../api/conditions.ts';
 import type { PutBack } from '../../api/put-back.ts';
 import {
   baseKeyOf,
@@ -10,6 +10,7 @@ import {
   type Replacement,
   type Sending,
 } from '../../api/restore.ts';
+import { timestamp } from '../../api/timestamp.ts';
 import type { Live } from '../../kube/objects.ts';
 import { expiries } from '../resources/job-state.ts';
 import { describePart } from '../resources/restored-part.ts';

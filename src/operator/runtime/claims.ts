@@ -1,9 +1,9 @@
+import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../kube/contract.ts';
 import { type Lease, leases } from '../../kube/kinds.ts';
 import type { Live } from '../../kube/objects.ts';
 import { createReflector } from '../../kube/reflector.ts';
-import type { Clock } from './clock.ts';
 
 export interface ClaimsOptions {
   readonly client: KubeClient;

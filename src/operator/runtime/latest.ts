@@ -2,8 +2,9 @@
  * Remembers the operator's own writes until the watch shows them. A cache lags behind these by a moment. A reconcile in that moment would
  * decide by old state: write the same status again, or record the same event twice.
  */
+
+import type { Clock } from '../../base/clock.ts';
 import { compareVersions, type Key, type KubeObject, keyOf, type Live } from '../../kube/objects.ts';
-import type { Clock } from './clock.ts';
 import type { Cache } from './runtime-types.ts';
 
 /** If the watch has not shown a write after this long, it never will: the object is gone again. */

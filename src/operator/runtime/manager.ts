@@ -1,11 +1,11 @@
 import type { FastifyPluginAsync } from 'fastify';
+import { pause, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeClient, Selection } from '../../kube/contract.ts';
 import { createElection, type Election } from '../../kube/leader-election.ts';
 import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import { createReflector, type Reflector } from '../../kube/reflector.ts';
 import { createCache, type FilledCache, severalIn } from './cache.ts';
-import { pause, systemClock } from './clock.ts';
 import { type Controller, createController } from './controller.ts';
 import { createMetrics } from './metrics.ts';
 import type { CacheOptions, ControllerDefinition, LeaderOptions, Manager, Runnable } from './runtime-types.ts';

@@ -2,8 +2,9 @@
  * Polls what no watch reports: members and running Jobs. Polls run beside the reconciles, a bounded number at a time and each for a bounded
  * time, so that one that hangs delays no other. A reconcile reads the last answers.
  */
+
+import type { Clock } from '../../base/clock.ts';
 import type { Key } from '../../kube/objects.ts';
-import type { Clock } from './clock.ts';
 import { same } from './manifests.ts';
 
 /**

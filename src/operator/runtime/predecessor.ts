@@ -1,8 +1,8 @@
+import { type Clock, pause } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../kube/contract.ts';
 import { leases } from '../../kube/kinds.ts';
 import type { ObjectRef } from '../../kube/objects.ts';
-import { type Clock, pause } from './clock.ts';
 
 export interface PredecessorOptions {
   readonly client: KubeClient;

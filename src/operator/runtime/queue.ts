@@ -1,5 +1,5 @@
+import { type Clock, systemClock } from '../../base/clock.ts';
 import type { Key } from '../../kube/objects.ts';
-import { type Clock, systemClock } from './clock.ts';
 import { exponential, type RateLimiter } from './rate-limiter.ts';
 
 /**

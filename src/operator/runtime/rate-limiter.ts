@@ -1,3 +1,4 @@
+import { backoffMs } from '../../base/backoff.ts';
 import type { Key } from '../../kube/objects.ts';
 
 /** How long a failing key waits before it is tried again. */
@@ -16,7 +17,7 @@ export function exponential(firstMs = 5, mostMs = 1_000_000): RateLimiter {
     next(key) {
       const times = failed.get(key) ?? 0;
       failed.set(key, times + 1);
-      return Math.min(mostMs, firstMs * 2 ** Math.min(times, 1000));
+      return backoffMs(firstMs, mostMs, times);
     },
     forget: (key) => void failed.delete(key),
     failures: (key) => failed.get(key) ?? 0,

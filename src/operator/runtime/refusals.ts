@@ -1,7 +1,8 @@
 /** Refusals of the API server: how they are recognized, remembered and tried again. */
+
+import { type Clock, systemClock } from '../../base/clock.ts';
 import { ApiError } from '../../kube/errors.ts';
 import type { Key } from '../../kube/objects.ts';
-import { type Clock, systemClock } from './clock.ts';
 import { messageOf } from './event-words.ts';
 import { MOST_REFUSED_MS, REQUEUE_NOW, retryDelay } from './retry.ts';
 import type { ReconcileResult } from './runtime-types.ts';

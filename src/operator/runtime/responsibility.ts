@@ -8,12 +8,12 @@
  */
 
 import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../api/operator-leases.ts';
+import { type Clock, pause } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../kube/contract.ts';
 import { ApiError, isAlreadyExists } from '../../kube/errors.ts';
 import { leases } from '../../kube/kinds.ts';
 import { createClaims } from './claims.ts';
-import { type Clock, pause } from './clock.ts';
 import { createTenure, type Tenure } from './tenure.ts';
 
 export interface Patience {

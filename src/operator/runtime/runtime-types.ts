@@ -1,9 +1,9 @@
 import type { Registry } from 'prom-client';
+import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { Selection } from '../../kube/contract.ts';
 import type { ElectionOptions } from '../../kube/leader-election.ts';
 import type { Key, KubeObject, Live, ResourceType } from '../../kube/objects.ts';
-import type { Clock } from './clock.ts';
 
 /** A read-only view of a cached kind. Objects are shared: never change one. */
 export interface Store<T extends KubeObject> {

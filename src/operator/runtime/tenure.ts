@@ -1,8 +1,8 @@
+import { type Clock, pause } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { KubeClient } from '../../kube/contract.ts';
 import { createElection, type ElectionOptions } from '../../kube/leader-election.ts';
 import type { ObjectRef } from '../../kube/objects.ts';
-import { type Clock, pause } from './clock.ts';
 
 export interface TenureOptions
   extends Required<Pick<ElectionOptions, 'leaseDurationMs' | 'renewDeadlineMs' | 'retryPeriodMs' | 'lookPeriodMs'>> {

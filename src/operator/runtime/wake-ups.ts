@@ -1,6 +1,7 @@
 /** One timer for each key. Unlike a requeue it can be put off or cancelled, so a time that no longer matters causes no reconcile. */
+
+import type { Clock } from '../../base/clock.ts';
 import type { Key } from '../../kube/objects.ts';
-import type { Clock } from './clock.ts';
 
 export class WakeUps {
   readonly #clock: Clock;

@@ -1,13 +1,13 @@
 /** The operator's clock. Timers count only the time in which the machine runs, so schedules also need the wall clock. */
 import { schedule } from 'node-cron';
-import { type Clock, systemClock } from '../../kube/clock.ts';
+import { type Clock, systemClock } from '../../base/clock.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
 
 export interface WallClock extends Clock {
   /** Calls `tick` each minute, until the returned function is called. A clock that is never set needs none. */
   everyMinute?(tick: () => void): () => void;
 }
 
-const MINUTE_MS = 60_000;
 /** How long before each minute the clock is checked. */
 const CHECK_AHEAD_MS = 100;
 const MAX_DRIFT_MS = 1_000;

@@ -1,7 +1,8 @@
 /** Which snapshots are deleted, now and next. Pure. */
+
+import { DAY_MS } from '../../base/time-units.ts';
 import { goesOf, judge, type Kept, type Retention } from './retention.ts';
 
-const DAY_MS = 86_400_000;
 /** How many future moments are considered. If a policy still keeps all snapshots after these, it deletes none for a long time. */
 const MOST_MOMENTS = 64;
 

@@ -3,11 +3,10 @@
  * when clocks change runs when the change is over. A time that clocks show twice runs the first time. A schedule for every
  * hour of the day means a rhythm instead, and keeps it through the change.
  */
+
+import { DAY_SECONDS, HOUR_SECONDS, MINUTE_SECONDS } from '../../base/time-units.ts';
 import type { Schedule } from './cron.ts';
 
-const minute = 60;
-const hour = 3600;
-const day = 24 * hour;
 const second = 1000;
 
 /** How many years ahead to look. Every date that comes at all is nearer, except 29 February around 2100. */
@@ -22,17 +21,17 @@ function isDueOn({ months, daysOfMonth, daysOfWeek, bothDays }: Schedule, date: 
 
 /** The first due time of a day that is not before `from`, both in seconds since midnight. */
 function nextOfDay({ hours, minutes }: Schedule, from: number): number | undefined {
-  for (let at = Math.ceil(from / minute) * minute; at < day; ) {
-    if (!hours.has(Math.floor(at / hour))) at += hour - (at % hour);
-    else if (minutes.has((at % hour) / minute)) return at;
-    else at += minute;
+  for (let at = Math.ceil(from / MINUTE_SECONDS) * MINUTE_SECONDS; at < DAY_SECONDS; ) {
+    if (!hours.has(Math.floor(at / HOUR_SECONDS))) at += HOUR_SECONDS - (at % HOUR_SECONDS);
+    else if (minutes.has((at % HOUR_SECONDS) / MINUTE_SECONDS)) return at;
+    else at += MINUTE_SECONDS;
   }
   return undefined;
 }
 
 /** The first due wall time that is not before `from`, and before `until`. */
 function nextWall(schedule: Schedule, from: number, until: number): number | undefined {
-  for (let midnight = from - (from % day); midnight < until; midnight += day) {
+  for (let midnight = from - (from % DAY_SECONDS); midnight < until; midnight += DAY_SECONDS) {
     if (!isDueOn(schedule, new Date(midnight * second))) continue;
     const time = nextOfDay(schedule, Math.max(0, from - midnight));
     if (time !== undefined) return midnight + time;
@@ -45,18 +44,18 @@ export function nextAfter(schedule: Schedule, after: Date): Date | undefined {
   const { zone, hours } = schedule;
   const keepsRhythm = hours.size === 24;
   const since = Math.floor(after.getTime() / second);
-  const last = since + yearsAhead * 366 * day;
+  const last = since + yearsAhead * 366 * DAY_SECONDS;
   let period = zone.periodAt(since);
   for (let instant = since + 1; instant < last; instant = period.from) {
     const { from, until, offset } = period;
     // Times that clocks showed before they were set back have already run.
     const shown = keepsRhythm || !Number.isFinite(from) ? 0 : from + zone.periodAt(from - 1).offset;
-    const wall = nextWall(schedule, Math.max(instant + offset, shown), last + day);
+    const wall = nextWall(schedule, Math.max(instant + offset, shown), last + DAY_SECONDS);
     if (wall === undefined) return undefined;
     if (wall < until + offset) return new Date((wall - offset) * second);
     period = zone.periodAt(until);
     // A rhythm is not disturbed if clocks skip whole hours. It is if they skip half an hour.
-    const disturbed = !keepsRhythm || (period.offset - offset) % hour !== 0;
+    const disturbed = !keepsRhythm || (period.offset - offset) % HOUR_SECONDS !== 0;
     if (wall < until + period.offset && disturbed) return new Date(until * second);
   }
   return undefined;
@@ -76,7 +75,7 @@ export function latestDue(schedule: Schedule, after: Date, now: Date): Date | un
   // Something is due in (low, now] and nothing in (high, now]; due times are whole minutes, so one minute decides.
   let low = after.getTime();
   let high = now.getTime();
-  while (high - low > minute * second) {
+  while (high - low > MINUTE_SECONDS * second) {
     const middle = low + Math.floor((high - low) / 2);
     const due = dueWithin(middle);
     if (due === undefined) high = middle;

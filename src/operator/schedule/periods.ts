@@ -1,11 +1,11 @@
 /** Hours, days, weeks, months and years as the clocks and calendars of a zone show them. */
+
+import { DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
 import type { Zone } from './zone.ts';
 
 export const periodRules = ['hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
 export type PeriodRule = (typeof periodRules)[number];
 
-const hour = 3600;
-const day = 24 * hour;
 /** 1970 began on a Thursday; weeks begin on Monday. */
 const thursday = 3;
 
@@ -16,11 +16,11 @@ export function startOf(rule: PeriodRule, instant: Date, zone: Zone): number {
   switch (rule) {
     case 'hourly':
       // As an instant: an hour that clocks show twice is two hours.
-      return seconds - (((wall % hour) + hour) % hour);
+      return seconds - (((wall % HOUR_SECONDS) + HOUR_SECONDS) % HOUR_SECONDS);
     case 'daily':
-      return Math.floor(wall / day);
+      return Math.floor(wall / DAY_SECONDS);
     case 'weekly':
-      return Math.floor((Math.floor(wall / day) + thursday) / 7);
+      return Math.floor((Math.floor(wall / DAY_SECONDS) + thursday) / 7);
     case 'monthly': {
       const date = new Date(wall * 1000);
       return date.getUTCFullYear() * 12 + date.getUTCMonth();

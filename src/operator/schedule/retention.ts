@@ -1,4 +1,6 @@
 /** Which snapshots are kept, for which reasons, and which have expired. Pure: the clock is an argument. */
+
+import { DAY_MS } from '../../base/time-units.ts';
 import { isAhead } from './ahead.ts';
 import { type PeriodRule, periodRules, startOf } from './periods.ts';
 import type { Zone } from './zone.ts';
@@ -77,8 +79,6 @@ export type Reason =
 
 /** The reasons of each snapshot, newest first. A snapshot without a reason is deleted. Those whose deletion has begun are left out. */
 export type Judged<T extends Kept> = ReadonlyMap<T, readonly Reason[]>;
-
-const DAY_MS = 86_400_000;
 
 /**
  * Judges the snapshots that one policy has of one cluster, in one store. `coming`: when further good ones will have been

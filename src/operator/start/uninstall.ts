@@ -5,10 +5,10 @@
 import { raftSnapshot } from '../../api/kinds.ts';
 import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../api/operator-leases.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { type Clock, pause, systemClock } from '../../base/clock.ts';
 import { createLog, type Log } from '../../base/log.ts';
 import { connect } from '../../kube/api-connection.ts';
 import { createClient } from '../../kube/client.ts';
-import { type Clock, pause, systemClock } from '../../kube/clock.ts';
 import type { KubeClient } from '../../kube/contract.ts';
 import { isConflict, isNotFound } from '../../kube/errors.ts';
 import { hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts';

@@ -1,4 +1,6 @@
 /** The lines of `raftsman archive log` and of the plugin's `changes`, for people and for programs. Pure. */
+
+import { timestamp } from '../../api/timestamp.ts';
 import type { ObjectKey } from '../../archives/kubernetes/object-keys.ts';
 
 /** One change, as it is listed. */
@@ -84,10 +86,8 @@ export class ChangeTable implements ChangeLayout {
 export function timeText(time: ChangeTime | undefined): string {
   if (time === undefined) return '-';
   const { after = 0, by } = time;
-  return `${by - after > NEAR_MS ? '<' : ''}${toSeconds(by)}`;
+  return `${by - after > NEAR_MS ? '<' : ''}${timestamp(new Date(by))}`;
 }
-
-const toSeconds = (time: number): string => new Date(time).toISOString().replace(/\.\d+Z$/, 'Z');
 
 /** In quotes, with escapes, if it is no text or would not be seen whole in a table. */
 export function keyText(key: Buffer): string {
@@ -134,7 +134,7 @@ export function jsonLayout({ oldest, newest }: { readonly oldest: number; readon
 export function changeData({ time, key, bytes, what, ...change }: ListedChange): object {
   const text = key.toString();
   return {
-    ...(time === undefined ? {} : { madeBy: toSeconds(time.by) }),
+    ...(time === undefined ? {} : { madeBy: timestamp(new Date(time.by)) }),
     what,
     // Bytes that are no text, in Base64.
     ...(isText(key, text) ? { key: text } : { keyBytes: key.toString('base64') }),

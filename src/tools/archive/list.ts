@@ -1,6 +1,7 @@
 /** `raftsman archive list`: lists the archives and the archived changes in a store, and says what to type to restore one. */
 
 import { basename } from 'node:path';
+import { timestamp } from '../../api/timestamp.ts';
 import { type SurveyedFolder, surveyChanges } from '../../archives/moments/survey-changes.ts';
 import { type Environment, type Store, StoreError } from '../../archives/stores/store.ts';
 import { type Holdings, type Known, survey, withFacts } from '../../archives/stores/survey-archives.ts';
@@ -118,8 +119,8 @@ async function writeTable(
   for await (const one of archives) {
     const { held, stranger, facts = {} as NonNullable<Known['facts']> } = one;
     const { revision = '-', keys = '-', engine = '-', verification } = facts;
-    const cells = [toSeconds(held.takenAt), formatBytes(held.sizeBytes), revision, keys, engine];
-    const proven = verification ? toSeconds(new Date(verification.time)) : '-';
+    const cells = [timestamp(held.takenAt), formatBytes(held.sizeBytes), revision, keys, engine];
+    const proven = verification ? timestamp(new Date(verification.time)) : '-';
     row([...cells.map(String), proven], `${held.key}${stranger ? ` (not by Raftsman: ${stranger})` : ''}`);
     if (!stranger) last = one;
   }
@@ -137,7 +138,7 @@ async function writeTable(
 
 function writeChanges(folders: readonly SurveyedFolder[], isIdGiven: boolean, write: (text: string) => void): void {
   if (folders.length === 0) return;
-  const formatTime = (time: number) => (time > 0 ? toSeconds(new Date(time)) : '-');
+  const formatTime = (time: number) => (time > 0 ? timestamp(new Date(time)) : '-');
   const row = (since: string, until: string, revisions: string, size: string, rest: string) =>
     write(`${since.padEnd(20)}  ${until.padEnd(20)}  ${revisions.padEnd(21)}  ${size.padEnd(10)}  ${rest}\n`);
   write('\nArchived changes:\n');
@@ -171,10 +172,6 @@ function writeChanges(folders: readonly SurveyedFolder[], isIdGiven: boolean, wr
     write(
       `\nTo restore a moment, name its revision or time:\n  spec: {source: {moment: {storeName: NAME, ${advice}}}, target: …}\n`,
     );
-}
-
-function toSeconds(time: Date): string {
-  return time.toISOString().replace(/\.\d+Z$/, 'Z');
 }
 
 function formatBytes(bytes: number): string {

@@ -10,6 +10,7 @@ import { textOf } from '../../archives/stores/parse-answers.ts';
 import { type Environment, type Store, StoreError, type StoreSpec } from '../../archives/stores/store.ts';
 import { secretOf } from '../../archives/stores/store-secret.ts';
 import { parseStoreSpec } from '../../archives/stores/store-spec.ts';
+import { isObject } from '../../base/is-object.ts';
 
 const kind = 'RaftSnapshotStore';
 
@@ -207,5 +208,5 @@ function valueIn(manifest: string, object: Json, key: string): Buffer | undefine
 }
 
 function fields(value: unknown): Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Json) : {};
+  return isObject(value) ? value : {};
 }

@@ -1,4 +1,6 @@
 /** Time zones as people write them, and times that are shown in a zone and in UTC. */
+
+import { DAY_MS, MINUTE_MS } from '../../base/time-units.ts';
 import { UsageError } from './flag-table.ts';
 
 export interface Zone {
@@ -6,9 +8,6 @@ export interface Zone {
   /** How far its clocks are ahead of UTC at a time. Both in milliseconds. */
   offsetAt(time: number): number;
 }
-
-const MINUTE_MS = 60_000;
-export const DAY_MS = 86_400_000;
 
 export const utc: Zone = { name: 'UTC', offsetAt: () => 0 };
 

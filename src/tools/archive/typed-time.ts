@@ -1,8 +1,8 @@
 /** Reads times and durations as people type them, for every command. It never guesses. Pure. */
-import { UsageError } from './flag-table.ts';
-import { DAY_MS, findTimes, formatClock, formatOffset, formatTime, parseZone, utc, type Zone } from './time-zones.ts';
 
-const HOUR_MS = 3_600_000;
+import { DAY_MS, HOUR_MS } from '../../base/time-units.ts';
+import { UsageError } from './flag-table.ts';
+import { findTimes, formatClock, formatOffset, formatTime, parseZone, utc, type Zone } from './time-zones.ts';
 
 export const timeUnits = [
   { name: 'week', spelling: /^(w|wks?|weeks?)$/i, ms: 7 * DAY_MS },

@@ -5,9 +5,10 @@ import { listChanges, listFolders } from '../../archives/changes/list-changes.ts
 import { ArchiveError } from '../../archives/format/types.ts';
 import { StoreError } from '../../archives/stores/store.ts';
 import type { Log } from '../../base/log.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import type { Position } from '../../engines/change-feed.ts';
 import { type HistoryNotes, limitNotes, parseNotes } from './history-notes.ts';
-import { DAY_MS, type KeptStore } from './keeping/kept-store.ts';
+import type { KeptStore } from './keeping/kept-store.ts';
 import type { Tail } from './ledger.ts';
 import { pickWitnesses, type Witness } from './witnesses.ts';
 

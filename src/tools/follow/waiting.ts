@@ -1,4 +1,5 @@
 /** How the parts of a follower wait for time, and for each other. */
+import { backoffMs } from '../../base/backoff.ts';
 
 /** Wakes those who wait for a condition. */
 export class Bell {
@@ -26,5 +27,4 @@ export class Bell {
 }
 
 /** The pause after this many failures in a row. */
-export const computePauseMs = (failures: number, longestMs: number): number =>
-  Math.min(longestMs, 250 * 2 ** (failures - 1));
+export const computePauseMs = (failures: number, longestMs: number): number => backoffMs(250, longestMs, failures - 1);

@@ -6,6 +6,7 @@ import type { Keys } from '../../archives/format/types.ts';
 import type { openStore } from '../../archives/stores/open-store.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import type { Log } from '../../base/log.ts';
+import { DAY_MS } from '../../base/time-units.ts';
 import { unknownEngine } from '../../engines/engine.ts';
 import type { Env } from './command-io.ts';
 import type { Flags } from './job-flags.ts';
@@ -66,8 +67,6 @@ export function parseEngine({ engine = 'Embedded' }: Flags): string {
   if (!engines.includes(engine)) throw unknownEngine(engine, engines);
   return engine;
 }
-
-const DAY_MS = 86_400_000;
 
 /**
  * Until when the archive is locked, by the clock of this node. If that is wrong, the store refuses the request. The

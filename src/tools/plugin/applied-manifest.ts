@@ -1,11 +1,11 @@
 /** A live object as a manifest that `kubectl apply` takes without changing anything. Pure. */
+
+import { isObject } from '../../base/is-object.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 type Fields = Readonly<Record<string, unknown>>;
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /**
  * `kubectl apply` removes each field that the last manifest had and this one lacks. So this has exactly the fields of the last manifest, with
@@ -14,7 +14,7 @@ const isFields = (value: unknown): value is Fields =>
 export function toAppliedManifest(live: KubeObject & { readonly spec: object }, annotations: Fields): KubeObject {
   const { apiVersion, kind, metadata } = live;
   const last = parseLastApplied(live) ?? { metadata: findServerSideFields(live) };
-  const own = pick(metadata, isFields(last['metadata']) ? last['metadata'] : {});
+  const own = pick(metadata, isObject(last['metadata']) ? last['metadata'] : {});
   const { [LAST_APPLIED]: _, ...kept } = (own['annotations'] ?? {}) as Fields;
   const { labels, finalizers, ownerReferences } = own;
   const { name, namespace } = metadata;
@@ -22,14 +22,14 @@ export function toAppliedManifest(live: KubeObject & { readonly spec: object }, 
     apiVersion,
     kind,
     metadata: { name, namespace, labels, annotations: { ...kept, ...annotations }, finalizers, ownerReferences },
-    spec: isFields(last['spec']) ? pick(live.spec, last['spec']) : live.spec,
+    spec: isObject(last['spec']) ? pick(live.spec, last['spec']) : live.spec,
   } as KubeObject;
 }
 
 function parseLastApplied({ metadata }: KubeObject): Fields | undefined {
   try {
     const last: unknown = JSON.parse(metadata.annotations?.[LAST_APPLIED] ?? '');
-    return isFields(last) ? last : undefined;
+    return isObject(last) ? last : undefined;
   } catch {
     return undefined;
   }
@@ -55,7 +55,7 @@ function pick(value: object, shape: Fields): Fields {
     Object.entries(value).flatMap(([key, one]) => {
       if (!Object.hasOwn(shape, key)) return [];
       const inner = shape[key];
-      return [[key, isFields(one) && isFields(inner) ? pick(one, inner) : one]];
+      return [[key, isObject(one) && isObject(inner) ? pick(one, inner) : one]];
     }),
   );
 }

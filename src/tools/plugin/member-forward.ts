@@ -1,7 +1,7 @@
 /** How `connect` and `changes` reach a member: a forwarded port, and the certificates of a Secret. */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { raftCluster } from '../../api/kinds.ts';
-import { pause, systemClock } from '../../kube/clock.ts';
+import { pause, systemClock } from '../../base/clock.ts';
 import { secrets } from '../../kube/kinds.ts';
 import { pluginCommand } from '../../operator/overview/cluster-state.ts';
 import { memberHost, schemeOf } from '../../operator/resources/names.ts';

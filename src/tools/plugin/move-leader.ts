@@ -1,6 +1,6 @@
 /** `move-leader`: names a member in the cluster's annotation until that member leads. */
 import { isExternal } from '../../api/cluster.ts';
-import { pause, systemClock } from '../../kube/clock.ts';
+import { pause, systemClock } from '../../base/clock.ts';
 import { LEADER } from '../../operator/resources/labels.ts';
 import { toAppliedManifest } from './applied-manifest.ts';
 import type { PluginCommand } from './flags/plugin-flags.ts';

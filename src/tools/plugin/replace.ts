@@ -1,7 +1,8 @@
 /** `replace`: orders a new disk for a member by an annotation, and shows the operator's progress. */
 import { isExternal } from '../../api/cluster.ts';
-import { findCondition, isTrue, timestamp } from '../../api/conditions.ts';
-import { pause, systemClock } from '../../kube/clock.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import { timestamp } from '../../api/timestamp.ts';
+import { pause, systemClock } from '../../base/clock.ts';
 import { kubectlCommand, pluginCommand, splitOffCommand } from '../../operator/overview/cluster-state.ts';
 import { REPLACE } from '../../operator/resources/labels.ts';
 import { memberNames } from '../../operator/resources/names.ts';

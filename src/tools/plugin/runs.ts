@@ -5,7 +5,7 @@ import { raftCompaction, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } f
 import { apiVersion } from '../../api/meta.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
 import type { RaftRestore } from '../../api/restore.ts';
-import { pause, systemClock } from '../../kube/clock.ts';
+import { pause, systemClock } from '../../base/clock.ts';
 import { ApiError, TransportError } from '../../kube/errors.ts';
 import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import { kubectlCommand, namedAs } from '../../operator/overview/cluster-state.ts';

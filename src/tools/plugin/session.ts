@@ -2,9 +2,9 @@
 import type { AnyCluster } from '../../api/cluster.ts';
 import { raftCluster } from '../../api/kinds.ts';
 import { apiVersion } from '../../api/meta.ts';
+import { systemClock } from '../../base/clock.ts';
 import { createTransport, type Transport } from '../../kube/api-transport.ts';
 import { createClient } from '../../kube/client.ts';
-import { systemClock } from '../../kube/clock.ts';
 import type { KubeClient, Selection } from '../../kube/contract.ts';
 import { ApiError, isNotFound } from '../../kube/errors.ts';
 import { services } from '../../kube/kinds.ts';

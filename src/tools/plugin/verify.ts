@@ -3,7 +3,7 @@ import { findCondition, isTrue } from '../../api/conditions.ts';
 import { raftSnapshot } from '../../api/kinds.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { findFailedProof } from '../../api/verification.ts';
-import { pause, systemClock } from '../../kube/clock.ts';
+import { pause, systemClock } from '../../base/clock.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from '../../operator/overview/cluster-state.ts';
 import { snapshotRows } from '../../operator/overview/rows.ts';
 import { VERIFY } from '../../operator/resources/labels.ts';

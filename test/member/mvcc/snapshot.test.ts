@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { crc32c } from '../../../src/base/crc/crc32c.ts';
-import { varintSize, writeVarint } from '../../../src/member/mvcc/encoding.ts';
+import { varintSize, writeVarint } from '../../../src/base/varint.ts';
 import { Restorer, renewStore, restoreStore } from '../../../src/member/mvcc/restore.ts';
 import { MvccStore } from '../../../src/member/mvcc/store.ts';
 import { MvccError } from '../../../src/member/mvcc/types.ts';

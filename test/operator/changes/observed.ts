@@ -1,7 +1,8 @@
 /** A store with policies, Jobs and reports, for tables of the plan. */
 import { CHANGES_ARCHIVED } from '../../../src/api/changes.ts';
 import type { AnyCluster } from '../../../src/api/cluster.ts';
-import { findCondition, timestamp } from '../../../src/api/conditions.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
 import type { ClusterReport, FollowedCluster } from '../../../src/archives/contract/follow-report.ts';
 import type { Job, Pod } from '../../../src/kube/kinds.ts';
 import type { Live, Manifest } from '../../../src/kube/objects.ts';

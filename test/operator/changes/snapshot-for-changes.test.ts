@@ -1,8 +1,8 @@
 /** What a policy's own plan does for its changes: extra snapshots, and bases. */
 import { expect, test } from '@jest/globals';
-import { timestamp } from '../../../src/api/conditions.ts';
 import type { RaftSnapshotPolicyStatus } from '../../../src/api/policy.ts';
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { copyManifest } from '../../../src/operator/backups/policy/copies-plan.ts';
 import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts';

@@ -1,9 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster, RaftClusterStatus } from '../../../src/api/cluster.ts';
 import type { RaftCompaction, RaftCompactionStatus } from '../../../src/api/compaction.ts';
-import { findCondition, timestamp } from '../../../src/api/conditions.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
 import { raftCompaction, withDefaults } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
 import type { MemberStatus } from '../../../src/engines/engine.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import {

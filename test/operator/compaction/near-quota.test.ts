@@ -3,9 +3,10 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import type { AnyCluster } from '../../../src/api/cluster.ts';
 import type { RaftCompaction, RaftCompactionPolicy } from '../../../src/api/compaction.ts';
-import { findCondition, timestamp } from '../../../src/api/conditions.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
 import { raftCompactionPolicy, withDefaults } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
 import type { MemberStatus } from '../../../src/engines/engine.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { compactionRuns } from '../../../src/operator/backups/policy/compaction-policy.ts';
@@ -13,7 +14,7 @@ import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts'
 import { findQuotaPolicy, watchQuotas } from '../../../src/operator/compaction/near-quota-observe.ts';
 import type { SpaceObserved } from '../../../src/operator/compaction/near-quota-plan.ts';
 import { judgeCluster, recordHealth } from '../../../src/operator/overview/health.ts';
-import { manualClock } from '../../kube/manual-clock.ts';
+import { manualClock } from '../../base/manual-clock.ts';
 import { fakeDependencies } from '../resources/fake-dependencies.ts';
 import { clusterOf, condition, formedStatus, meta, now, view, viewsOf } from '../resources/objects.ts';
 

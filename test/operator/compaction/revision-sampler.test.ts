@@ -6,7 +6,7 @@ import type { MemberStatus } from '../../../src/engines/engine.ts';
 import type { ConfigMap } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { openRevisionMemory, RevisionSampler } from '../../../src/operator/compaction/revision-sampler.ts';
-import { manualClock } from '../../kube/manual-clock.ts';
+import { manualClock } from '../../base/manual-clock.ts';
 import { namespaceIsTerminating } from '../../kube/terminating.ts';
 import { fakeDependencies } from '../resources/fake-dependencies.ts';
 

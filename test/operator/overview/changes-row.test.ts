@@ -1,7 +1,7 @@
 /** A quiet cluster must not look at risk, and a dead pod or operator must not look quiet. */
 import { expect, test } from '@jest/globals';
 import type { ChangesStatus } from '../../../src/api/changes.ts';
-import { timestamp } from '../../../src/api/conditions.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
 import { changesRow, chooseChanges } from '../../../src/operator/overview/changes-row.ts';
 import { explainRisk, formatRisk, isOverLimit } from '../../../src/operator/overview/changes-words.ts';
 import { condition, now, policyOf } from '../resources/objects.ts';

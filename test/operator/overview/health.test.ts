@@ -2,8 +2,9 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { MemberStatus, RaftClusterStatus } from '../../../src/api/cluster.ts';
-import { type Condition, timestamp } from '../../../src/api/conditions.ts';
+import type { Condition } from '../../../src/api/conditions.ts';
 import type { RaftRestore } from '../../../src/api/restore.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
 import { clusterDetails, clusterLine } from '../../../src/operator/overview/cluster-details.ts';
 import { changesHealth, recordHealth } from '../../../src/operator/overview/health.ts';
 import type { Policy, Run } from '../../../src/operator/overview/rows.ts';

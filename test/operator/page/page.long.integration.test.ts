@@ -12,6 +12,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 import { apiVersion } from '../../../src/api/meta.ts';
+import { systemClock } from '../../../src/base/clock.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { createTransport } from '../../../src/kube/api-transport.ts';
 import { createClient } from '../../../src/kube/client.ts';
@@ -20,7 +21,6 @@ import type { KubeObject, Live, ResourceType } from '../../../src/kube/objects.t
 import { type Answer, type History, TOKEN_HEADER } from '../../../src/operator/overview/page-answers.ts';
 import { SAMPLE_MS } from '../../../src/operator/page/recent-samples.ts';
 import { LEADER } from '../../../src/operator/resources/labels.ts';
-import { systemClock } from '../../../src/operator/runtime/clock.ts';
 import type { LeaderOptions } from '../../../src/operator/runtime/runtime-types.ts';
 import { createOperator } from '../../../src/operator/start/operator.ts';
 import { tokensOf } from '../../../src/tools/plugin/inspect/ui.ts';

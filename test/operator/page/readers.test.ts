@@ -9,7 +9,7 @@ import { json } from 'node:stream/consumers';
 import { afterEach, expect, test } from '@jest/globals';
 import { raftCluster, raftSnapshot } from '../../../src/api/kinds.ts';
 import { Readers } from '../../../src/operator/page/readers.ts';
-import { manualClock } from '../../kube/manual-clock.ts';
+import { manualClock } from '../../base/manual-clock.ts';
 
 interface Attributes {
   readonly verb: string;

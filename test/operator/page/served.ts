@@ -2,15 +2,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { systemClock } from '../../../src/base/clock.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { createClient } from '../../../src/kube/client.ts';
-import { systemClock } from '../../../src/kube/clock.ts';
 import type { Connection } from '../../../src/kube/contract.ts';
 import { openPage } from '../../../src/operator/page/page.ts';
 import { createViews } from '../../../src/operator/resources/dependencies.ts';
 import { serveHttp } from '../../../src/operator/runtime/http.ts';
 import { createManager } from '../../../src/operator/runtime/manager.ts';
-import { manualClock } from '../../kube/manual-clock.ts';
+import { manualClock } from '../../base/manual-clock.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
 

@@ -1,7 +1,7 @@
 /** Accounts, rights and objects in a real API server, for tests in which no controller of ours runs. The tests write each status. */
 import { apiVersion } from '../../../src/api/meta.ts';
+import { systemClock } from '../../../src/base/clock.ts';
 import { createTransport } from '../../../src/kube/api-transport.ts';
-import { systemClock } from '../../../src/kube/clock.ts';
 import { apiVersionOf, type KubeObject, type ResourceType } from '../../../src/kube/objects.ts';
 import type { ApiServer } from '../../kube/api-server.ts';
 import { until } from '../../setup/until.ts';

@@ -12,7 +12,7 @@ import type { Dependencies, Views } from '../../../src/operator/resources/depend
 import { Certificates } from '../../../src/operator/resources/tls-state.ts';
 import { UsersState } from '../../../src/operator/resources/users-state.ts';
 import type { Manager, ReconcileContext } from '../../../src/operator/runtime/runtime-types.ts';
-import { manualClock } from '../../kube/manual-clock.ts';
+import { manualClock } from '../../base/manual-clock.ts';
 import { now, settings, view } from './objects.ts';
 
 /** Some of the functions of `T`, by their names. Each may accept and return less than the real one. */

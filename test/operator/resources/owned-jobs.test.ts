@@ -7,7 +7,7 @@ import { keyOf, type Live } from '../../../src/kube/objects.ts';
 import type { Dependencies } from '../../../src/operator/resources/dependencies.ts';
 import { runningPods } from '../../../src/operator/resources/job-state.ts';
 import { OwnedJobs } from '../../../src/operator/resources/owned-jobs.ts';
-import { manualClock } from '../../kube/manual-clock.ts';
+import { manualClock } from '../../base/manual-clock.ts';
 import { contextOf, fakeDependencies, type Given } from './fake-dependencies.ts';
 import { completeJob, jobOf, jobPod, now, ownerOf, snapshotOf, view } from './objects.ts';
 

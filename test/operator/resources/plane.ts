@@ -14,12 +14,12 @@ import {
   raftSnapshotStore,
 } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
+import { systemClock } from '../../../src/base/clock.ts';
 import { createLog, type Log } from '../../../src/base/log.ts';
 import { createClient } from '../../../src/kube/client.ts';
 import type { KubeClient } from '../../../src/kube/contract.ts';
 import { type Event, events, namespaces, persistentVolumeClaims } from '../../../src/kube/kinds.ts';
 import type { KubeObject, Live, Manifest, ResourceType } from '../../../src/kube/objects.ts';
-import { systemClock } from '../../../src/operator/runtime/clock.ts';
 import type { Patience } from '../../../src/operator/runtime/responsibility.ts';
 import { createOperator, type OperatorOptions } from '../../../src/operator/start/operator.ts';
 import { type ApiServer, apiServer, type Wanted } from '../../kube/api-server.ts';

@@ -1,6 +1,6 @@
 /** A cluster goes back to a time, with a real API server and a real member. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { timestamp } from '../../../src/api/conditions.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
 import { configMaps } from '../../../src/kube/kinds.ts';
 import { decodeRecord, recordRefOf } from '../../../src/operator/resources/revision-record.ts';
 import { patientClient } from '../../etcd/client.ts';

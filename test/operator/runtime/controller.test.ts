@@ -7,7 +7,7 @@ import { createCache } from '../../../src/operator/runtime/cache.ts';
 import { createController } from '../../../src/operator/runtime/controller.ts';
 import { createMetrics } from '../../../src/operator/runtime/metrics.ts';
 import type { Cache, ControllerDefinition, Watch } from '../../../src/operator/runtime/runtime-types.ts';
-import { manualClock } from '../../kube/manual-clock.ts';
+import { manualClock } from '../../base/manual-clock.ts';
 import { namespaceIsTerminating } from '../../kube/terminating.ts';
 import { countTurns } from './turns.ts';
 

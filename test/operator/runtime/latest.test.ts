@@ -3,7 +3,7 @@ import { type Pod, pods } from '../../../src/kube/kinds.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { createCache } from '../../../src/operator/runtime/cache.ts';
 import { Latest } from '../../../src/operator/runtime/latest.ts';
-import { manualClock } from '../../kube/manual-clock.ts';
+import { manualClock } from '../../base/manual-clock.ts';
 import { meta } from '../resources/objects.ts';
 
 const at = (resourceVersion: string, uid = 'u') =>

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { type Answer, Polls, type Question } from '../../../src/operator/runtime/polls.ts';
-import { manualClock, settle } from '../../kube/manual-clock.ts';
+import { manualClock, settle } from '../../base/manual-clock.ts';
 
 function setup({ concurrency = 4, everyMs = (_: Answer<string>): number | undefined => 1_000 } = {}) {
   const clock = manualClock();

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { createQueue } from '../../../src/operator/runtime/queue.ts';
 import { exponential } from '../../../src/operator/runtime/rate-limiter.ts';
-import { manualClock, settle } from '../../kube/manual-clock.ts';
+import { manualClock, settle } from '../../base/manual-clock.ts';
 
 describe('work queue', () => {
   test('returns keys in the order in which they came', async () => {

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { ApiError } from '../../../src/kube/errors.ts';
 import { Refusals } from '../../../src/operator/runtime/refusals.ts';
-import { manualClock } from '../../kube/manual-clock.ts';
+import { manualClock } from '../../base/manual-clock.ts';
 
 const refusal = (message: string) => new ApiError('POST /', 403, { message });
 

@@ -6,7 +6,7 @@ import { ApiError, TransportError } from '../../../src/kube/errors.ts';
 import type { Lease } from '../../../src/kube/kinds.ts';
 import { keyOf, type Live, type ObjectRef } from '../../../src/kube/objects.ts';
 import { createResponsibility } from '../../../src/operator/runtime/responsibility.ts';
-import { type ManualClock, manualClock, settle } from '../../kube/manual-clock.ts';
+import { type ManualClock, manualClock, settle } from '../../base/manual-clock.ts';
 
 /** Leases with compare-and-set and a watch: the part of the API server that operators need to agree. */
 class Leases {

@@ -1,7 +1,7 @@
 /** The waits between tries grow while an action keeps failing. */
 import { expect, test } from '@jest/globals';
+import { systemClock } from '../../../src/base/clock.ts';
 import { ApiError } from '../../../src/kube/errors.ts';
-import { systemClock } from '../../../src/operator/runtime/clock.ts';
 import { Refusals } from '../../../src/operator/runtime/refusals.ts';
 import { MOST_REFUSED_MS, nextTry, retryDelay } from '../../../src/operator/runtime/retry.ts';
 

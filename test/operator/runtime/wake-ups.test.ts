@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { WakeUps } from '../../../src/operator/runtime/wake-ups.ts';
-import { manualClock } from '../../kube/manual-clock.ts';
+import { manualClock } from '../../base/manual-clock.ts';
 
 test('a key is woken at its last time alone, and not after that was cancelled', async () => {
   const clock = manualClock();

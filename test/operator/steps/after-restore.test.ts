@@ -1,8 +1,8 @@
 /** What policies and snapshots do once other data have taken the place of a cluster's data. A revision here is a second since the start. */
 import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster, RaftClusterStatus } from '../../../src/api/cluster.ts';
-import { timestamp } from '../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { clusterOf, policyOf, snapshotOf } from '../resources/objects.ts';
 import { type End, type Flow, live, type World } from './world.ts';

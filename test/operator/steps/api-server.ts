@@ -4,8 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import { Check } from 'typebox/schema';
-import { timestamp } from '../../../src/api/conditions.ts';
 import { kinds, withDefaults } from '../../../src/api/kinds.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
 import {
   type ApplyOptions,
   type DeleteOptions,
@@ -17,7 +17,7 @@ import {
 } from '../../../src/kube/contract.ts';
 import { ApiError } from '../../../src/kube/errors.ts';
 import { type KubeObject, keyOf, type Live, type ObjectRef, type ResourceType } from '../../../src/kube/objects.ts';
-import type { ManualClock } from '../../kube/manual-clock.ts';
+import type { ManualClock } from '../../base/manual-clock.ts';
 
 type Json = Record<string, unknown>;
 type Listener = (before: Live | undefined, after: Live | undefined) => void;

@@ -8,7 +8,7 @@ import type { KubeObject, Live } from '../../../src/kube/objects.ts';
 import { keptAside, pastRestores } from '../../../src/operator/resources/kept-aside.ts';
 import { LINEAGE, objectLabels } from '../../../src/operator/resources/labels.ts';
 import { holderEnded, replacementOf } from '../../../src/operator/resources/lock.ts';
-import type { ManualClock } from '../../kube/manual-clock.ts';
+import type { ManualClock } from '../../base/manual-clock.ts';
 import { condition, diskOf, formedStatus, memberPod, viewsOf } from '../resources/objects.ts';
 import type { ApiServer } from './api-server.ts';
 

@@ -1,13 +1,13 @@
 /** The work on the nodes: Jobs, which use buckets in memory, and the members of restored clusters. */
 import type { RaftCluster } from '../../../src/api/cluster.ts';
-import { timestamp } from '../../../src/api/conditions.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
 import type { ArchiveResult, Outcome } from '../../../src/archives/contract/job-result.ts';
 import { type ArchiveFacts, parseFacts } from '../../../src/archives/stores/archive-facts.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import type { Job } from '../../../src/kube/kinds.ts';
 import type { Live, Manifest } from '../../../src/kube/objects.ts';
 import { ownedBy } from '../../../src/kube/objects.ts';
-import type { ManualClock } from '../../kube/manual-clock.ts';
+import type { ManualClock } from '../../base/manual-clock.ts';
 import type { ApiServer } from './api-server.ts';
 import { Members } from './members.ts';
 

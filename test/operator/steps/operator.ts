@@ -15,7 +15,7 @@ import { createCache, type FilledCache } from '../../../src/operator/runtime/cac
 import { type Controller, createController } from '../../../src/operator/runtime/controller.ts';
 import { createMetrics } from '../../../src/operator/runtime/metrics.ts';
 import type { CacheOptions, ControllerDefinition, Manager } from '../../../src/operator/runtime/runtime-types.ts';
-import type { ManualClock } from '../../kube/manual-clock.ts';
+import type { ManualClock } from '../../base/manual-clock.ts';
 import { fakeDependencies } from '../resources/fake-dependencies.ts';
 import { settings } from '../resources/objects.ts';
 import type { ApiServer } from './api-server.ts';

@@ -1,12 +1,12 @@
 /** The members of a cluster that has lost its majority, and the part of the cluster's own controller that a recovery needs. */
 import type { RaftCluster } from '../../../src/api/cluster.ts';
-import { timestamp } from '../../../src/api/conditions.ts';
 import type { RaftRecovery } from '../../../src/api/recovery.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
 import { formatLastWords } from '../../../src/base/lineage.ts';
 import type { Engine, MemberStatus } from '../../../src/engines/engine.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { LINEAGE } from '../../../src/operator/resources/labels.ts';
-import type { ManualClock } from '../../kube/manual-clock.ts';
+import type { ManualClock } from '../../base/manual-clock.ts';
 import { condition, formedStatus, listOf, memberPod, namespace, viewsOf } from '../resources/objects.ts';
 import type { ApiServer } from './api-server.ts';
 

@@ -3,7 +3,7 @@ import { type Condition, findCondition } from '../../../src/api/conditions.ts';
 import type { Job } from '../../../src/kube/kinds.ts';
 import { controllerOf, type KubeObject, type Live } from '../../../src/kube/objects.ts';
 import { isMember } from '../../../src/operator/resources/labels.ts';
-import { manualClock } from '../../kube/manual-clock.ts';
+import { manualClock } from '../../base/manual-clock.ts';
 import { namespace, storeOf } from '../resources/objects.ts';
 import { ApiServer } from './api-server.ts';
 import { Nodes } from './nodes.ts';

@@ -25,8 +25,8 @@ export const leases: readonly Mutant[] = [
     changes: [
       {
         file: 'member/serve/lease/lessor.ts',
-        from: 'const from = clock.now() + electionMs;',
-        to: 'const from = clock.now();',
+        from: 'const from = clock.monotonic() + electionMs;',
+        to: 'const from = clock.monotonic();',
       },
     ],
     checkers,

@@ -5,7 +5,7 @@ import { type Change, readChanges, writeChanges } from '../../../src/archives/ch
 import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts';
 import { readFacts } from '../../../src/archives/stores/archive-facts.ts';
 import { createLog } from '../../../src/base/log.ts';
-import { HOUR_MS } from '../../../src/tools/follow/keeping/kept-store.ts';
+import { HOUR_MS } from '../../../src/base/time-units.ts';
 import { StoreKeeper } from '../../../src/tools/follow/keeping/store-keeper.ts';
 import { stream } from '../../archives/format/samples.ts';
 import { writeHistory } from '../../archives/state/random-history.ts';

@@ -1,5 +1,6 @@
 /** Locks on archives in a bucket of S3. */
 import type { S3Client } from '@aws-sdk/client-s3';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { Sdk } from './s3-client.ts';
 
 interface Connection {
@@ -93,5 +94,5 @@ export async function endOfLock({ sdk, client }: Connection, object: LockedObjec
 }
 
 function until(end: Date): string {
-  return Number.isNaN(end.getTime()) ? '' : ` until ${end.toISOString().replace(/\.\d+/, '')}`;
+  return Number.isNaN(end.getTime()) ? '' : ` until ${timestamp(end)}`;
 }

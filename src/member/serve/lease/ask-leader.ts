@@ -1,14 +1,15 @@
 /** Asks the leader what only its clock can tell, and asks again if the leader has changed meanwhile. */
+
+import type { Clock } from '../../../base/clock.ts';
 import { type EtcdError, etcdError } from '../../../etcd/errors.ts';
 import type { LeaseId } from '../../mvcc/types.ts';
 import type { MemberId } from '../../raft/types.ts';
 import type { MemberDriver } from '../../run/member-driver.ts';
-import type { LeaseClock } from './lease-clock.ts';
 import type { LeaseQuestion } from './lessor.ts';
 
 export interface LeaderOptions {
   readonly driver: Pick<MemberDriver, 'memberId' | 'leaderId'>;
-  readonly clock: LeaseClock;
+  readonly clock: Clock;
   readonly timeoutMs: number;
   /** Called if this member leads. */
   readonly answer: (questions: readonly LeaseQuestion[]) => void;
@@ -48,7 +49,7 @@ export class Leader {
       const pending: Pending = {
         kind,
         id,
-        deadline: clock.now() + timeoutMs,
+        deadline: clock.monotonic() + timeoutMs,
         answer: (seconds) => {
           if (seconds === undefined) this.#park(pending);
           else resolve(seconds);
@@ -103,7 +104,7 @@ export class Leader {
 
   #retry(): void {
     const { driver, clock } = this.#options;
-    const now = clock.now();
+    const now = clock.monotonic();
     const again: Pending[] = [];
     for (const question of this.#takeParked()) {
       if (question.deadline > now) again.push(question);

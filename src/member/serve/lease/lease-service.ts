@@ -1,5 +1,6 @@
 /** `Lease` of the etcd protocol: granted and revoked through the log, kept alive by the leader's clock. */
 import { randomBytes } from 'node:crypto';
+import { type Clock, keepAliveClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { etcdError } from '../../../etcd/errors.ts';
 import {
@@ -25,7 +26,6 @@ import type { Quota } from '../quota.ts';
 import type { Access } from '../user-access.ts';
 import { Leader } from './ask-leader.ts';
 import { keepAlive } from './keep-alives.ts';
-import { type LeaseClock, machineClock } from './lease-clock.ts';
 import { LeaseCounters } from './lease-counters.ts';
 import { Asking, answerOn } from './lease-questions.ts';
 import { Lessor, noSuchLease } from './lessor.ts';
@@ -50,7 +50,7 @@ export interface LeaseServiceOptions {
   /** Write the remaining time of long leases to the log now and then, so that a new leader does not give them their whole time again. */
   readonly checkpoints: boolean;
   /** Default: the machine's clock. */
-  readonly clock?: LeaseClock | undefined;
+  readonly clock?: Clock | undefined;
 }
 
 /** Time for an election and a half: a shorter lease could not be kept alive while the leader changes. */
@@ -73,7 +73,7 @@ export class LeaseService {
 
   constructor(options: LeaseServiceOptions) {
     this.#options = options;
-    const { keyValues, driver, log, heartbeatMs, electionMs, requestTimeoutMs, clock = machineClock } = options;
+    const { keyValues, driver, log, heartbeatMs, electionMs, requestTimeoutMs, clock = keepAliveClock } = options;
     this.#headers = headersOf(driver);
     this.#shortestTtl = shortestTtl(heartbeatMs, electionMs);
     this.#lessor = new Lessor({

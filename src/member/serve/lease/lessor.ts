@@ -7,12 +7,13 @@
  *
  * While the alarm `CORRUPT` is active, no lease ends. Afterwards each has its whole time again.
  */
+
+import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { Lease } from '../../mvcc/leases.ts';
 import type { LeaseId } from '../../mvcc/types.ts';
 import type { MemberDriver } from '../../run/member-driver.ts';
 import type { ExpiredLeases, KeyValues } from '../../state/kv.ts';
-import type { LeaseClock } from './lease-clock.ts';
 import type { LeaseCounters } from './lease-counters.ts';
 import { Ends } from './lease-ends.ts';
 
@@ -29,7 +30,7 @@ export interface LeaseQuestion {
 export interface LessorOptions {
   readonly keyValues: Pick<KeyValues, 'store' | 'alarms' | 'appliedIndex' | 'appliedTerm' | 'propose'>;
   readonly driver: Pick<MemberDriver, 'memberId' | 'leaderId' | 'term' | 'commitIndex' | 'linearize' | 'propose'>;
-  readonly clock: LeaseClock;
+  readonly clock: Clock;
   readonly counters: LeaseCounters;
   readonly log: Log;
   readonly electionMs: number;
@@ -87,7 +88,7 @@ export class Lessor {
     const lease = keyValues.store.leases.get(id);
     if (lease !== undefined) {
       counters.onGranted(lease.ttl);
-      if (this.#term !== undefined) this.#keep(lease, clock.now() + lease.ttl * 1000);
+      if (this.#term !== undefined) this.#keep(lease, clock.monotonic() + lease.ttl * 1000);
       return;
     }
     counters.revoked++;
@@ -129,7 +130,7 @@ export class Lessor {
   #begin(term: number): void {
     const { keyValues, clock, electionMs, log } = this.#options;
     this.#term = term;
-    const from = clock.now() + electionMs;
+    const from = clock.monotonic() + electionMs;
     for (const lease of keyValues.store.leases.values()) {
       this.#keep(lease, from + (lease.remaining > 0 ? lease.remaining : lease.ttl) * 1000);
     }
@@ -168,14 +169,14 @@ export class Lessor {
 
   #isConfirmed(): boolean {
     const { clock, electionMs } = this.#options;
-    return clock.now() - this.#confirmedAt <= electionMs;
+    return clock.monotonic() - this.#confirmedAt <= electionMs;
   }
 
   async #confirm(): Promise<boolean> {
     const { driver, clock } = this.#options;
     try {
       do {
-        const asked = clock.now();
+        const asked = clock.monotonic();
         await driver.linearize();
         this.#confirmedAt = asked;
       } while (!this.#isConfirmed());
@@ -194,7 +195,7 @@ export class Lessor {
       answer(noSuchLease);
       return;
     }
-    const left = end - clock.now();
+    const left = end - clock.monotonic();
     if (kind === 'left') {
       answer(Math.max(0, Math.floor(left / 1000)));
     } else if (left <= 0 && !this.#isShut) {
@@ -210,7 +211,7 @@ export class Lessor {
 
   #renew(lease: Lease, answer: LeaseQuestion['answer']): void {
     const { clock, counters } = this.#options;
-    const end = clock.now() + lease.ttl * 1000;
+    const end = clock.monotonic() + lease.ttl * 1000;
     counters.renewed++;
     this.#ends.set(lease.id, end);
     this.#planCheckpoint(lease.id, end);
@@ -226,8 +227,8 @@ export class Lessor {
   #planCheckpoint(id: LeaseId, end: number): void {
     const { clock, checkpointMs } = this.#options;
     if (checkpointMs === undefined || this.#checkpoints.get(id) !== undefined) return;
-    if (end - clock.now() <= checkpointMs) return;
-    const at = clock.now() + checkpointMs;
+    if (end - clock.monotonic() <= checkpointMs) return;
+    const at = clock.monotonic() + checkpointMs;
     this.#checkpoints.set(id, at);
     this.#wakeAt(at);
   }
@@ -237,7 +238,7 @@ export class Lessor {
     const { clock } = this.#options;
     this.#cancelWake();
     this.#wakesAt = at;
-    const wait = Math.min(Math.max(1, Math.ceil(at - clock.now())), longestWaitMs);
+    const wait = Math.min(Math.max(1, Math.ceil(at - clock.monotonic())), longestWaitMs);
     this.#cancelWake = clock.after(wait, () => {
       this.#wakesAt = Number.POSITIVE_INFINITY;
       void this.#wake();
@@ -253,7 +254,7 @@ export class Lessor {
     this.#isWriting = false;
     // When the alarm ends, every lease gets its whole time again.
     if (!this.#counts || this.#isShut) return;
-    const pause = isWritten === false ? this.#options.clock.now() + retryMs : 0;
+    const pause = isWritten === false ? this.#options.clock.monotonic() + retryMs : 0;
     const next = Math.min(
       this.#ends.next ?? Number.POSITIVE_INFINITY,
       this.#checkpoints.next ?? Number.POSITIVE_INFINITY,
@@ -264,7 +265,7 @@ export class Lessor {
   /** Undefined: no lease has ended. */
   #endSome(): Promise<boolean> | undefined {
     const { keyValues, clock, counters } = this.#options;
-    const due = this.#ends.due(clock.now(), mostLeases);
+    const due = this.#ends.due(clock.monotonic(), mostLeases);
     let keys = 0;
     const ids = due.filter((id, n) => {
       keys += keyValues.store.leases.get(id)?.keys.size ?? 0;
@@ -280,7 +281,7 @@ export class Lessor {
   /** Undefined: there is nothing to write yet. */
   #checkpointSome(): Promise<boolean> | undefined {
     const { keyValues, clock } = this.#options;
-    const now = clock.now();
+    const now = clock.monotonic();
     const ids = this.#checkpoints.due(now, mostCheckpoints);
     if (ids.length === 0) return undefined;
     const left: Record<LeaseId, number> = {};

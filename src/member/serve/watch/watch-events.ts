@@ -1,6 +1,8 @@
 /** Encodes changes as the protocol's events, straight from the history, and once for all watchers that want the same. */
+
+import { varintSize, writeVarint } from '../../../base/varint.ts';
 import { eventTag } from '../../../etcd/watch-response.ts';
-import { leaseSize, varintSize, writeKey, writeLease, writeVarint } from '../../mvcc/encoding.ts';
+import { leaseSize, writeKey, writeLease } from '../../mvcc/encoding.ts';
 import { recordBefore } from '../../mvcc/events.ts';
 import type { Change } from '../../mvcc/history.ts';
 import { noLease } from '../../mvcc/types.ts';

@@ -1,7 +1,8 @@
 /** Chooses which archive of a policy is verified next: one at a time, the newest that is due. Pure. */
-import { findCondition, timestamp } from '../../../api/conditions.ts';
+import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { PolicyProofs } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { isAhead, latestDue, nextAfter, nthAfter, parseSchedule, ScheduleError } from '../../schedule/index.ts';

@@ -4,9 +4,9 @@
  */
 
 import type { RaftCompaction, RaftCompactionPolicy } from '../../../api/compaction.ts';
-import { timestamp } from '../../../api/conditions.ts';
 import { raftCluster, raftCompaction, raftCompactionPolicy } from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { keyBeside, type Live } from '../../../kube/objects.ts';
 import { heldUp, LOOK_EVERY_MS, planNearQuota, type SpaceObserved } from '../../compaction/near-quota-plan.ts';
 import { merge, past, runSamples, since, thin } from '../../compaction/revision-history.ts';

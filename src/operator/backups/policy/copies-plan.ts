@@ -1,10 +1,11 @@
 /** Plans the next copy for a policy, and the deletion of expired copies. Pure. */
 import { createHash } from 'node:crypto';
-import { findCondition, setCondition, timestamp } from '../../../api/conditions.ts';
+import { findCondition, setCondition } from '../../../api/conditions.ts';
 import { type CopiesEntry, retentionOf } from '../../../api/copies.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import { maxRunName, type RaftSnapshot } from '../../../api/snapshot.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import { BASE, CLUSTER, COPIED_BY, MANAGED_BY, SCHEDULED_AT, TAKEN_AT } from '../../resources/labels.ts';

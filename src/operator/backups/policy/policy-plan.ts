@@ -1,6 +1,8 @@
 /** Plans what to do for a policy now, and when to look again. It works for any kind of run. Pure. */
-import { findCondition, timestamp } from '../../../api/conditions.ts';
+import { findCondition } from '../../../api/conditions.ts';
 import type { ScheduledPolicy, ScheduledPolicyStatus, ScheduledRun } from '../../../api/scheduled.ts';
+import { timestamp } from '../../../api/timestamp.ts';
+import { MINUTE_MS } from '../../../base/time-units.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { counted } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
@@ -78,8 +80,6 @@ export function planPolicy<P extends ScheduledPolicy, R extends ScheduledRun>(
   const view = look(decision.kind === 'suspended' || decision.kind === 'never' ? undefined : schedule);
   return follow(...withExtraRun(view, decision), running, schedule.zone);
 }
-
-const MINUTE_MS = 60_000;
 
 /**
  * An extra run counts as one that was scheduled for the present minute, so that it is named, copied and kept like all others. It waits for

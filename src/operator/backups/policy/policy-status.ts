@@ -5,10 +5,10 @@ import {
   findCondition,
   setCondition,
   setUnfinished,
-  timestamp,
   type Unfinished,
 } from '../../../api/conditions.ts';
 import type { ScheduledPolicy, ScheduledPolicyStatus, ScheduledRun } from '../../../api/scheduled.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { type Failures, lastSuccess } from './policy-failures.ts';
 

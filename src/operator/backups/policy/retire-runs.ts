@@ -1,7 +1,8 @@
 /** Finds the expired runs of a policy, and what its status says about them. Pure. */
-import { timestamp } from '../../../api/conditions.ts';
+
 import type { RetentionStatus } from '../../../api/retention.ts';
 import type { ScheduledPolicy, ScheduledRun } from '../../../api/scheduled.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { Live } from '../../../kube/objects.ts';
 import {
   ageless,

@@ -1,13 +1,14 @@
 /** What a RaftSnapshotPolicy adds to a policy: it takes snapshots, copies them into other stores, and has archives verified. */
 import { CHANGES_ARCHIVED } from '../../../api/changes.ts';
 import type { AnyCluster } from '../../../api/cluster.ts';
-import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import { storeNameIn } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { planSnapshotForChanges } from '../../changes/snapshot-for-changes.ts';
 import { allClusters, anyCluster, byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';

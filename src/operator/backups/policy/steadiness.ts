@@ -3,9 +3,9 @@
  * machine wakes, is usually corrected within minutes. Archives deleted by then would not come back.
  */
 
+import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { KubeClient } from '../../../kube/contract.ts';
-import type { Clock } from '../../runtime/clock.ts';
 
 /** The clock is trusted if it was not set for this long. */
 const STEADY_MS = 3_600_000;

@@ -2,10 +2,11 @@
  * Proves an archive by its bytes: a Job reads it back whole, and the result is compared with what was recorded. For Vault, Nomad and
  * Consul, the same Job can have a server restore it. Pure.
  */
-import { timestamp } from '../../../api/conditions.ts';
+
 import { isOpenBao } from '../../../api/external.ts';
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { type Comparison, isArchiveResult } from '../../../archives/contract/job-result.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { PROVING } from '../../resources/dependencies.ts';

@@ -2,9 +2,10 @@
  * Proves an archive by a restore: a RaftRestore starts a cluster of one member from it and compares the data. The restore is
  * then deleted, whatever its result, and the cluster with it. Pure.
  */
-import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { PROVING } from '../../resources/dependencies.ts';
 import { PROOF } from '../../resources/labels.ts';

@@ -1,6 +1,7 @@
 /** The status of a RaftSnapshot, as far as it is about proofs. Pure. */
-import { isTrue, type Observation, setCondition, timestamp } from '../../../api/conditions.ts';
+import { isTrue, type Observation, setCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { ProofMode, SnapshotProofs } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 

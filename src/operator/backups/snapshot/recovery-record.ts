@@ -3,8 +3,9 @@
  * operator first looks for the archive in the store, since the store is what remains when everything else is lost. That needs
  * neither a cluster nor a member. Pure.
  */
-import { findCondition, timestamp } from '../../../api/conditions.ts';
+import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { isArchiveResult } from '../../../archives/contract/job-result.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';

@@ -2,8 +2,9 @@
  * Plans the deletion of a RaftSnapshot whose archive is deleted with it. If something keeps the archive from being deleted, a
  * condition of the object says so, with the way out. The operator does not wait for what will not come back. Pure.
  */
-import { findCondition, setCondition, timestamp } from '../../../api/conditions.ts';
+import { findCondition, setCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';

@@ -3,6 +3,7 @@ import { engineOf, isExternal, productOf } from '../../../api/cluster.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, RaftSnapshotStoreSpec } from '../../../api/store.ts';
 import { factsText, parseFacts } from '../../../archives/stores/archive-facts.ts';
+import { DAY_MS } from '../../../base/time-units.ts';
 import { keyFlag, timesFlag } from '../../../engines/member-containers.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../../kube/objects.ts';
@@ -24,8 +25,6 @@ function prefixOfArchives({ metadata, spec }: Live<RaftSnapshot>): string {
   const { namespace = 'default', name } = metadata;
   return archiveKey({ namespace, cluster: spec.clusterName, name, uid: '' }).slice(0, -'.snap'.length);
 }
-
-const DAY_MS = 86_400_000;
 
 /** Until when the archive that the snapshot writes now is locked, as far as the operator knows; undefined if it is not. */
 export function lockOf({ spec, status }: Live<RaftSnapshot>, now: Date): Date | undefined {

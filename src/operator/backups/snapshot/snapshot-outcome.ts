@@ -1,5 +1,6 @@
 /** The conditions of a snapshot that waits or runs, and the ways in which it can end. Pure. */
-import { findCondition, timestamp } from '../../../api/conditions.ts';
+import { findCondition } from '../../../api/conditions.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { ArchiveResult, Progress } from '../../../archives/contract/job-result.ts';
 import { expiries } from '../../resources/job-state.ts';
 import { counted, entries } from '../../resources/units.ts';

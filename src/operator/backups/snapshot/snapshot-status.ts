@@ -1,6 +1,7 @@
 /** What a RaftSnapshot's status says. Pure. */
-import { type ConditionStatus, findCondition, setRun, timestamp } from '../../../api/conditions.ts';
+import { type ConditionStatus, findCondition, setRun } from '../../../api/conditions.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { ArchiveResult, Progress } from '../../../archives/contract/job-result.ts';
 import type { Live } from '../../../kube/objects.ts';
 

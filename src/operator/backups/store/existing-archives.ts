@@ -3,11 +3,12 @@
  * but the store finds them with `kubectl get raftsnapshots`. They are like objects that come back from a backup
  * (`outcome.ts`): no snapshot is taken for them.
  */
-import { setRun, timestamp } from '../../../api/conditions.ts';
+import { setRun } from '../../../api/conditions.ts';
 import { raftSnapshot } from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import { MOST_EARLIER_CHANGES, type RaftSnapshotStore } from '../../../api/store.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { ArchiveFacts } from '../../../archives/stores/archive-facts.ts';
 import type { Earlier } from '../../../archives/stores/namespace-contents.ts';
 import { dueAt, type Known } from '../../../archives/stores/survey-archives.ts';

@@ -3,12 +3,12 @@
  * and never reads any other Secret. It keeps only the versions.
  */
 
+import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import type { KubeClient } from '../../../kube/contract.ts';
 import { configMaps, persistentVolumeClaims, secrets } from '../../../kube/kinds.ts';
 import type { Key, ResourceType } from '../../../kube/objects.ts';
 import { createReflector } from '../../../kube/reflector.ts';
-import type { Clock } from '../../runtime/clock.ts';
 
 const types: Readonly<Record<'Secret' | 'ConfigMap' | 'PersistentVolumeClaim', ResourceType>> = {
   Secret: secrets,

@@ -1,13 +1,9 @@
 /** Turns the result of a check into the condition of a RaftSnapshotStore, and says when to check again. Pure. */
-import {
-  type ConditionStatus,
-  findCondition,
-  setCondition,
-  setUnfinished,
-  timestamp,
-} from '../../../api/conditions.ts';
+import { type ConditionStatus, findCondition, setCondition, setUnfinished } from '../../../api/conditions.ts';
 import { placeOf, type RaftSnapshotStore, type RaftSnapshotStoreStatus } from '../../../api/store.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { Contents } from '../../../archives/stores/namespace-contents.ts';
+import { backoffMs } from '../../../base/backoff.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { SPEC_NOT_KNOWN, whyUnprotected } from '../../resources/store-readiness.ts';
@@ -74,7 +70,7 @@ export const jobPace: Pace = { working: 21_600_000, first: 60_000, slowest: 3_60
 /** When to check again. `failures`: how many checks in a row found the store faulty, this one included. */
 export function nextLookMs(pace: Pace, failures: number, awaited: boolean): number {
   if (failures === 0) return pace.working;
-  return Math.min(awaited ? pace.awaited : pace.slowest, pace.first * 2 ** Math.min(failures - 1, 30));
+  return backoffMs(pace.first, awaited ? pace.awaited : pace.slowest, failures - 1);
 }
 
 /** If the next check is at least this far away, the message says when it is. */

@@ -2,6 +2,7 @@
 
 import type { Operation, RaftCluster, RaftClusterStatus } from '../../../api/cluster.ts';
 import { findCondition, upTo } from '../../../api/conditions.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { Lineage } from '../../../base/lineage.ts';
 import type { Json } from '../../../engines/profile.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -242,7 +243,7 @@ function operationOf(
   return {
     ...work.operation,
     message: upTo(1024, `${message}${waits}`),
-    since: goesOn ? old.since : now.toISOString().replace(/\.\d+Z$/, 'Z'),
+    since: goesOn ? old.since : timestamp(now),
   };
 }
 

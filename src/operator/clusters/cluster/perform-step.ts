@@ -6,6 +6,7 @@
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { raftSnapshot } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { pause } from '../../../base/clock.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { type CallOptions, NEAR_ENTRIES, quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -17,7 +18,6 @@ import type { Dependencies } from '../../resources/dependencies.ts';
 import { LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
 import { clusterNames, diskOf, identityOf } from '../../resources/names.ts';
 import { endsOf, podReady } from '../../resources/pods.ts';
-import { pause } from '../../runtime/clock.ts';
 import { messageOf, note } from '../../runtime/event-words.ts';
 import type { EndPods } from './cluster-plan.ts';
 import type { ClusterStep, Newcomer } from './cluster-step.ts';

@@ -11,6 +11,7 @@ import {
 } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { knowsLeader } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { EventInput } from '../../../kube/contract.ts';
@@ -21,7 +22,7 @@ import { foreignLock } from '../../resources/lock.ts';
 import { findQuota } from '../../resources/space.ts';
 import { warning } from '../../runtime/event-words.ts';
 import { alarmsOf, type Cures, leadership, roleOf, SEE_READY, type StatusReport } from '../cluster/shared-status.ts';
-import { certificatesOf, endsSoon, stamp } from '../tls/inspect-secret.ts';
+import { certificatesOf, endsSoon } from '../tls/inspect-secret.ts';
 
 export interface ExternalObserved {
   readonly cluster: Live<ExternalCluster>;
@@ -248,7 +249,7 @@ export function certificateSaid(pem: string | Uint8Array | undefined, now: Date)
   const leaf = leafOf(pem);
   if (!leaf) return undefined;
   const until = leaf.validToDate.getTime();
-  const expires = stamp(leaf.validToDate);
+  const expires = timestamp(leaf.validToDate);
   const where = 'tls.crt in the Secrets of spec.external.secretNames';
   const report = (status: 'True' | 'False', reason: string, message: string): CertificateReport => ({
     expires,

@@ -3,10 +3,12 @@
  * peers, so that a client's certificate cannot pass for a member's. They are created and replaced together. Pure.
  */
 import type { KeyObject } from 'node:crypto';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { TlsSpec } from '../../../api/tls.ts';
+import { DAY_MS } from '../../../base/time-units.ts';
 import type { Secret } from '../../../kube/kinds.ts';
 import type { Role } from '../../resources/certificates.ts';
-import { certificatesOf, stamp, textAt } from './inspect-secret.ts';
+import { certificatesOf, textAt } from './inspect-secret.ts';
 import { belongsTo, privateKeyOf } from './parsed-certificates.ts';
 import type { Lifetime, Pair } from './x509.ts';
 
@@ -56,7 +58,6 @@ export interface AuthorityPlan {
   readonly dueAt?: number;
 }
 
-export const DAY_MS = 86_400_000;
 /** The clocks of machines differ. */
 const SKEW_MS = 300_000;
 /**
@@ -91,7 +92,7 @@ export function planAuthority(
     const dueAt = since + Math.max(overlapMs, SPREAD_MS);
     if (now < Math.min(dueAt, latest))
       return {
-        waiting: `until ${stamp(new Date(dueAt))}, to give clients time to read the change`,
+        waiting: `until ${timestamp(new Date(dueAt))}, to give clients time to read the change`,
         dueAt: Math.min(dueAt, latest),
       };
     if (now < latest && unproven.length > 0) {

@@ -1,5 +1,6 @@
 /** Checks the certificates in a Secret, and says what is wrong with them. Pure. */
 import type { X509Certificate } from 'node:crypto';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { Secret } from '../../../kube/kinds.ts';
 import type { Role } from '../../resources/certificates.ts';
 import { belongsTo, certificateOf, issued, privateKeyOf } from './parsed-certificates.ts';
@@ -104,9 +105,9 @@ export function inspect(
     return fault('CertificateInvalid', `: tls.key is not a private key in PEM form: ${(error as Error).message}`);
   }
   if (leaf.validFromDate > now)
-    return fault('CertificateNotYetValid', `: tls.crt is valid only from ${stamp(leaf.validFromDate)} on`);
+    return fault('CertificateNotYetValid', `: tls.crt is valid only from ${timestamp(leaf.validFromDate)} on`);
   if (leaf.validToDate <= now)
-    return fault('CertificateExpired', `: tls.crt has expired at ${stamp(leaf.validToDate)}: renew it`);
+    return fault('CertificateExpired', `: tls.crt has expired at ${timestamp(leaf.validToDate)}: renew it`);
   const missing = needed[role].find((usage) => leaf.keyUsage?.includes(extendedUsages[usage]) === false);
   if (missing)
     return fault('UsageMissing', `: tls.crt is not valid for ${usageNames[missing]}: issue a certificate for that use`);
@@ -126,8 +127,11 @@ function whyUntrusted(chain: readonly X509Certificate[], authorities: readonly X
     return 'no CA in ca.crt has issued the certificate in tls.crt: put the CA that has into ca.crt, and intermediate certificates into tls.crt, after the certificate';
   const [when, cure] =
     stale.validToDate <= now
-      ? [`has expired at ${stamp(stale.validToDate)}`, 'put its successor there, and a certificate that it has issued']
-      : [`is valid only from ${stamp(stale.validFromDate)} on`, 'check the clock of the machine that issued it'];
+      ? [
+          `has expired at ${timestamp(stale.validToDate)}`,
+          'put its successor there, and a certificate that it has issued',
+        ]
+      : [`is valid only from ${timestamp(stale.validFromDate)} on`, 'check the clock of the machine that issued it'];
   const where = authorities.includes(stale) ? 'ca.crt' : 'tls.crt';
   return `the CA ${JSON.stringify(stale.subject)} in ${where}, by which tls.crt would be trusted, ${when}: ${cure}`;
 }
@@ -180,10 +184,6 @@ export function trustedUntil(
 
 function isValid({ validFromDate, validToDate }: X509Certificate, now: Date): boolean {
   return validFromDate <= now && validToDate > now;
-}
-
-export function stamp(time: Date): string {
-  return `${time.toISOString().slice(0, 19)}Z`;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Changes the Secrets of mode Managed as the plan says. */
 import type { RaftCluster } from '../../../api/cluster.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { isAlreadyExists } from '../../../kube/errors.ts';
 import { type Secret, secrets } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, keyOf, type Live, ownedBy, refOf } from '../../../kube/objects.ts';
@@ -21,7 +22,7 @@ import {
 } from './authority.ts';
 import { leafOf } from './certificate-names.ts';
 import type { ProofPolls } from './certificate-proofs.ts';
-import { stamp, textAt } from './inspect-secret.ts';
+import { textAt } from './inspect-secret.ts';
 import { type LeafWrite, type ManagedPlan, planManaged } from './managed-certificates.ts';
 import type { Pair } from './x509.ts';
 
@@ -134,7 +135,8 @@ export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
       activate: 'the new CA issues certificates from now on',
       retire: 'the old CA is no longer trusted',
     }[step.kind];
-    const until = state && step.kind === 'introduce' ? `, which ends at ${stamp(new Date(endOf(state.current)))}` : '';
+    const until =
+      state && step.kind === 'introduce' ? `, which ends at ${timestamp(new Date(endOf(state.current)))}` : '';
     deps.events.record(cluster, note('CertificateAuthority', 'RotateCA', text + until));
   }
 

@@ -1,6 +1,8 @@
 /** Plans what the operator's own CA of a cluster issues next. Pure. */
 import type { X509Certificate } from 'node:crypto';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { TlsSpec } from '../../../api/tls.ts';
+import { DAY_MS } from '../../../base/time-units.ts';
 import { commonNameOf } from '../../../engines/missing-rights.ts';
 import type { Secret } from '../../../kube/kinds.ts';
 import { type Role, secretNames } from '../../resources/certificates.ts';
@@ -10,7 +12,6 @@ import {
   type AuthorityState,
   type AuthorityStep,
   bundleOf,
-  DAY_MS,
   endOf,
   lifetimeOf,
   planAuthority,
@@ -20,7 +21,7 @@ import {
   startOf,
 } from './authority.ts';
 import { leafOf, type MoreNames, plainName } from './certificate-names.ts';
-import { certificatesOf, inspect, stamp, textAt } from './inspect-secret.ts';
+import { certificatesOf, inspect, textAt } from './inspect-secret.ts';
 import { issued } from './parsed-certificates.ts';
 import type { Leaf, Lifetime, Pair } from './x509.ts';
 
@@ -88,7 +89,7 @@ export function planManaged(input: ManagedInput): ManagedPlan {
   const from = startOf(state.current);
   if (now < from)
     return fault(
-      `client-ca.crt or peer-ca.crt is valid only from ${stamp(new Date(from))} on, and the operator's clock is behind that`,
+      `client-ca.crt or peer-ca.crt is valid only from ${timestamp(new Date(from))} on, and the operator's clock is behind that`,
     );
   const authority = planAuthority(state, spec, unproven, now);
   if (authority.step) return { kind: 'authority', state, step: authority.step };

@@ -1,5 +1,6 @@
 /** Observes a cluster's certificates, and obtains them in the way that spec.tls.mode names. */
 import type { RaftCluster } from '../../../api/cluster.ts';
+import { DAY_MS } from '../../../base/time-units.ts';
 import { isNotFound } from '../../../kube/errors.ts';
 import { type Secret, secrets } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, keyOf, type Live, type ObjectRef } from '../../../kube/objects.ts';
@@ -10,7 +11,6 @@ import { messageOf } from '../../runtime/event-words.ts';
 import { isRefusal } from '../../runtime/refusals.ts';
 import type { Cache } from '../../runtime/runtime-types.ts';
 import { NameTakenError } from '../../runtime/writes.ts';
-import { DAY_MS } from './authority.ts';
 import { certificateOf, certificates, whyNotIssued } from './cert-manager.ts';
 import { type Finding, inspect } from './inspect-secret.ts';
 import { type Issuer, type OwnSecrets, withData } from './issue-certificates.ts';

@@ -3,13 +3,14 @@ import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { upTo } from '../../../api/conditions.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { version } from '../../../base/version.ts';
 import { controllerOf, type Live } from '../../../kube/objects.ts';
 import { type Role, roles } from '../../resources/certificates.ts';
 import type { CertificatesReport, Credentials, TlsState } from '../../resources/tls-state.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { plainName } from './certificate-names.ts';
-import { certificatesOf, disagreement, endsSoon, type Finding, type Sound, stamp, textAt } from './inspect-secret.ts';
+import { certificatesOf, disagreement, endsSoon, type Finding, type Sound, textAt } from './inspect-secret.ts';
 import type { OwnSecrets } from './issue-certificates.ts';
 
 export interface CertificateFindings {
@@ -64,7 +65,7 @@ export function recordOf(
   const hash = hashOfChecked(cluster, secrets, clusterDomain);
   const before = cluster.status?.certificatesChecked;
   if (before?.hash === hash && before.trust === trust && isCurrent(before, now)) return before;
-  return { hash, trust, since: stamp(now), until: stamp(new Date(dueAt)) };
+  return { hash, trust, since: timestamp(now), until: timestamp(new Date(dueAt)) };
 }
 
 /** The state that an earlier operator has recorded, if nothing has changed since. To check the certificates of a thousand clusters takes seconds. */
@@ -104,7 +105,7 @@ export function stateOf(found: CertificateFindings, before: TlsState | undefined
     return each.kind === 'sound' ? [each.until] : [];
   });
   const expiresAt = Math.min(...ends, found.expiresAt ?? Number.POSITIVE_INFINITY);
-  const expires = Number.isFinite(expiresAt) ? stamp(new Date(expiresAt)) : undefined;
+  const expires = Number.isFinite(expiresAt) ? timestamp(new Date(expiresAt)) : undefined;
   const report: CertificatesReport = {
     ...(fault ? { status: 'False', ...fault } : reportCertificates(found, sound, expires, now)),
     expires,
@@ -127,7 +128,7 @@ function reportCertificates(
   if (soon) {
     const { leaf, until } = sound[soon];
     const what = until < leaf.validToDate.getTime() ? 'a CA of the certificate' : 'the certificate';
-    const message = `${what} in Secret "${names[soon]}" ends at ${stamp(new Date(until))} and has not been renewed: check its issuer`;
+    const message = `${what} in Secret "${names[soon]}" ends at ${timestamp(new Date(until))} and has not been renewed: check its issuer`;
     return { status: 'False', reason: 'ExpiresSoon', message };
   }
   const lacking = sound ? (extraNames?.names ?? []).filter((name) => !isFor(sound.server.leaf, name)) : [];

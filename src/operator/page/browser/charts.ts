@@ -1,5 +1,6 @@
 /** Drawings over time: size, lag and leader of a cluster, and its snapshots. Each says in words what it shows. */
 import { html, nothing, svg } from 'lit-html';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../base/time-units.ts';
 import { formatMissing, isOverLimit } from '../../overview/changes-words.ts';
 import type { History, Sample } from '../../overview/page-answers.ts';
 import type { ChangesRow, SnapshotRow } from '../../overview/shown.ts';
@@ -8,7 +9,6 @@ import { counted, inUnits } from '../../resources/units.ts';
 import { remark, type Shown } from './parts.ts';
 
 const [WIDTH, HEIGHT] = [600, 100];
-const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 
 /** A lag below this does not fill the drawing: members are asked at different moments, so a few entries mean nothing. */
 const HARMLESS_LAG = 100;
@@ -25,7 +25,7 @@ interface Stretch extends Sample {
 export function historyCharts({ from, to, samples, source, problem }: History): Shown {
   const first = samples.find(({ sizeBytes, leader }) => (sizeBytes ?? leader) !== undefined)?.time ?? to;
   // An operator that has just started knows only some minutes.
-  const begin = Math.max(from, Math.min(first, to - 10 * MINUTE));
+  const begin = Math.max(from, Math.min(first, to - 10 * MINUTE_MS));
   // The last hundredth is for the present value.
   const share = (time: number) => Math.min(0.99, Math.max(0, (time - begin) / (to - begin)));
   const stretches = samples.map((sample, at): Stretch => {
@@ -101,11 +101,11 @@ function leaders(stretches: readonly Stretch[], axis: Shown): Shown {
 }
 
 const ticks = [
-  ['1 h', HOUR],
-  ['1 day', DAY],
-  ['1 week', 7 * DAY],
-  ['1 month', 30 * DAY],
-  ['1 year', 365 * DAY],
+  ['1 h', HOUR_MS],
+  ['1 day', DAY_MS],
+  ['1 week', 7 * DAY_MS],
+  ['1 month', 30 * DAY_MS],
+  ['1 year', 365 * DAY_MS],
 ] as const;
 
 const periodWords = { archived: 'any moment', gap: 'gap', risk: 'at risk' } as const;
@@ -156,11 +156,11 @@ export function timeline(
   const age = (time: string) => Math.max(0, now - Date.parse(time));
   const periods = changes ? listPeriods(changes, now) : [];
   const oldest = Math.max(
-    1.5 * HOUR,
+    1.5 * HOUR_MS,
     ...snapshots.map(({ time }) => age(time)),
     ...periods.map(({ fromMs }) => fromMs),
   );
-  const scale = (milliseconds: number) => Math.log1p(milliseconds / (10 * MINUTE));
+  const scale = (milliseconds: number) => Math.log1p(milliseconds / (10 * MINUTE_MS));
   const percent = (milliseconds: number) => 88 - (scale(milliseconds) / scale(oldest)) * 82;
   const x = (milliseconds: number) => `${percent(milliseconds).toFixed(2)}%`;
   // A gap of a second, a week ago, would be thinner than a pixel.

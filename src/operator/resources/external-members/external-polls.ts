@@ -2,12 +2,12 @@
 
 import type { EngineType, ExternalCluster } from '../../../api/cluster.ts';
 import { isProduct } from '../../../api/external.ts';
+import type { Clock } from '../../../base/clock.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Access } from '../../../engines/connection-credentials.ts';
 import type { CallOptions, Endpoint, KnownUser, MemberStatus } from '../../../engines/engine.ts';
 import type { Secret } from '../../../kube/kinds.ts';
 import { type Key, keyOf, type Live, type ObjectRef } from '../../../kube/objects.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { Polls } from '../../runtime/polls.ts';
 import { type AccessFound, accessOf } from './external-access.ts';

@@ -1,12 +1,12 @@
 /** Asks the servers of Vault, Nomad and Consul how they are, beside the reconciles. */
 import type { ExternalCluster } from '../../../api/cluster.ts';
 import { isOpenBao, type Product } from '../../../api/external.ts';
+import type { Clock } from '../../../base/clock.ts';
 import { NotAllowedError } from '../../../base/engine-error.ts';
 import type { EndpointTls } from '../../../engines/engine.ts';
 import { type Identity, inSpec } from '../../../engines/products/product.ts';
 import { type Answered, Servers, serves } from '../../../engines/products/servers.ts';
 import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { Polls } from '../../runtime/polls.ts';

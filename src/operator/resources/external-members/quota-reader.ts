@@ -1,6 +1,7 @@
 /** Adds the quota to the status of one member. Before 3.6, etcd tells it only among its metrics, which are large. */
+
+import type { Clock } from '../../../base/clock.ts';
 import type { MemberStatus } from '../../../engines/engine.ts';
-import type { Clock } from '../../runtime/clock.ts';
 
 /** A quota changes only with a restart, but a quick restart may fall between two polls. */
 const MAX_AGE_MS = 600_000;

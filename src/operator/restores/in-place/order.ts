@@ -3,9 +3,10 @@
  * tool may have created it once more. Pure.
  */
 
-import { findCondition, timestamp } from '../../../api/conditions.ts';
+import { findCondition } from '../../../api/conditions.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import { targetName } from '../../../api/restore.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { isOfRecovery } from '../../resources/kept-aside.ts';
 import { holderName } from '../../resources/lock.ts';

@@ -1,7 +1,8 @@
 /** What the steps of a replacement share: how one is recorded, and the ways back. Pure. */
 
-import { timestamp, upTo } from '../../../api/conditions.ts';
+import { upTo } from '../../../api/conditions.ts';
 import type { Replacement } from '../../../api/restore.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { raisedAbove } from '../../../base/lineage.ts';
 import type { RestoreStep } from '../../resources/deadlines.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';

@@ -4,6 +4,7 @@
  */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
+import { backoffMs } from '../../../base/backoff.ts';
 import type { Fingerprint } from '../../../base/fingerprint.ts';
 import type { Alarm, Endpoint, Engine, MemberStatus } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -172,7 +173,7 @@ async function readFingerprint(
 }
 
 function retryMs(failures: number): number {
-  return Math.min(RETRY_MS.most, RETRY_MS.first * 2 ** Math.min(10, failures - 1));
+  return backoffMs(RETRY_MS.first, RETRY_MS.most, failures - 1);
 }
 
 function toMemberFingerprint(answer: Answer<Fingerprint>): MemberFingerprint {

@@ -5,9 +5,10 @@
  */
 
 import type { ExternalCluster } from '../../../api/cluster.ts';
-import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { isOpenBao, type Product } from '../../../api/external.ts';
 import { type Sending, targetName } from '../../../api/restore.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { type ArchiveResult, type Comparison, NOT_SENT } from '../../../archives/contract/job-result.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../resources/job-state.ts';

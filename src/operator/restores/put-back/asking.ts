@@ -1,8 +1,9 @@
 /** The first half of a restore of keys or objects: a Job makes the plan, and the user is asked. Nothing is written. Pure. */
 
-import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import { storeNameIn, storeNameOf } from '../../../api/restore.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { isPutBackResult, type PutBackResult } from '../../../archives/contract/job-result.ts';
 import { currentJob, expiries, remedy } from '../../resources/job-state.ts';
 import { formatRestoreQuestion, parseQuestionFacts } from '../../resources/question.ts';

@@ -1,8 +1,9 @@
 /** Where a restore of keys or objects looks next, after a source has lacked what it asks for. Pure. */
-import { findCondition, isTrue, timestamp } from '../../../api/conditions.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import type { Moment } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { isLasting, TAKEN_AT } from '../../resources/labels.ts';
 import type { RestoreFacts } from '../restore-status.ts';
 import { nextSource } from '../source/named-archive.ts';

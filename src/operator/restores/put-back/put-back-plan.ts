@@ -4,7 +4,7 @@
  */
 
 import type { AnyCluster } from '../../../api/cluster.ts';
-import { timestamp } from '../../../api/conditions.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { isObstacle, isOrderedFor } from '../existing-cluster/existing-cluster.ts';

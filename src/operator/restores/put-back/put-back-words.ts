@@ -2,10 +2,11 @@
 
 import { isExternal } from '../../../api/cluster.ts';
 import { fillNearQuota } from '../../../api/compaction.ts';
-import { timestamp, upTo } from '../../../api/conditions.ts';
+import { upTo } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import { explainPutBackReason, explainUnknownQuota } from '../../../api/put-back-reasons.ts';
 import type { RaftRestoreStatus } from '../../../api/restore.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { counted } from '../../resources/units.ts';
 import { safetyNameOf } from '../source/safety-snapshot.ts';
 import type { Putting } from './put-back-types.ts';

@@ -3,8 +3,8 @@
  * be stopped and run again at any time, since it writes only what is still missing. Pure.
  */
 
-import { timestamp } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { isPutBackResult, type PutBackResult } from '../../../archives/contract/job-result.ts';
 import { PUT_BACK_START_MS } from '../../resources/deadlines.ts';
 import { currentJob, remedy } from '../../resources/job-state.ts';

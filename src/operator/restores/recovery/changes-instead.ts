@@ -1,8 +1,8 @@
 /** Whether the archived changes of a cluster have more than its survivors, and how a user gets them. Pure. */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
-import { timestamp } from '../../../api/conditions.ts';
 import type { ChangesInStore, Survivor } from '../../../api/recovery.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { Archived } from '../../resources/archived-changes.ts';
 
 /** The store with most of the cluster's present data. Changes that have no snapshot to build on cannot be restored. */

@@ -6,8 +6,9 @@
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import { hibernates } from '../../../api/cluster.ts';
-import { findCondition, timestamp, upTo } from '../../../api/conditions.ts';
+import { findCondition, upTo } from '../../../api/conditions.ts';
 import type { RaftRecovery, RaftRecoveryStatus, RecoveryStep, Survivor } from '../../../api/recovery.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { type LastWords, parseLastWords, raisedAbove } from '../../../base/lineage.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';

@@ -1,6 +1,7 @@
 /** The status of a recovery, and the event that goes with it. Pure. */
-import { findCondition, setRun, timestamp } from '../../../api/conditions.ts';
+import { findCondition, setRun } from '../../../api/conditions.ts';
 import type { RaftRecoveryStatus, RecoveryState } from '../../../api/recovery.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import type { RecoveryAction, RecoveryObserved, RecoveryPlan } from './recovery-types.ts';

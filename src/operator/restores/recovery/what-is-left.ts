@@ -1,8 +1,8 @@
 /** Which members are left when a majority is lost, and what may be lost if the cluster goes on with one of them. Pure. */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
-import { timestamp } from '../../../api/conditions.ts';
 import type { OtherMember, RaftRecoveryStatus, Survivor } from '../../../api/recovery.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import type { EngineProfile } from '../../../engines/profile.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';

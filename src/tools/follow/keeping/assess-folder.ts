@@ -1,7 +1,7 @@
 /** Tells which moments of a folder can be restored, from the names of its objects and from the snapshots in the same store. Pure. */
 import { findRunFrom, findRuns, type Link, type Run } from '../../../archives/changes/change-chain.ts';
 import { parseFolder } from '../../../archives/changes/change-keys.ts';
-import { MINUTE_MS } from './kept-store.ts';
+import { MINUTE_MS } from '../../../base/time-units.ts';
 import type { Base } from './list-bases.ts';
 
 /** Times are in milliseconds. */

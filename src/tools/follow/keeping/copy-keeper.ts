@@ -2,9 +2,11 @@
 import type { StoredChanges } from '../../../archives/changes/list-changes.ts';
 import type { ReportedCopy } from '../../../archives/contract/follow-report.ts';
 import { formatOrigin, readOrigins, writeOrigin } from '../../../archives/stores/history-origins.ts';
-import { HOUR_MS, type KeptStore } from './kept-store.ts';
+import type { Clock } from '../../../base/clock.ts';
+import { HOUR_MS } from '../../../base/time-units.ts';
+import type { KeptStore } from './kept-store.ts';
 import { planCopies, type Trouble } from './plan-keeping.ts';
-import { type Clock, Rounds } from './rounds.ts';
+import { Rounds } from './rounds.ts';
 import { type KeeperOptions, StoreKeeper } from './store-keeper.ts';
 
 /** `number`: the name of the store in the report. */

@@ -6,15 +6,17 @@ import type { StoredChanges } from '../../../archives/changes/list-changes.ts';
 import type { ClusterReport } from '../../../archives/contract/follow-report.ts';
 import { readOrigins } from '../../../archives/stores/history-origins.ts';
 import type { StoredObject } from '../../../archives/stores/store.ts';
+import { type Clock, keepAliveClock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../base/time-units.ts';
 import type { HistoryNotes, Stretch } from '../history-notes.ts';
 import { type Assessment, assessFolder, condenseLinks, selectBases } from './assess-folder.ts';
 import { assessNotes } from './assess-notes.ts';
 import { CopyKeeper, type CopyStore } from './copy-keeper.ts';
-import { DAY_MS, HOUR_MS, type KeptStore, MINUTE_MS } from './kept-store.ts';
+import type { KeptStore } from './kept-store.ts';
 import type { Base } from './list-bases.ts';
 import type { Holdings } from './plan-keeping.ts';
-import { type Clock, Rounds, systemClock } from './rounds.ts';
+import { Rounds } from './rounds.ts';
 import { StoreKeeper } from './store-keeper.ts';
 
 export { type KeptStore, lockSmallUntil } from './kept-store.ts';
@@ -75,7 +77,7 @@ export class Keeping {
   #need: { readonly revision: number; readonly since: number } | undefined;
 
   constructor(options: KeepingOptions) {
-    const { prefix, home, copies = [], heldFolders, log, clock = systemClock } = options;
+    const { prefix, home, copies = [], heldFolders, log, clock = keepAliveClock } = options;
     const shared = { prefix, heldFolders, log, now: () => clock.now() };
     this.#options = options;
     this.#clock = clock;

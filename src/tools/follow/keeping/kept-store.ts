@@ -1,10 +1,7 @@
 /** A store of changes, and the times that its rules set. Pure. */
 import type { Keys, Packing } from '../../../archives/format/types.ts';
 import type { Store } from '../../../archives/stores/store.ts';
-
-export const MINUTE_MS = 60_000;
-export const HOUR_MS = 60 * MINUTE_MS;
-export const DAY_MS = 24 * HOUR_MS;
+import { DAY_MS } from '../../../base/time-units.ts';
 
 export interface KeepingRules {
   readonly keepDays: number;

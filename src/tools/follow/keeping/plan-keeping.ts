@@ -7,7 +7,8 @@
 import { findRuns } from '../../../archives/changes/change-chain.ts';
 import { parseFolder } from '../../../archives/changes/change-keys.ts';
 import type { StoredChanges } from '../../../archives/changes/list-changes.ts';
-import { DAY_MS, HOUR_MS, type KeepingRules, lockMergedUntil, lockSmallUntil, MINUTE_MS } from './kept-store.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../base/time-units.ts';
+import { type KeepingRules, lockMergedUntil, lockSmallUntil } from './kept-store.ts';
 import type { Base } from './list-bases.ts';
 import { isMerged, LAST_GENERATION, readGeneration } from './merged-names.ts';
 

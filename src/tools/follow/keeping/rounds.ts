@@ -1,19 +1,7 @@
 /** Repeats a piece of work: when it says so, when it is woken, and later and later while it fails. */
-import { setTimeout } from 'node:timers/promises';
-import { MINUTE_MS } from './kept-store.ts';
 
-export interface Clock {
-  now(): number;
-  /** Resolves early if the signal fires. `ms` may be infinite. */
-  sleep(ms: number, signal: AbortSignal): Promise<void>;
-}
-
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
-
-export const systemClock: Clock = {
-  now: () => Date.now(),
-  sleep: (ms, signal) => setTimeout(Math.min(ms, LONGEST_TIMER_MS), undefined, { signal }).catch(() => {}),
-};
+import { type Clock, pause } from '../../../base/clock.ts';
+import { MINUTE_MS } from '../../../base/time-units.ts';
 
 const RETRY = { firstMs: 5_000, mostMs: 15 * MINUTE_MS } as const;
 
@@ -39,10 +27,10 @@ export class Rounds {
       try {
         const waitMs = await round();
         retryMs = RETRY.firstMs;
-        await this.#clock.sleep(waitMs, this.#alarm.signal);
+        await pause(this.#clock, waitMs, this.#alarm.signal);
       } catch (error) {
         if (!signal.aborted) onError(error);
-        await this.#clock.sleep(retryMs, signal);
+        await pause(this.#clock, retryMs, signal);
         retryMs = Math.min(2 * retryMs, RETRY.mostMs);
       }
     }

@@ -1,8 +1,9 @@
 /** Notices when the encryption keys of a store change: Kubernetes replaces the files of a Secret in a running pod. */
 import { hash } from 'node:crypto';
 import type { Keys } from '../../../archives/format/types.ts';
+import { keepAliveClock } from '../../../base/clock.ts';
 import type { KeyChange } from './keeping.ts';
-import { Rounds, systemClock } from './rounds.ts';
+import { Rounds } from './rounds.ts';
 
 const EVERY_MS = 5_000;
 
@@ -17,5 +18,5 @@ export function watchKeys(keys: Keys, onChange: (change: KeyChange) => void, sig
     return EVERY_MS;
   };
   // The followers report keys that cannot be read.
-  return new Rounds(systemClock).run(look, () => {}, signal);
+  return new Rounds(keepAliveClock).run(look, () => {}, signal);
 }

@@ -1,6 +1,7 @@
 /** Reads what follows `undelete CLUSTER`. Pure, but for the zone of this machine. */
-import { timestamp } from '../../../api/conditions.ts';
+
 import type { ObjectsTarget } from '../../../api/put-back.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { matchesKind, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import { UsageError } from './flag.ts';
 import { momentIn, type PastMoment, parseBound } from './moment-words.ts';

@@ -1,5 +1,7 @@
 /** Makes the lines of a log readable for people. Pure. */
 
+import { timestamp } from '../../../api/timestamp.ts';
+import { isObject } from '../../../base/is-object.ts';
 import { plain, type Screen, wrapped } from '../screen.ts';
 import type { LogLine } from './log-sources.ts';
 
@@ -35,20 +37,19 @@ function parseObject(text: string): Readonly<Record<string, unknown>> | undefine
 
 /** An object, such as an error with its cause, gives a pair for each of its fields. */
 function formatPairs(key: string, value: unknown): string[] {
-  const inner = typeof value === 'object' && value !== null && !Array.isArray(value) ? Object.entries(value) : [];
+  const inner = isObject(value) ? Object.entries(value) : [];
   if (inner.length > 0) return inner.flatMap(([name, one]) => formatPairs(`${key}.${name}`, one));
   return [`${key}=${typeof value === 'string' && /^[^\s"=]+$/.test(value) ? value : JSON.stringify(value)}`];
 }
 
 /** In whole seconds, rounded down, and with its zone: `restore` takes it as a moment before the line. */
-const formatTime = (time: string): string => `${new Date(time).toISOString().slice(0, 19)}Z`;
 
 /** A pipe gets one line, for grep. A terminal gets as many as the text needs. */
 export function formatLogLine(
   { time, source, text }: LogLine,
   screen: Pick<Screen, 'isTerminal' | 'columns' | 'toned'>,
 ): string[] {
-  const when = formatTime(time);
+  const when = timestamp(new Date(time));
   const line = `${when} ${source} ${plain(text)}`;
   const fits = !screen.isTerminal || line.length <= screen.columns;
   const [first = '', ...rest] = fits ? [line] : wrapped(line, screen.columns - INDENT.length);

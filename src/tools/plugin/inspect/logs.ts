@@ -1,5 +1,5 @@
 /** `logs`: the lines of members, Jobs, events and the operator about one cluster, in the order of time. */
-import { pause, systemClock } from '../../../kube/clock.ts';
+import { pause, systemClock } from '../../../base/clock.ts';
 import { TransportError } from '../../../kube/errors.ts';
 import { durationIn } from '../../archive/typed-time.ts';
 import { UsageError } from '../flags/flag.ts';

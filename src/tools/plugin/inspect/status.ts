@@ -8,7 +8,7 @@ import {
   raftSnapshotPolicy,
   raftSnapshotStore,
 } from '../../../api/kinds.ts';
-import { pause, systemClock } from '../../../kube/clock.ts';
+import { pause, systemClock } from '../../../base/clock.ts';
 import { TransportError } from '../../../kube/errors.ts';
 import { keyBeside, keyOf } from '../../../kube/objects.ts';
 import { chooseChanges } from '../../../operator/overview/changes-row.ts';

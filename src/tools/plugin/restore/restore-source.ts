@@ -1,8 +1,9 @@
 /** Turns a moment into the source of a RaftRestore, for `restore` and `undelete`. */
 import type { AnyCluster } from '../../../api/cluster.ts';
-import { findCondition, timestamp } from '../../../api/conditions.ts';
+import { findCondition } from '../../../api/conditions.ts';
 import { raftSnapshot } from '../../../api/kinds.ts';
 import type { RaftRestoreSpec } from '../../../api/restore.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { snapshotRows } from '../../../operator/overview/rows.ts';
 import type { ChangesRow } from '../../../operator/overview/shown.ts';
 import { notFound } from '../../../operator/resources/not-found.ts';

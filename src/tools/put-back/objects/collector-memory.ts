@@ -5,8 +5,8 @@
  * The collector examines each object that names an absent owner. Raftsman writes Roles without rules for that, since they grant nothing.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { timestamp } from '../../../api/conditions.ts';
 import { COLLECTOR_PROBE } from '../../../api/put-back.ts';
+import { timestamp } from '../../../api/timestamp.ts';
 import { crdKeyOf, formatObjectKey } from '../../../archives/kubernetes/object-keys.ts';
 import { OPENSHIFT_PREFIX } from '../../../archives/kubernetes/openshift-resources.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';

@@ -1,8 +1,8 @@
 /** Clocks that are set wrong and corrected later: those of the operator, of the API server, and of the node that ran a Job. */
 import { describe, expect, test } from '@jest/globals';
-import { timestamp } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotPolicyStatus } from '../../../../src/api/policy.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
+import { timestamp } from '../../../../src/api/timestamp.ts';
 import { createLog } from '../../../../src/base/log.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { failuresOf } from '../../../../src/operator/backups/policy/policy-failures.ts';

@@ -3,8 +3,8 @@
  * and Jobs would lead to.
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { timestamp } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
+import { timestamp } from '../../../../src/api/timestamp.ts';
 import { createLog } from '../../../../src/base/log.ts';
 import { createApplier } from '../../../../src/kube/apply.ts';
 import { createClient } from '../../../../src/kube/client.ts';

@@ -1,8 +1,9 @@
 /** One policy for many clusters, with a limit for snapshots at the same time. The controllers use a clock that the test moves. */
 import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
-import { findCondition, timestamp } from '../../../../src/api/conditions.ts';
+import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
+import { timestamp } from '../../../../src/api/timestamp.ts';
 import { createLog } from '../../../../src/base/log.ts';
 import type { KubeClient } from '../../../../src/kube/contract.ts';
 import { type KubeObject, keyOf, type Live, type ResourceType } from '../../../../src/kube/objects.ts';
@@ -14,7 +15,7 @@ import { createController } from '../../../../src/operator/runtime/controller.ts
 import { createManager } from '../../../../src/operator/runtime/manager.ts';
 import { createMetrics } from '../../../../src/operator/runtime/metrics.ts';
 import type { ControllerDefinition } from '../../../../src/operator/runtime/runtime-types.ts';
-import { manualClock } from '../../../kube/manual-clock.ts';
+import { manualClock } from '../../../base/manual-clock.ts';
 import { clusterOf, condition, formedStatus, policyOf, storeOf } from '../../resources/objects.ts';
 
 const minuteMs = 60_000;

@@ -1,9 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster } from '../../../../src/api/cluster.ts';
-import { findCondition, timestamp } from '../../../../src/api/conditions.ts';
+import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../../src/api/policy.ts';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../../src/api/store.ts';
+import { timestamp } from '../../../../src/api/timestamp.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { planPolicy } from '../../../../src/operator/backups/policy/policy-plan.ts';
 import type { PolicyObserved } from '../../../../src/operator/backups/policy/policy-types.ts';

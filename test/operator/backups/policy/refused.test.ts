@@ -8,7 +8,7 @@ import { ApiError } from '../../../../src/kube/errors.ts';
 import { keyOf, type Live } from '../../../../src/kube/objects.ts';
 import { policyController } from '../../../../src/operator/backups/policy/policy-controller.ts';
 import { snapshotRuns } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
-import { type ManualClock, manualClock } from '../../../kube/manual-clock.ts';
+import { type ManualClock, manualClock } from '../../../base/manual-clock.ts';
 import { namespaceIsTerminating } from '../../../kube/terminating.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { condition, policyOf, snapshotOf } from '../../resources/objects.ts';

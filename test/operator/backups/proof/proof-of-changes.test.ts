@@ -1,7 +1,8 @@
 /** The step of a proof that verifies archived changes. */
 import { expect, test } from '@jest/globals';
-import { findCondition, timestamp } from '../../../../src/api/conditions.ts';
+import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
+import { timestamp } from '../../../../src/api/timestamp.ts';
 import type { Running } from '../../../../src/operator/backups/proof/proof-status.ts';
 import type { ProofObserved } from '../../../../src/operator/backups/proof/proof-types.ts';
 import { proofName } from '../../../../src/operator/resources/names.ts';

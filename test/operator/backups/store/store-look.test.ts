@@ -3,7 +3,7 @@ import { openStore } from '../../../../src/archives/stores/open-store.ts';
 import type { Environment, StoreSpec } from '../../../../src/archives/stores/store.ts';
 import { lookAt } from '../../../../src/operator/backups/store/store-look.ts';
 import { closeStandIns, serveUploads } from '../../../archives/stores/s3/s3-stand-in.ts';
-import { manualClock } from '../../../kube/manual-clock.ts';
+import { manualClock } from '../../../base/manual-clock.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { meta, storeOf } from '../../resources/objects.ts';
 

@@ -8,7 +8,7 @@ import { type KubeObject, keyOf, type Live, type Manifest, type ObjectRef } from
 import { clusterController } from '../../../../src/operator/clusters/cluster/cluster-controller.ts';
 import type { Dependencies } from '../../../../src/operator/resources/dependencies.ts';
 import { TEMPLATE } from '../../../../src/operator/resources/labels.ts';
-import { type ManualClock, manualClock } from '../../../kube/manual-clock.ts';
+import { type ManualClock, manualClock } from '../../../base/manual-clock.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { clusterOf, diskOf, listOf, memberPod, namespace, view, viewsOf } from '../../resources/objects.ts';
 

@@ -8,7 +8,7 @@ import { createViews, externalCluster } from '../../../../src/operator/resources
 import type { ExternalPolls } from '../../../../src/operator/resources/external-members/external-polls.ts';
 import type { FilledCache } from '../../../../src/operator/runtime/cache.ts';
 import { createManager } from '../../../../src/operator/runtime/manager.ts';
-import { manualClock } from '../../../kube/manual-clock.ts';
+import { manualClock } from '../../../base/manual-clock.ts';
 import { clusterOf } from '../../resources/objects.ts';
 
 test('the twin of a cluster is found by its id, without a look at a thousand others', () => {

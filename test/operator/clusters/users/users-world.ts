@@ -9,7 +9,7 @@ import type { Dependencies } from '../../../../src/operator/resources/dependenci
 import { LINEAGE } from '../../../../src/operator/resources/labels.ts';
 import { Certificates } from '../../../../src/operator/resources/tls-state.ts';
 import { UsersState } from '../../../../src/operator/resources/users-state.ts';
-import { type ManualClock, manualClock } from '../../../kube/manual-clock.ts';
+import { type ManualClock, manualClock } from '../../../base/manual-clock.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { clusterOf, formedStatus, memberPod, namespace } from '../../resources/objects.ts';
 

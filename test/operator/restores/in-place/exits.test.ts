@@ -1,8 +1,9 @@
 /** Each step of a restore in place ends, and leaves a cluster that serves or says what to do. */
 
 import { describe, expect, test } from '@jest/globals';
-import { findCondition, timestamp } from '../../../../src/api/conditions.ts';
+import { findCondition } from '../../../../src/api/conditions.ts';
 import type { Replacement } from '../../../../src/api/restore.ts';
+import { timestamp } from '../../../../src/api/timestamp.ts';
 import type { RestoreStep } from '../../../../src/operator/resources/deadlines.ts';
 import { restoreDeadlines } from '../../../../src/operator/resources/deadlines.ts';
 import { stepOf } from '../../../../src/operator/restores/in-place/replacement-steps.ts';

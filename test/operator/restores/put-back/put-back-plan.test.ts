@@ -1,8 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
-import { findCondition, timestamp } from '../../../../src/api/conditions.ts';
+import { findCondition } from '../../../../src/api/conditions.ts';
 import type { PutBack } from '../../../../src/api/put-back.ts';
 import type { RaftRestore } from '../../../../src/api/restore.ts';
+import { timestamp } from '../../../../src/api/timestamp.ts';
 import type { Job } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { holderName } from '../../../../src/operator/resources/lock.ts';

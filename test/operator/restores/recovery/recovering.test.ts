@@ -5,8 +5,8 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { QuorumLoss, RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
-import { timestamp } from '../../../../src/api/conditions.ts';
 import type { RaftRecovery } from '../../../../src/api/recovery.ts';
+import { timestamp } from '../../../../src/api/timestamp.ts';
 import { formatLastWords, revisionStep, survivorRevision } from '../../../../src/base/lineage.ts';
 import { type MemberStatus, quorumOf } from '../../../../src/engines/engine.ts';
 import type { Pod } from '../../../../src/kube/kinds.ts';

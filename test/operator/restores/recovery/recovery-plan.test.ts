@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from '@jest/globals';
 import type { AnyCluster, QuorumLoss, RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
-import { timestamp } from '../../../../src/api/conditions.ts';
 import type { RaftRecovery, RecoveryStep } from '../../../../src/api/recovery.ts';
+import { timestamp } from '../../../../src/api/timestamp.ts';
 import type { MemberStatus } from '../../../../src/engines/engine.ts';
 import type { Pod } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { replacedMembers } from '../../../../src/operator/restores/replacement/replaced-members.ts';
-import { manualClock, settle } from '../../../kube/manual-clock.ts';
+import { manualClock, settle } from '../../../base/manual-clock.ts';
 
 test('the data of a large member are read whole, even if that takes five minutes, and only once', async () => {
   const clock = manualClock();

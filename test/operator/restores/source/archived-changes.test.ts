@@ -2,8 +2,9 @@
 
 import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
-import { findCondition, timestamp } from '../../../../src/api/conditions.ts';
+import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../../../src/api/restore.ts';
+import { timestamp } from '../../../../src/api/timestamp.ts';
 import { toWritten } from '../../../../src/archives/contract/job-result.ts';
 import { lineageFrom } from '../../../../src/base/lineage.ts';
 import type { Live } from '../../../../src/kube/objects.ts';

@@ -10,7 +10,7 @@ import { createViews } from '../../../../src/operator/resources/dependencies.ts'
 import type { FilledCache } from '../../../../src/operator/runtime/cache.ts';
 import { createManager } from '../../../../src/operator/runtime/manager.ts';
 import { registerMetrics } from '../../../../src/operator/start/metrics/metrics.ts';
-import { manualClock } from '../../../kube/manual-clock.ts';
+import { manualClock } from '../../../base/manual-clock.ts';
 import { now, viewsOf } from '../../resources/objects.ts';
 
 export interface Caches {

@@ -1,5 +1,6 @@
 /** The members of the model, as the operator calls them. `engine-facts.peers.test.ts` holds each of its facts against both real engines. */
 import type { EngineType } from '../../../../src/api/engine.ts';
+import { pause } from '../../../../src/base/clock.ts';
 import { EngineError, type EngineErrorCode, type Unavailable } from '../../../../src/base/engine-error.ts';
 import { shutId } from '../../../../src/base/lineage.ts';
 import {
@@ -12,7 +13,6 @@ import {
   quorumOf,
 } from '../../../../src/engines/engine.ts';
 import { profileOf } from '../../../../src/engines/register.ts';
-import { pause } from '../../../../src/kube/clock.ts';
 import { type Ground, idOf } from '../ground.ts';
 import type { Machine } from '../kubernetes/machine.ts';
 import { type Life, SECOND } from '../time.ts';

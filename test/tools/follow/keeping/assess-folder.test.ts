@@ -3,8 +3,8 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { Link } from '../../../../src/archives/changes/change-chain.ts';
 import { coverRevisions } from '../../../../src/archives/changes/change-chain.ts';
+import { MINUTE_MS } from '../../../../src/base/time-units.ts';
 import { assessFolder, condenseLinks } from '../../../../src/tools/follow/keeping/assess-folder.ts';
-import { MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
 import type { Base } from '../../../../src/tools/follow/keeping/list-bases.ts';
 import { baseOf, folder, prefix, start } from './names.ts';
 

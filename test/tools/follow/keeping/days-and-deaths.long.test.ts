@@ -1,7 +1,7 @@
 /** Keeping over days, and with a pod that dies at each call to its store. */
 import { expect, test } from '@jest/globals';
 import { StoreError } from '../../../../src/archives/stores/store.ts';
-import { DAY_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
+import { DAY_MS } from '../../../../src/base/time-units.ts';
 import { beginPod, minute } from './pod.ts';
 import { storeHour } from './stored-hour.ts';
 

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { readOrigins, writeOrigin } from '../../../../src/archives/stores/history-origins.ts';
 import { StoreError } from '../../../../src/archives/stores/store.ts';
-import { HOUR_MS, MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../../src/base/time-units.ts';
 import { prefix, start } from './names.ts';
 import { beginPod, minute } from './pod.ts';
 

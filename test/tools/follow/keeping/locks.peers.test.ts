@@ -3,7 +3,8 @@ import { CreateBucketCommand, GetObjectRetentionCommand, S3Client } from '@aws-s
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { S3Store } from '../../../../src/archives/stores/s3/s3.ts';
 import { createLog } from '../../../../src/base/log.ts';
-import { DAY_MS, HOUR_MS, lockSmallUntil } from '../../../../src/tools/follow/keeping/kept-store.ts';
+import { DAY_MS, HOUR_MS } from '../../../../src/base/time-units.ts';
+import { lockSmallUntil } from '../../../../src/tools/follow/keeping/kept-store.ts';
 import { StoreKeeper } from '../../../../src/tools/follow/keeping/store-keeper.ts';
 import { type S3Server, startS3 } from '../../../archives/stores/s3/versitygw.ts';
 import { prefix } from './names.ts';

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { coverRevisions, findRuns } from '../../../../src/archives/changes/change-chain.ts';
 import type { StoredChanges } from '../../../../src/archives/changes/list-changes.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/base/time-units.ts';
 import type { Base } from '../../../../src/tools/follow/keeping/list-bases.ts';
 import { isMerged } from '../../../../src/tools/follow/keeping/merged-names.ts';
 import {

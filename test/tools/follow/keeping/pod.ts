@@ -1,8 +1,9 @@
 /** Runs `Keeping` beside a test's follower, with a store and a further one for copies. */
 import { afterEach } from '@jest/globals';
 import { createLog } from '../../../../src/base/log.ts';
+import { MINUTE_MS } from '../../../../src/base/time-units.ts';
 import { Keeping } from '../../../../src/tools/follow/keeping/keeping.ts';
-import { type KeptStore, MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
+import type { KeptStore } from '../../../../src/tools/follow/keeping/kept-store.ts';
 import { prefix, start } from './names.ts';
 import { TestClock, TestStore } from './stores.ts';
 

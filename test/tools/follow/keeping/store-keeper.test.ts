@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { readChanges } from '../../../../src/archives/changes/change-object.ts';
 import { StoreError } from '../../../../src/archives/stores/store.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../../src/base/time-units.ts';
 import { start } from './names.ts';
 import { storeHour } from './stored-hour.ts';
 

@@ -1,5 +1,6 @@
 import { createLog } from '../../../../src/base/log.ts';
-import { HOUR_MS, type KeptStore, MINUTE_MS } from '../../../../src/tools/follow/keeping/kept-store.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../../src/base/time-units.ts';
+import type { KeptStore } from '../../../../src/tools/follow/keeping/kept-store.ts';
 import { StoreKeeper } from '../../../../src/tools/follow/keeping/store-keeper.ts';
 import { prefix } from './names.ts';
 import { TestClock, TestStore } from './stores.ts';

@@ -12,10 +12,10 @@ import { writeArchive } from '../../../../src/archives/format/write.ts';
 import { writeFacts } from '../../../../src/archives/stores/archive-facts.ts';
 import type { Store } from '../../../../src/archives/stores/store.ts';
 import { VolumeStore } from '../../../../src/archives/stores/volume/volume.ts';
+import type { Clock } from '../../../../src/base/clock.ts';
 import type { RevisionTimes } from '../../../../src/base/revision-times.ts';
 import { KeyValue } from '../../../../src/etcd/gen/kv.ts';
 import { isMerged } from '../../../../src/tools/follow/keeping/merged-names.ts';
-import type { Clock } from '../../../../src/tools/follow/keeping/rounds.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { folder, prefix, start } from './names.ts';
 
@@ -28,20 +28,13 @@ export class TestClock implements Clock {
   #onSleep = () => {};
 
   now = () => this.time;
+  monotonic = this.now;
 
-  sleep(ms: number, signal: AbortSignal): Promise<void> {
-    if (signal.aborted) return Promise.resolve();
-    return new Promise((resolve) => {
-      const wake = () => {
-        this.#sleepers.delete(sleeper);
-        signal.removeEventListener('abort', wake);
-        resolve();
-      };
-      const sleeper = { until: this.time + ms, wake };
-      this.#sleepers.add(sleeper);
-      signal.addEventListener('abort', wake);
-      this.#onSleep();
-    });
+  after(ms: number, wake: () => void): () => void {
+    const sleeper = { until: this.time + ms, wake };
+    this.#sleepers.add(sleeper);
+    this.#onSleep();
+    return () => this.#sleepers.delete(sleeper);
   }
 
   async pass(ms = 0): Promise<void> {
@@ -51,6 +44,7 @@ export class TestClock implements Clock {
       const [next] = [...this.#sleepers].filter(({ until }) => until <= end).sort((a, b) => a.until - b.until);
       this.time = Math.max(this.time, next?.until ?? end);
       if (next === undefined) return;
+      this.#sleepers.delete(next);
       next.wake();
     }
   }

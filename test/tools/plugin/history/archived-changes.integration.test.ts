@@ -1,7 +1,7 @@
 /** What the plugin shows and orders where a policy archives changes. The tests write each status in the operator's place. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
-import { timestamp } from '../../../../src/api/conditions.ts';
+import { timestamp } from '../../../../src/api/timestamp.ts';
 import { changes as listChanges } from '../../../../src/tools/plugin/history/changes.ts';
 import { snapshots } from '../../../../src/tools/plugin/inspect/snapshots.ts';
 import { status } from '../../../../src/tools/plugin/inspect/status.ts';

@@ -2,7 +2,7 @@
  * Gives members new disks. Pure, and without a state of its own: it asks membership.ts for one member more, and names
  * those that leave. Their places are filled like any that are missing.
  */
-import { timestamp } from '../../../../api/conditions.ts';
+import { timestamp } from '../../../../api/timestamp.ts';
 import { quantity } from '../../../../kube/quantity.ts';
 import { lastLineageOf } from '../../../resources/kept-aside.ts';
 import { CONFIRMED, NO_EXTRA_MEMBER, REPLACE } from '../../../resources/labels.ts';

@@ -3,7 +3,8 @@
  * majority does not come back. Pure.
  */
 import type { Operation, QuorumLoss, RaftCluster } from '../../../../api/cluster.ts';
-import { findCondition, timestamp } from '../../../../api/conditions.ts';
+import { findCondition } from '../../../../api/conditions.ts';
+import { timestamp } from '../../../../api/timestamp.ts';
 import { knowsLeader, NEAR_ENTRIES, quorumOf } from '../../../../engines/engine.ts';
 import type { Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';

@@ -3,7 +3,8 @@
  * once it has done harm. Changes that users make to a cluster do not wait for any of this.
  */
 import type { RaftCluster, RaftClusterSpec } from '../../../../api/cluster.ts';
-import { timestamp } from '../../../../api/conditions.ts';
+import { timestamp } from '../../../../api/timestamp.ts';
+import { MINUTE_MS } from '../../../../base/time-units.ts';
 import { version } from '../../../../base/version.ts';
 import { profileOf } from '../../../../engines/register.ts';
 import { type Key, keyOf, type Live } from '../../../../kube/objects.ts';
@@ -159,8 +160,6 @@ export function inState(
 }
 
 export type MaintenanceWindow = NonNullable<RaftClusterSpec['maintenanceWindow']>;
-
-const MINUTE_MS = 60_000;
 
 /** Errors in the window that the API server cannot detect. */
 export function windowProblem({ schedule, timeZone }: MaintenanceWindow): string | undefined {

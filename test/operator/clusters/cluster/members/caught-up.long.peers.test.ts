@@ -1,10 +1,10 @@
 /** The status of an idle etcd member that was cut off for so long that the leader sent it a snapshot. */
 import { afterEach, test } from '@jest/globals';
 import { type EtcdVersion, etcdVersions } from '../../../../../hack/kubernetes/parts.ts';
+import { systemClock } from '../../../../../src/base/clock.ts';
 import { keyOf } from '../../../../../src/kube/objects.ts';
 import { MemberPolls } from '../../../../../src/operator/clusters/cluster/members/ask-members.ts';
 import type { Dependencies } from '../../../../../src/operator/resources/dependencies.ts';
-import { systemClock } from '../../../../../src/operator/runtime/clock.ts';
 import { SecuredEtcd } from '../../../../engines/etcd/secured.ts';
 import { patientClient } from '../../../../etcd/client.ts';
 import { until } from '../../../../setup/until.ts';

@@ -1,11 +1,11 @@
 /** What the operator claims of an etcd member that is left alone, held against the writes that the member really has. */
 import { expect, test } from '@jest/globals';
+import { systemClock } from '../../../../../src/base/clock.ts';
 import type { Engine } from '../../../../../src/engines/engine.ts';
 import type { Pod } from '../../../../../src/kube/kinds.ts';
 import { keyOf, type Live } from '../../../../../src/kube/objects.ts';
 import { planCluster } from '../../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import { MemberPolls } from '../../../../../src/operator/clusters/cluster/members/ask-members.ts';
-import { systemClock } from '../../../../../src/operator/runtime/clock.ts';
 import { Pods } from '../../../../engines/etcd/pods.ts';
 import { patientClient } from '../../../../etcd/client.ts';
 import { quickElections } from '../../../../setup/elections.ts';

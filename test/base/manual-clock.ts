@@ -1,4 +1,4 @@
-import type { Clock } from '../../src/kube/clock.ts';
+import type { Clock } from '../../src/base/clock.ts';
 
 /** A clock that moves only when a test moves it. Its wall time can be set independently of its monotonic time. */
 export interface ManualClock extends Clock {

@@ -1,17 +1,14 @@
-/**
- * The clock that everything here uses. It lies below both rooms that wait (kube, runtime), so that a test can put one hand-moved clock
- * under queue, reflector, lease and events at once.
- */
+/** Time and timers. Code that waits takes a clock, so that a test can give it one that moves by hand. */
 export interface Clock {
   /** Wall time in milliseconds since 1970: for what is written down and shown. It may jump either way. */
   now(): number;
   /** Milliseconds on a clock that only goes forward: for every measurement and every wait. */
   monotonic(): number;
-  /** Calls `wake` once after `milliseconds`; the returned function cancels it. A pending timer keeps no process alive. */
+  /** Calls `wake` once after `milliseconds`; the returned function cancels it. */
   after(milliseconds: number, wake: () => void): () => void;
 }
 
-export const systemClock: Clock = {
+const createClock = ({ keepsAlive }: { readonly keepsAlive: boolean }): Clock => ({
   now: () => Date.now(),
   monotonic: () => performance.now(),
   after(milliseconds, wake) {
@@ -20,12 +17,17 @@ export const systemClock: Clock = {
     let timer: NodeJS.Timeout;
     const arm = (left: number): void => {
       timer = setTimeout(() => (left > longest ? arm(left - longest) : wake()), Math.min(left, longest));
-      timer.unref();
+      if (!keepsAlive) timer.unref();
     };
     arm(Math.max(0, milliseconds));
     return () => clearTimeout(timer);
   },
-};
+});
+
+/** Its pending timers keep no process alive. */
+export const systemClock = createClock({ keepsAlive: false });
+/** Its pending timers keep the process alive. */
+export const keepAliveClock = createClock({ keepsAlive: true });
 
 /** Resolves after `milliseconds`, or as soon as `signal` aborts (it never rejects: the caller looks at the signal). */
 export function pause(clock: Clock, milliseconds: number, signal?: AbortSignal): Promise<void> {

@@ -1,0 +1,4 @@
+/** A copy of `base/is-object.ts`, since `api` imports no other part. */
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
