@@ -129,9 +129,10 @@ torture: $(INSTALLED) ## Members as processes under many faults at once for MINU
 bench: $(INSTALLED) ## Speed and memory as ratios against the real peers, interleaved in one run (root)
 	@$(RUN) hack/bench/main.ts $(ARGS)
 
-lint: $(INSTALLED) ## Types, lint, format, and that generated files are up to date
+lint: $(INSTALLED) ## Types, lint, format, unused code, and that generated files are up to date
 	@for types in . src/operator/page/browser; do $(NODE) node_modules/typescript/bin/tsc -p $$types || { echo "make lint: the types do not hold (above)" >&2; exit 1; }; done
 	@node_modules/.bin/biome check . || { echo "make lint: run 'make format' for what can be mended by itself" >&2; exit 1; }
+	@$(NODE) node_modules/knip/bin/knip.js --no-progress || { echo "make lint: remove what is unused (above), or name a new program in knip.jsonc" >&2; exit 1; }
 	@$(RUN) hack/generate/crds.ts --check
 	@$(RUN) hack/generate/conformance.ts --check
 	@$(RUN) hack/generate/manual.ts --check

@@ -13,7 +13,7 @@ import { median } from './table.ts';
 import { timed, watched } from './timed.ts';
 
 const withinMs = 1_800_000;
-export const compressions = ['Gzip', 'Zstd'] as const;
+const compressions = ['Gzip', 'Zstd'] as const;
 type Compression = (typeof compressions)[number];
 
 /** Gives a Job the priority of its pod, which requests a tenth of the processor time that members request. */

@@ -31,7 +31,7 @@ import { type Ground, makeNamespace, Watching } from './ground.ts';
 import { type Figures, isWanted } from './life-measures.ts';
 import { now, Writer } from './writer.ts';
 
-export const clusters = raftCluster;
+const clusters = raftCluster;
 const endpointSlices: ResourceType<KubeObject> = {
   group: 'discovery.k8s.io',
   version: 'v1',

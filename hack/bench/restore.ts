@@ -39,7 +39,7 @@ export async function benchRestore(rounds: number, engines: readonly EngineName[
   return verdicts;
 }
 
-export async function restores(
+async function restores(
   ground: Ground,
   rounds: number,
   engines: readonly EngineName[],

@@ -59,7 +59,7 @@ spec:
     size: 64Mi
 `;
 
-export async function measureStartup(
+async function measureStartup(
   kubectl: Kubectl,
   image: string,
   rounds: number,

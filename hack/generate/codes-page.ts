@@ -9,7 +9,7 @@ import { formatCode, formatPage, formatTable } from './markdown.ts';
 /** Texts of TypeScript files, by their path from the repository's root. */
 export type Sources = ReadonlyMap<string, string>;
 /** Explanations in Markdown, by the word that they explain. */
-export type Meanings = Readonly<Record<string, string>>;
+type Meanings = Readonly<Record<string, string>>;
 
 export interface Vocabulary {
   /** By where they appear. A reason can appear in several places, with a meaning for each. */

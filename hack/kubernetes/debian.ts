@@ -18,7 +18,7 @@ async function debianKey(set: DebianSet): Promise<string> {
     .slice(0, 12);
 }
 
-export async function debianFolder(set: DebianSet): Promise<string> {
+async function debianFolder(set: DebianSet): Promise<string> {
   for (const command of ['apt-get', 'dpkg', 'dpkg-deb']) {
     if (!which(command)) {
       throw new Failure(

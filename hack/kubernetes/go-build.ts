@@ -60,7 +60,7 @@ export async function buildParts(parts: readonly GoPartName[], progress: Progres
 }
 
 /** A package of Kubernetes takes 0.4 s of processor time. */
-export function howLong(packages: number, processors: number): string {
+function howLong(packages: number, processors: number): string {
   const minutes = Math.max(1, Math.round((packages * 0.4) / processors / 60));
   return `at most ${packages} Go packages to compile: ${minutes} min on ${processors} processors, if none is compiled yet`;
 }

@@ -95,7 +95,7 @@ export const compileSettings = (part: GoPart = goParts.etcd) => ({
 });
 
 /** Parses the output of `go version`. Undefined for other texts. */
-export function parseGoVersion(text: string): readonly [number, number] | undefined {
+function parseGoVersion(text: string): readonly [number, number] | undefined {
   const match = /\bgo(\d+)\.(\d+)/.exec(text);
   return match ? [Number(match[1]), Number(match[2])] : undefined;
 }

@@ -33,7 +33,7 @@ export interface StartedNode {
   ready(): Promise<void>;
 }
 
-export const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
+const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
 
 const configFile = (name: string): string => `${inside.state}/config/${name}`;
 

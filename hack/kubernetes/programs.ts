@@ -8,7 +8,7 @@ import type { Progress } from './progress.ts';
 import { type Release, unpackReady } from './ready.ts';
 
 /** Programs that both kinds have. */
-export type Program = Exclude<ReadyProgram, 'minio'>;
+type Program = Exclude<ReadyProgram, 'minio'>;
 
 export interface Programs {
   /** The version of Kubernetes. */

@@ -13,16 +13,7 @@ import { cronFields } from './scheduled.ts';
 import { choice, count, flag, integer, nameOf, quantity, type Rule, rules, withoutTransitions } from './schema.ts';
 import { tlsSpec } from './tls.ts';
 
-export type {
-  Alarm,
-  KeptAside,
-  MemberState,
-  MemberStatus,
-  Operation,
-  PastRestore,
-  QuorumLoss,
-  RaftClusterStatus,
-} from './cluster-status.ts';
+export type { Alarm, MemberState, MemberStatus, Operation, QuorumLoss, RaftClusterStatus } from './cluster-status.ts';
 export type { EngineType } from './engine.ts';
 
 /**

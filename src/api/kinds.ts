@@ -19,7 +19,7 @@ import { fillDefaults, type Rule } from './schema.ts';
 import { maxRunName, type RaftSnapshot, snapshotSpec, snapshotStatus } from './snapshot.ts';
 import { type RaftSnapshotStore, storeSpec, storeStatus } from './store.ts';
 
-export interface Column {
+interface Column {
   readonly name: string;
   readonly type: 'string' | 'integer' | 'date';
   readonly jsonPath: string;

@@ -113,11 +113,11 @@ type Written = Type.Static<typeof policySpec>;
 type Common = Omit<Written, 'clusterName' | 'clusterSelector' | 'maxConcurrent'>;
 
 export type RaftSnapshotPolicyStatus = Type.Static<typeof policyStatus>;
-export type RaftSnapshotPolicySpec = Common & { readonly clusterName: string };
+type RaftSnapshotPolicySpec = Common & { readonly clusterName: string };
 /** A policy that takes the snapshots of one cluster. */
 export type RaftSnapshotPolicy = Resource<'RaftSnapshotPolicy', RaftSnapshotPolicySpec, RaftSnapshotPolicyStatus>;
 
-export type FleetPolicySpec = Common & Pick<Written, 'maxConcurrent'> & { readonly clusterSelector: LabelSelector };
+type FleetPolicySpec = Common & Pick<Written, 'maxConcurrent'> & { readonly clusterSelector: LabelSelector };
 /** A policy for all clusters that it selects. It takes no snapshots itself, but makes a policy for each of them. */
 export type FleetPolicy = Resource<'RaftSnapshotPolicy', FleetPolicySpec, RaftSnapshotPolicyStatus>;
 export type AnySnapshotPolicy = RaftSnapshotPolicy | FleetPolicy;

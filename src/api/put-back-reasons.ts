@@ -6,7 +6,7 @@
 export const kmsAdvice =
   'With a KMS, only an API server can read the values: start one on a copy from `raftsman archive export` (docs/recover/look.md)';
 
-export const leftOutReasons = {
+const leftOutReasons = {
   Leased: 'The key has a lease, or had one at that moment. It would come back as a permanent key.',
   OtherValue: 'The key exists with another value. The modes Overwrite and Exact give it its old one.',
   ChangedSince: 'A client has changed the key since it was put back, so the undo leaves it alone.',
@@ -48,7 +48,7 @@ export const leftOutReasons = {
   Damaged: 'The stored value is damaged. One such object makes every list of its kind fail. Try another snapshot.',
 } as const;
 
-export const warningReasons = {
+const warningReasons = {
   RestartNeeded:
     'Restart kube-controller-manager now. Its garbage collector may remember the object as deleted. ' +
     'An ordinary change, such as a scale-down, can then delete all that the object owns, also volumes.',
@@ -82,7 +82,6 @@ export const warningReasons = {
 
 export type LeftOutReason = keyof typeof leftOutReasons;
 export type WarningReason = keyof typeof warningReasons;
-export type PutBackReason = LeftOutReason | WarningReason;
 
 const sentences: ReadonlyMap<string, string> = new Map(Object.entries({ ...leftOutReasons, ...warningReasons }));
 

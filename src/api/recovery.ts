@@ -141,7 +141,7 @@ export const recoveryStatus = Type.Object(
   { description: 'What each member has, what may be lost, and the progress of the recovery.' },
 );
 
-export type RaftRecoverySpec = Type.Static<typeof recoverySpec>;
+type RaftRecoverySpec = Type.Static<typeof recoverySpec>;
 export type RaftRecoveryStatus = Type.Static<typeof recoveryStatus>;
 export type RecoveryState = NonNullable<RaftRecoveryStatus['state']>;
 export type RecoveryStep = NonNullable<RaftRecoveryStatus['replacement']>;

@@ -134,7 +134,6 @@ export const snapshotStatus = Type.Object(
   { description: 'The progress and result of the snapshot, and what is in the archive.' },
 );
 
-export type RaftSnapshotSpec = Type.Static<typeof snapshotSpec>;
+type RaftSnapshotSpec = Type.Static<typeof snapshotSpec>;
 export type RaftSnapshotStatus = Type.Static<typeof snapshotStatus>;
-export type Progress = Type.Static<typeof progress>;
 export type RaftSnapshot = Resource<'RaftSnapshot', RaftSnapshotSpec, RaftSnapshotStatus>;

@@ -2,7 +2,7 @@
  * One log line format for every process: a constant message and key-value pairs, so that a line can be searched for
  * by its message and filtered by its pairs. JSON lines by default, `text` for people at a terminal.
  */
-export type Level = 'debug' | 'info' | 'warn' | 'error';
+type Level = 'debug' | 'info' | 'warn' | 'error';
 export type Pairs = Readonly<Record<string, unknown>>;
 
 export interface Log {

@@ -143,7 +143,7 @@ export interface RecordsHash {
 }
 
 /** Facts of a snapshot that the member sends ahead of its bytes. */
-export interface SnapshotFacts {
+interface SnapshotFacts {
   readonly index: number;
   readonly term: number;
   readonly revision: number;
@@ -155,7 +155,7 @@ export interface SnapshotFacts {
   readonly held?: HeldFacts;
 }
 
-export interface SnapshotServer {
+interface SnapshotServer {
   readonly id: string;
   readonly address: string;
   readonly suffrage: 'voter' | 'nonvoter';

@@ -82,6 +82,6 @@ export function readConfig(data: Readonly<Record<string, string>>): ReturnType<E
   };
 }
 
-export function schemeOf({ tls }: MemberInput): 'http' | 'https' {
+function schemeOf({ tls }: MemberInput): 'http' | 'https' {
   return tls === undefined ? 'http' : 'https';
 }

@@ -14,7 +14,7 @@ import {
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
 import { descriptors } from './gen/descriptors.ts';
 
-const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, Buffer.from(descriptors, 'base64')));
+export const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, Buffer.from(descriptors, 'base64')));
 
 export interface JsonMethod {
   /** Throws where the text is not JSON, or does not fit the message. Unknown fields are ignored. */
@@ -45,6 +45,3 @@ export function jsonMethod(path: string): JsonMethod | undefined {
     }
   );
 }
-
-/** For tests: every message that goes over the wire. */
-export const messageNamed = (name: string): DescMessage | undefined => registry.getMessage(name);

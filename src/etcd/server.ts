@@ -47,7 +47,7 @@ export interface EtcdServer {
 const anyStreams = 0x7fffffff;
 
 /** TCP keepalive as in etcd: the kernel notices when the machine of a silent client has gone. */
-export const tcpOptions = { keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
+const tcpOptions = { keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
 
 const noTls = (url: string): EtcdError =>
   new EtcdError(

@@ -1,7 +1,6 @@
 /** Encodes answers to watchers. The events are encoded once for all watchers: only the header and the watch id differ. */
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { writeVarint } from '../base/varint.ts';
-import type { Event } from './gen/kv.ts';
 import { type WatchRequest, WatchResponse } from './gen/rpc.ts';
 import { methods } from './methods.ts';
 import { encodeHeader, longestVarint } from './response-encoding.ts';
@@ -30,8 +29,6 @@ export function encodeWatchAnswer(answer: WatchAnswer): Buffer {
   bytes.set(events, at);
   return bytes.subarray(0, at + events.length);
 }
-
-export const decodeEvents = (events: Uint8Array): Event[] => WatchResponse.decode(events).events;
 
 /** The method as a server answers it. */
 export const servedWatch: MethodDefinition<WatchRequest, WatchAnswer> = {

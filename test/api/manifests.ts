@@ -27,8 +27,7 @@ export const restore = (spec: object = {}, name?: string) =>
     },
     name,
   );
-export const recovery = (spec: object = {}, name?: string) =>
-  of('RaftRecovery', { clusterName: 'demo', ...spec }, name);
+const recovery = (spec: object = {}, name?: string) => of('RaftRecovery', { clusterName: 'demo', ...spec }, name);
 export const compaction = (spec: object = {}, name?: string) =>
   of('RaftCompaction', { clusterName: 'demo', keepRevisions: 1000, ...spec }, name);
 export const compactionPolicy = (spec: object = {}, name?: string) =>

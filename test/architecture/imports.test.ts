@@ -270,7 +270,7 @@ describe('the packages', () => {
   });
 
   test('every package is imported, or is a tool', () => {
-    const tools = /^(@biomejs|@bufbuild\/buf|@swc|@types|esbuild|jest|node|ts-proto|typescript)\b/;
+    const tools = /^(@biomejs|@bufbuild\/buf|@swc|@types|esbuild|jest|knip|node|ts-proto|typescript)\b/;
     const used = [...imports, ...tests.imports].map(({ target }) => target);
     const unused = Object.keys(manifest.devDependencies).filter(
       (name) => !tools.test(name) && !used.some((target) => target === name || target.startsWith(`${name}/`)),

@@ -34,7 +34,7 @@ export interface Case {
 }
 
 /** There are comments and empty lines between cases. A case has a command, its input up to `----`, and its output up to an empty line. */
-export function casesOf(text: string): Case[] {
+function casesOf(text: string): Case[] {
   const lines = text.split('\n');
   const cases: Case[] = [];
   for (let at = 0; at < lines.length; at++) {

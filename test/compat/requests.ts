@@ -33,7 +33,7 @@ const anyBound = fc.oneof({ weight: 5, arbitrary: fc.constant(0) }, fc.integer({
 const leases = ['7', '7587862094952331781', '-3'];
 const anyLease = fc.constantFrom(...leases, '8', '0');
 
-export const anyRange: fc.Arbitrary<RangeRequest> = fc.record({
+const anyRange: fc.Arbitrary<RangeRequest> = fc.record({
   key: anyKey,
   rangeEnd: anyEnd,
   limit: fc.constantFrom(0, 0, 0, 1, 2, 3, -1),
@@ -50,7 +50,7 @@ export const anyRange: fc.Arbitrary<RangeRequest> = fc.record({
   maxCreateRevision: anyBound,
 });
 
-export const anyPut: fc.Arbitrary<PutRequest> = fc.record({
+const anyPut: fc.Arbitrary<PutRequest> = fc.record({
   key: anyKey,
   value: anyValue,
   lease: fc.oneof({ weight: 12, arbitrary: fc.constant('0') }, { weight: 5, arbitrary: fc.constantFrom(...leases) }),
@@ -59,7 +59,7 @@ export const anyPut: fc.Arbitrary<PutRequest> = fc.record({
   ignoreLease: rarely(8),
 });
 
-export const anyDelete: fc.Arbitrary<DeleteRangeRequest> = fc.record({
+const anyDelete: fc.Arbitrary<DeleteRangeRequest> = fc.record({
   key: anyKey,
   rangeEnd: anyEnd,
   prevKv: fc.boolean(),
@@ -95,7 +95,7 @@ const nesting = (inner: fc.Arbitrary<RequestOp>): fc.Arbitrary<RequestOp> =>
     transaction(inner).map((value): RequestOp => ({ request: { $case: 'requestTxn', value } })),
   );
 
-export const anyTxn = transaction(nesting(nesting(anySimple)));
+const anyTxn = transaction(nesting(nesting(anySimple)));
 
 /** Leases that outlive the test, and one that is longer than allowed. */
 const anyGrant: fc.Arbitrary<LeaseGrantRequest> = fc.record({

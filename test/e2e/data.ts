@@ -29,7 +29,7 @@ export interface Written {
 const text = new TextEncoder();
 
 /** Pseudo-random bytes that depend only on the arguments. They are binary, so that no code can rely on text. */
-export function seededValue(seed: string, n: number, size: number): Uint8Array {
+function seededValue(seed: string, n: number, size: number): Uint8Array {
   const blocks: Buffer[] = [];
   for (let block = 0; block * 32 < size; block++) {
     blocks.push(createHash('sha256').update(`${seed}/${n}/${block}`).digest());

@@ -43,7 +43,7 @@ export async function install(installation: Installation, withinMs?: number): Pr
 }
 
 /** Installs or upgrades the chart, and waits until the API server serves the CRDs. Returns the chart's NOTES. */
-export async function upgrade(installation: Installation, withinMs = 60_000): Promise<string> {
+async function upgrade(installation: Installation, withinMs = 60_000): Promise<string> {
   const { kubectl, image, chart = join(root, 'charts/raftsman'), values = [] } = installation;
   const colon = image.lastIndexOf(':');
   const { stdout } = await helm(installation, [

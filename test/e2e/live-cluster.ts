@@ -264,7 +264,7 @@ export class LiveCluster {
   }
 }
 
-export function isCalm({ metadata, spec, status }: Live<RaftCluster>, size: number): boolean {
+function isCalm({ metadata, spec, status }: Live<RaftCluster>, size: number): boolean {
   return (
     status !== undefined &&
     status.observedGeneration === metadata.generation &&

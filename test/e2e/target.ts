@@ -12,7 +12,7 @@ export interface Target {
 }
 
 /** The members' certificates all have this name, so it is valid at every address of the cluster. */
-export const serverName = (cluster: string, namespace: string): string => `${cluster}-client.${namespace}.svc`;
+const serverName = (cluster: string, namespace: string): string => `${cluster}-client.${namespace}.svc`;
 
 /** Reads the certificates for a client of this cluster from a Secret. */
 export function clientTls(

@@ -1,7 +1,7 @@
 import { create, type DescField, type DescMessage, toBinary } from '@bufbuild/protobuf';
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { bytesOfJson, jsonMethod, jsonOfBytes, messageNamed } from '../../src/etcd/json.ts';
+import { bytesOfJson, jsonMethod, jsonOfBytes, registry } from '../../src/etcd/json.ts';
 import { jsonPaths } from '../../src/etcd/json-paths.ts';
 import { JsonValues } from '../../src/etcd/json-values.ts';
 import { authMethods, methods } from '../../src/etcd/methods.ts';
@@ -52,7 +52,7 @@ const wire = ['RangeRequest', 'TxnRequest', 'TxnResponse', 'WatchRequest', 'Watc
 
 describe('messages as JSON', () => {
   test.each(wire)('%s becomes JSON and the same bytes again', (name) => {
-    const message = messageNamed(`etcdserverpb.${name}`)!;
+    const message = registry.getMessage(`etcdserverpb.${name}`)!;
     fc.assert(
       fc.property(anyMessage(message), (value) => {
         const bytes = toBinary(message, create(message, value));
@@ -64,7 +64,7 @@ describe('messages as JSON', () => {
   });
 
   test('an id above 2^53 is read as written, in quotes or not', () => {
-    const message = messageNamed('etcdserverpb.LeaseRevokeRequest')!;
+    const message = registry.getMessage('etcdserverpb.LeaseRevokeRequest')!;
     for (const id of ['7587894868402837763', '"7587894868402837763"']) {
       expect(jsonOfBytes(message, bytesOfJson(message, `{"ID":${id}}`))).toEqual({ ID: '7587894868402837763' });
     }

@@ -6,7 +6,7 @@ import { PutResponse, ResponseHeader, StatusResponse } from '../../src/etcd/gen/
 import { methods } from '../../src/etcd/methods.ts';
 import { withDefaults } from '../../src/etcd/requests.ts';
 
-export interface Asked {
+interface Asked {
   /** Sends the answer. */
   answer(): void;
   /** Answers UNAVAILABLE with this message. */

@@ -14,7 +14,7 @@ import type { MemberDriver } from '../../src/member/run/member-driver.ts';
 import { Membership } from '../../src/member/serve/membership.ts';
 import { Quota } from '../../src/member/serve/quota.ts';
 import { Services } from '../../src/member/serve/services.ts';
-import { type AuthOptions, authDefaults } from '../../src/member/serve/users/user-authentication.ts';
+import type { AuthOptions } from '../../src/member/serve/users/user-authentication.ts';
 import { KeyValues, type KeyValuesOptions } from '../../src/member/state/kv.ts';
 
 export interface Single {
@@ -93,7 +93,13 @@ export async function startSingle(options?: SingleOptions): Promise<Single> {
     log,
   });
   // The lowest cost that bcrypt allows, since tests sign in often.
-  const auth = { ...authDefaults, bcryptCost: 4, ...options?.auth };
+  const auth: AuthOptions = {
+    bcryptCost: 4,
+    token: { kind: 'simple' },
+    tokenTtl: 300,
+    byCertificate: false,
+    ...options?.auth,
+  };
   const services = new Services({
     keyValues,
     driver,

@@ -30,7 +30,7 @@ import { Spool } from './spool.ts';
 export type { Change, Leases };
 
 /** Increase it when a reader of this version would misunderstand an object. */
-export const changesVersion = 1;
+const changesVersion = 1;
 
 /** What an object says about itself. Its key says the same. */
 export interface ChangesHead extends Pick<ChangeName, 'first' | 'last' | 'safeUntil'> {

@@ -50,7 +50,6 @@ export type FollowedCluster = Type.Static<typeof followedClusterSchema>;
 
 /** The revisions between `afterRevision` and `nextRevision` cannot be restored. They were written between `from` and `until`. */
 const gapSchema = Type.Object({ afterRevision: count, nextRevision: count, from: time, until: time });
-export type ReportedGap = Type.Static<typeof gapSchema>;
 
 const copySchema = Type.Object({
   store: Type.Integer(),
@@ -96,7 +95,6 @@ const clusterSchema = Type.Object({
   copies: Type.Optional(Type.Array(copySchema)),
 });
 export type ClusterReport = Type.Static<typeof clusterSchema>;
-export type FollowState = ClusterReport['state'];
 
 const reportSchema = Type.Object({ clusters: Type.Array(clusterSchema) });
 export type FollowReport = Type.Static<typeof reportSchema>;

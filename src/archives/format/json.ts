@@ -88,6 +88,6 @@ export class JsonFields {
 }
 
 /** Shortens text from a file for use in messages: it can have any length. */
-export function shorten(text: string): string {
+function shorten(text: string): string {
   return text.length > 80 ? `${text.slice(0, 80)}…` : text;
 }

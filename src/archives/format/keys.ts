@@ -6,7 +6,7 @@ import { ArchiveError, type ArchiveKey, type Keys } from './types.ts';
 export const keyBytes = 32;
 
 /** A key's id has the form of an entry's name in a Secret. */
-export const keyId = /^[-._a-zA-Z0-9]{1,253}$/;
+const keyId = /^[-._a-zA-Z0-9]{1,253}$/;
 
 /** The key whose id an archive names. */
 export async function keyOf(id: string, keys: Keys | undefined): Promise<Uint8Array> {

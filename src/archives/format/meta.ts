@@ -4,7 +4,7 @@ import { exactJson, JsonFields, parseJson, uint64Limit } from './json.ts';
 import { ArchiveError, type ArchiveFacts, type ArchiveMeta, type ArchiveServer, type Suffrage } from './types.ts';
 
 /** HashiCorp's module for archives refuses a `meta.json` of 8192 bytes and more (NS-22), so we write none. */
-export const metaLimit = 8192;
+const metaLimit = 8192;
 /** Consul and Nomad write and read larger ones, without any limit. This limit protects our memory. */
 export const largestMeta = 1024 * 1024;
 

@@ -35,7 +35,7 @@ export interface TakenFacts extends HeldFacts {
 }
 
 /** Facts about a converted snapshot of another program, of which no more is known. */
-export interface ConvertedFacts {
+interface ConvertedFacts {
   /** `Goraft`, `Vault`, `Consul`, `Nomad`, or `HashicorpRaft` where the application cannot be told. */
   readonly engine: string;
   /** The form it was found in, such as `goraft snapshot file`. */
@@ -155,7 +155,7 @@ export interface Keyring {
   readonly isInKeystore: boolean;
 }
 
-export interface ForeignForm {
+interface ForeignForm {
   /** For people, such as `etcd snapshot, gzip`. */
   readonly form: string;
   /** Whether it ends with the checksum that `etcdctl snapshot save` appends, and that checksum is right. */

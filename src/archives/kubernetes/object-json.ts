@@ -7,7 +7,7 @@ export interface JsonObject {
   [name: string]: Json | undefined;
 }
 
-export interface OwnerReference {
+interface OwnerReference {
   readonly apiVersion?: string;
   readonly kind?: string;
   readonly name?: string;
@@ -17,7 +17,7 @@ export interface OwnerReference {
 }
 
 /** The decoder checks that these fields have these types. */
-export interface ObjectMetadata {
+interface ObjectMetadata {
   readonly name?: string;
   readonly namespace?: string;
   readonly uid?: string;

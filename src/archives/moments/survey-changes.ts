@@ -7,7 +7,7 @@ import { changesRoot } from '../stores/archive-key.ts';
 import type { Store } from '../stores/store.ts';
 import { type PastOptions, readPast } from './cluster-past.ts';
 
-export interface SurveyedRun {
+interface SurveyedRun {
   readonly first: number;
   readonly last: number;
   readonly safeUntil: number;

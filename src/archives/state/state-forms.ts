@@ -17,7 +17,7 @@ export interface StateForm {
   readonly earlierHash?: EarlierHash;
 }
 
-export interface EarlierHash {
+interface EarlierHash {
   /** Whether a hash in an archive is one of those. */
   is(hash: string): boolean;
   /** Computes the hash that today's members give for the state in a file. `folder`: for temporary files. */

@@ -56,7 +56,7 @@ export async function verifyAnyForm(
 }
 
 /** The error for an unknown form. It quotes the beginning if that is text. */
-export function unknownFormError(head: Buffer): ArchiveError {
+function unknownFormError(head: Buffer): ArchiveError {
   const text = /^[\t\n\r\x20-\x7e]{1,40}/.exec(head.toString('latin1'))?.[0].trim() ?? '';
   const begins =
     text.length < Math.min(8, head.length) ? '' : `, but something that begins with ${JSON.stringify(text)}`;

@@ -116,7 +116,7 @@ export function dueAt(snapshot: string, modifiedAt = new Date()): Date | undefin
   return at >= first && at <= modifiedAt.getTime() + DAY_MS ? new Date(at) : undefined;
 }
 
-export function byAge(a: Held, b: Held): number {
+function byAge(a: Held, b: Held): number {
   return a.takenAt.getTime() - b.takenAt.getTime() || (a.key < b.key ? -1 : 1);
 }
 

@@ -33,7 +33,7 @@ export interface Dialect {
 }
 
 /** These need no token. */
-export interface Standbys {
+interface Standbys {
   /** Whether the server says that it is the active one. */
   isActive(call: Call): Promise<boolean>;
   /** Where the server sends a client that asks for a snapshot. Undefined if it does not redirect. */

@@ -44,7 +44,7 @@ export interface Trial {
 }
 
 /** The keys do not open the archive. */
-export class StillSealedError extends Error {
+class StillSealedError extends Error {
   override readonly name = 'StillSealedError';
   readonly code = 'VAULT_STAYS_SEALED';
 }

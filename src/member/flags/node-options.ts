@@ -14,7 +14,7 @@ import { clientListenUrls, isSecure, parseUrls } from './urls.ts';
 /** The default of `--quota-backend-bytes`, as in etcd. */
 export const defaultQuotaBytes = 2 * 1024 ** 3;
 
-export interface InitialMember {
+interface InitialMember {
   readonly name: string;
   readonly peerUrls: readonly string[];
 }
@@ -84,7 +84,7 @@ export type AutoCompaction =
   /** Keeps the history of the last `periodMs`, or the last `revisions`. */
   { readonly mode: 'periodic'; readonly periodMs: number } | { readonly mode: 'revision'; readonly revisions: number };
 
-export interface ClientLimits {
+interface ClientLimits {
   /** In one transaction. */
   readonly operations: number;
   readonly requestBytes: number;
@@ -93,7 +93,7 @@ export interface ClientLimits {
 }
 
 /** For connections with clients, in milliseconds. */
-export interface Keepalive {
+interface Keepalive {
   /** The shortest time between a client's pings. */
   readonly minTimeMs: number;
   /** 0: clients are never pinged. */

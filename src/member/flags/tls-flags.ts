@@ -28,7 +28,7 @@ export interface TlsFiles {
   readonly selfSigned?: SelfSigned | undefined;
 }
 
-export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
+type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
 export interface SelfSigned {
   /** Names and addresses for which the certificate is valid. */

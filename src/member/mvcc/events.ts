@@ -1,17 +1,5 @@
-/** Which keys a watcher watches, and what a key was before a change. */
+/** What a key was before a change. */
 import type { Change } from './history.ts';
-import type { Key, KeyRange } from './types.ts';
-
-export function includes(range: KeyRange, key: Key): boolean {
-  switch (range.kind) {
-    case 'one':
-      return key === range.key;
-    case 'span':
-      return key >= range.from && key < range.to;
-    case 'from':
-      return key >= range.from;
-  }
-}
 
 /** The key's state before the change's revision. Undefined if the key did not exist, or if that state is compacted. */
 export function recordBefore(change: Change, compactRevision: number): Change | undefined {

@@ -34,7 +34,7 @@ export interface KeyRecord {
   readonly value: Uint8Array;
 }
 
-export type SortTarget = 'key' | 'version' | 'create' | 'mod' | 'value';
+type SortTarget = 'key' | 'version' | 'create' | 'mod' | 'value';
 
 export interface RangeOperation {
   readonly kind: 'range';
@@ -71,7 +71,7 @@ export interface DeleteOperation {
   readonly previous: boolean;
 }
 
-export type Comparison = 'equal' | 'greater' | 'less' | 'notEqual';
+type Comparison = 'equal' | 'greater' | 'less' | 'notEqual';
 
 /** A condition on every key of a range; a range without keys compares as version, revisions and lease 0. */
 export interface Compare {

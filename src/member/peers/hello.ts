@@ -20,7 +20,7 @@ export const protocolVersion = 2;
  * `messages`: Raft messages from the dialer. `snapshot`: one snapshot from the dialer. `leases`: questions about leases, and their
  * answers. `probe`: nothing more.
  */
-export type Purpose = 'messages' | 'snapshot' | 'leases' | 'probe';
+type Purpose = 'messages' | 'snapshot' | 'leases' | 'probe';
 const purposes: readonly Purpose[] = ['messages', 'snapshot', 'leases', 'probe'];
 
 export interface Meeting {

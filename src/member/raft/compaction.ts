@@ -19,7 +19,7 @@ const bytesPerEntry = 256;
 /** Less growth than this makes no snapshot due, so that a small state is not written all the time. */
 export const leastGrowth = 16 << 20;
 /** This much growth always makes a snapshot due. It limits how long a start takes, and the size of the log on the disk. */
-export const mostGrowth = 128 << 20;
+const mostGrowth = 128 << 20;
 
 export const growthBy = (entry: Entry): number => (entry.size ?? entry.data.length) + bytesPerEntry;
 

@@ -8,7 +8,7 @@ import type { Entry, EntryKind, Index, SnapshotMeta } from '../raft/types.ts';
 const sliceMs = 8;
 const checkEvery = 64;
 
-export interface StateMachine {
+interface StateMachine {
   apply(index: number, term: number, data: Uint8Array, kind: EntryKind): void;
 }
 

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { listenOn } from '../../etcd/listening.ts';
 
-export interface Question {
+interface Question {
   readonly query: URLSearchParams;
   /** The client's address. */
   readonly from: string | undefined;

@@ -5,8 +5,6 @@ import type { Key, KeyRange, Operation } from '../mvcc/types.ts';
 import type { KeyValues } from '../state/kv.ts';
 import type { Identity } from '../state/users/user-identity.ts';
 
-export type { Identity };
-
 /** All but `identify` throw an `EtcdError` if the user has no permission. `identify` throws one if the token is not valid. */
 export interface Access {
   /** Undefined while authentication is disabled, and for a client that names no user. */

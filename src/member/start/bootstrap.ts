@@ -35,7 +35,7 @@ import { markName, putAside } from './force-new-cluster.ts';
 import { removedMember } from './join.ts';
 
 /** What the data is stored on. Tests have disks that crash, and logs of small segments. */
-export type Ground = Pick<WalInternals, 'disk' | 'segmentBytes' | 'allocationBytes' | 'keptBytes' | 'pauseWhenFull'>;
+type Ground = Pick<WalInternals, 'disk' | 'segmentBytes' | 'allocationBytes' | 'keptBytes' | 'pauseWhenFull'>;
 
 export interface OpenedData {
   readonly identity: MemberIdentity;

@@ -148,7 +148,7 @@ export function isSerializable(request: TxnRequest): boolean {
   return request.success.every(readsLocally) && request.failure.every(readsLocally);
 }
 
-export function keyValue(record: KeyRecord): KeyValue {
+function keyValue(record: KeyRecord): KeyValue {
   return {
     key: Buffer.from(record.key, 'latin1'),
     createRevision: record.createRevision,

@@ -68,7 +68,10 @@ export async function lockDataDir(paths: DataPaths): Promise<DataLock> {
   return { release: () => held.close() };
 }
 
-/** Makes files durable that an earlier process created or renamed here, and did not sync before it died. */
+/**
+ * Makes files durable that an earlier process created or renamed here, and did not sync before it died.
+ * @public The simulation loads it by a computed path.
+ */
 export const settleRoot = (paths: DataPaths, disk = realDisk): Promise<void> => syncAnew(disk, resolve(paths.root));
 
 /** Whether the folder has the data of a member. */

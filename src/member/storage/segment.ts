@@ -49,7 +49,7 @@ export function segmentAt(folder: string, name: string): Segment | undefined {
   return { number, firstIndex, path: join(folder, name) };
 }
 
-export interface PlacedRecord extends WalRecord {
+interface PlacedRecord extends WalRecord {
   readonly offset: number;
 }
 

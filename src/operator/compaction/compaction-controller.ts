@@ -20,7 +20,7 @@ import { observe } from './compaction-observe.ts';
 import { hasEnded, planCompaction } from './compaction-plan.ts';
 import type { RevisionMemory } from './revision-history.ts';
 
-export const COMPACTION_CONTROLLER = 'compaction';
+const COMPACTION_CONTROLLER = 'compaction';
 
 const CONFLICT_RETRY_MS = 50;
 

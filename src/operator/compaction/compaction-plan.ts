@@ -86,7 +86,7 @@ export function wantsMembers(observed: CompactionObserved): boolean {
 }
 
 /** Why the members need not even be asked yet, as far as the API server knows. */
-export function obstacle({ compaction, cluster, readers }: CompactionObserved): Waiting | undefined {
+function obstacle({ compaction, cluster, readers }: CompactionObserved): Waiting | undefined {
   const { clusterName } = compaction.spec;
   // This operator does not know all of spec. It does not guess, because history that is compacted is gone.
   if (compaction.metadata.unknownFields !== undefined)

@@ -76,7 +76,7 @@ export type Work =
 /** A change to the cluster. Its outcome is recorded in the run's status before anything else is done. */
 export type CompactionStep = Exclude<Work, { kind: 'skip' | 'wait' | 'done' }>;
 
-export type WaitReason = 'WaitingForHistory' | 'WaitingForChanges' | 'MembersNotReady' | 'Settling';
+type WaitReason = 'WaitingForHistory' | 'WaitingForChanges' | 'MembersNotReady' | 'Settling';
 
 /** A revision that will be known this soon is worth waiting for. */
 const WAIT_FOR_HISTORY_MS = 60_000;
@@ -236,7 +236,7 @@ function stillFalling(input: WorkInput): string | undefined {
 }
 
 /** Why members must be left alone for now, if so: one is away, is a learner, or has yet to catch up. */
-export function unrest(live: LiveView): string | undefined {
+function unrest(live: LiveView): string | undefined {
   const { present, list, elusive } = live;
   const { status: best } = foremost(live);
   for (const { id, name } of list) {

@@ -61,7 +61,7 @@ export interface History {
   readonly samples: readonly Sample[];
 }
 
-export interface EventRow {
+interface EventRow {
   readonly name: string;
   readonly time: string;
   readonly isWarning: boolean;

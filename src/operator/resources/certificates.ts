@@ -38,7 +38,7 @@ export function secretsOf({ metadata, spec }: RaftCluster): Readonly<Record<Role
 }
 
 /** Where pods find certificates: a folder with tls.crt, tls.key and ca.crt for each role. */
-export const CERTIFICATES = '/etc/raftsman/tls';
+const CERTIFICATES = '/etc/raftsman/tls';
 export const certificatesAt = (role: Role) => `${CERTIFICATES}/${role}`;
 /** The roles whose certificate a Job can use to connect to members. It uses the first that exists. */
 export const jobRoles: readonly Role[] = ['operator', 'client'];

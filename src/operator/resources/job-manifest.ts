@@ -79,7 +79,7 @@ export interface JobInput {
 }
 
 /** The data of earlier lineages on the volume of one member. */
-export interface JobAside {
+interface JobAside {
   /** The newest first. At least one. */
   readonly lineages: readonly number[];
   readonly claim: string;

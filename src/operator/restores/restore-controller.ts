@@ -50,7 +50,7 @@ import { planEnd } from './restore-status.ts';
 import type { Archive, RestoreAction } from './restore-types.ts';
 import { observeSafety } from './source/safety-snapshot.ts';
 
-export const RESTORE_CONTROLLER = 'restore';
+const RESTORE_CONTROLLER = 'restore';
 
 export interface RestoreController {
   readonly definition: ControllerDefinition<RaftRestore>;

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { isObject } from '../../base/is-object.ts';
 
 /** JSON with sorted keys: equal values give equal text. Undefined fields do not count. */
-export function canonical(value: unknown): string {
+function canonical(value: unknown): string {
   return JSON.stringify(value, (_, inner: unknown) =>
     isObject(inner) ? Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1))) : inner,
   );

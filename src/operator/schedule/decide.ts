@@ -52,7 +52,7 @@ export type Decision =
     };
 
 /** Missed times are counted up to this number, which then means "this many or more". */
-export const missedLimit = 100;
+const missedLimit = 100;
 
 /**
  * At most one run is ever due: that of the latest time that has passed, however many were missed before it. After weeks

@@ -65,7 +65,7 @@ export function ageless(retention: Retention): Retention {
  * that was ahead has dated it, so its place in the order is unknown. `failed`: for people to look at. `running`: it has not
  * ended.
  */
-export type Reason =
+type Reason =
   | 'last'
   | PeriodRule
   | 'moments'

@@ -15,7 +15,7 @@ const nanoseconds = 1_000_000_000;
 const wellFormed = /^[A-Za-z][A-Za-z0-9_+-]*(\/[A-Za-z0-9_+-]+)*$/;
 
 /** A span of instants, from inclusive, until exclusive, in which clocks do not change. */
-export interface Period {
+interface Period {
   readonly from: number;
   readonly until: number;
   /** Seconds that clocks are ahead of UTC. */

@@ -271,7 +271,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
 }
 
 /** On every Lease of an operator, so that other operators recognize it. The Lease of the first version has none. */
-export const leaseLabels = { [MANAGED_BY]: 'raftsman', 'app.kubernetes.io/version': version.replace(/[^\w.-]/g, '_') };
+const leaseLabels = { [MANAGED_BY]: 'raftsman', 'app.kubernetes.io/version': version.replace(/[^\w.-]/g, '_') };
 
 /** The size of the heap with some hundred clusters. It may be collected at once: an operator can well pause for a tenth of a second. */
 const largestHeapBytes = 64 << 20;

@@ -8,7 +8,7 @@ export type Topic = (typeof topics)[number];
 export type NameList = Readonly<Partial<Record<Topic, readonly (Named & { readonly reason?: string })[]>>>;
 
 /** For each topic. The kubelet keeps 10 MB of a log. */
-export const mostLogged = 5_000;
+const mostLogged = 5_000;
 const longestName = 1024;
 
 /** `KIND/NAME` for a command. Without its group, the kind of a custom resource may mean another one. */

@@ -7,7 +7,7 @@ import { type HistoryOptions, openHistory } from '../../../src/archives/state/op
 import type { Store } from '../../../src/archives/stores/store.ts';
 import { type ArchivedCluster, minute } from '../changes/archived-cluster.ts';
 
-export const { signal } = new AbortController();
+const { signal } = new AbortController();
 export const atRevision = (revision: number): Moment => ({ kind: 'revision', revision });
 export const atMinute = (number: number): Moment => ({ kind: 'time', time: minute(number) });
 export const last: Moment = { kind: 'last' };

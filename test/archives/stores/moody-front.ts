@@ -61,7 +61,7 @@ export async function startMoodyFront(
 }
 
 /** The server's answer with other headers. Undefined removes a header. */
-export const changes =
+const changes =
   (change: Said['headers']): Mood =>
   async (_, answer, far) => {
     const { status, headers, body } = await far();

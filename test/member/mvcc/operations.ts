@@ -61,7 +61,7 @@ export function txn(
 }
 
 /** Few keys, so that operations often concern the same one. Some have the lowest or highest bytes, and some are prefixes of others. */
-export const keys = ['\0', 'a', 'a\0', 'ab', 'b', 'c', '\xfe', '\xff', '\xff\xff'];
+const keys = ['\0', 'a', 'a\0', 'ab', 'b', 'c', '\xfe', '\xff', '\xff\xff'];
 
 export const anyKey = fc.constantFrom(...keys);
 export const anyRange: fc.Arbitrary<KeyRange> = fc.oneof(

@@ -21,7 +21,7 @@ type DiskWork = Command<'persist'> | Command<'installSnapshot'> | Command<'compa
 type ApplyWork = Command<'apply'> | Command<'installSnapshot'>;
 
 /** The replicated state: applied entries, by position. No-ops are left out. */
-export type State = ReadonlyMap<number, string>;
+type State = ReadonlyMap<number, string>;
 
 export interface StoredSnapshot {
   readonly meta: SnapshotMeta;

@@ -3,7 +3,7 @@
 /** Identifies a file or folder, whatever its name is. Numbers are never used again. */
 export type Node = number;
 
-export const root: Node = 0;
+const root: Node = 0;
 export const sector = 512;
 
 /** A change of the names in a folder. `doomed`: as for a write. */

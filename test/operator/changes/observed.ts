@@ -20,7 +20,7 @@ import {
   storeOf,
 } from '../resources/objects.ts';
 
-export const MONOTONIC = 1_000_000;
+const MONOTONIC = 1_000_000;
 export const ago = (seconds: number): string => timestamp(new Date(now.getTime() - seconds * 1000));
 
 export const policy = (spec: object = {}, name = 'p', more: object = {}) =>

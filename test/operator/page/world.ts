@@ -14,7 +14,7 @@ const typeOf = (group: string, kind: string, namespaced = true): ResourceType =>
   plural: `${kind.toLowerCase()}s`,
   namespaced,
 });
-export const serviceAccounts = typeOf('', 'ServiceAccount');
+const serviceAccounts = typeOf('', 'ServiceAccount');
 const [roles, bindings] = [typeOf(RBAC, 'Role'), typeOf(RBAC, 'RoleBinding')];
 const reviews = typeOf('authorization.k8s.io', 'SubjectAccessReview', false);
 

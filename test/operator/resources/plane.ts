@@ -62,7 +62,7 @@ export const patience: Patience = {
   settleMs: 2_000,
 };
 
-export interface GroundOptions {
+interface GroundOptions {
   readonly withoutNode?: boolean;
   readonly podNetwork?: PodNetwork;
   /** Options that replace or complete the usual ones. */

@@ -34,7 +34,7 @@ export interface Climate {
 }
 
 /** What clients ask for. */
-export const calls = ['put', 'read', 'txn', 'delete', 'compact'] as const;
+const calls = ['put', 'read', 'txn', 'delete', 'compact'] as const;
 export type Call = (typeof calls)[number];
 
 /** The kinds of faults, with weights for how often each happens. */

@@ -8,4 +8,4 @@ export class Violation extends Error {
   }
 }
 
-export const kindOf = (message: string): string => message.replaceAll(/"[^"]*"|\d+/g, '#');
+const kindOf = (message: string): string => message.replaceAll(/"[^"]*"|\d+/g, '#');

@@ -2,7 +2,8 @@
  * At each member, a client watches all keys, and continues where it was when the member returns. All clients must get the same events for a
  * revision. No revision may be missing, and none may come before it is committed (RS-29).
  */
-import { decodeEvents } from '../../../src/etcd/watch-response.ts';
+
+import { WatchResponse } from '../../../src/etcd/gen/rpc.ts';
 import type { WatchHub } from '../../../src/member/serve/watch/watch-hub.ts';
 import type { Reader } from '../../../src/member/serve/watch/watcher.ts';
 import type { KeyValues } from '../../../src/member/state/kv.ts';
@@ -56,7 +57,7 @@ export class Watching {
   }
 
   #hear(name: string, bytes: Uint8Array, through: number): void {
-    const byRevision = Map.groupBy(decodeEvents(bytes), ({ kv }) => kv!.modRevision);
+    const byRevision = Map.groupBy(WatchResponse.decode(bytes).events, ({ kv }) => kv!.modRevision);
     let next = this.#next.get(name)!;
     for (const [revision, events] of byRevision) {
       if (revision !== next)

@@ -29,7 +29,7 @@ export interface Done {
 }
 
 /** Writes were lost, or the cluster did not recover. Everything is kept for an investigation. */
-export class SoakError extends Error {
+class SoakError extends Error {
   override readonly name = 'SoakError';
 }
 

@@ -29,7 +29,7 @@ export class DamagedError extends Error {
 
 /** All keys of the histories begin with this. */
 export const prefix = 't/';
-export const keyOf = (group: string, key: number): string => `${prefix}${group}/${key}`;
+const keyOf = (group: string, key: number): string => `${prefix}${group}/${key}`;
 
 /** Some values are long, so that entries, batches and snapshots have many sizes. The length follows from the value itself. */
 function padded(value: string): string {

@@ -7,7 +7,7 @@ import { buildProgram } from '../../compat/go-program.ts';
 export const buildChecker = (): Promise<string> => buildProgram(join(import.meta.dirname, 'porcupine'));
 
 /** A history that is not linearizable (`Illegal`), or that was not decided in time (`Unknown`). */
-export interface Doubt {
+interface Doubt {
   readonly name: string;
   readonly verdict: 'Illegal' | 'Unknown';
   readonly picture?: string;

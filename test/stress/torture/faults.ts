@@ -5,7 +5,7 @@ import type { Lock } from './lock.ts';
 import type { Member } from './member.ts';
 import { clients, type Network } from './network.ts';
 
-export interface Scene {
+interface Scene {
   readonly cluster: Cluster;
   readonly network: Network;
   readonly chance: Chance;

@@ -4,7 +4,7 @@
  */
 import type { Chance } from '../soak/random.ts';
 
-export const keysPerGroup = 3;
+const keysPerGroup = 3;
 /** Instead of a key: the whole group. */
 export const all = -1;
 

@@ -9,7 +9,7 @@ const commonDeeds = { ...harmlessDeeds, ...disturbingDeeds, ...faults };
 export const deeds = { ...commonDeeds, ...putBackDeeds, ...changesDeeds, ...quotaDeeds, ...diskDeeds };
 export type DeedName = keyof typeof deeds;
 
-export interface Step {
+interface Step {
   readonly deed: DeedName;
   /** Of the deed's own chance. */
   readonly seed: number;

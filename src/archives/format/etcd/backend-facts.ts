@@ -4,7 +4,7 @@ import { ArchiveError } from '../types.ts';
 import { Bolt, type Bucket, type ReadAt } from './bolt.ts';
 
 /** An entry of the cluster's member list. */
-export interface BackendServer {
+interface BackendServer {
   /** Hexadecimal. */
   readonly id: string;
   /** First peer URL. */

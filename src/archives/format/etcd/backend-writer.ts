@@ -19,7 +19,7 @@ export interface Beside {
   readonly storageVersion?: string;
 }
 
-export interface BackendMember {
+interface BackendMember {
   /** Hexadecimal. */
   readonly id: string;
   readonly peerUrls: readonly string[];

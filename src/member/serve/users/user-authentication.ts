@@ -23,14 +23,6 @@ export interface AuthOptions {
   readonly byCertificate: boolean;
 }
 
-/** The defaults of etcd. */
-export const authDefaults: AuthOptions = {
-  bcryptCost: 10,
-  token: { kind: 'simple' },
-  tokenTtl: 300,
-  byCertificate: false,
-};
-
 /** Issues tokens of one kind, and tells whose they are. */
 interface Issuer extends Tokens {
   /** For a user who gave the right password, as of this revision of the users; rejects with `ETCD_AUTH_OLD_REVISION`. */

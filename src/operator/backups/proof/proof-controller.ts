@@ -29,7 +29,7 @@ import { wantedKeys } from './proof-outcome.ts';
 import { planProof } from './proof-plan.ts';
 import type { Counts, ProofObserved } from './proof-types.ts';
 
-export const PROOF_CONTROLLER = 'proof';
+const PROOF_CONTROLLER = 'proof';
 
 /** How many archives are proven at the same time, whatever policies ask for. */
 const AT_ONCE = 3;

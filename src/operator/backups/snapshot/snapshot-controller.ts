@@ -35,7 +35,7 @@ import { Departed } from './delete-orphan-archive.ts';
 import { planSnapshot } from './snapshot-plan.ts';
 import type { SnapshotObserved } from './snapshot-types.ts';
 
-export const SNAPSHOT_CONTROLLER = 'snapshot';
+const SNAPSHOT_CONTROLLER = 'snapshot';
 
 export interface SnapshotController {
   readonly definition: ControllerDefinition<RaftSnapshot>;

@@ -48,7 +48,7 @@ export function snapshotStatus(
 }
 
 /** Percent never goes back, although a Job that is run again starts over. */
-export function progressStatus(
+function progressStatus(
   { bytes, totalBytes, percent }: Progress,
   before?: RaftSnapshotStatus['progress'],
 ): NonNullable<RaftSnapshotStatus['progress']> {

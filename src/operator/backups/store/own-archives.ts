@@ -30,7 +30,7 @@ export interface Counted {
 }
 
 /** `snapshots`: those of this store. */
-export function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]): OwnArchives {
+function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]): OwnArchives {
   return Object.fromEntries(
     snapshots.flatMap((snapshot): [string, Own][] => {
       const { metadata, spec, status = {} } = snapshot;
@@ -46,7 +46,7 @@ export function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly 
 }
 
 /** What the store holds now. `own`: the archives of today's RaftSnapshots. */
-export function heldNow({ sums, own: before }: Counted, own: OwnArchives): Sums {
+function heldNow({ sums, own: before }: Counted, own: OwnArchives): Sums {
   const came = Object.entries(own).filter(([uid, { isNew }]) => isNew && !Object.hasOwn(before, uid));
   const went = Object.entries(before).filter(([uid, { stays }]) => !stays && !Object.hasOwn(own, uid));
   const total = (some: readonly [string, Own][]) => some.reduce((sum, [, { sizeBytes }]) => sum + sizeBytes, 0);

@@ -33,7 +33,7 @@ import { type JobInputs, type Looked, LooksByJob, type Report } from './store-lo
 import { archivesOf, nextLookMs, ownPace, planStore, type StoreFinding } from './store-plan.ts';
 import { Awaited } from './waiting-for-store.ts';
 
-export const STORE_CONTROLLER = 'store';
+const STORE_CONTROLLER = 'store';
 /** How many stores are checked at the same time. A store that never answers occupies its slot for ten seconds. */
 const CONCURRENCY = 32;
 /** Longer than the check of a bucket may take, in case another call hangs. */

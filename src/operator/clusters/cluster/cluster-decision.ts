@@ -227,13 +227,13 @@ export function firstWork(
 }
 
 /** Kubernetes finds a dead pod ready for some seconds more, and for a minute if its node has died. Until then this is no blindness. */
-export const UNSEEN_AFTER_MS = 60_000;
+const UNSEEN_AFTER_MS = 60_000;
 
 /**
  * Detects that the operator cannot see a cluster's members although they run. It then leaves them alone, and says what would let it see them
  * again.
  */
-export function planSight(cluster: RaftCluster, members: readonly MemberObserved[], users?: UsersReport): Work {
+function planSight(cluster: RaftCluster, members: readonly MemberObserved[], users?: UsersReport): Work {
   const named = (some: readonly MemberObserved[]) => some.map(({ name }) => name).join(', ');
   const refusing = members.filter(({ refusal }) => refusal !== undefined);
   const [first] = refusing;

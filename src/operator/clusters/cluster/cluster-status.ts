@@ -451,7 +451,7 @@ const STALLED: ReadonlySet<string> = new Set([
  * Why a cluster is not as its spec says, for programs that know none of Raftsman's kinds. `stopping`: pods that still exist although the
  * cluster is to hibernate.
  */
-export function unfinished(
+function unfinished(
   { status, reason, message }: Omit<Observation, 'type'>,
   operation: Operation | undefined,
   stopping: readonly string[],

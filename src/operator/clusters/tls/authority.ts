@@ -14,7 +14,7 @@ import type { Lifetime, Pair } from './x509.ts';
 
 /** Which CA issues the certificates of a role. */
 export type Realm = 'client' | 'peer';
-export const realms: readonly Realm[] = ['client', 'peer'];
+const realms: readonly Realm[] = ['client', 'peer'];
 export const realmOf = (role: Role): Realm => (role === 'peer' ? 'peer' : 'client');
 
 /** A CA that signs has its key; one that is only trusted need not. */

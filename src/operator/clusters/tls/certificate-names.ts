@@ -6,7 +6,7 @@ import { clusterNames } from '../../resources/names.ts';
 import type { Leaf } from './x509.ts';
 
 /** One wildcard name for all members: a member that is added or removed needs no new certificate. */
-export function memberHosts(cluster: string, namespace: string): string {
+function memberHosts(cluster: string, namespace: string): string {
   return `*.${clusterNames(cluster).peers}.${namespace}.svc`;
 }
 

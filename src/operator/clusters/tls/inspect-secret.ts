@@ -6,7 +6,7 @@ import type { Role } from '../../resources/certificates.ts';
 import { belongsTo, certificateOf, issued, privateKeyOf } from './parsed-certificates.ts';
 
 /** What a Secret of a role holds, as PEM. */
-export interface Material {
+interface Material {
   /** The certificate, followed by intermediate certificates if there are any. */
   readonly certificate: string;
   readonly key: string;

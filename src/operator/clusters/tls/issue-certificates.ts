@@ -34,7 +34,7 @@ export type OwnSecrets = { readonly [S in Role | 'authority']?: Live<Secret> };
 /** One round for a CA, one for its certificates, one to see that nothing is left. More mean that another client undoes the changes. */
 const MOST_ROUNDS = 6;
 
-export interface Issued {
+interface Issued {
   readonly plan: ManagedPlan;
   readonly secrets: OwnSecrets;
 }

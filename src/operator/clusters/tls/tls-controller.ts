@@ -20,7 +20,7 @@ import { issuer, type OwnSecrets } from './issue-certificates.ts';
 import { FollowedSecrets, observe, type TlsMemory } from './tls-observe.ts';
 import { CALM_MS, type On, recordedState, recordOf, stateOf } from './tls-report.ts';
 
-export const TLS_CONTROLLER = 'tls';
+const TLS_CONTROLLER = 'tls';
 
 export interface TlsController {
   readonly definition: ControllerDefinition<RaftCluster>;

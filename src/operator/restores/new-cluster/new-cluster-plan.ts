@@ -282,10 +282,7 @@ export function compare(
  * The cluster for a verified archive. It has no owner, so that it outlives its RaftRestore, unless it exists only for a
  * proof. The checksum makes sure that members fetch the very archive that was verified.
  */
-export function restoredCluster(
-  restore: Live<RaftRestore>,
-  archive: NonNullable<RaftRestoreStatus['archive']>,
-): Manifest {
+function restoredCluster(restore: Live<RaftRestore>, archive: NonNullable<RaftRestoreStatus['archive']>): Manifest {
   const { name, spec } = newClusterOf(restore);
   const { revision } = archive;
   const { archive: stored, ...until } = toOrigin(restore, archive) ?? {};

@@ -29,7 +29,7 @@ import { planRecovery } from './recovery-plan.ts';
 import type { RecoveryAction, RecoveryObserved } from './recovery-types.ts';
 import { oldDataOf } from './regrowing.ts';
 
-export const RECOVERY_CONTROLLER = 'recovery';
+const RECOVERY_CONTROLLER = 'recovery';
 
 export interface RecoveryController {
   readonly definition: ControllerDefinition<RaftRecovery>;

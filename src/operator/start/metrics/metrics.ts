@@ -210,7 +210,7 @@ function archivingPolicies(source: MetricsSource): () => readonly Subject<Change
 }
 
 /** Counts how often the leader of each cluster has changed, as the caches show it. */
-export class LeaderChanges {
+class LeaderChanges {
   readonly #known = new Map<Key, { leader: string | undefined; changes: number }>();
 
   constructor(...caches: readonly Pick<Cache<AnyCluster>, 'subscribe'>[]) {
@@ -236,11 +236,11 @@ export class LeaderChanges {
   }
 }
 
-export const storeMeasures: readonly Measure<RaftSnapshotStore>[] = [
+const storeMeasures: readonly Measure<RaftSnapshotStore>[] = [
   { name: 'raftsman_store_ready', help: '1 while the store can be used.', of: (store) => holds(store, 'Ready') },
 ];
 
-export const restoreMeasures: readonly Measure<RaftRestore>[] = [
+const restoreMeasures: readonly Measure<RaftRestore>[] = [
   {
     name: 'raftsman_restore_succeeded',
     help: 'Whether the last restore into a cluster of this name succeeded: 1 or 0.',
@@ -254,7 +254,7 @@ export const restoreMeasures: readonly Measure<RaftRestore>[] = [
 ];
 
 /** For each name of a target, the restore of all data that ended last. Keys that were put back must not hide its failure. */
-export function lastRestores(restores: readonly Live<RaftRestore>[]): readonly Live<RaftRestore>[] {
+function lastRestores(restores: readonly Live<RaftRestore>[]): readonly Live<RaftRestore>[] {
   const last = new Map<string, Live<RaftRestore>>();
   for (const restore of restores) {
     const end = restore.status?.completionTime;

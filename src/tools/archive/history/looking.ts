@@ -12,7 +12,7 @@ import type { Terminal } from '../terminal.ts';
 import { type Past, withSource } from './open-source.ts';
 import { type Selected, Selection } from './selection.ts';
 
-export type Decode = (stored: Pick<StoredKey, 'key' | 'value'> & { readonly modRevision?: number }) => StoredObject;
+type Decode = (stored: Pick<StoredKey, 'key' | 'value'> & { readonly modRevision?: number }) => StoredObject;
 
 export interface View {
   readonly past: Past;

@@ -18,7 +18,7 @@ interface Selecting {
   readonly names: readonly string[];
 }
 
-export interface SelectedKeys extends Selecting {
+interface SelectedKeys extends Selecting {
   readonly of: 'keys';
   /** Counts if there are no names. */
   readonly prefix: string;

@@ -7,7 +7,7 @@ import { UsageError } from './flag.ts';
 import { momentIn, type PastMoment, parseBound } from './moment-words.ts';
 import type { Flags } from './plugin-flags.ts';
 
-export type Selection = Omit<ObjectsTarget, 'clusterName'>;
+type Selection = Omit<ObjectsTarget, 'clusterName'>;
 
 export interface Undeletion {
   readonly selection: Selection;

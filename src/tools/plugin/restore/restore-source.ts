@@ -65,7 +65,7 @@ export async function findSource(
 }
 
 /** Without a store, the source is the members' history. */
-export function describeMoment(
+function describeMoment(
   session: Session,
   clusterName: string,
   moment: Exclude<PastMoment, { snapshot: unknown } | { newest: unknown }>,

@@ -30,7 +30,7 @@ export function toRanges({ prefix, names = [] }: KeySelection): readonly KeyRang
     : [{ prefix: toBytes(prefix) }];
 }
 
-export const digestValue = (value: Buffer): string => hash('sha256', value, 'latin1');
+const digestValue = (value: Buffer): string => hash('sha256', value, 'latin1');
 
 /** Without `revision`: the present. */
 export function stateOfCluster(live: LiveKeys, ranges: readonly KeyRange[], revision?: number): KeyState {

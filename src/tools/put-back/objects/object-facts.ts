@@ -61,7 +61,7 @@ interface Details {
   readonly holder?: string | undefined;
 }
 
-export interface Definition {
+interface Definition {
   readonly kind: string | undefined;
   readonly isNamespaced: boolean;
   /** Those that objects may be stored in. A later change of the CRD can drop any other version without a migration. */

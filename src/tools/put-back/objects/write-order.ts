@@ -20,7 +20,7 @@ const stages = [
   // They would refuse the pods that serve them.
   'gates',
 ] as const;
-export type Stage = (typeof stages)[number];
+type Stage = (typeof stages)[number];
 
 export interface Wave {
   readonly stage: Stage;

@@ -16,7 +16,7 @@ import type { Role } from '../../../../src/operator/resources/certificates.ts';
 import { meta, namespace, now } from '../../resources/objects.ts';
 
 export const DAY = 86_400_000;
-export const aYear = { notBefore: now.getTime() - DAY, notAfter: now.getTime() + 365 * DAY };
+const aYear = { notBefore: now.getTime() - DAY, notAfter: now.getTime() + 365 * DAY };
 export const aMonth = { notBefore: now.getTime() - DAY, notAfter: now.getTime() + 30 * DAY };
 
 export const ca = newAuthority('a CA', aYear);

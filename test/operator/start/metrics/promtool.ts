@@ -6,7 +6,7 @@ import { debianEnvironment, unpackDebian } from '../../../../hack/kubernetes/deb
 import { silent } from '../../../../hack/kubernetes/progress.ts';
 import { newFolder } from '../../../setup/folder.ts';
 
-export interface Answer {
+interface Answer {
   readonly ok: boolean;
   readonly said: string;
 }

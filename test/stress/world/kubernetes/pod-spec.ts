@@ -1,5 +1,5 @@
 /** The parts of a pod's spec that the model obeys. */
-import { type ContainerState, configMaps, type Pod, pods } from '../../../../src/kube/kinds.ts';
+import { configMaps, type Pod, pods } from '../../../../src/kube/kinds.ts';
 import type { ObjectMeta, ResourceType } from '../../../../src/kube/objects.ts';
 import type { ApiServer } from './api-server.ts';
 
@@ -21,7 +21,7 @@ export interface Container {
   readonly lifecycle?: { readonly preStop?: { readonly sleep?: { readonly seconds: number } } };
 }
 
-export interface PodSpec {
+interface PodSpec {
   readonly nodeName?: string;
   readonly initContainers?: readonly Container[];
   readonly containers: readonly Container[];
@@ -45,8 +45,6 @@ export interface Exit {
   readonly code: number;
   readonly message?: string | undefined;
 }
-
-export type Terminated = NonNullable<ContainerState['terminated']>;
 
 /** Variables are read anew at each start. Undefined while a ConfigMap lacks a key that is not optional. */
 export function commandOf(api: ApiServer, pod: string, container: Container): Command | undefined {

@@ -42,7 +42,7 @@ const storage: StartStorage = async (sandbox, folder) => {
   return { endpoints: [url], flags, parts: [startPart(sandbox, folder, 'member', [...etcd, ...urls])] };
 };
 
-export const listPath = ({ apiVersion, kind, metadata }: AnyObject): string =>
+const listPath = ({ apiVersion, kind, metadata }: AnyObject): string =>
   `/api${apiVersion.includes('/') ? 's' : ''}/${apiVersion}${metadata?.namespace ? `/namespaces/${metadata.namespace}` : ''}/${pluralize(kind)}`;
 export const objectPath = (object: AnyObject): string => `${listPath(object)}/${object.metadata.name}`;
 

@@ -29,7 +29,7 @@ export interface LiveMembers {
 }
 
 /** The calls to members that do not change the membership. */
-export type Maintenance = Pick<
+type Maintenance = Pick<
   Engine,
   'status' | 'members' | 'compact' | 'countFreed' | 'defragment' | 'disarm' | 'moveLeader'
 >;

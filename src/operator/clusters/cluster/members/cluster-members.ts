@@ -120,7 +120,7 @@ function refusalOf(view: MemberView | undefined): Pick<MemberObserved, 'refusal'
 }
 
 /** Whether its last answer still counts. */
-export function answers({ status, failures }: MemberView): boolean {
+function answers({ status, failures }: MemberView): boolean {
   return status !== undefined && failures < SILENT_AFTER;
 }
 

@@ -260,7 +260,7 @@ export function markFor({ clusterId, memberId, as }: Held): string {
   return `${clusterId}${as === 'apart' ? ' apart' : ''}/${memberId}${as === 'left' ? ' left' : ''}`;
 }
 
-export function heldBy(mark: string | undefined): Held | undefined {
+function heldBy(mark: string | undefined): Held | undefined {
   const [, clusterId, apart, memberId, left] = /^([^/ ]*)( apart)?\/([^/ ]*)( left)?$/.exec(mark ?? '') ?? [];
   if (clusterId === undefined || memberId === undefined) return undefined;
   return { clusterId, memberId, as: apart ? 'apart' : left ? 'left' : 'in' };
@@ -279,7 +279,7 @@ interface Parting {
  * had pods is still on the list. `members`: the IDs on the list. `hadPod`: whether the disk's member had a pod at the last look. One
  * without a pod gets `left` as well: version 0.2 deleted pods only after a majority had removed their members, and did not write that down.
  */
-export function partings(
+function partings(
   disks: readonly Live<PersistentVolumeClaim>[],
   clusterId: string,
   members: ReadonlySet<string>,

@@ -246,7 +246,7 @@ function withoutRestart(template: Json): Json {
 }
 
 /** How many of this many voters may be away while the others can still write. */
-export function spare(voters: number): number {
+function spare(voters: number): number {
   return Math.max(0, voters - quorumOf(voters));
 }
 
@@ -268,7 +268,7 @@ export function mayBeEvicted(voters: number, asked: number, strangers = 0): numb
 }
 
 /** Allows as many evictions as mayBeEvicted says. A pod that is not ready may always be evicted. */
-export function disruptionBudgetSpec(cluster: string, voters: number, asked: number, strangers = 0): Json {
+function disruptionBudgetSpec(cluster: string, voters: number, asked: number, strangers = 0): Json {
   return {
     maxUnavailable: mayBeEvicted(voters, asked, strangers),
     unhealthyPodEvictionPolicy: 'AlwaysAllow',

@@ -143,14 +143,14 @@ export function progressOf(
 }
 
 /** Whether members have been, or are being, replaced for the update. */
-export function hasBegun(
+function hasBegun(
   operatorUpdate: OperatorUpdate | undefined,
 ): operatorUpdate is OperatorUpdate & { readonly state: 'Replacing' | 'Stuck' } {
   return operatorUpdate?.state === 'Replacing' || operatorUpdate?.state === 'Stuck';
 }
 
 /** Keeps `since` while the state stays the same. */
-export function inState(
+function inState(
   before: OperatorUpdate | undefined,
   state: OperatorUpdate['state'],
   update: string,
@@ -168,7 +168,7 @@ export function windowProblem({ schedule, timeZone }: MaintenanceWindow): string
 }
 
 /** Why the window is closed, and when it opens. Undefined: it is open. */
-export function whyClosed(window: MaintenanceWindow, now: Date): { message: string; opensInMs?: number } | undefined {
+function whyClosed(window: MaintenanceWindow, now: Date): { message: string; opensInMs?: number } | undefined {
   const parsed = readSchedule(window.schedule, window.timeZone);
   if (parsed instanceof ScheduleError) return { message: `spec.maintenanceWindow never opens: ${parsed.message}` };
   const since = new Date(now.getTime() - window.durationMinutes * MINUTE_MS);
