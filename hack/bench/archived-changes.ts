@@ -2,7 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatChangeKey, formatFolder, toChangesPrefix } from '../../src/archives/changes/change-keys.ts';
-import { type Change, writeChanges } from '../../src/archives/changes/change-object.ts';
+import { type ChangeEntry, writeChanges } from '../../src/archives/changes/change-object.ts';
 import { KeyValue } from '../../src/etcd/gen/kv.ts';
 
 /** A snapshot. */
@@ -52,7 +52,7 @@ export async function writeChangeObjects(store: string, base: Base, span: Span):
 }
 
 /** A span writes its own keys in turn, with about 1 KiB each time. */
-function makeChange({ first }: Span, at: number): Change {
+function makeChange({ first }: Span, at: number): ChangeEntry {
   const [revision, number] = [first + at, at % keyCount];
   const name = `web-${first}-${number}`;
   const fields = {

@@ -11,7 +11,7 @@ import { kill, output, removeFolder, start, temporaryFolder } from './owned.ts';
 /** The size of a transaction, below etcd's limit for requests. */
 const transactionBytes = 1024 * 1024;
 /** What members allow by default. */
-const mostOperations = 128;
+const MAX_OPERATIONS = 128;
 const transactionsAtOnce = 4;
 /** Writes wait while etcd's backend commits. */
 const deadlineMs = 60_000;
@@ -75,7 +75,7 @@ export async function fill(connection: EtcdClient, bytes: number, content: Conte
   const write = async (): Promise<void> => {
     while ((await connection.status()).dbSize < bytes) {
       const success: RequestOp[] = [];
-      for (let left = transactionBytes; left > 0 && success.length < mostOperations; ) {
+      for (let left = transactionBytes; left > 0 && success.length < MAX_OPERATIONS; ) {
         const [key, value] = values.next().value;
         success.push({
           request: { $case: 'requestPut', value: withDefaults(PutRequest, { key: Buffer.from(key), value }) },

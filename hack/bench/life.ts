@@ -55,7 +55,7 @@ const within = { startMs: 300_000, changeMs: 300_000, goneMs: 120_000 } as const
  */
 const calmMs = 6_000;
 /** Writes must continue without a pause of `withinMs`: for `beforeMs` before each disturbance, and for `afterMs` after it. */
-const steady = { beforeMs: 500, afterMs: 1_500, withinMs: 200, atMostMs: 60_000 } as const;
+const steady = { beforeMs: 500, afterMs: 1_500, withinMs: 200, maxMs: 60_000 } as const;
 
 /** The timeout of a write, and the time until the next. */
 const [writeMs, againMs] = [1_000, 50];
@@ -330,11 +330,11 @@ export class Life {
   async #outage(name: string, ready: () => boolean, disturb: (leader: Live<Pod>) => Promise<unknown>): Promise<number> {
     const writer = new Writer(this.#endpoints(name), this.#tls.get(name));
     try {
-      await writer.steady(steady.beforeMs, steady.withinMs, steady.atMostMs);
+      await writer.steady(steady.beforeMs, steady.withinMs, steady.maxMs);
       const leader = await this.#leader(name);
       const from = now();
       await disturb(leader);
-      await writer.steady(steady.afterMs, steady.withinMs, steady.atMostMs);
+      await writer.steady(steady.afterMs, steady.withinMs, steady.maxMs);
       await this.#watching.until(`${name} is ready again`, within.changeMs, ready);
       return await writer.longestGapMs(from);
     } finally {

@@ -49,7 +49,7 @@ export interface Verdict {
 }
 
 /** With fewer rounds, one disturbance of the machine can spoil all of them. */
-export const leastRounds = 3;
+export const MIN_ROUNDS = 3;
 const tolerances = { time: 0.25, speed: 0.25, memory: 0.1, count: 0.1 } as const;
 const nearAim = 0.15;
 
@@ -84,7 +84,7 @@ function ofPromise({ bound, value, because }: Promised, worst: number): Finding 
 
 function ofRegression({ of, value }: Regression, ratios: readonly number[]): Finding {
   const found = `${ratios.map(shown).join(' ')}, the manual has ${shown(value)}`;
-  if (ratios.length < leastRounds) return ['not judged', `${found}; needs ${leastRounds} rounds`];
+  if (ratios.length < MIN_ROUNDS) return ['not judged', `${found}; needs ${MIN_ROUNDS} rounds`];
   const factor = 1 + tolerances[of];
   const isWorse = (ratio: number) => exceeds(of === 'speed' ? value / ratio : ratio / value, factor);
   const edge = of === 'speed' ? `below ${shown(value / factor)}` : `above ${shown(value * factor)}`;

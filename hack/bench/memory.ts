@@ -6,7 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { compiled, mainFile } from '../../test/setup/program.ts';
 import { memory } from './figures.ts';
-import { judge, leastRounds, type Verdict } from './limits.ts';
+import { judge, MIN_ROUNDS, type Verdict } from './limits.ts';
 import { type Kind, withBoth } from './members.ts';
 import { output } from './owned.ts';
 import { median, type Pair, ratiosOf, row, title } from './table.ts';
@@ -42,7 +42,7 @@ export async function benchMemory(benchmark: string, etcd: string, rounds: numbe
     environment: { ...memberEnvironment, ...compiled },
   };
   // A round takes minutes, and memory varies little.
-  return await measure(benchmark, [ours, { name: 'etcd', command: [etcd] }], Math.min(rounds, leastRounds));
+  return await measure(benchmark, [ours, { name: 'etcd', command: [etcd] }], Math.min(rounds, MIN_ROUNDS));
 }
 
 async function measure(benchmark: string, kinds: readonly [Kind, Kind], rounds: number): Promise<readonly Verdict[]> {

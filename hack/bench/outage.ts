@@ -13,7 +13,7 @@ export interface OutageOptions {
 }
 
 /** Writes must continue without a pause of `withinMs` before each round, and after it, in case they stop once more. */
-const steady = { beforeMs: 300, afterMs: 500, withinMs: 200, atMostMs: 30_000 } as const;
+const steady = { beforeMs: 300, afterMs: 500, withinMs: 200, maxMs: 30_000 } as const;
 
 /** Disturbs the cluster, and returns the longest time without an acknowledged write, in milliseconds. */
 type Round = (members: Members) => Promise<number>;
@@ -21,11 +21,11 @@ type Round = (members: Members) => Promise<number>;
 async function gapOf(members: Members, disturb: (leader: number) => Promise<void>): Promise<number> {
   const writer = new Writer(members.endpoints);
   try {
-    await writer.steady(steady.beforeMs, steady.withinMs, steady.atMostMs);
+    await writer.steady(steady.beforeMs, steady.withinMs, steady.maxMs);
     const leader = await members.leader();
     const from = now();
     await disturb(leader);
-    await writer.steady(steady.afterMs, steady.withinMs, steady.atMostMs);
+    await writer.steady(steady.afterMs, steady.withinMs, steady.maxMs);
     return await writer.longestGapMs(from);
   } finally {
     await writer.stop();

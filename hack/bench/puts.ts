@@ -1,7 +1,7 @@
 /** Measures puts per second, p99 and processor time under etcd's own load generator, for three embedded members and three etcds. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { putCpu, puts } from './figures.ts';
-import { judge, leastRounds, type Verdict } from './limits.ts';
+import { judge, MIN_ROUNDS, type Verdict } from './limits.ts';
 import { type Load, type LoadFigures, pairs } from './load.ts';
 import { type Kind, type Members, withBoth } from './members.ts';
 import { rateRow } from './rate.ts';
@@ -23,7 +23,7 @@ const loads = [
 ] as const;
 const warmUp: Load = { clients: 64, total: 20_000 };
 /** If the disk decides the speed, figures vary less. */
-const slowDiskRounds = leastRounds;
+const slowDiskRounds = MIN_ROUNDS;
 /** Garbage is collected only when the members are idle. */
 const restMs = 30_000;
 

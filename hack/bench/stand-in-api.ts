@@ -52,7 +52,7 @@ export interface StandInApi {
   close(): Promise<void>;
 }
 
-const mostEvents = 100_000;
+const MAX_EVENTS = 100_000;
 const bookmarkMs = 60_000;
 
 class Refusal extends Error {
@@ -149,7 +149,7 @@ class Shelves {
     const object = { ...given, metadata: { ...given.metadata, resourceVersion: `${version}` } };
     const { events, watchers } = this.of(plural);
     events.push({ type, version, object });
-    if (events.length > mostEvents) events.splice(0, mostEvents / 2);
+    if (events.length > MAX_EVENTS) events.splice(0, MAX_EVENTS / 2);
     const line = `${JSON.stringify({ type, object })}\n`;
     for (const { matches, response } of watchers) if (matches(object)) response.write(line);
     return object;

@@ -45,14 +45,14 @@ export class Writer {
     return Promise.race([answer, this.#failed]);
   }
 
-  /** Resolves when answers have come for `forMs` without a pause of `withinMs`. Rejects after `atMostMs`. */
-  async steady(forMs: number, withinMs: number, atMostMs: number): Promise<void> {
-    const end = now() + atMostMs;
+  /** Resolves when answers have come for `forMs` without a pause of `withinMs`. Rejects after `maxMs`. */
+  async steady(forMs: number, withinMs: number, maxMs: number): Promise<void> {
+    const end = now() + maxMs;
     for (;;) {
       const from = now();
       await delay(forMs);
       if ((await this.longestGapMs(from)) < withinMs) return;
-      if (now() > end) throw new Error(`writes were not steady within ${atMostMs / 1000} s`);
+      if (now() > end) throw new Error(`writes were not steady within ${maxMs / 1000} s`);
     }
   }
 

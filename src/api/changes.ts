@@ -3,7 +3,7 @@ import * as Type from 'typebox';
 import { count, integer, listOf, text, time } from './schema.ts';
 
 const defaults = { everySeconds: 10, keepDays: 7 };
-export const MOST_KEEP_DAYS = 3650;
+export const MAX_KEEP_DAYS = 3650;
 
 export const changesSpec = Type.Object(
   {
@@ -16,7 +16,7 @@ export const changesSpec = Type.Object(
     keepDays: Type.Optional(
       integer(
         `The number of days for which changes are kept, with the snapshots that they build on. With spec.retention.dryRun, no changes are deleted. Default: ${defaults.keepDays}.`,
-        { minimum: 1, maximum: MOST_KEEP_DAYS },
+        { minimum: 1, maximum: MAX_KEEP_DAYS },
       ),
     ),
   },
@@ -39,7 +39,7 @@ export const CHANGES_ARCHIVED = 'ChangesArchived';
 export const STATUS_EVERY_SECONDS = { busy: 60, atRest: 600 } as const;
 
 /** The length of `status.changes.lastGaps`. */
-export const MOST_GAPS = 5;
+export const MAX_GAPS = 5;
 
 const gap = Type.Object(
   {
@@ -72,7 +72,7 @@ export const changesStatus = Type.Object(
       ),
     ),
     gaps: Type.Optional(count('The number of periods since then whose changes are missing.')),
-    lastGaps: Type.Optional(listOf(gap, { description: `The newest gaps, up to ${MOST_GAPS}.`, maxItems: MOST_GAPS })),
+    lastGaps: Type.Optional(listOf(gap, { description: `The newest gaps, up to ${MAX_GAPS}.`, maxItems: MAX_GAPS })),
     needsSnapshotAfter: Type.Optional(
       count(
         'The policy is about to take a snapshot, because the changes need one of at least this revision to build on.',
@@ -93,7 +93,7 @@ export const changesStatus = Type.Object(
         {
           description:
             'The periods whose moments can be restored by revision, but not by time, because no snapshot has their times.',
-          maxItems: MOST_GAPS,
+          maxItems: MAX_GAPS,
         },
       ),
     ),

@@ -178,7 +178,7 @@ const health = Type.Object(
   { description: 'Whether the cluster is all right. The web UI and kubectl raftsman status give the same answer.' },
 );
 
-export const mostPastRestores = 32;
+export const MAX_PAST_RESTORES = 32;
 
 export const clusterStatus = Type.Object(
   {
@@ -214,7 +214,7 @@ export const clusterStatus = Type.Object(
     pastRestores: Type.Optional(
       listOf(pastRestore, {
         description: 'The last RaftRestores that replaced the data of this cluster, oldest first.',
-        maxItems: mostPastRestores,
+        maxItems: MAX_PAST_RESTORES,
       }),
     ),
     term: Type.Optional(count('The current Raft term.')),
@@ -306,7 +306,7 @@ export type RaftClusterStatus = Type.Static<typeof clusterStatus>;
 export type MemberStatus = Type.Static<typeof memberStatus>;
 export type MemberState = NonNullable<MemberStatus['state']>;
 export type QuorumLoss = NonNullable<RaftClusterStatus['quorumLoss']>;
-export type Operation = Type.Static<typeof operation>;
+export type ClusterOperation = Type.Static<typeof operation>;
 export type Alarm = Type.Static<typeof alarm>;
 export type KeptAside = Type.Static<typeof keptAside>;
 export type PastRestore = Type.Static<typeof pastRestore>;

@@ -13,7 +13,14 @@ import { cronFields } from './scheduled.ts';
 import { choice, count, flag, integer, nameOf, quantity, type Rule, rules, withoutTransitions } from './schema.ts';
 import { tlsSpec } from './tls.ts';
 
-export type { Alarm, MemberState, MemberStatus, Operation, QuorumLoss, RaftClusterStatus } from './cluster-status.ts';
+export type {
+  Alarm,
+  ClusterOperation,
+  MemberState,
+  MemberStatus,
+  QuorumLoss,
+  RaftClusterStatus,
+} from './cluster-status.ts';
 export type { EngineType } from './engine.ts';
 
 /**

@@ -39,11 +39,11 @@ const schema = Type.Object(
 );
 
 /** The schema allows more, for other writers. People do not read longer messages to the end. */
-const MOST_MESSAGE = 4096;
+const MAX_MESSAGE = 4096;
 
 /** Cuts a text to what its field can hold. An ellipsis marks the cut. */
-export function upTo(most: number, words: string): string {
-  return words.length <= most ? words : `${words.slice(0, most - 1)}…`;
+export function upTo(max: number, words: string): string {
+  return words.length <= max ? words : `${words.slice(0, max - 1)}…`;
 }
 
 export type ConditionStatus = 'True' | 'False' | 'Unknown';
@@ -84,7 +84,7 @@ export function setCondition(
   const { observedGeneration, ...rest } = observed;
   const next: Condition = {
     ...rest,
-    message: upTo(MOST_MESSAGE, rest.message),
+    message: upTo(MAX_MESSAGE, rest.message),
     // Left out if it is unknown, as in what the API server returns.
     ...(observedGeneration === undefined ? {} : { observedGeneration }),
     lastTransitionTime: old?.status === observed.status ? old.lastTransitionTime : timestamp(now),

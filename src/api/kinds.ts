@@ -10,7 +10,7 @@ import {
   type RaftCompaction,
   type RaftCompactionPolicy,
 } from './compaction.ts';
-import { group, type Resource, version } from './meta.ts';
+import { group, type Resource, servedVersion } from './meta.ts';
 import { policySpec, policyStatus, type RaftSnapshotPolicy } from './policy.ts';
 import { type RaftRecovery, recoverySpec, recoveryStatus } from './recovery.ts';
 import { type RaftRestore, restoreSpec, restoreStatus } from './restore.ts';
@@ -31,7 +31,7 @@ interface Column {
 /** A kind, in the terms of the API server. */
 export interface KindDefinition<T extends Resource<string, unknown, unknown>> {
   readonly group: typeof group;
-  readonly version: typeof version;
+  readonly version: typeof servedVersion;
   readonly kind: T['kind'];
   readonly plural: string;
   readonly singular: string;
@@ -96,7 +96,7 @@ const namedLabel = (max: number, why: string): Rule => ({
 
 export const raftCluster: KindDefinition<RaftCluster> = {
   group,
-  version,
+  version: servedVersion,
   kind: 'RaftCluster',
   plural: 'raftclusters',
   singular: 'raftcluster',
@@ -173,7 +173,7 @@ export const raftCluster: KindDefinition<RaftCluster> = {
 
 export const raftSnapshotStore: KindDefinition<RaftSnapshotStore> = {
   group,
-  version,
+  version: servedVersion,
   kind: 'RaftSnapshotStore',
   plural: 'raftsnapshotstores',
   singular: 'raftsnapshotstore',
@@ -200,7 +200,7 @@ export const raftSnapshotStore: KindDefinition<RaftSnapshotStore> = {
 
 export const raftSnapshot: KindDefinition<RaftSnapshot> = {
   group,
-  version,
+  version: servedVersion,
   kind: 'RaftSnapshot',
   plural: 'raftsnapshots',
   singular: 'raftsnapshot',
@@ -237,7 +237,7 @@ export const raftSnapshot: KindDefinition<RaftSnapshot> = {
 
 export const raftSnapshotPolicy: KindDefinition<RaftSnapshotPolicy> = {
   group,
-  version,
+  version: servedVersion,
   kind: 'RaftSnapshotPolicy',
   plural: 'raftsnapshotpolicies',
   singular: 'raftsnapshotpolicy',
@@ -294,7 +294,7 @@ export const raftSnapshotPolicy: KindDefinition<RaftSnapshotPolicy> = {
 
 export const raftRestore: KindDefinition<RaftRestore> = {
   group,
-  version,
+  version: servedVersion,
   kind: 'RaftRestore',
   plural: 'raftrestores',
   singular: 'raftrestore',
@@ -323,7 +323,7 @@ export const raftRestore: KindDefinition<RaftRestore> = {
 
 export const raftRecovery: KindDefinition<RaftRecovery> = {
   group,
-  version,
+  version: servedVersion,
   kind: 'RaftRecovery',
   plural: 'raftrecoveries',
   singular: 'raftrecovery',
@@ -348,7 +348,7 @@ export const raftRecovery: KindDefinition<RaftRecovery> = {
 
 export const raftCompaction: KindDefinition<RaftCompaction> = {
   group,
-  version,
+  version: servedVersion,
   kind: 'RaftCompaction',
   plural: 'raftcompactions',
   singular: 'raftcompaction',
@@ -379,7 +379,7 @@ export const raftCompaction: KindDefinition<RaftCompaction> = {
 
 export const raftCompactionPolicy: KindDefinition<RaftCompactionPolicy> = {
   group,
-  version,
+  version: servedVersion,
   kind: 'RaftCompactionPolicy',
   plural: 'raftcompactionpolicies',
   singular: 'raftcompactionpolicy',

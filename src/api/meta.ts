@@ -1,8 +1,8 @@
 /** What all of Raftsman's resources share, and the name of their API group. */
 
 export const group = 'raftsman.dev';
-export const version = 'v1alpha1';
-export const apiVersion = `${group}/${version}` as const;
+export const servedVersion = 'v1alpha1';
+export const apiVersion = `${group}/${servedVersion}` as const;
 
 export interface OwnerReference {
   readonly apiVersion: string;

@@ -444,7 +444,7 @@ export const restoreStatus = Type.Object(
 export type RaftRestoreSpec = Type.Static<typeof restoreSpec>;
 export type Replacement = Type.Static<typeof replacement>;
 export type Sending = Type.Static<typeof sending>;
-export type Moment = NonNullable<RaftRestoreSpec['source']['moment']>;
+export type MomentSpec = NonNullable<RaftRestoreSpec['source']['moment']>;
 export type RaftRestoreStatus = Type.Static<typeof restoreStatus>;
 export type RaftRestore = Resource<'RaftRestore', RaftRestoreSpec, RaftRestoreStatus>;
 

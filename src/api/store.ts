@@ -97,7 +97,7 @@ export const storeSpec = Type.Unsafe<
   },
 });
 
-export const MOST_EARLIER_CHANGES = 1000;
+export const MAX_EARLIER_CHANGES = 1000;
 
 const earlierChanges = Type.Object(
   {
@@ -135,7 +135,7 @@ export const storeStatus = Type.Object(
       listOf(earlierChanges, {
         description:
           'The clusters whose archived changes go on after their newest earlier archive, as found when this RaftSnapshotStore was new. A RaftRestore with spec.source.moment.last restores them.',
-        maxItems: MOST_EARLIER_CHANGES,
+        maxItems: MAX_EARLIER_CHANGES,
         keys: ['clusterName'],
       }),
     ),

@@ -162,11 +162,11 @@ export const compareBeginnings = (one: BegunWith, other: BegunWith): number =>
 
 const volumeLabel = 'VOLUME: ';
 /** A termination message holds 4096 bytes. */
-const mostAside = 64;
+const MAX_ASIDE = 64;
 
 /** One line, which `volumeReportIn` reads. It goes before any last words, since `parseLastWords` reads the last line. */
 export const describeVolume = (report: VolumeReport): string =>
-  volumeLabel + JSON.stringify({ ...report, aside: report.aside.slice(-mostAside) });
+  volumeLabel + JSON.stringify({ ...report, aside: report.aside.slice(-MAX_ASIDE) });
 
 /** The report in a container's termination message. Undefined if there is none that this version understands. */
 export function volumeReportIn(message: string | undefined): VolumeReport | undefined {
@@ -227,8 +227,8 @@ function objectIn(text: string): Readonly<Record<string, unknown>> {
 
 const fieldsOf = (value: unknown) =>
   (typeof value === 'object' && value !== null ? value : {}) as Readonly<Record<string, unknown>>;
-const isCount = (value: unknown, least: number): value is number =>
-  Number.isSafeInteger(value) && (value as number) >= least;
+const isCount = (value: unknown, min: number): value is number =>
+  Number.isSafeInteger(value) && (value as number) >= min;
 const isRevision = (value: unknown): value is number => isCount(value, 1);
 const isText = (value: unknown): value is string => typeof value === 'string' && value !== '';
 const areNames = (value: unknown): value is string[] => Array.isArray(value) && value.every(isText);

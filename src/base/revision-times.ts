@@ -35,14 +35,14 @@ export function resolveTime(times: RevisionTimes, time: number) {
 }
 
 /**
- * At most `most` samples, which must be 4 or more. The newest fill half of that. Of the others, samples are left out where the gap that
+ * At most `max` samples, which must be 4 or more. The newest fill half of that. Of the others, samples are left out where the gap that
  * results is small for their age. So the first and last sample of a long quiet time stay.
  */
-export function thinTimes(times: RevisionTimes, most: number): RevisionTimes {
-  const exact = Math.floor(most / 2);
+export function thinTimes(times: RevisionTimes, max: number): RevisionTimes {
+  const exact = Math.floor(max / 2);
   const newest = times.at(-1)?.time ?? 0;
   let kept = times;
-  for (let share = 1 / 4096; kept.length > most; share *= 1.25) {
+  for (let share = 1 / 4096; kept.length > max; share *= 1.25) {
     const all = kept;
     let earlier = all[0]!;
     kept = all.filter((one, at) => {

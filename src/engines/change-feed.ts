@@ -1,8 +1,8 @@
 /** All changes of a cluster, as one member tells them. */
-import type { Change } from '../archives/changes/change-object.ts';
+import type { ChangeEntry } from '../archives/changes/change-object.ts';
 import { EngineError } from '../base/engine-error.ts';
 
-export interface WatchedChange extends Change {
+export interface WatchedChange extends ChangeEntry {
   /** 0: none. */
   readonly lease: number | bigint;
 }
@@ -49,7 +49,7 @@ export interface ChangeWatch {
 /** Every call rejects with an `EngineError`. */
 export interface ChangeFeed {
   /** From further behind than this many revisions, a watch costs the member more than a snapshot does. */
-  readonly mostBehind: number;
+  readonly maxBehind: number;
   isLeader(timeoutMs: number): Promise<boolean>;
   /** Linearizable: a member that is cut off does not answer. */
   readPosition(timeoutMs: number): Promise<Position>;

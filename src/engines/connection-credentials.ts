@@ -1,6 +1,6 @@
 /** Finds the certificates, the user and the tokens with which to connect to members, in several Secrets or folders. Pure. */
 import type { Endpoint } from './engine.ts';
-import type { Identity } from './products/product.ts';
+import type { ProductIdentity } from './products/product.ts';
 
 const certificates = ['ca.crt', 'tls.crt', 'tls.key'] as const;
 export const credentialKeys = [...certificates, 'username', 'password'] as const;
@@ -42,7 +42,7 @@ export function accessIn(all: readonly Given[], serverName: string | undefined):
 }
 
 /** The tokens and AppRoles, in their order. `path`: where Vault has mounted AppRoles. */
-export function identitiesIn(all: readonly Given[], path = 'approle'): Identity[] {
+export function identitiesIn(all: readonly Given[], path = 'approle'): ProductIdentity[] {
   const bare = (bytes: Uint8Array | undefined) => bareToken(textOf(bytes));
   return all.flatMap((given) => [
     ...(has(given, 'token') ? [{ token: bare(given.token) }] : []),

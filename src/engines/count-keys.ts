@@ -3,11 +3,11 @@ import { EtcdClient } from '../etcd/client.ts';
 import type { CallOptions, Endpoint } from './engine.ts';
 
 /** One key, or all that begin with a prefix. */
-export type Wanted = { readonly key: string } | { readonly prefix: string };
+export type KeyOrPrefix = { readonly key: string } | { readonly prefix: string };
 
 export async function countKeys(
   { url, tls = {}, user }: Endpoint,
-  wanted: readonly Wanted[],
+  wanted: readonly KeyOrPrefix[],
   { signal, timeoutMs: deadlineMs }: CallOptions = {},
 ): Promise<readonly number[]> {
   const client = new EtcdClient({ endpoints: [url], tls, user });
@@ -23,7 +23,7 @@ export async function countKeys(
   }
 }
 
-export function rangeOf(wanted: Wanted): { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array } {
+export function rangeOf(wanted: KeyOrPrefix): { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array } {
   if ('key' in wanted) return { key: Buffer.from(wanted.key) };
   const key = Buffer.from(wanted.prefix);
   // etcd has no empty key. One zero byte is the smallest key, and as the end of a range it means all keys.

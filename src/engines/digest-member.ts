@@ -14,7 +14,7 @@ import type { KeyValue } from '../etcd/gen/kv.ts';
 const everything = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
 /** How many bytes the member reads for one page of keys: it reads the values with them. */
 const namesBytes = 32 * 1024 * 1024;
-const mostPages = 10;
+const MAX_PAGES = 10;
 /** How many bytes of values one answer has, if all have the average size. */
 const valuesBytes = 1024 * 1024;
 
@@ -28,7 +28,7 @@ export async function digestKeys(
   client: EtcdClient,
   revision: number,
   limits: () => NonNullable<Limits>,
-  { mostNames = 10_000, mostValues = 128 }: { readonly mostNames?: number; readonly mostValues?: number } = {},
+  { maxNames = 10_000, maxValues = 128 }: { readonly maxNames?: number; readonly maxValues?: number } = {},
 ): Promise<Fingerprint> {
   const at = { revision, serializable: true };
   const [{ count, header }, { dbSizeInUse }] = [
@@ -38,9 +38,9 @@ export async function digestKeys(
   const known = revision > 0 ? revision : (header?.revision ?? 0);
   const average = Math.max(1, Math.ceil(dbSizeInUse / Math.max(1, count)));
   // For each page the member counts all keys after it. So the more keys there are, the longer the pages may be.
-  const longest = Math.max(mostNames, Math.ceil(count / mostPages));
-  const namesAtOnce = clamp(Math.floor(namesBytes / average), Math.min(mostValues, mostNames), longest);
-  const valuesAtOnce = clamp(Math.floor(valuesBytes / average), 1, mostValues);
+  const longest = Math.max(maxNames, Math.ceil(count / MAX_PAGES));
+  const namesAtOnce = clamp(Math.floor(namesBytes / average), Math.min(maxValues, maxNames), longest);
+  const valuesAtOnce = clamp(Math.floor(valuesBytes / average), 1, maxValues);
   const hash = new KeyHash();
   const reading = { revision: known, serializable: true };
   /** Reads the values of these keys. If they are much larger than average, it takes several answers. */
@@ -89,6 +89,6 @@ function after(key: Uint8Array): Uint8Array {
   return next;
 }
 
-function clamp(value: number, least: number, most: number): number {
-  return Math.min(most, Math.max(least, value));
+function clamp(value: number, min: number, max: number): number {
+  return Math.min(max, Math.max(min, value));
 }

@@ -91,7 +91,7 @@ export function lagOf({ appliedIndex }: MemberStatus, all: Iterable<MemberStatus
 }
 
 /** The lag of the member that is furthest behind. Undefined if none answers. */
-export function mostLag(answers: ReadonlyMap<string, MemberStatus>): number | undefined {
+export function findLargestLag(answers: ReadonlyMap<string, MemberStatus>): number | undefined {
   const all = [...answers.values()];
   return all.length === 0 ? undefined : Math.max(...all.map((one) => lagOf(one, all)));
 }

@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { EngineError } from '../base/engine-error.ts';
 import { asBuffer } from '../etcd/as-buffer.ts';
-import type { EtcdClient, CallOptions as Limits } from '../etcd/client.ts';
+import type { EtcdClient, EtcdCallOptions as Limits } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import { KeyValue } from '../etcd/gen/kv.ts';
 import { hexId } from '../etcd/ids.ts';
@@ -24,7 +24,7 @@ import { WholeRevisions } from './whole-revisions.ts';
 const zero = new Uint8Array(1);
 
 export class EtcdFeed implements ChangeFeed {
-  readonly mostBehind: number;
+  readonly maxBehind: number;
   readonly #client: EtcdClient;
   readonly #translate: (error: unknown) => unknown;
   readonly #closed = new AbortController();
@@ -32,10 +32,10 @@ export class EtcdFeed implements ChangeFeed {
   readonly #hasEtcdLog: boolean;
 
   /** `hasEtcdLog`: each revision, and each question about users, takes an entry of the member's log. */
-  constructor(client: EtcdClient, translate: (error: unknown) => unknown, mostBehind: number, hasEtcdLog: boolean) {
+  constructor(client: EtcdClient, translate: (error: unknown) => unknown, maxBehind: number, hasEtcdLog: boolean) {
     this.#hasEtcdLog = hasEtcdLog;
     this.#users = new UsersStamps(client, hasEtcdLog);
-    this.mostBehind = mostBehind;
+    this.maxBehind = maxBehind;
     this.#client = client;
     this.#translate = translate;
     setMaxListeners(0, this.#closed.signal);

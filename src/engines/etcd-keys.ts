@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { StoredKey } from '../archives/state/records-at.ts';
 import { EngineError } from '../base/engine-error.ts';
 import { asBuffer } from '../etcd/as-buffer.ts';
-import type { EtcdClient, CallOptions as Limits } from '../etcd/client.ts';
+import type { EtcdClient, EtcdCallOptions as Limits } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';
 import type { KeyValue } from '../etcd/gen/kv.ts';
 import { Compare, Compare_CompareTarget, type RequestOp, type ResponseOp } from '../etcd/gen/rpc.ts';
@@ -11,7 +11,7 @@ import { deleteOp, putOp, rangeOp, withDefaults } from '../etcd/requests.ts';
 import { status } from '../etcd/status.ts';
 import type { Endpoint } from './engine.ts';
 import { readSpaceMetrics, type SpaceMetrics } from './etcd-quota.ts';
-import type { Call } from './etcd-users.ts';
+import type { CallMembers } from './etcd-users.ts';
 import type { Changed, Found, KeyChange, KeyRange, LiveKeys, ReadOptions, Room } from './live-keys.ts';
 
 const callMs = 15_000;
@@ -20,7 +20,7 @@ const patienceMs = 60_000;
 const pauseMs = 200;
 
 /** A member holds a whole page in memory. But for each page etcd counts all keys after it, so short pages take quadratic time. */
-const page = { first: 128, most: 2_000, bytes: 4 * 1024 * 1024 };
+const page = { first: 128, max: 2_000, bytes: 4 * 1024 * 1024 };
 
 const oversized: readonly EtcdErrorCode[] = [
   'ETCD_REQUEST_TOO_LARGE',
@@ -35,14 +35,14 @@ const emptyTransaction: RequestOp = {
 
 export class EtcdKeys implements LiveKeys {
   readonly #endpoints: readonly Endpoint[];
-  readonly #call: Call;
+  readonly #call: CallMembers;
   readonly #signal: AbortSignal | undefined;
   /** Counts the failed calls: each one moves on to the next endpoint. */
   #turn = 0;
   #hasAnswered = false;
   #metrics: SpaceMetrics | undefined;
 
-  constructor(endpoints: readonly Endpoint[], call: Call, signal: AbortSignal | undefined) {
+  constructor(endpoints: readonly Endpoint[], call: CallMembers, signal: AbortSignal | undefined) {
     this.#endpoints = endpoints;
     this.#call = call;
     this.#signal = signal;
@@ -86,7 +86,7 @@ export class EtcdKeys implements LiveKeys {
         ...request,
         key: Buffer.concat([kvs.at(-1)!.key, new Uint8Array(1)]),
         revision: request.revision || (header?.revision ?? 0),
-        limit: Math.min(page.most, 4 * kvs.length, Math.ceil((page.bytes * kvs.length) / bytes)),
+        limit: Math.min(page.max, 4 * kvs.length, Math.ceil((page.bytes * kvs.length) / bytes)),
       };
     }
   }

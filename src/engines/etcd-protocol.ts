@@ -34,7 +34,7 @@ import { EtcdKeys } from './etcd-keys.ts';
 import { EtcdUsers } from './etcd-users.ts';
 import type { LiveKeys } from './live-keys.ts';
 import { listMarked, revokeMarked } from './marked-leases.ts';
-import { isUnwelcome, knock, knockMs, reasonOf } from './unreachable.ts';
+import { diagnoseTimeout, isUnwelcome, knockMs, reasonOf } from './unreachable.ts';
 
 const callTimeoutMs = 5_000;
 /** A connection that was not used for this long is closed: members' addresses come and go. */
@@ -109,8 +109,8 @@ interface Connection {
 
 export abstract class EtcdProtocol implements Engine {
   abstract readonly type: EngineType;
-  /** See `ChangeFeed.mostBehind`. */
-  protected readonly mostBehind: number = Number.POSITIVE_INFINITY;
+  /** See `ChangeFeed.maxBehind`. */
+  protected readonly maxBehind: number = Number.POSITIVE_INFINITY;
   readonly users = new EtcdUsers((endpoints, options, action) => this.call(endpoints, options, action));
   readonly #connections = new Map<string, Connection>();
   /** The last member list from each connection. `at`: how far the member was when it sent the list. */
@@ -305,7 +305,7 @@ export abstract class EtcdProtocol implements Engine {
       return new EtcdFeed(
         new EtcdClient({ endpoints: [url], tls, user, quietMs: feedQuietMs }),
         translate,
-        this.mostBehind,
+        this.maxBehind,
         this.type === 'Etcd',
       );
     } catch (error) {
@@ -336,7 +336,7 @@ export abstract class EtcdProtocol implements Engine {
     } catch (error) {
       const silent = error instanceof EtcdError && error.code === 'ETCD_DEADLINE_EXCEEDED';
       if (!silent || only === undefined) throw translate(error);
-      const reason = await knock(only.url);
+      const reason = await diagnoseTimeout(only.url);
       throw new EngineError('ENGINE_UNAVAILABLE', error.message, { cause: error, reason });
     } finally {
       held.release();

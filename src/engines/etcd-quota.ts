@@ -11,7 +11,7 @@ import type { Endpoint } from './engine.ts';
 
 const waitMs = 5_000;
 /** etcd's page has a few hundred kB. */
-const mostBytes = 8 * 1024 * 1024;
+const MAX_BYTES = 8 * 1024 * 1024;
 
 /** A field is undefined if the member does not tell it. */
 export interface SpaceMetrics {
@@ -30,7 +30,7 @@ export async function readSpaceMetrics(
     let text = '';
     for await (const part of await openMetrics(endpoint, signal ? AbortSignal.any([signal, limit]) : limit)) {
       text += part;
-      if (text.length > mostBytes) break;
+      if (text.length > MAX_BYTES) break;
     }
     // A proxy has the metrics too, as 0.
     const read = (name: string) => Number(new RegExp(`^${name} (\\S+)\n`, 'm').exec(text)?.[1]) || undefined;

@@ -1,7 +1,7 @@
 /** Users and roles of members that speak etcd's protocol. Each function may be interrupted at any point, and called again. */
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { EngineError } from '../base/engine-error.ts';
-import type { EtcdClient, CallOptions as Limits } from '../etcd/client.ts';
+import type { EtcdClient, EtcdCallOptions as Limits } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';
 import { authMethods, memberMethods } from '../etcd/methods.ts';
 import { whileShutMetadata } from '../etcd/while-shut.ts';
@@ -9,7 +9,7 @@ import type { CallOptions, Endpoint, EngineUsers, FirstUsers, KnownUser, NewUser
 import { commonNameOf } from './missing-rights.ts';
 
 /** As `EtcdProtocol.call`. */
-export type Call = <T>(
+export type CallMembers = <T>(
   endpoints: readonly Endpoint[],
   options: CallOptions,
   action: (client: EtcdClient, limits: Limits) => Promise<T>,
@@ -20,9 +20,9 @@ const root = 'root';
 const passing = { [whileShutMetadata]: 'true' };
 
 export class EtcdUsers implements EngineUsers {
-  readonly #call: Call;
+  readonly #call: CallMembers;
 
-  constructor(call: Call) {
+  constructor(call: CallMembers) {
     this.#call = (endpoints, options, action) =>
       call(endpoints, options, (client, limits) => action(client, { ...limits, metadata: passing }));
   }

@@ -1,6 +1,6 @@
 /** Finds and revokes the leases that members have marked when they began a lineage (archives/format/changed-leases.ts). */
 import { findMarked, markOf } from '../archives/format/changed-leases.ts';
-import type { EtcdClient, CallOptions as Limits } from '../etcd/client.ts';
+import type { EtcdClient, EtcdCallOptions as Limits } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import { methods } from '../etcd/methods.ts';
 

@@ -2,7 +2,7 @@
 import { inBase64 } from '../archives/format/checksum.ts';
 import { keepAsideListVariable, keepAsideVariable, lineageVariable } from '../base/lineage.ts';
 import { encodeTimes } from '../base/revision-times.ts';
-import type { EngineProfile, Json, MemberInput } from './profile.ts';
+import type { EngineProfile, ManifestPart, MemberInput } from './profile.ts';
 
 export const memberContainer = 'member';
 /** Where a member's disk is mounted. */
@@ -10,7 +10,7 @@ export const dataFolder = '/var/lib/raftsman';
 /** Where `raftsman job` serves `GET /progress`. */
 export const progressPort = 8082;
 
-export const podName: Json = {
+export const podName: ManifestPart = {
   name: 'POD_NAME',
   valueFrom: { fieldRef: { apiVersion: 'v1', fieldPath: 'metadata.name' } },
 };
@@ -20,7 +20,7 @@ export function fromConfig(name: string, config: string, key: string, optional?:
   return { name, valueFrom: { configMapKeyRef: { name: config, key, ...(optional && { optional }) } } };
 }
 
-function probe(path: string, limits: Json): Json {
+function probe(path: string, limits: ManifestPart): ManifestPart {
   return { httpGet: { path, port: 'metrics', scheme: 'HTTP' }, ...limits };
 }
 
@@ -39,7 +39,12 @@ export function basics({ settings, containerSecurityContext, disk }: MemberInput
  * What the container that runs the member gets beside its flags. `readiness`: limits of the readiness probe. `silentSeconds`: for how long
  * a healthy member may not answer, a multiple of 10.
  */
-export function serving(input: MemberInput, ports: EngineProfile['ports'], readiness: Json, silentSeconds: number) {
+export function serving(
+  input: MemberInput,
+  ports: EngineProfile['ports'],
+  readiness: ManifestPart,
+  silentSeconds: number,
+) {
   return {
     // Services and probes know them by their names.
     ports: Object.entries(ports).map(([name, containerPort]) => ({ name, containerPort, protocol: 'TCP' })),
@@ -80,12 +85,12 @@ export const changesFlag = (folder: string | undefined): string[] =>
 export const literal = (argument: string): string => argument.replaceAll('$(', () => '$$(');
 
 /** The variables that tell a container which history the member's data have to be of. Members of the first lineage have none. */
-export const lineageEnv = (input: LineageInput): Json[] => [...hashedLineageEnv(input), ...keepAsideEnv(input)];
+export const lineageEnv = (input: LineageInput): ManifestPart[] => [...hashedLineageEnv(input), ...keepAsideEnv(input)];
 
 type LineageInput = Pick<MemberInput, 'lineage' | 'config'>;
 
 /** Those of them that count for the hash of a member's own container. One more would replace members that run. */
-export function hashedLineageEnv({ lineage, config }: LineageInput): Json[] {
+export function hashedLineageEnv({ lineage, config }: LineageInput): ManifestPart[] {
   if (lineage === undefined) return [];
   return [
     { name: lineageVariable, value: literal(JSON.stringify(lineage)) },
@@ -94,7 +99,7 @@ export function hashedLineageEnv({ lineage, config }: LineageInput): Json[] {
 }
 
 /** The others: see `MemberParts.late`. */
-export function keepAsideEnv({ lineage, config }: LineageInput): (Json & { readonly name: string })[] {
+export function keepAsideEnv({ lineage, config }: LineageInput): (ManifestPart & { readonly name: string })[] {
   return lineage === undefined ? [] : [fromConfig(keepAsideListVariable, config, keepAsideListKey, true)];
 }
 
@@ -106,7 +111,7 @@ export const keepAsideListKey = 'keep-aside';
 export const progress = { name: 'progress', containerPort: progressPort, protocol: 'TCP' } as const;
 
 /** An init container that writes the archive to the disk while it verifies it. */
-export function fetching(input: MemberInput, flags: readonly string[]): Json[] {
+export function fetching(input: MemberInput, flags: readonly string[]): ManifestPart[] {
   const { archive, settings } = input;
   if (archive === undefined) return [];
   const { volumeMounts, ...base } = basics(input);

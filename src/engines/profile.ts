@@ -3,7 +3,7 @@ import type { EngineType, RaftClusterSpec } from '../api/cluster.ts';
 import type { KeepAside, Lineage } from '../base/lineage.ts';
 
 /** A piece of a Kubernetes object. */
-export type Json = Readonly<Record<string, unknown>>;
+export type ManifestPart = Readonly<Record<string, unknown>>;
 
 /** The operator's settings for the images of pods. */
 export interface EngineSettings {
@@ -23,9 +23,9 @@ export interface MemberArchive {
   readonly until?: number;
   /** The folder of the archived changes that lead from the archive to `until`. */
   readonly changes?: string;
-  readonly env: readonly Json[];
-  readonly volumeMounts: readonly Json[];
-  readonly volumes: readonly Json[];
+  readonly env: readonly ManifestPart[];
+  readonly volumeMounts: readonly ManifestPart[];
+  readonly volumes: readonly ManifestPart[];
 }
 
 export interface MemberInput {
@@ -38,7 +38,7 @@ export interface MemberInput {
   readonly config: string;
   /** The name of the disk's volume. */
   readonly disk: string;
-  readonly containerSecurityContext: Json;
+  readonly containerSecurityContext: ManifestPart;
   /** Absent: plain text. */
   readonly tls?: MemberTls;
   readonly archive?: MemberArchive;
@@ -76,19 +76,22 @@ export interface ClusterConfig {
 /** Parts of a member's pod template. */
 export interface MemberParts {
   /** The member's container, without what `restore` adds. */
-  readonly container: Json & { readonly name: string; readonly args: readonly string[] };
+  readonly container: ManifestPart & { readonly name: string; readonly args: readonly string[] };
   /**
    * More arguments and variables for that container. They alone are no reason to replace a member: it gets them when it is replaced for
    * another reason. Variables that the container already has do not change.
    */
-  readonly late: { readonly args: readonly string[]; readonly env?: readonly (Json & { readonly name: string })[] };
-  readonly initContainers: readonly Json[];
+  readonly late: {
+    readonly args: readonly string[];
+    readonly env?: readonly (ManifestPart & { readonly name: string })[];
+  };
+  readonly initContainers: readonly ManifestPart[];
   /** Only with `archive`: what is added until the cluster has formed. Its init containers replace the others. */
   readonly restore?: {
     readonly args: readonly string[];
-    readonly env?: readonly Json[];
-    readonly initContainers: readonly Json[];
-    readonly volumes: readonly Json[];
+    readonly env?: readonly ManifestPart[];
+    readonly initContainers: readonly ManifestPart[];
+    readonly volumes: readonly ManifestPart[];
   };
 }
 
@@ -149,7 +152,7 @@ export interface EngineProfile {
   cannotRestore(archived: string, target: string): string | undefined;
   member(input: MemberInput): MemberParts;
   /** Whether the container that `member` once made serves clients without TLS. */
-  speaksPlainText(container: Json): boolean;
+  speaksPlainText(container: ManifestPart): boolean;
   /**
    * The data of the cluster's ConfigMap, in the engine's own words. Members read it through their environment, so that a restarted
    * container sees new values although its pod stays as it is.

@@ -4,7 +4,7 @@ import { EngineError } from '../base/engine-error.ts';
 const stallMs = 30_000;
 
 /** Passes a member's stream on, and fails with `ENGINE_UNAVAILABLE` when nothing has come for `withinMs`. */
-export async function* steady(
+export async function* failOnStall(
   chunks: AsyncIterable<Uint8Array>,
   sender: string,
   withinMs = stallMs,

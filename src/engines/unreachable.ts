@@ -47,7 +47,7 @@ function reasonIn(words: string): Unavailable {
  * Tells why a call ran into its deadline. While a process is suspended, the system still takes connections for it; when it has ended,
  * the system refuses them; and a machine that is gone does not answer at all.
  */
-export function knock(url: string): Promise<Unavailable> {
+export function diagnoseTimeout(url: string): Promise<Unavailable> {
   const { host, port, path } = parseEndpoint(url);
   return new Promise((resolve) => {
     const socket = connect({ host, port, path });

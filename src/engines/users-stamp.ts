@@ -1,6 +1,6 @@
 /** Tells whether the users and roles of a cluster have changed, which no watch does. */
 import { hash } from 'node:crypto';
-import type { CallOptions, EtcdClient } from '../etcd/client.ts';
+import type { EtcdCallOptions, EtcdClient } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import { authMethods } from '../etcd/methods.ts';
 import type { UsersStamp } from './change-feed.ts';
@@ -20,7 +20,7 @@ export class UsersStamps {
   }
 
   /** etcd writes each question about users to its log. So it is asked only if others have written there too. */
-  async read(limits: CallOptions): Promise<UsersStamp> {
+  async read(limits: EtcdCallOptions): Promise<UsersStamp> {
     const { raftIndex, version } = await this.#client.status(limits);
     if (raftIndex === this.#last?.index) return this.#last.stamp;
     // 3.4 cannot apply the log entry of AuthStatus, and a member of 3.5 has such peers during an upgrade.
@@ -29,13 +29,13 @@ export class UsersStamps {
     return stamp;
   }
 
-  async #askRevision(limits: CallOptions): Promise<[UsersStamp, number]> {
+  async #askRevision(limits: EtcdCallOptions): Promise<[UsersStamp, number]> {
     const { enabled, authRevision } = await this.#client.call(authMethods.authStatus, {}, limits);
     return [enabled ? { isOn: true, digest: authRevision } : off, 1];
   }
 
   /** A new password does not show in this. */
-  async #list(limits: CallOptions): Promise<[UsersStamp, number]> {
+  async #list(limits: EtcdCallOptions): Promise<[UsersStamp, number]> {
     const client = this.#client;
     // Once authentication is on, etcd would log each further try as a failed login.
     if (!this.#last?.stamp.isOn && !(await this.#isOn(limits))) return [off, 0];
@@ -51,7 +51,7 @@ export class UsersStamps {
   }
 
   /** etcd says that authentication is off before it looks at a name. */
-  async #isOn(limits: CallOptions): Promise<boolean> {
+  async #isOn(limits: EtcdCallOptions): Promise<boolean> {
     try {
       await this.#client.call(authMethods.authenticate, { name: '', password: '' }, limits);
     } catch (error) {

@@ -64,7 +64,7 @@ export interface PasswordUser {
   readonly otherUrls?: () => readonly string[];
 }
 
-export interface CallOptions {
+export interface EtcdCallOptions {
   /** Instead of the client's own deadline. For a snapshot: until the stream has begun. */
   readonly deadlineMs?: number;
   /** Cancels the call, or the stream. */
@@ -82,7 +82,7 @@ const newTokenPausesMs = [10, 40, 150, 400];
 /** How members refuse a client that has not signed in, or whose certificate names another user. */
 const unsigned: readonly EtcdErrorCode[] = ['ETCD_USER_EMPTY', 'ETCD_USER_NOT_FOUND', 'ETCD_PERMISSION_DENIED'];
 
-function metadataOf({ token, metadata: given }: CallOptions): Metadata {
+function metadataOf({ token, metadata: given }: EtcdCallOptions): Metadata {
   const metadata = new Metadata();
   for (const name in given) metadata.set(name, given[name]!);
   if (token !== undefined) metadata.set('token', token);
@@ -141,23 +141,23 @@ export class EtcdClient {
     );
   }
 
-  range(request: Partial<RangeRequest>, options?: CallOptions): Promise<RangeResponse> {
+  range(request: Partial<RangeRequest>, options?: EtcdCallOptions): Promise<RangeResponse> {
     const whole = withDefaults(RangeRequest, request);
     if (whole.countOnly && whole.serializable) return this.#look(methods.range, whole, options);
     return this.#unary(methods.range, whole, true, options, whole.countOnly ? 'words' : 'data');
   }
 
   /** A linearizable read of no data, for the cluster's ID and revision in its header. Cheap enough to be polled. */
-  readHeader(options?: CallOptions): Promise<RangeResponse> {
+  readHeader(options?: EtcdCallOptions): Promise<RangeResponse> {
     return this.#look(methods.range, withDefaults(RangeRequest, { key: new Uint8Array(1), countOnly: true }), options);
   }
 
   /** The lease's ID is decimal. */
-  leaseTimeToLive(ID: string, options?: CallOptions): Promise<LeaseTimeToLiveResponse> {
+  leaseTimeToLive(ID: string, options?: EtcdCallOptions): Promise<LeaseTimeToLiveResponse> {
     return this.#look(methods.leaseTimeToLive, { ID, keys: false }, options);
   }
 
-  put(request: Partial<PutRequest>, options?: CallOptions): Promise<PutResponse> {
+  put(request: Partial<PutRequest>, options?: EtcdCallOptions): Promise<PutResponse> {
     return this.#unary(
       methods.put,
       withDefaults(PutRequest, request),
@@ -167,12 +167,12 @@ export class EtcdClient {
     );
   }
 
-  deleteRange(request: Partial<DeleteRangeRequest>, options?: CallOptions): Promise<DeleteRangeResponse> {
+  deleteRange(request: Partial<DeleteRangeRequest>, options?: EtcdCallOptions): Promise<DeleteRangeResponse> {
     const kind = request.prevKv ? 'data' : 'words';
     return this.#unary(methods.deleteRange, withDefaults(DeleteRangeRequest, request), false, options, kind);
   }
 
-  txn(request: Partial<TxnRequest>, options?: CallOptions): Promise<TxnResponse> {
+  txn(request: Partial<TxnRequest>, options?: EtcdCallOptions): Promise<TxnResponse> {
     return this.#unary(methods.txn, withDefaults(TxnRequest, request), false, options, 'data');
   }
 
@@ -180,7 +180,7 @@ export class EtcdClient {
    * Resolves when the cluster would accept a write now. The request goes through the log like any write, with the checks of quota, alarms
    * and rights. It changes nothing, since its condition is never true: a version below 0.
    */
-  async proveWrite(options?: CallOptions): Promise<void> {
+  async proveWrite(options?: EtcdCallOptions): Promise<void> {
     const key = Buffer.from('raftsman/proof-of-a-write');
     const never = withDefaults(Compare, {
       key,
@@ -196,68 +196,68 @@ export class EtcdClient {
     );
   }
 
-  compact(revision: number, physical = false, options?: CallOptions): Promise<CompactionResponse> {
+  compact(revision: number, physical = false, options?: EtcdCallOptions): Promise<CompactionResponse> {
     return this.#unary(methods.compact, { revision, physical }, false, options, physical ? 'work' : 'words');
   }
 
-  memberList(linearizable = true, options?: CallOptions): Promise<MemberListResponse> {
+  memberList(linearizable = true, options?: EtcdCallOptions): Promise<MemberListResponse> {
     return this.#look(methods.memberList, { linearizable }, options);
   }
 
   /** Member ids are decimal, as `memberList` returns them. */
-  memberAdd(peerURLs: readonly string[], isLearner = false, options?: CallOptions): Promise<MemberAddResponse> {
+  memberAdd(peerURLs: readonly string[], isLearner = false, options?: EtcdCallOptions): Promise<MemberAddResponse> {
     return this.#unary(methods.memberAdd, { peerURLs: [...peerURLs], isLearner }, false, options);
   }
 
-  memberRemove(ID: string, options?: CallOptions): Promise<MemberRemoveResponse> {
+  memberRemove(ID: string, options?: EtcdCallOptions): Promise<MemberRemoveResponse> {
     return this.#unary(methods.memberRemove, { ID }, false, options);
   }
 
-  memberUpdate(ID: string, peerURLs: readonly string[], options?: CallOptions): Promise<MemberUpdateResponse> {
+  memberUpdate(ID: string, peerURLs: readonly string[], options?: EtcdCallOptions): Promise<MemberUpdateResponse> {
     return this.#unary(methods.memberUpdate, { ID, peerURLs: [...peerURLs] }, false, options);
   }
 
-  memberPromote(ID: string, options?: CallOptions): Promise<MemberPromoteResponse> {
+  memberPromote(ID: string, options?: EtcdCallOptions): Promise<MemberPromoteResponse> {
     return this.#unary(methods.memberPromote, { ID }, false, options);
   }
 
   /** Only the leader accepts this call: use a client with the leader's endpoint alone. */
-  moveLeader(targetID: string, options?: CallOptions): Promise<MoveLeaderResponse> {
+  moveLeader(targetID: string, options?: EtcdCallOptions): Promise<MoveLeaderResponse> {
     return this.#unary(methods.moveLeader, { targetID }, false, options);
   }
 
   /** The status of the endpoint that answers: use a client with one endpoint to ask a certain member. */
-  status(options?: CallOptions): Promise<StatusResponse> {
+  status(options?: EtcdCallOptions): Promise<StatusResponse> {
     return this.#look(methods.status, {}, options);
   }
 
-  hashKv(revision = 0, options?: CallOptions): Promise<HashKVResponse> {
+  hashKv(revision = 0, options?: EtcdCallOptions): Promise<HashKVResponse> {
     return this.#unary(methods.hashKv, { revision }, true, options);
   }
 
   /** Only Raftsman's own members know this call. Others answer ETCD_UNIMPLEMENTED. */
-  hashKeys(revision = 0, options?: CallOptions): Promise<HashKeysResponse> {
+  hashKeys(revision = 0, options?: EtcdCallOptions): Promise<HashKeysResponse> {
     return this.#unary(memberMethods.hashKeys, { revision }, true, options);
   }
 
-  alarms(options?: CallOptions): Promise<AlarmResponse> {
+  alarms(options?: EtcdCallOptions): Promise<AlarmResponse> {
     return this.#unary(methods.alarm, withDefaults(AlarmRequest), true, options);
   }
 
   /** Raises an alarm for the member with this decimal id, which need not exist. */
-  raise(memberID: string, alarm: AlarmType, options?: CallOptions): Promise<AlarmResponse> {
+  raise(memberID: string, alarm: AlarmType, options?: EtcdCallOptions): Promise<AlarmResponse> {
     return this.#unary(methods.alarm, { action: AlarmRequest_AlarmAction.ACTIVATE, memberID, alarm }, true, options);
   }
 
   /** Disarms the alarm of the member with this decimal id. Returns the disarmed alarms: none if the alarm was not active. */
-  disarm(memberID: string, alarm: AlarmType, options?: CallOptions): Promise<AlarmResponse> {
+  disarm(memberID: string, alarm: AlarmType, options?: EtcdCallOptions): Promise<AlarmResponse> {
     return this.#unary(methods.alarm, { action: AlarmRequest_AlarmAction.DEACTIVATE, memberID, alarm }, false, options);
   }
 
   /**
    * Defragments the endpoint that answers. An etcd serves no other request meanwhile: use a client with one endpoint, and a long deadline.
    */
-  defragment(options?: CallOptions): Promise<DefragmentResponse> {
+  defragment(options?: EtcdCallOptions): Promise<DefragmentResponse> {
     return this.#unary(methods.defragment, {}, false, options, 'work');
   }
 
@@ -265,12 +265,12 @@ export class EtcdClient {
    * For etcd's methods without a function of their own here, such as `authMethods`. Never repeated once it was sent, since it may change
    * something.
    */
-  call<Q, R>(method: MethodDefinition<Q, R>, request: Q, options?: CallOptions): Promise<R> {
+  call<Q, R>(method: MethodDefinition<Q, R>, request: Q, options?: EtcdCallOptions): Promise<R> {
     return this.#unary(method, request, false, options);
   }
 
   /** Resolves when the stream has begun. */
-  snapshot(options: CallOptions = {}): Promise<SnapshotStream> {
+  snapshot(options: EtcdCallOptions = {}): Promise<SnapshotStream> {
     return this.#asUser(options, (given) =>
       this.#anywhere(true, given, 'data', (client, deadlineMs, endpoint) =>
         openSnapshot(endpoint, client, deadlineMs, { signal: given.signal, metadata: metadataOf(given) }),
@@ -279,7 +279,7 @@ export class EtcdClient {
   }
 
   /** Resolves when the member has created the watch. */
-  watch(request: Partial<WatchCreateRequest>, options: CallOptions = {}): Promise<WatchCall> {
+  watch(request: Partial<WatchCreateRequest>, options: EtcdCallOptions = {}): Promise<WatchCall> {
     const whole = withDefaults(WatchCreateRequest, request);
     return this.#asUser(options, (given) =>
       this.#anywhere(true, given, 'data', (client, deadlineMs, endpoint) =>
@@ -297,7 +297,7 @@ export class EtcdClient {
   }
 
   /** For calls with small answers that are repeated again and again. */
-  #look<Q, R>(method: MethodDefinition<Q, R>, request: Q, options: CallOptions = {}): Promise<R> {
+  #look<Q, R>(method: MethodDefinition<Q, R>, request: Q, options: EtcdCallOptions = {}): Promise<R> {
     const statusClient = this.#statusClient;
     if (statusClient === undefined) return this.#unary(method, request, true, options);
     return this.#asUser(options, async ({ deadlineMs = this.#deadlineMs, signal, token }) => {
@@ -314,7 +314,7 @@ export class EtcdClient {
     method: MethodDefinition<Q, R>,
     request: Q,
     repeatable: boolean,
-    options: CallOptions = {},
+    options: EtcdCallOptions = {},
     kind: Kind = 'words',
   ): Promise<R> {
     return this.#asUser(options, (given) => this.#ask(method, request, repeatable, given, kind));
@@ -324,7 +324,7 @@ export class EtcdClient {
    * Signs in only after a member has refused the call. Signing in goes through the log and needs a leader, and many calls need neither. A
    * refused call has done nothing yet, so it can be repeated.
    */
-  async #asUser<T>(options: CallOptions, attempt: (options: CallOptions) => Promise<T>): Promise<T> {
+  async #asUser<T>(options: EtcdCallOptions, attempt: (options: EtcdCallOptions) => Promise<T>): Promise<T> {
     if (this.#user === undefined || options.token !== undefined) return attempt(options);
     const began = performance.now();
     const token = this.#token;
@@ -402,7 +402,7 @@ export class EtcdClient {
     method: MethodDefinition<Q, R>,
     request: Q,
     repeatable: boolean,
-    options: CallOptions,
+    options: EtcdCallOptions,
     kind: Kind,
   ): Promise<R> {
     return this.#anywhere(
@@ -434,7 +434,7 @@ export class EtcdClient {
   /** Tries the endpoints in turn, as long as the call cannot run twice. */
   async #anywhere<T>(
     repeatable: boolean,
-    options: CallOptions,
+    options: EtcdCallOptions,
     kind: Kind,
     attempt: (client: Client, deadlineMs: number, endpoint: string) => Promise<T>,
   ): Promise<T> {

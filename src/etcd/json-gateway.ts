@@ -91,7 +91,7 @@ export class JsonGateway {
       return;
     }
     const { route, json, counts } = served;
-    const most = this.#maxMessageBytes;
+    const max = this.#maxMessageBytes;
     request.setEncoding('utf8');
     const decode = (text: string): unknown => {
       let bytes: Uint8Array;
@@ -100,7 +100,7 @@ export class JsonGateway {
       } catch (error) {
         throw malformed(error);
       }
-      if (bytes.length > most) throw tooLarge(bytes.length, most);
+      if (bytes.length > max) throw tooLarge(bytes.length, max);
       this.#calls.receivedBytes += bytes.length;
       return route.method.requestDeserialize(asBuffer(bytes));
     };
@@ -110,11 +110,11 @@ export class JsonGateway {
       return json.responseJson(bytes);
     };
     if (route.kind === 'stream') {
-      serveStream(route, { request, response, counts, decode, encode, most });
+      serveStream(route, { request, response, counts, decode, encode, max });
       return;
     }
     const began = counts.start();
-    readOne(request, most)
+    readOne(request, max)
       .then((text) => route.perform(decode(text), callerOf(request, response)))
       .then(encode)
       .then(
@@ -131,13 +131,13 @@ export class JsonGateway {
 }
 
 /** The first JSON value of the body. Later ones are ignored, and an empty body means an empty message. */
-async function readOne(request: IncomingMessage, most: number): Promise<string> {
+async function readOne(request: IncomingMessage, max: number): Promise<string> {
   const values = new JsonValues();
   let first: string | undefined;
   for await (const text of request) {
     if (first !== undefined) continue;
     first = values.push(text as string)[0];
-    if (values.pending > charactersPerByte * most) throw tooLarge(values.pending, most);
+    if (values.pending > charactersPerByte * max) throw tooLarge(values.pending, max);
   }
   return first ?? values.end() ?? '{}';
 }
@@ -149,7 +149,7 @@ interface Exchange {
   readonly decode: (text: string) => unknown;
   readonly encode: (answer: unknown) => unknown;
   /** The largest message, in bytes. */
-  readonly most: number;
+  readonly max: number;
 }
 
 /**
@@ -158,7 +158,7 @@ interface Exchange {
  */
 function serveStream(
   route: Route & { kind: 'stream' },
-  { request, response, counts, decode, encode, most }: Exchange,
+  { request, response, counts, decode, encode, max }: Exchange,
 ): void {
   const began = counts.start();
   const values = new JsonValues();
@@ -216,7 +216,7 @@ function serveStream(
       listener?.onRequest(decode(text));
     });
   if (!route.method.requestStream) {
-    readOne(request, most).then((text) => {
+    readOne(request, max).then((text) => {
       receive(text);
       attempt(() => listener?.onHalfClose());
     }, end);
@@ -224,7 +224,7 @@ function serveStream(
   }
   request.on('data', (text: string) => {
     for (const value of values.push(text)) receive(value);
-    if (values.pending > charactersPerByte * most) end(tooLarge(values.pending, most));
+    if (values.pending > charactersPerByte * max) end(tooLarge(values.pending, max));
   });
   request.on('end', () => {
     const rest = values.end();

@@ -99,9 +99,9 @@ export function statusOf(error: unknown): { readonly code: status; readonly deta
 }
 
 /** With the message of Go's gRPC, and so of etcd. */
-export const tooLarge = (bytes: number, most: number): EtcdError =>
+export const tooLarge = (bytes: number, max: number): EtcdError =>
   new EtcdError(
     'ETCD_REQUEST_TOO_LARGE',
     status.RESOURCE_EXHAUSTED,
-    `grpc: received message larger than max (${bytes} vs. ${most})`,
+    `grpc: received message larger than max (${bytes} vs. ${max})`,
   );

@@ -43,15 +43,15 @@ export function checkTxn(request: TxnRequest, { operations }: Pick<RequestLimits
   checkOverlap(request.failure);
 }
 
-function checkShape(request: TxnRequest, most: number): void {
+function checkShape(request: TxnRequest, max: number): void {
   const longest = Math.max(request.compare.length, request.success.length, request.failure.length);
-  if (longest > most) throw etcdError('ETCD_TOO_MANY_OPERATIONS');
+  if (longest > max) throw etcdError('ETCD_TOO_MANY_OPERATIONS');
   for (const compare of request.compare) if (compare.key.length === 0) throw etcdError('ETCD_EMPTY_KEY');
-  for (const operation of request.success) checkOperation(operation, most - longest);
-  for (const operation of request.failure) checkOperation(operation, most - longest);
+  for (const operation of request.success) checkOperation(operation, max - longest);
+  for (const operation of request.failure) checkOperation(operation, max - longest);
 }
 
-function checkOperation({ request }: RequestOp, most: number): void {
+function checkOperation({ request }: RequestOp, max: number): void {
   switch (request?.$case) {
     case 'requestRange':
       checkRange(request.value);
@@ -63,7 +63,7 @@ function checkOperation({ request }: RequestOp, most: number): void {
       checkDelete(request.value);
       break;
     case 'requestTxn':
-      checkShape(request.value, most);
+      checkShape(request.value, max);
       break;
     case undefined:
       throw etcdError('ETCD_KEY_NOT_FOUND');

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { Connection, ConnectOptions, Credentials } from './contract.ts';
+import type { ConnectOptions, Credentials, KubeConnection } from './contract.ts';
 import { ConfigurationError } from './errors.ts';
 import { findPodServer, SERVICE_ACCOUNT } from './pod-account.ts';
 
@@ -10,7 +10,7 @@ const REREAD_MS = 60_000;
  * The operator's connection. In a pod it takes the service account unless KUBECONFIG is set, whatever ~/.kube/config says. The code for
  * kubeconfigs is imported only if one is used: an operator in a pod would hold it in memory for nothing.
  */
-export async function connect(options: ConnectOptions = {}): Promise<Connection> {
+export async function connect(options: ConnectOptions = {}): Promise<KubeConnection> {
   const env = options.env ?? process.env;
   const inPod = env['KUBERNETES_SERVICE_HOST'] !== undefined && env['KUBECONFIG'] === undefined;
   if (inPod && options.kubeconfig === undefined && options.context === undefined) return inCluster(options);
@@ -19,7 +19,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Connection>
 }
 
 /** The connection that every pod with a service account has. Throws ConfigurationError when it is not mounted. */
-function inCluster(options: ConnectOptions): Connection {
+function inCluster(options: ConnectOptions): KubeConnection {
   const env = options.env ?? process.env;
   const folder = options.serviceAccount ?? SERVICE_ACCOUNT;
   const server = findPodServer(env);

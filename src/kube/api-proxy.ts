@@ -40,10 +40,10 @@ function covers(entry: string, server: URL): boolean {
     const domain = name.replace(/^\*\./, '.');
     return isIP(host) === 0 && (host === domain || host.endsWith(domain.startsWith('.') ? domain : `.${domain}`));
   }
-  const [family, most] = isIP(name) === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const);
-  if (isIP(host) !== isIP(name) || (bits !== undefined && !(/^\d+$/.test(bits) && Number(bits) <= most))) return false;
+  const [family, max] = isIP(name) === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const);
+  if (isIP(host) !== isIP(name) || (bits !== undefined && !(/^\d+$/.test(bits) && Number(bits) <= max))) return false;
   const range = new BlockList();
-  range.addSubnet(name, Number(bits ?? most), family);
+  range.addSubnet(name, Number(bits ?? max), family);
   return range.check(host, family);
 }
 

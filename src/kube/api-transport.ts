@@ -3,11 +3,11 @@ import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { type Clock, pause } from '../base/clock.ts';
 import { version } from '../base/version.ts';
-import type { Connection, Credentials } from './contract.ts';
+import type { Credentials, KubeConnection } from './contract.ts';
 import { ApiError, type Status, TransportError } from './errors.ts';
 import { othersTurn } from './event-loop.ts';
 
-export interface Call {
+export interface ApiCall {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   /** Path and query, beginning with `/`. */
   readonly path: string;
@@ -30,12 +30,12 @@ export interface RequestSettings {
 }
 
 /** HTTP to the API server: connection pool, credentials, limits, and errors as ApiError or TransportError. */
-export interface Transport {
-  json(call: Call): Promise<unknown>;
+export interface ApiTransport {
+  json(call: ApiCall): Promise<unknown>;
   /** Resolves with a successful response whose body the caller reads (and destroys). */
-  stream(call: Call): Promise<IncomingMessage>;
+  stream(call: ApiCall): Promise<IncomingMessage>;
   /** Like `stream`, but with the first response, whatever its status is: for a caller that passes it on. */
-  relay(call: Call): Promise<IncomingMessage>;
+  relay(call: ApiCall): Promise<IncomingMessage>;
   readonly requests: number;
   readonly aheadMs: number;
   close(): void;
@@ -47,7 +47,7 @@ const MAX_BODY_BYTES = 256 * 1024 * 1024;
 /** A text of this length takes milliseconds to parse. */
 const LONG_CHARACTERS = 100_000;
 
-export function createTransport(connection: Connection & RequestSettings, clock: Clock): Transport {
+export function createTransport(connection: KubeConnection & RequestSettings, clock: Clock): ApiTransport {
   const secure = connection.server.protocol === 'https:';
   let pool: { readonly digest: string; readonly agent: http.Agent } | undefined;
   let requests = 0;
@@ -55,7 +55,7 @@ export function createTransport(connection: Connection & RequestSettings, clock:
   let closed = false;
   /** How often the connection was told to forget its credentials. */
   let renewals = 0;
-  const limit = (call: Call): Call => ({ ...call, timeoutMs: connection.timeoutMs ?? call.timeoutMs });
+  const limit = (call: ApiCall): ApiCall => ({ ...call, timeoutMs: connection.timeoutMs ?? call.timeoutMs });
 
   const agentFor = (credentials: Credentials): http.Agent => {
     if (credentials.agent !== undefined) return credentials.agent;
@@ -74,7 +74,7 @@ export function createTransport(connection: Connection & RequestSettings, clock:
     return agent;
   };
 
-  const once = async (call: Call): Promise<IncomingMessage> => {
+  const once = async (call: ApiCall): Promise<IncomingMessage> => {
     if (closed) throw new TransportError(`${describe(call)}: the client is closed`);
     // Asking for credentials may start a login program.
     if (call.signal?.aborted) throw new TransportError(`${describe(call)}: aborted`, call.signal.reason);
@@ -140,7 +140,7 @@ export function createTransport(connection: Connection & RequestSettings, clock:
   };
 
   /** A response with status 2xx. Failures that every caller would try again are tried again here. */
-  const successful = async (call: Call): Promise<IncomingMessage> => {
+  const successful = async (call: ApiCall): Promise<IncomingMessage> => {
     let refused = false;
     let stale = false;
     const deadline = clock.monotonic() + call.timeoutMs;
@@ -200,7 +200,7 @@ export function createTransport(connection: Connection & RequestSettings, clock:
   };
 }
 
-async function readAll(call: Call, response: IncomingMessage, clock: Clock): Promise<string> {
+async function readAll(call: ApiCall, response: IncomingMessage, clock: Clock): Promise<string> {
   const late = clock.after(call.timeoutMs, () =>
     response.destroy(new TransportError(`${describe(call)}: the answer took longer than ${call.timeoutMs} ms`)),
   );
@@ -222,7 +222,7 @@ async function readAll(call: Call, response: IncomingMessage, clock: Clock): Pro
   return Buffer.concat(chunks).toString('utf8');
 }
 
-async function failure(call: Call, response: IncomingMessage, clock: Clock): Promise<ApiError> {
+async function failure(call: ApiCall, response: IncomingMessage, clock: Clock): Promise<ApiError> {
   const text = await readAll(call, response, clock).catch(() => '');
   let body: Status;
   try {
@@ -259,7 +259,7 @@ function join(server: URL, path: string): string {
 }
 
 /** Without the query: it may be long, and the path says enough. */
-function describe(call: Call): string {
+function describe(call: ApiCall): string {
   return `${call.method} ${call.path.split('?')[0]}`;
 }
 

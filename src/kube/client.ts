@@ -1,14 +1,14 @@
 import { type Clock, systemClock } from '../base/clock.ts';
-import { type Call, createTransport, type Transport } from './api-transport.ts';
+import { type ApiCall, type ApiTransport, createTransport } from './api-transport.ts';
 import {
   type ApplyOptions,
-  type CallOptions,
-  type Connection,
   FIELD_MANAGER,
   type Guard,
+  type KubeCallOptions,
   type KubeClient,
+  type KubeConnection,
   type ListOptions,
-  type Page,
+  type ListPage,
   type PatchOptions,
   type WatchEvent,
   type WatchOptions,
@@ -16,7 +16,7 @@ import {
 import { ApiError, isAbsent, isGone, type Status, TransportError } from './errors.ts';
 import { apiVersionOf, type KubeObject, type Live, type ObjectRef, type ResourceType } from './objects.ts';
 
-export interface ClientOptions {
+export interface KubeClientOptions {
   readonly clock?: Clock;
   /** Called before every request that writes; a throw keeps it from being sent (a leader that may no longer lead). */
   readonly fence?: Guard;
@@ -27,20 +27,20 @@ const TIMEOUT_MS = 30_000;
 const LIST_TIMEOUT_MS = 60_000;
 const PAGE = 500;
 
-export function createClient(connection: Connection, options: ClientOptions = {}): KubeClient {
+export function createClient(connection: KubeConnection, options: KubeClientOptions = {}): KubeClient {
   return clientOver(createTransport(connection, options.clock ?? systemClock), connection.namespace, options.fence);
 }
 
-function clientOver(transport: Transport, namespace: string, fence?: Guard): KubeClient {
+function clientOver(transport: ApiTransport, namespace: string, fence?: Guard): KubeClient {
   const send = async (
-    call: Omit<Call, 'timeoutMs'>,
-    options: CallOptions = {},
+    call: Omit<ApiCall, 'timeoutMs'>,
+    options: KubeCallOptions = {},
     timeoutMs = TIMEOUT_MS,
   ): Promise<unknown> => {
     if (call.method !== 'GET') await fence?.(namespaceIn(call.path));
     return await transport.json({ ...call, signal: options.signal, timeoutMs: options.timeoutMs ?? timeoutMs });
   };
-  const read = (path: string, options?: CallOptions) => send({ method: 'GET', path, repeatable: true }, options);
+  const read = (path: string, options?: KubeCallOptions) => send({ method: 'GET', path, repeatable: true }, options);
 
   const client: KubeClient = {
     namespace,
@@ -58,7 +58,7 @@ function clientOver(transport: Transport, namespace: string, fence?: Guard): Kub
       }),
     close: () => transport.close(),
 
-    async get<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: CallOptions) {
+    async get<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: KubeCallOptions) {
       return (await read(pathOf(type, ref), options)) as Live<T>;
     },
     async find(type, ref, options) {
@@ -88,7 +88,7 @@ function clientOver(transport: Transport, namespace: string, fence?: Guard): Kub
       }
       throw new Error('unreachable: the last list has no pages');
     },
-    async create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: CallOptions) {
+    async create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: KubeCallOptions) {
       const path = pathOf(type, { namespace: object.metadata.namespace });
       return (await send({ method: 'POST', path, body: object, repeatable: false }, options)) as Live<T>;
     },
@@ -137,11 +137,11 @@ function clientOver(transport: Transport, namespace: string, fence?: Guard): Kub
     type: ResourceType<T>,
     options: ListOptions,
     limit: number | undefined,
-  ): Promise<Page<T>> {
+  ): Promise<ListPage<T>> {
     const items: Live<T>[] = [];
     let token: string | undefined;
     for (;;) {
-      const page: Page<T> = await client.list<T>(type, { ...options, limit, continue: token });
+      const page: ListPage<T> = await client.list<T>(type, { ...options, limit, continue: token });
       for (const item of page.items) items.push(item);
       token = page.continue;
       if (token === undefined) return { items, resourceVersion: page.resourceVersion };
@@ -184,7 +184,7 @@ export function pathOf(
 }
 
 /** Items of a list carry neither kind nor apiVersion; watched objects do. Here both have one shape. */
-function pageOf<T extends KubeObject>(type: ResourceType<T>, body: unknown): Page<T> {
+function pageOf<T extends KubeObject>(type: ResourceType<T>, body: unknown): ListPage<T> {
   const list = body as {
     items?: Live<T>[] | null;
     metadata?: { resourceVersion?: string; continue?: string };
@@ -200,7 +200,7 @@ function pageOf<T extends KubeObject>(type: ResourceType<T>, body: unknown): Pag
 }
 
 async function* watch<T extends KubeObject>(
-  transport: Transport,
+  transport: ApiTransport,
   type: ResourceType<T>,
   options: WatchOptions,
 ): AsyncGenerator<WatchEvent<T>, void, undefined> {

@@ -16,7 +16,7 @@ export interface Credentials {
 }
 
 /** The address of the API server, and access to it. */
-export interface Connection {
+export interface KubeConnection {
   readonly server: URL;
   /** The namespace of the kubeconfig's context, or of the pod that this process runs in; `default` otherwise. */
   readonly namespace: string;
@@ -36,27 +36,27 @@ export interface ConnectOptions {
 }
 
 /** What a list or a watch covers. All are filtered by the server. */
-export interface Selection {
+export interface ListSelection {
   /** One namespace; every namespace when absent. */
   readonly namespace?: string;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
 }
 
-export interface CallOptions {
+export interface KubeCallOptions {
   readonly signal?: AbortSignal;
   /** Limit for the whole request in milliseconds. Default: 30 000. */
   readonly timeoutMs?: number;
 }
 
-export interface ListOptions extends Selection, CallOptions {
+export interface ListOptions extends ListSelection, KubeCallOptions {
   readonly limit?: number;
   readonly continue?: string;
   readonly resourceVersion?: string;
   readonly resourceVersionMatch?: 'Exact' | 'NotOlderThan';
 }
 
-export interface Page<T extends KubeObject> {
+export interface ListPage<T extends KubeObject> {
   readonly items: readonly Live<T>[];
   readonly resourceVersion: string;
   /** Token of the next page, if there is one. */
@@ -67,7 +67,7 @@ export type WatchEvent<T extends KubeObject> =
   | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly object: Live<T> }
   | { readonly type: 'BOOKMARK'; readonly resourceVersion: string };
 
-export interface WatchOptions extends Selection {
+export interface WatchOptions extends ListSelection {
   readonly resourceVersion: string;
   /** The server ends the watch after this long. */
   readonly timeoutSeconds?: number;
@@ -80,18 +80,18 @@ export type JsonPatch = readonly (
   | { readonly op: 'remove'; readonly path: string }
 )[];
 
-export interface PatchOptions extends CallOptions {
+export interface PatchOptions extends KubeCallOptions {
   readonly subresource?: 'status' | 'scale' | (string & {});
 }
 
-export interface ApplyOptions extends CallOptions {
+export interface ApplyOptions extends KubeCallOptions {
   /** Default: `raftsman`. Two owners inside the operator need two names. */
   readonly fieldManager?: string;
   /** Validates and answers without storing. */
   readonly dryRun?: boolean;
 }
 
-export interface DeleteOptions extends CallOptions {
+export interface DeleteOptions extends KubeCallOptions {
   /** Default: `Background`. */
   readonly propagationPolicy?: 'Foreground' | 'Background' | 'Orphan';
   readonly gracePeriodSeconds?: number;
@@ -105,18 +105,18 @@ export type Guard = (namespace: string | undefined) => void | Promise<void>;
 /** Raw JSON over one authenticated, kept-alive connection pool. Failures are ApiError or TransportError. */
 export interface KubeClient {
   /** Rejects with 404 `NotFound` when there is none. */
-  get<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: CallOptions): Promise<Live<T>>;
+  get<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: KubeCallOptions): Promise<Live<T>>;
   /** Like `get`, but `undefined` when there is none. */
   find<T extends KubeObject>(
     type: ResourceType<T>,
     ref: ObjectRef,
-    options?: CallOptions,
+    options?: KubeCallOptions,
   ): Promise<Live<T> | undefined>;
   /** One page. */
-  list<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<Page<T>>;
+  list<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<ListPage<T>>;
   /** Every object, page after page of 500, as one consistent list (begins again when the server forgets it midway). */
-  listAll<T extends KubeObject>(type: ResourceType<T>, options?: Selection & CallOptions): Promise<Page<T>>;
-  create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: CallOptions): Promise<Live<T>>;
+  listAll<T extends KubeObject>(type: ResourceType<T>, options?: ListSelection & KubeCallOptions): Promise<ListPage<T>>;
+  create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: KubeCallOptions): Promise<Live<T>>;
   /** PUT. With `metadata.resourceVersion` the server refuses it (409 `Conflict`) if another client has written since. */
   replace<T extends KubeObject>(type: ResourceType<T>, object: T, options?: PatchOptions): Promise<Live<T>>;
   /** Server-side apply of exactly the fields in `object`, taking conflicting ones over (force). */

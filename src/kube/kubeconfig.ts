@@ -4,7 +4,7 @@ import tls from 'node:tls';
 import { createProxyAgent, findProxy } from './api-proxy.ts';
 import type { RequestSettings } from './api-transport.ts';
 import { askAuthProvider } from './auth-provider.ts';
-import type { Connection, Credentials } from './contract.ts';
+import type { Credentials, KubeConnection } from './contract.ts';
 import { ConfigurationError } from './errors.ts';
 import { type Choice, choose, formatKubectlFlags, type KubeconfigOptions } from './kubeconfig-choice.ts';
 import type { User } from './kubeconfig-files.ts';
@@ -13,7 +13,7 @@ import { type Login, type LoginRun, runLoginProgram } from './login-program.ts';
 /** How long certificates and tokens from files are used before the files are read again. */
 const REREAD_MS = 10_000;
 
-export interface KubeconfigConnection extends Connection, RequestSettings {
+export interface KubeconfigConnection extends KubeConnection, RequestSettings {
   readonly context: string | undefined;
   /** With these flags, kubectl reaches the same server as the same user. */
   readonly kubectlFlags: readonly string[];

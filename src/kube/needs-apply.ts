@@ -51,13 +51,13 @@ const isOurs = ({ manager, operation, subresource }: ManagedFieldsEntry): boolea
 
 /** FieldsV1 trees by their JSON. The objects of one cluster have the same fields as those of the next. */
 const trees = new Map<string, Node>();
-const mostTrees = 500;
+const MAX_TREES = 500;
 
 function sharedTree(tree: Node): Node {
   const json = JSON.stringify(tree);
   const known = trees.get(json);
   if (known !== undefined) return known;
-  if (trees.size === mostTrees) trees.clear();
+  if (trees.size === MAX_TREES) trees.clear();
   trees.set(json, tree);
   return tree;
 }

@@ -1,7 +1,7 @@
 import { backoffMs } from '../base/backoff.ts';
 import { type Clock, pause, systemClock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
-import type { KubeClient, Selection, WatchEvent } from './contract.ts';
+import type { KubeClient, ListSelection, WatchEvent } from './contract.ts';
 import { ApiError, isGone } from './errors.ts';
 import { compareVersions, type KubeObject, type Live, type ResourceType } from './objects.ts';
 
@@ -21,7 +21,7 @@ export interface ReflectorOptions<T extends KubeObject> {
   readonly type: ResourceType<T>;
   readonly sink: Sink<T>;
   readonly log: Log;
-  readonly selection?: Selection;
+  readonly selection?: ListSelection;
   readonly clock?: Clock;
   /** In [0, 1). */
   readonly random?: () => number;
@@ -31,7 +31,7 @@ export interface ReflectorOptions<T extends KubeObject> {
   /** The server ends each watch after this to twice this many seconds. */
   readonly watchSeconds?: number;
   /** First and longest wait after a failure, in milliseconds. */
-  readonly retryMs?: readonly [first: number, most: number];
+  readonly retryMs?: readonly [first: number, max: number];
 }
 
 export interface Reflector {
@@ -213,18 +213,18 @@ export function createReflector<T extends KubeObject>(options: ReflectorOptions<
 
 /** Exponential delays with jitter, so that many clients of one recovering server do not come back in step. */
 interface Backoff {
-  /** Milliseconds to wait before the next try: doubles from `first` to `most`, each between half and the whole of it. */
+  /** Milliseconds to wait before the next try: doubles from `first` to `max`, each between half and the whole of it. */
   next(): number;
   reset(): void;
   /** Failures since the last reset. */
   readonly failures: number;
 }
 
-function backoff(firstMs: number, mostMs: number, random: () => number): Backoff {
+function backoff(firstMs: number, maxMs: number, random: () => number): Backoff {
   let failures = 0;
   return {
     next() {
-      const whole = backoffMs(firstMs, mostMs, failures);
+      const whole = backoffMs(firstMs, maxMs, failures);
       failures++;
       return whole * (0.5 + random() / 2);
     },

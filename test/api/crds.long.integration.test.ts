@@ -6,7 +6,7 @@ import { parseAllDocuments } from 'yaml';
 import { tool } from '../../hack/kubernetes/index.ts';
 import { customResourceDefinition } from '../../src/api/crd.ts';
 import { kinds, type Manifest, type raftCluster, withDefaults } from '../../src/api/kinds.ts';
-import { group, version } from '../../src/api/meta.ts';
+import { group, servedVersion } from '../../src/api/meta.ts';
 import type { KubeClient } from '../../src/kube/contract.ts';
 import { ApiError } from '../../src/kube/errors.ts';
 import type { KubeObject, ResourceType } from '../../src/kube/objects.ts';
@@ -48,7 +48,7 @@ const crds: ResourceType<Crd> = {
 
 const typeOf = (kind: string): ResourceType<Stored> => {
   const found = kinds.find((definition) => definition.kind === kind)!;
-  return { group, version, kind, plural: found.plural, namespaced: true };
+  return { group, version: servedVersion, kind, plural: found.plural, namespaced: true };
 };
 
 let server: ApiServer;
@@ -123,8 +123,8 @@ describe('every kind', () => {
     // The server publishes the schemas of new kinds a moment after it has established them.
     await until(() => {
       const groups = kubectl('get', '--raw', '/openapi/v3');
-      if (!groups.includes(`"apis/${group}/${version}"`)) return false;
-      const published = kubectl('get', '--raw', `/openapi/v3/apis/${group}/${version}`);
+      if (!groups.includes(`"apis/${group}/${servedVersion}"`)) return false;
+      const published = kubectl('get', '--raw', `/openapi/v3/apis/${group}/${servedVersion}`);
       return kinds.every(({ plural }) => published.includes(`/namespaces/{namespace}/${plural}/{name}"`));
     });
     expect(kubectl('explain', 'raftsnapshotpolicy.spec.schedule')).toContain('five cron fields');
@@ -237,7 +237,7 @@ describe('subresources', () => {
       { status: { replicas: 3, selector } },
       { subresource: 'status' },
     );
-    const path = `/apis/${group}/${version}/namespaces/${namespace}/raftclusters/scaled/scale`;
+    const path = `/apis/${group}/${servedVersion}/namespaces/${namespace}/raftclusters/scaled/scale`;
     expect(JSON.parse(kubectl('get', '--raw', path))).toMatchObject({
       kind: 'Scale',
       spec: { replicas: 3 },

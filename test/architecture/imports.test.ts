@@ -21,8 +21,9 @@ const folders = (of: (file: string) => string) =>
   [...new Set([...texts.keys()].map(of))].filter((name) => !name.endsWith('.ts')).sort();
 const isBelow = (file: string, place: string) => file === place || file.startsWith(`${place}/`);
 
-const MOST_LINES = 10_000;
+const MAX_LINES = 10_000;
 const MAX_FILES = 25;
+const MAX_SHARED_NAMES = 10;
 const pureBase = ['base/crc', 'base/time-units.ts', 'base/varint.ts'];
 /** They import no file of another room, except for those of `pureBase`. */
 const pure = ['member/raft', 'member/mvcc', ...pureBase, 'operator/schedule', 'api'];
@@ -105,12 +106,12 @@ describe('rooms and their imports', () => {
     expect([...rooms].map(([room, [, begin]]) => `${room}/${begin}`).filter((file) => !texts.has(file))).toEqual([]);
   });
 
-  test(`no room has more than ${MOST_LINES} written lines`, () => {
+  test(`no room has more than ${MAX_LINES} written lines`, () => {
     const linesIn = (room: string) =>
       [...texts]
         .filter(([file]) => roomOf(file) === room && !isBelow(file, 'etcd/gen'))
         .reduce((sum, [, text]) => sum + text.split('\n').length - 1, 0);
-    expect(folders(roomOf).filter((room) => linesIn(room) > MOST_LINES)).toEqual([]);
+    expect(folders(roomOf).filter((room) => linesIn(room) > MAX_LINES)).toEqual([]);
   });
 
   test(`no folder of tools has more than ${MAX_FILES} files`, () => {
@@ -191,6 +192,15 @@ describe('rooms and their imports', () => {
   test('a member loads neither gRPC’s library nor Kubernetes, which would cost memory and time at its start', () => {
     const targets = targetsOf(imports.filter(({ typesOnly }) => !typesOnly));
     expect(wayTo('member/start/process.ts', (target) => /^@(grpc|kubernetes)\//.test(target), targets)).toBeUndefined();
+  });
+
+  test(`at most ${MAX_SHARED_NAMES} names are exported by three or more files`, () => {
+    const exported = /(?<=^export (?:async |abstract )?(?:function\*?|const|class|interface|type) )\w+/gm;
+    const names = [...texts].flatMap(([file, text]) =>
+      isBelow(file, 'etcd/gen') ? [] : sorted(text.match(exported) ?? []),
+    );
+    const shared = [...Map.groupBy(names, (name) => name)].filter(([, all]) => all.length >= 3).map(([name]) => name);
+    expect(shared.length > MAX_SHARED_NAMES ? shared : []).toEqual([]);
   });
 
   test('no file is called utils, helpers or common', () => {

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
-import { steady } from '../../src/engines/stalled-stream.ts';
+import { failOnStall } from '../../src/engines/stalled-stream.ts';
 import { collect, sampleState, stream } from '../archives/format/samples.ts';
 
 test('a stream is passed on unchanged, and its source ends when its reader has enough', async () => {
   const state = sampleState(100_000);
-  expect((await collect(steady(stream(state, 1000), 'a'))).equals(state)).toBe(true);
+  expect((await collect(failOnStall(stream(state, 1000), 'a'))).equals(state)).toBe(true);
   let ended = false;
   async function* endless() {
     try {
@@ -13,7 +13,7 @@ test('a stream is passed on unchanged, and its source ends when its reader has e
       ended = true;
     }
   }
-  for await (const _ of steady(endless(), 'a')) break;
+  for await (const _ of failOnStall(endless(), 'a')) break;
   expect(ended).toBe(true);
 });
 
@@ -24,7 +24,7 @@ test('a member that sends a part and then nothing more is given up, with its nam
   }
   const given: Uint8Array[] = [];
   const reading = async () => {
-    for await (const chunk of steady(hanging(), 'http://a:2379', 20)) given.push(chunk);
+    for await (const chunk of failOnStall(hanging(), 'http://a:2379', 20)) given.push(chunk);
   };
   await expect(reading()).rejects.toMatchObject({
     code: 'ENGINE_UNAVAILABLE',

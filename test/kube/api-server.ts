@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { connect } from '../../src/kube/api-connection.ts';
 import { createClient } from '../../src/kube/client.ts';
-import type { Connection, KubeClient } from '../../src/kube/contract.ts';
+import type { KubeClient, KubeConnection } from '../../src/kube/contract.ts';
 import { namespaces } from '../../src/kube/kinds.ts';
 
 export interface ApiServer {
   readonly kubeconfig: string;
-  readonly connection: Connection;
+  readonly connection: KubeConnection;
   readonly client: KubeClient;
   /** Creates a namespace with a name of its own, so that runs at the same time do not disturb each other. */
   namespace(name: string): Promise<string>;

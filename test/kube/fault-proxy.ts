@@ -7,7 +7,7 @@ import {
 } from 'node:http';
 import { request as secureRequest } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import type { Connection } from '../../src/kube/contract.ts';
+import type { KubeConnection } from '../../src/kube/contract.ts';
 import { plainConnection } from './recording-server.ts';
 
 /** The ways in which a request can fail. */
@@ -36,7 +36,7 @@ export interface Asked {
 
 export interface FaultProxy {
   /** A connection to the API server through this proxy. */
-  readonly connection: Connection;
+  readonly connection: KubeConnection;
   /** All requests since the last `forget`. */
   readonly asked: readonly Asked[];
   /** The number of requests that got a fault. */
@@ -50,7 +50,7 @@ export interface FaultProxy {
 }
 
 /** A reverse proxy in front of a real API server, which injects faults. */
-export async function faultProxy(upstream: Connection): Promise<FaultProxy> {
+export async function faultProxy(upstream: KubeConnection): Promise<FaultProxy> {
   let decide: (asked: Asked) => Fault | undefined = () => undefined;
   const asked: Asked[] = [];
   let faults = 0;

@@ -9,7 +9,7 @@ import { issue, newAuthority } from '../../hack/kubernetes/certificates.ts';
 import { systemClock } from '../../src/base/clock.ts';
 import { connect } from '../../src/kube/api-connection.ts';
 import { createTransport } from '../../src/kube/api-transport.ts';
-import type { Connection } from '../../src/kube/contract.ts';
+import type { KubeConnection } from '../../src/kube/contract.ts';
 import { fromKubeconfig } from '../../src/kube/kubeconfig.ts';
 import { newFolder } from '../setup/folder.ts';
 
@@ -36,7 +36,7 @@ const writeConfig = (user: object, { current = 'one', server = 'https://127.0.0.
       ],
     }),
   );
-const readToken = async (connection: Connection) => (await connection.credentials()).headers['authorization'];
+const readToken = async (connection: KubeConnection) => (await connection.credentials()).headers['authorization'];
 
 /** Its tokens are t1, t2 and so on. */
 function writeLogin(expires: string) {

@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { Connection } from '../../src/kube/contract.ts';
+import type { KubeConnection } from '../../src/kube/contract.ts';
 
 /** A socket that answers as a test says, for cases that no real server produces on request: a 401, silence, or a broken connection. */
 export async function recordingServer(
@@ -28,7 +28,7 @@ export async function recordingServer(
   };
 }
 
-export function plainConnection(url: string, token?: () => string): Connection & { forgotten: number } {
+export function plainConnection(url: string, token?: () => string): KubeConnection & { forgotten: number } {
   const connection = {
     server: new URL(url),
     namespace: 'default',

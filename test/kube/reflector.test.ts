@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { createLog } from '../../src/base/log.ts';
-import type { KubeClient, Page, WatchEvent, WatchOptions } from '../../src/kube/contract.ts';
+import type { KubeClient, ListPage, WatchEvent, WatchOptions } from '../../src/kube/contract.ts';
 import { ApiError, TransportError } from '../../src/kube/errors.ts';
 import { type ConfigMap, configMaps } from '../../src/kube/kinds.ts';
 import type { Live } from '../../src/kube/objects.ts';
@@ -14,7 +14,7 @@ const item = (name: string, version: number, uid = name): Live<ConfigMap> => ({
   metadata: { name, namespace: 'ns', uid, resourceVersion: `${version}`, creationTimestamp: '2030-01-01T00:00:00Z' },
 });
 
-type Listed = Page<ConfigMap> | Error;
+type Listed = ListPage<ConfigMap> | Error;
 type Watched = readonly (WatchEvent<ConfigMap> | Error | 'hang')[];
 
 /** The server's answers to each list and each watch, in order. The last watch stays open until it is aborted. */
@@ -70,7 +70,7 @@ function scripted(lists: Listed[], watches: Watched[]) {
   };
 }
 
-const page = (version: number, ...items: Live<ConfigMap>[]): Page<ConfigMap> => ({
+const page = (version: number, ...items: Live<ConfigMap>[]): ListPage<ConfigMap> => ({
   items,
   resourceVersion: `${version}`,
 });

@@ -106,8 +106,8 @@ async function created(size: number, ...flags: string[]): Promise<TestCluster> {
 }
 
 /** Puts values until one is refused. Resolves to the number that was accepted. */
-async function fill(member: TestMember, size: number, atMost: number): Promise<number> {
-  for (let i = 0; i < atMost; i++) {
+async function fill(member: TestMember, size: number, max: number): Promise<number> {
+  for (let i = 0; i < max; i++) {
     try {
       await put(member, `fill${i}`, size);
     } catch (error) {
@@ -115,7 +115,7 @@ async function fill(member: TestMember, size: number, atMost: number): Promise<n
       return i;
     }
   }
-  throw new Error(`${atMost} puts of ${size} bytes were all taken`);
+  throw new Error(`${max} puts of ${size} bytes were all taken`);
 }
 
 /** Deletes all keys and their history. Resolves when all members have freed the space. */

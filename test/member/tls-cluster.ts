@@ -6,7 +6,7 @@ import { createLog } from '../../src/base/log.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
 import { dial, type Meeting } from '../../src/member/peers/hello.ts';
-import { Certificates } from '../../src/member/peers/member-certificates.ts';
+import { ReloadingCertificates } from '../../src/member/peers/member-certificates.ts';
 import { asMemberId } from '../../src/member/raft/types.ts';
 import { patientClient } from '../etcd/client.ts';
 import { newFolder } from '../setup/folder.ts';
@@ -64,13 +64,13 @@ export async function refuseStrangers({ cluster, tls }: Secured): Promise<number
   const counted = (): Promise<number> => leader.metric('raftsman_peer_refused_total');
   const before = await counted();
   const log = createLog({ write: () => {} });
-  const filesOf = async (name: string, authority: typeof first, withOwn = true): Promise<Certificates> => {
+  const filesOf = async (name: string, authority: typeof first, withOwn = true): Promise<ReloadingCertificates> => {
     const content = { pair: serving(authority), authorities: [first] };
     const { folder: at } = await MountedSecret.create(join(folder, name), content);
     const own = withOwn ? { certFile: join(at, 'tls.crt'), keyFile: join(at, 'tls.key') } : {};
     const none = { certFile: undefined, keyFile: undefined, allowedCommonNames: [], allowedHostnames: [] };
     const trustedCaFile = join(at, 'ca.crt');
-    return Certificates.open({ ...none, ...own, use: 'peer', trustedCaFile, clientCertAuth: true }, log);
+    return ReloadingCertificates.open({ ...none, ...own, use: 'peer', trustedCaFile, clientCertAuth: true }, log);
   };
   const { clusterId, memberId } = await identity(leader);
   const meeting: Meeting = { purpose: 'messages', clusterId, from: asMemberId('1'), to: memberId, peerUrls: [] };

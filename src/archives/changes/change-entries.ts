@@ -4,7 +4,7 @@ import type { RevisionTime, RevisionTimes } from '../../base/revision-times.ts';
 import { RecordView } from '../format/etcd/record-view.ts';
 import { ArchiveError } from '../format/types.ts';
 
-export interface Change {
+export interface ChangeEntry {
   readonly revision: number;
   /** Its place among the changes of that revision, from 0. */
   readonly sub: number;
@@ -36,7 +36,7 @@ export class EntryWriter {
     this.last = last;
   }
 
-  encode(changes: readonly Change[]): Buffer {
+  encode(changes: readonly ChangeEntry[]): Buffer {
     const bytes = Buffer.allocUnsafe(changes.reduce((sum, { record }) => sum + headBytes + record.length, 0));
     let at = 0;
     for (const { revision, sub, isDeletion, record } of changes) {
@@ -91,7 +91,7 @@ export class EntryReader {
   }
 
   /** The changes that are whole with this piece. Their records point into it, so it must not be used again. */
-  read(piece: Uint8Array): Change[] {
+  read(piece: Uint8Array): ChangeEntry[] {
     this.#waiting.push(piece);
     this.#waitingBytes += piece.length;
     if (this.#waitingBytes < this.#neededBytes) return [];
@@ -99,7 +99,7 @@ export class EntryReader {
       this.#waiting.length === 1
         ? Buffer.from(piece.buffer, piece.byteOffset, piece.length)
         : Buffer.concat(this.#waiting);
-    const changes: Change[] = [];
+    const changes: ChangeEntry[] = [];
     let at = 0;
     for (;;) {
       this.#neededBytes = headBytes + (at + headBytes > bytes.length ? 0 : bytes.readUInt32BE(at + 1));
@@ -120,7 +120,7 @@ export class EntryReader {
     if (this.#waitingBytes > 0) throw invalidChangesError('it ends within an entry');
   }
 
-  #readChange(kind: number, record: Buffer): Change {
+  #readChange(kind: number, record: Buffer): ChangeEntry {
     const isFurther = kind >= kinds.furtherPut;
     if (isFurther && this.count === 0) throw invalidChangesError('it begins within a revision');
     if (!isFurther) this.last++;

@@ -17,7 +17,7 @@ import {
 import { verifyArchive } from '../format/verify.ts';
 import { writeArchive } from '../format/write.ts';
 import {
-  type Change,
+  type ChangeEntry,
   EntryReader,
   EntryWriter,
   encodeLeasesAndTimes,
@@ -27,7 +27,7 @@ import {
 import { type ChangeName, isMarker, parseFolder } from './change-keys.ts';
 import { Spool } from './spool.ts';
 
-export type { Change, Leases };
+export type { ChangeEntry, Leases };
 
 /** Increase it when a reader of this version would misunderstand an object. */
 const changesVersion = 1;
@@ -43,7 +43,7 @@ export interface ChangesHead extends Pick<ChangeName, 'first' | 'last' | 'safeUn
 
 export interface ChangeBatch extends ChangesHead {
   /** All changes of the revisions from `first` to `last`, in their order. None for a marker. */
-  readonly changes: readonly Change[];
+  readonly changes: readonly ChangeEntry[];
   /** Of the leases that these changes name, as far as they are known. */
   readonly leases: Leases;
   /**
@@ -109,7 +109,7 @@ export interface OpenedChanges extends Omit<ChangeBatch, 'changes'> {
   readonly count: number;
   readonly summary: ArchiveSummary;
   /** Some changes at a time, which the caller may keep. A revision may go on in the next ones. Can be called again. */
-  changes(): AsyncGenerator<readonly Change[], void, undefined>;
+  changes(): AsyncGenerator<readonly ChangeEntry[], void, undefined>;
   close(): Promise<void>;
 }
 
@@ -173,7 +173,7 @@ export function listTimes(opened: OpenedChanges): RevisionTimes {
 }
 
 /** For people. */
-export function describeChanges(meta: ArchiveMeta): string {
+export function describeChangeObject(meta: ArchiveMeta): string {
   const { first, last, count, safeUntil } = readHead(meta);
   const changes =
     count === 0

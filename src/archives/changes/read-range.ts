@@ -6,7 +6,13 @@ import { ArchiveError } from '../format/types.ts';
 import { type Store, StoreError } from '../stores/store.ts';
 import { coverRevisions, findRunFrom, findRuns } from './change-chain.ts';
 import { isMarker } from './change-keys.ts';
-import { type Change, listTimes, type OpenedChanges, type ReadChangesOptions, readChanges } from './change-object.ts';
+import {
+  type ChangeEntry,
+  listTimes,
+  type OpenedChanges,
+  type ReadChangesOptions,
+  readChanges,
+} from './change-object.ts';
 import { findReach } from './find-reach.ts';
 import type { ListingStore, StoredChanges } from './list-changes.ts';
 import { MissingChanges } from './nearest-moments.ts';
@@ -26,7 +32,7 @@ export interface RangeOptions extends Pick<ReadChangesOptions, 'keys' | 'signal'
 /** How many objects are fetched at once: most are small, and take as long as any request. */
 const atOnce = 8;
 /** An open object has the time of each of its revisions in memory. */
-const mostRevisionsAhead = 20_000;
+const MAX_REVISIONS_AHEAD = 20_000;
 
 /** Verifies an object, also against its name. */
 export async function openChanges(
@@ -44,7 +50,7 @@ const toSamples = (objects: readonly StoredChanges[]): RevisionTime[] =>
     .map(({ safeUntil, last }) => ({ time: safeUntil, revision: last }));
 
 /** Iterate it once. If an object is gone or bad, others with its revisions take its place. Throws `MissingChanges` if there are none. */
-export class ChangeRange implements AsyncIterable<readonly Change[]> {
+export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
   /** Granted seconds, of the objects that were read so far. */
   readonly leases = new Map<bigint, number>();
   /** Of the objects that were read so far, and in the end of the markers. In no order, and also of revisions outside of the range. */
@@ -63,7 +69,7 @@ export class ChangeRange implements AsyncIterable<readonly Change[]> {
     this.#reached = options.after;
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<readonly Change[], void, undefined> {
+  async *[Symbol.asyncIterator](): AsyncGenerator<readonly ChangeEntry[], void, undefined> {
     const { until } = this.#options;
     let objects = this.#options.objects ?? [];
     let cover = coverRevisions(objects, this.#reached, until);
@@ -90,13 +96,13 @@ export class ChangeRange implements AsyncIterable<readonly Change[]> {
   }
 
   /** Ends early at an object that cannot be used. */
-  async *#readCover(cover: readonly StoredChanges[]): AsyncGenerator<readonly Change[], void, undefined> {
+  async *#readCover(cover: readonly StoredChanges[]): AsyncGenerator<readonly ChangeEntry[], void, undefined> {
     const { keys, signal } = this.#options;
     const underWay: Promise<OpenedChanges>[] = [];
     try {
       for (const [at, { key, last }] of cover.entries()) {
         for (const next of cover.slice(at + underWay.length, at + atOnce)) {
-          if (next.last - last > mostRevisionsAhead) break;
+          if (next.last - last > MAX_REVISIONS_AHEAD) break;
           const opening = openChanges(this.#store, next, { keys, signal });
           // Its error is thrown when its turn comes.
           opening.catch(() => {});
@@ -111,7 +117,7 @@ export class ChangeRange implements AsyncIterable<readonly Change[]> {
     }
   }
 
-  async *#readObject(opened: OpenedChanges): AsyncGenerator<readonly Change[], void, undefined> {
+  async *#readObject(opened: OpenedChanges): AsyncGenerator<readonly ChangeEntry[], void, undefined> {
     const [after, until] = [this.#reached, this.#options.until];
     try {
       for (const [id, seconds] of opened.leases) this.leases.set(id, seconds);

@@ -5,7 +5,7 @@ import type { KindCount, Seal } from '../format/types.ts';
 import type { PackedContents } from '../stores/packed-archives.ts';
 
 /**
- * What a job tells the operator: `Progress` over HTTP while it runs (`GET /progress`), an `Outcome` as JSON in the
+ * What a job tells the operator: `JobProgress` over HTTP while it runs (`GET /progress`), a `JobOutcome` as JSON in the
  * container's termination message when it ends.
  */
 
@@ -26,7 +26,7 @@ export type Phase =
   | 'Done';
 
 /** `{"phase":"Saving","bytes":1048576,"totalBytes":4194304,"percent":25}` */
-export interface Progress {
+export interface JobProgress {
   readonly phase: Phase;
   /** Bytes of state handled so far (save), of the archive (copy, verify, fetch). While put-back writes: keys. */
   readonly bytes: number;
@@ -66,7 +66,7 @@ export interface ArchiveResult extends HeldFacts, Partial<MomentFacts> {
   readonly kinds?: KindCount[];
   readonly seal?: Seal;
   /** For `compare` and `try`. */
-  readonly comparison?: Comparison;
+  readonly comparison?: ProductComparison;
   /** For `verify --rebuild`. */
   readonly rebuilt?: Rebuilt;
   /** For `moment` and `fetch`, if the moment lies behind this archive. */
@@ -104,7 +104,7 @@ export interface Rebuilt {
 }
 
 /** An archive beside the data that servers of Vault, Nomad or Consul have. Only entries that users have stored count. */
-export interface Comparison {
+export interface ProductComparison {
   /** Those of the archive, and how many of them the servers lack or have with another value. */
   readonly entries: number;
   readonly missing: number;
@@ -248,7 +248,7 @@ export interface JobFailure {
   };
 }
 
-export type Outcome = ArchiveResult | MomentResult | PutBackResult | DeleteResult | JobFailure;
+export type JobOutcome = ArchiveResult | MomentResult | PutBackResult | DeleteResult | JobFailure;
 
 /** Exit statuses. 2 is for wrong usage, as everywhere. */
 export const exitStatus = { done: 0, failed: 1, usage: 2, permanent: 3 } as const;
@@ -257,14 +257,14 @@ export const exitStatus = { done: 0, failed: 1, usage: 2, permanent: 3 } as cons
  * An outcome as a termination message has it. Raftsman 0.3.0 knows no archived changes, and would restore the archive alone. It does not take a
  * result without `checksum` for that of an archive.
  */
-export function toWritten(outcome: Outcome): object {
+export function toWritten(outcome: JobOutcome): object {
   if (!isArchiveResult(outcome) || outcome.changes === undefined) return outcome;
   const { checksum: baseChecksum, ...rest } = outcome;
   return { ...rest, baseChecksum };
 }
 
 /** Reads a termination message; undefined if no Job of Raftsman has written it (an OOM kill leaves the end of the log, or nothing). */
-export function parseOutcome(message: string | undefined): Outcome | undefined {
+export function parseOutcome(message: string | undefined): JobOutcome | undefined {
   const value = parseObject(message);
   if (value === undefined) return undefined;
   const error = value['error'];
@@ -312,7 +312,7 @@ export function parseOutcome(message: string | undefined): Outcome | undefined {
     ...(Array.isArray(value['kinds']) && { kinds: value['kinds'] as KindCount[] }),
     ...(value['seal'] !== undefined && { seal: value['seal'] as Seal }),
     ...(value['rebuilt'] !== undefined && { rebuilt: value['rebuilt'] as Rebuilt }),
-    ...(value['comparison'] !== undefined && { comparison: value['comparison'] as Comparison }),
+    ...(value['comparison'] !== undefined && { comparison: value['comparison'] as ProductComparison }),
   };
 }
 
@@ -333,7 +333,7 @@ function parsePutBack(key: string, value: Record<string, unknown>): PutBackResul
 }
 
 /** Reads an answer of `/progress`; undefined when it is none. */
-export function parseProgress(body: string): Progress | undefined {
+export function parseProgress(body: string): JobProgress | undefined {
   const value = parseObject(body);
   if (value === undefined || typeof value['phase'] !== 'string' || typeof value['bytes'] !== 'number') return undefined;
   return {
@@ -343,15 +343,15 @@ export function parseProgress(body: string): Progress | undefined {
   };
 }
 
-export function isFailure(outcome: Outcome): outcome is JobFailure {
+export function isFailure(outcome: JobOutcome): outcome is JobFailure {
   return 'error' in outcome;
 }
 
-export function isArchiveResult(outcome: Outcome): outcome is ArchiveResult {
+export function isArchiveResult(outcome: JobOutcome): outcome is ArchiveResult {
   return 'checksum' in outcome && !isPutBackResult(outcome);
 }
 
-export function isPutBackResult(outcome: Outcome): outcome is PutBackResult {
+export function isPutBackResult(outcome: JobOutcome): outcome is PutBackResult {
   return 'putBack' in outcome;
 }
 

@@ -4,7 +4,7 @@ import { writeAll } from '../../base/durable-files.ts';
 import { readBytes, writeAside } from './file.ts';
 import { largestMeta } from './meta.ts';
 import { passArchive } from './passing.ts';
-import { addSourcePath, type Source } from './sources/source.ts';
+import { addSourcePath, type ForeignSource } from './sources/source.ts';
 import { ArchiveError, type ArchiveSummary, type ArchiveWriting, type Packing } from './types.ts';
 import { verifyArchive } from './verify.ts';
 import { writeArchive } from './write.ts';
@@ -18,7 +18,10 @@ export interface ConvertOptions extends Packing {
  * Makes an archive of a snapshot that another program took. Index, term, configuration and every byte of the state stay as they were. Like
  * all archives that we write, it is of version 1.
  */
-export function convertSource(source: Source, { now, signal, compression, key }: ConvertOptions): ArchiveWriting {
+export function convertSource(
+  source: ForeignSource,
+  { now, signal, compression, key }: ConvertOptions,
+): ArchiveWriting {
   const { meta, engine, convertedFrom, facts, kept, sealed } = source;
   if (sealed) return passArchive(sealed.read(), { keys: sealed.keys, key, signal });
   return writeArchive(
@@ -43,7 +46,7 @@ export function convertSource(source: Source, { now, signal, compression, key }:
 }
 
 /** Reads the state again, and throws if it is no longer the one that was verified. */
-async function* readUnchanged(source: Source): AsyncGenerator<Uint8Array, void, undefined> {
+async function* readUnchanged(source: ForeignSource): AsyncGenerator<Uint8Array, void, undefined> {
   const hash = createHash('sha256');
   let size = 0;
   try {
@@ -64,7 +67,11 @@ async function* readUnchanged(source: Source): AsyncGenerator<Uint8Array, void, 
 }
 
 /** Fails with `EEXIST` if the target exists. No failure leaves a new file behind. */
-export async function convertToFile(source: Source, target: string, options: ConvertOptions): Promise<ArchiveSummary> {
+export async function convertToFile(
+  source: ForeignSource,
+  target: string,
+  options: ConvertOptions,
+): Promise<ArchiveSummary> {
   return writeAside(
     target,
     async (file) => {

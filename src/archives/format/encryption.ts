@@ -11,7 +11,7 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { blocksOf } from './blocks.ts';
 import { ByteReader } from './bytes.ts';
-import { keyBytes, keyOf } from './keys.ts';
+import { findEncryptionKey, keyBytes } from './keys.ts';
 import { ArchiveError, type ArchiveKey, type Keys } from './types.ts';
 
 const algorithm = 'aes-256-gcm';
@@ -76,7 +76,7 @@ export async function* decrypt(
 async function* opened(input: ByteReader, keys: Keys | undefined): AsyncGenerator<Uint8Array, void, undefined> {
   const line = await readLine(input);
   const { id, wrapped } = readingOf(line);
-  const own = unwrap(wrapped, await keyOf(id, keys), { id, place: keys?.place ?? '' });
+  const own = unwrap(wrapped, await findEncryptionKey(id, keys), { id, place: keys?.place ?? '' });
   for (let [number, isLast] = [0, false]; !isLast; number++) {
     const { place } = input;
     const what = `chunk ${number + 1} of what is encrypted`;

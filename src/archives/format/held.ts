@@ -7,7 +7,7 @@ export interface HeldFacts {
   readonly storageVersion?: string;
   /** Bytes that hold data, as the member reported. Defragmentation frees the rest. */
   readonly dbSizeInUse?: number;
-  /** The state has every change since this revision, as `History.oldest` says. */
+  /** The state has every change since this revision, as `RevisionSpan.oldest` says. */
   readonly compactedRevision?: number | undefined;
 }
 

@@ -9,7 +9,7 @@ export const keyBytes = 32;
 const keyId = /^[-._a-zA-Z0-9]{1,253}$/;
 
 /** The key whose id an archive names. */
-export async function keyOf(id: string, keys: Keys | undefined): Promise<Uint8Array> {
+export async function findEncryptionKey(id: string, keys: Keys | undefined): Promise<Uint8Array> {
   if (keys === undefined)
     throw missingKeyError(
       `the archive is encrypted with the key "${id}", and no keys were given: name the Secret that has it in spec.encryption of the RaftSnapshotStore, or its folder or file with --keys`,

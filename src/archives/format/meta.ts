@@ -14,8 +14,8 @@ const suffrages: readonly Suffrage[] = ['voter', 'nonvoter', 'staging'];
 export function encodeMeta(meta: ArchiveMeta, limit = metaLimit): Uint8Array {
   const { raftsman, times = [] } = meta;
   // If the samples do not all fit, fewer of them do.
-  for (let most = times.length; raftsman !== undefined && most > 0; most = most < 5 ? 0 : Math.floor(most * 0.8)) {
-    const whole = encoded(meta, { ...raftsman, times: encodeTimes(thinTimes(times, most)) });
+  for (let max = times.length; raftsman !== undefined && max > 0; max = max < 5 ? 0 : Math.floor(max * 0.8)) {
+    const whole = encoded(meta, { ...raftsman, times: encodeTimes(thinTimes(times, max)) });
     if (whole.length < limit) return whole;
   }
   const bytes = encoded(meta, raftsman);
@@ -55,11 +55,11 @@ export function decodeMeta(bytes: Uint8Array): ArchiveMeta {
   } catch (cause) {
     throw new ArchiveError('ARCHIVE_META_INVALID', `meta.json is not JSON: ${(cause as Error).message}`, { cause });
   }
-  return metaOf(new JsonFields(parsed, 'meta.json', invalidMetaError));
+  return parseMetaFields(new JsonFields(parsed, 'meta.json', invalidMetaError));
 }
 
 /** Reads HashiCorp's snapshot metadata, from an archive or from another snapshot. */
-export function metaOf(fields: JsonFields): ArchiveMeta {
+export function parseMetaFields(fields: JsonFields): ArchiveMeta {
   const version = Number(fields.uint64('Version'));
   if (version > 1) throw unsupportedMetaError(version);
   const peers = fields.base64('Peers');

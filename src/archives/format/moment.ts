@@ -1,7 +1,7 @@
 import { ArchiveError } from './types.ts';
 
 /** The revisions that a state can be taken back to: it holds every change since the last compaction. */
-export interface History {
+export interface RevisionSpan {
   /** That of the last compaction. 1 if there was none. */
   readonly oldest: number;
   readonly newest: number;
@@ -33,7 +33,7 @@ export class CompactedRevision extends ArchiveError {
   }
 }
 
-export function expectRevision(revision: number, { oldest, newest }: History): void {
+export function expectRevision(revision: number, { oldest, newest }: RevisionSpan): void {
   if (revision < oldest) throw new CompactedRevision(revision, oldest);
   if (revision > newest)
     throw momentMissing(

@@ -98,7 +98,7 @@ export interface Contents {
 }
 
 /** An entry in the state of a product. It is valid only until the next one is read. */
-export interface Entry {
+export interface ProductEntry {
   /** As the product's own command to inspect a snapshot names it. It never has a name that users chose. */
   readonly kind: string;
   /** The key of Consul, the job or variable of Nomad, or the path in Vault's storage. */
@@ -125,7 +125,7 @@ export interface EntryForm {
   /** Where the first entry begins. Undefined if more bytes are needed. */
   firstEntry(bytes: Buffer): number | undefined;
   /** The entry at `at`, and where it ends. Undefined if more bytes are needed. Throws a RangeError if the bytes are no entry. */
-  entryAt(bytes: Buffer, at: number): { readonly entry: Entry; readonly end: number } | undefined;
+  entryAt(bytes: Buffer, at: number): { readonly entry: ProductEntry; readonly end: number } | undefined;
 }
 
 export interface KindCount {
@@ -263,7 +263,7 @@ export interface VerifyOptions {
    */
   readonly onState?: (chunk: Uint8Array) => void | Promise<void>;
   /** Receives the entries of a state of Vault, Nomad or Consul. Tentative, like the state. */
-  readonly onEntry?: (entry: Entry) => void;
+  readonly onEntry?: (entry: ProductEntry) => void;
   /** Returns the SHA-256 of the state at its end. For callers that hash it anyway, so that it is not computed twice. */
   readonly stateHash?: () => Uint8Array;
   /** False: the checksum of the compressed bytes is not computed, and is empty in the result. Default true. */

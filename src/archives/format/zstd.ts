@@ -169,12 +169,12 @@ async function nextFrame(input: ByteReader, checksum: number, spent: Buffer[]): 
       ? Number(sizeField.readBigUInt64LE())
       : sizeField.readUIntLE(0, sizeBytes) + (sizeBytes === 2 ? 256 : 0);
   if (size > largestFrame) throw damageError(start, `a frame of ${size} bytes is more than Raftsman writes`);
-  const most = packedBytes(size);
+  const max = packedBytes(size);
   const last = spent.pop();
-  const room = last !== undefined && last.length >= most ? last : Buffer.allocUnsafeSlow(most);
+  const room = last !== undefined && last.length >= max ? last : Buffer.allocUnsafeSlow(max);
   let end = Buffer.concat([head, Uint8Array.of(descriptor), sizeField]).copy(room);
   const take = async (length: number) => {
-    if (end + length > most) throw damageError(start, 'a frame is longer than what it holds');
+    if (end + length > max) throw damageError(start, 'a frame is longer than what it holds');
     const taken = room.subarray(end, end + length);
     await input.fill(taken, what);
     end += length;

@@ -47,13 +47,13 @@ export function readEncryptionHead(value: Buffer): { readonly provider: string; 
 }
 
 /** Random bytes read as a longer text with a colon after it in fewer than one of ten million values. */
-const mostByChance = 12;
+const MAX_BY_CHANCE = 12;
 
 /** Both are `provider:keyName`. With aesgcm and secretbox, about one value in 400 seems to have a longer name than its key has. */
 export function isUnderKey(ofValue: string, key: string): boolean {
   if (ofValue === key) return true;
   const mayBeLonger = /^(aesgcm|secretbox):/.test(key);
-  return mayBeLonger && ofValue.startsWith(`${key}:`) && ofValue.length - key.length - 1 <= mostByChance;
+  return mayBeLonger && ofValue.startsWith(`${key}:`) && ofValue.length - key.length - 1 <= MAX_BY_CHANCE;
 }
 
 /** One entry for each key whose name the value has: the plain bytes, or undefined if that key does not open it. */

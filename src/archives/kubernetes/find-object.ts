@@ -34,9 +34,9 @@ export interface FindOptions {
 
 const flags = { etcdPrefix: '--etcd-prefix', namespace: '--in' };
 
-const mostNamed = 10;
+const MAX_NAMED = 10;
 const formatSome = (names: readonly string[]) =>
-  names.slice(0, mostNamed).join(', ') + (names.length > mostNamed ? ` and ${names.length - mostNamed} more` : '');
+  names.slice(0, MAX_NAMED).join(', ') + (names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '');
 
 const readKeys = (
   history: Changes,

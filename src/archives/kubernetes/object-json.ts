@@ -38,7 +38,7 @@ export interface KubernetesObject {
 }
 
 /** An object with more levels counts as damaged, so that no code that walks one runs out of stack. */
-export const mostLevels = 300;
+export const MAX_LEVELS = 300;
 
 export const isJsonObject = (value: unknown): value is JsonObject => isObject(value);
 

@@ -1,7 +1,7 @@
 /** Decodes an object from Kubernetes' protobuf into what Go's JSON of it would be. Pure. */
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 import { findMessageOfKind, listFields, metadataMessage, type TableField } from './kind-table.ts';
-import { isJsonObject, type Json, type JsonObject, mostLevels, parseJson } from './object-json.ts';
+import { isJsonObject, type Json, type JsonObject, MAX_LEVELS, parseJson } from './object-json.ts';
 import { findContent, metadataField, objectField, splitFields, type WireField } from './protobuf-fields.ts';
 
 export interface ProtobufObject {
@@ -44,7 +44,7 @@ const onlyMetadata: readonly TableField[] = [
 ];
 
 function readMessage(table: readonly TableField[], fields: readonly WireField[], place: Place): JsonObject {
-  if (place.level > mostLevels) throw new Error(`it has more than ${mostLevels} levels`);
+  if (place.level > MAX_LEVELS) throw new Error(`it has more than ${MAX_LEVELS} levels`);
   const byNumber = new Map<number, WireField[]>();
   for (const field of fields) if (!byNumber.get(field.number)?.push(field)) byNumber.set(field.number, [field]);
   const object: JsonObject = {};

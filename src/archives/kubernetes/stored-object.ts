@@ -6,7 +6,7 @@ import {
   type Json,
   type JsonObject,
   type KubernetesObject,
-  mostLevels,
+  MAX_LEVELS,
   parseJson,
 } from './object-json.ts';
 import { decodeProtobuf } from './protobuf-object.ts';
@@ -64,7 +64,7 @@ export function decodeObject(value: Buffer, options: DecodeOptions = {}): Stored
     return form === 'JSON' ? { kind: 'other' } : fail('it lacks apiVersion, kind or metadata');
   const wrong = findWrongField(object.metadata);
   if (wrong !== undefined) return fail(`its metadata.${wrong} has the wrong type`);
-  if (isDeeperThan(object, mostLevels)) return fail(`it has more than ${mostLevels} levels`);
+  if (isDeeperThan(object, MAX_LEVELS)) return fail(`it has more than ${MAX_LEVELS} levels`);
   if (options.modRevision !== undefined) object.metadata.resourceVersion = String(options.modRevision);
   return { kind: 'object', object: convertToServed(object) as KubernetesObject, form, unknownFields, isKindKnown };
 }

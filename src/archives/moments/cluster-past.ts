@@ -9,9 +9,9 @@ import { readMeta } from '../format/file.ts';
 import { ArchiveError, type Keys } from '../format/types.ts';
 import { type HistoryOrigin, readOrigins } from '../stores/history-origins.ts';
 import { type Store, StoreError } from '../stores/store.ts';
-import { type Known, survey } from '../stores/survey-archives.ts';
+import { type KnownArchive, survey } from '../stores/survey-archives.ts';
 import { type Candidate, type ClusterHistory, type Folder, groupHistories } from './histories.ts';
-import { isBadArchive, mostSeen, newestFirst } from './newest-first.ts';
+import { isBadArchive, MAX_SEEN, newestFirst } from './newest-first.ts';
 
 export interface PastOptions {
   /** For archives that are encrypted. */
@@ -101,7 +101,7 @@ async function readSnapshots(
   const { signal, skipsEncrypted } = options;
   const snapshots: Candidate[] = [];
   let sealed: string | undefined;
-  const { newest } = await survey(store, { prefix, most: mostSeen, signal });
+  const { newest } = await survey(store, { prefix, max: MAX_SEEN, signal });
   for await (const known of newestFirst(store, newest, { signal })) {
     try {
       const candidate = await readCandidate(store, known, options);
@@ -121,7 +121,7 @@ async function readSnapshots(
 /** Undefined for a file that is no archive. */
 async function readCandidate(
   store: Store,
-  { held, facts, stranger }: Known,
+  { held, facts, stranger }: KnownArchive,
   { keys, signal }: PastOptions,
 ): Promise<Candidate | undefined> {
   if (stranger !== undefined) return undefined;

@@ -2,7 +2,7 @@
 import { timestamp } from '../../api/timestamp.ts';
 import { firstSeen, POLL_MS, type RevisionTimes, resolveTime } from '../../base/revision-times.ts';
 import type { MomentResult } from '../contract/job-result.ts';
-import { CompactedRevision, expectRevision, type History, type Moment, momentMissing } from '../format/moment.ts';
+import { CompactedRevision, expectRevision, type Moment, momentMissing, type RevisionSpan } from '../format/moment.ts';
 import { ArchiveError } from '../format/types.ts';
 import { type DigestOptions, inTurns } from '../state/digest/digest-file.ts';
 import type { ChangeHistory, StateHistory } from '../state/state-history.ts';
@@ -21,7 +21,7 @@ export function expectPast(time: number, now: number): void {
 export type MomentFacts = Omit<MomentResult, 'key'>;
 
 /** The most revisions that a message names. */
-const mostNamed = 5;
+const MAX_NAMED = 5;
 
 export interface FoundRevision {
   readonly revision: number;
@@ -67,7 +67,7 @@ export async function collectFacts(
 }
 
 /** `revisions 8 to 12 (from … to …)`, with the times that can be restored, as far as samples tell them. */
-export function describeSpan({ oldest, newest }: History, times: RevisionTimes): string {
+export function describeSpan({ oldest, newest }: RevisionSpan, times: RevisionTimes): string {
   const within = times.filter(({ revision }) => oldest <= revision && revision <= newest);
   const when = within.length === 0 ? '' : ` (from ${formatUtc(within[0]!.time)} to ${formatUtc(within.at(-1)!.time)})`;
   return `${oldest === newest ? `only revision ${newest}` : `revisions ${oldest} to ${newest}`}${when}`;
@@ -129,8 +129,8 @@ async function findBeforeDeletion(
 }
 
 function describeDeletions(name: string, deletions: readonly Deletion[]): string {
-  const named = deletions.slice(-mostNamed).map(({ began }) => began);
-  const more = deletions.length > mostNamed ? ` (the last ${mostNamed} of ${deletions.length})` : '';
+  const named = deletions.slice(-MAX_NAMED).map(({ began }) => began);
+  const more = deletions.length > MAX_NAMED ? ` (the last ${MAX_NAMED} of ${deletions.length})` : '';
   return `key ${name} was deleted at revisions ${named.join(', ')}${more}. The last deletion counts`;
 }
 

@@ -1,11 +1,11 @@
 /** Goes through the archives of a cluster from the newest on, and tells which errors let a search continue with the next one. */
 import { ArchiveError } from '../format/types.ts';
 import { type Store, type StoreCallOptions, StoreError } from '../stores/store.ts';
-import { type Held, type Known, withFacts } from '../stores/survey-archives.ts';
+import { type HeldArchive, type KnownArchive, withFacts } from '../stores/survey-archives.ts';
 
 /** How many archives are looked at, and how many bad ones are read before the choice is left to the user. */
-export const mostSeen = 1000;
-export const mostRead = 5;
+export const MAX_SEEN = 1000;
+export const MAX_READ = 5;
 /**
  * How far two times of an archive may be apart: its name has the scheduled time, and the list has the time of writing, by the
  * store's clock.
@@ -20,17 +20,17 @@ const step = 8;
  */
 export async function* newestFirst(
   store: Store,
-  archives: readonly Held[],
+  archives: readonly HeldArchive[],
   options: StoreCallOptions = {},
-): AsyncGenerator<Known> {
-  const latest = ({ takenAt, modifiedAt = new Date(8.64e15) }: Held) =>
+): AsyncGenerator<KnownArchive> {
+  const latest = ({ takenAt, modifiedAt = new Date(8.64e15) }: HeldArchive) =>
     Math.max(takenAt.getTime(), modifiedAt.getTime()) + MARGIN_MS;
   const left = archives.toSorted((a, b) => latest(b) - latest(a));
-  const known: Known[] = [];
+  const known: KnownArchive[] = [];
   for (;;) {
     const [next] = left;
     const newest = known[0];
-    if (newest && (!next || newest.held.takenAt.getTime() > latest(next))) yield known.shift() as Known;
+    if (newest && (!next || newest.held.takenAt.getTime() > latest(next))) yield known.shift() as KnownArchive;
     else if (next) {
       for await (const one of withFacts(store, left.splice(0, step), options)) known.push(one);
       known.sort((a, b) => b.held.takenAt.getTime() - a.held.takenAt.getTime());

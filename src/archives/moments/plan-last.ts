@@ -6,7 +6,7 @@ import type { MomentPlan } from '../state/open-history.ts';
 import { findGivingUp } from './choose-history.ts';
 import { CLOCKS_APART_MS, type ClusterPast } from './cluster-past.ts';
 import type { Candidate, ClusterHistory } from './histories.ts';
-import { mostRead } from './newest-first.ts';
+import { MAX_READ } from './newest-first.ts';
 import { findEnd, type Plans, planBehind } from './plans.ts';
 
 /** Refuses if later changes are known that no snapshot leads to: the user then names the revision before the gap, and knows what is lost. */
@@ -16,7 +16,7 @@ export async function* planLast(
   restores: Restores | undefined,
 ): Plans {
   const isKept = (one: Candidate) => findGivingUp(restores, one) === undefined;
-  const [kept, givenUp] = [samples.filter(isKept).slice(0, mostRead), samples.filter((one) => !isKept(one))];
+  const [kept, givenUp] = [samples.filter(isKept).slice(0, MAX_READ), samples.filter((one) => !isKept(one))];
   const [base] = kept;
   const notes = givenUp
     .filter(({ time }) => time >= (base?.time ?? 0))

@@ -9,7 +9,7 @@ import type { MomentPlan } from '../state/open-history.ts';
 import type { ChosenHistory } from './choose-history.ts';
 import type { ClusterPast } from './cluster-past.ts';
 import type { Candidate, ClusterHistory } from './histories.ts';
-import { mostRead } from './newest-first.ts';
+import { MAX_READ } from './newest-first.ts';
 import { planLast } from './plan-last.ts';
 import { findEnd, type Plans, planBehind, type Shortfall } from './plans.ts';
 
@@ -19,7 +19,7 @@ export interface SafePoint extends RevisionTime {
 }
 
 /** How many snapshots before a moment are tried as the base of its changes. */
-const mostBases = 3;
+const MAX_BASES = 3;
 
 /**
  * Only its records show whether a plan has the moment, or whether that was compacted. So each plan is made when the one before it has failed.
@@ -44,12 +44,12 @@ export function planMoment(
 }
 
 const planAlone = (archives: readonly Candidate[], samples: MomentPlan['samples']): MomentPlan[] =>
-  archives.slice(0, mostRead).map(({ key }) => ({ objects: [key], samples }));
+  archives.slice(0, MAX_READ).map(({ key }) => ({ objects: [key], samples }));
 
 async function* planRevision(past: ClusterPast, { snapshots, folder }: ClusterHistory, revision: number): Plans {
   // The older an archive is, the less was compacted after the moment.
   const containing = snapshots.filter((one) => one.revision >= revision).toReversed();
-  const bases = snapshots.filter((one) => one.revision < revision).slice(0, mostBases);
+  const bases = snapshots.filter((one) => one.revision < revision).slice(0, MAX_BASES);
   const after = findBeginning(containing[0], revision);
   if (folder === undefined || revision <= folder.after) {
     if (containing.length === 0) return refuseTooNew(past, snapshots[0]!, `revision ${revision}`);
@@ -85,7 +85,7 @@ async function* planTime(
   reported?: SafePoint,
 ): Plans {
   const later = snapshots.filter((one) => one.time > time).toReversed();
-  const earlier = snapshots.filter((one) => one.time <= time).slice(0, mostBases);
+  const earlier = snapshots.filter((one) => one.time <= time).slice(0, MAX_BASES);
   const what = new Date(time).toISOString();
   let end: RevisionTime | undefined;
   let isReached = false;
@@ -147,7 +147,7 @@ async function* planDeletion(past: ClusterPast, { snapshots, folder }: ClusterHi
         `the archived changes have a gap after ${formatMoment(findEnd(base, reach))}, which may hide a later deletion`,
       );
     if (reach !== undefined && until > base.revision) yield { ...planBehind(base, reach, until), notes };
-    else if (at < mostRead) yield { objects: [base.key], samples: snapshots, notes };
+    else if (at < MAX_READ) yield { objects: [base.key], samples: snapshots, notes };
     else if (folder === undefined || base.time < folder.opening.time) break;
   }
   return undefined;

@@ -45,7 +45,7 @@ export async function planSpan(
     notes.push(`no snapshot leads to the newest changes, in ${folder.folder}`);
   if (history && (others.length > 0 || past.histories.some((one) => one.folder)))
     return planWithin(past, history, { since, until }, notes);
-  const [newest] = (await survey(store, { prefix, most: 1, signal: options.signal })).newest;
+  const [newest] = (await survey(store, { prefix, max: 1, signal: options.signal })).newest;
   return newest && { objects: [newest.key], notes };
 }
 

@@ -14,7 +14,7 @@ import {
 } from './choose-history.ts';
 import { type ClusterPast, type PastOptions, readPast } from './cluster-past.ts';
 import { narrowMoment } from './find-moment.ts';
-import { isBadArchive, mostRead } from './newest-first.ts';
+import { isBadArchive, MAX_READ } from './newest-first.ts';
 import { planMoment, type SafePoint } from './plan-moment.ts';
 import type { Plans, Shortfall } from './plans.ts';
 
@@ -97,7 +97,7 @@ async function tryInTurn<T>(plans: Plans, moment: Moment, attempt: Attempt<T>) {
       if (error instanceof MissingChanges) missing = error;
       wanted = narrowMoment(wanted, error);
       // The result of a Job has little room, so the last one takes the place of the one before it.
-      refusals[Math.min(refusals.length, mostRead - 1)] =
+      refusals[Math.min(refusals.length, MAX_READ - 1)] =
         error instanceof MissingChanges ? error.reason : `${plan.objects[0]}: ${error.message}`;
     }
   }

@@ -4,7 +4,7 @@ import type { EngineType } from '../../api/engine.ts';
 import type { RevisionTime } from '../../base/revision-times.ts';
 import { findRunFrom, findRuns } from '../changes/change-chain.ts';
 import { parseFolder } from '../changes/change-keys.ts';
-import type { Change } from '../changes/change-object.ts';
+import type { ChangeEntry } from '../changes/change-object.ts';
 import { findReach } from '../changes/find-reach.ts';
 import type { StoredChanges } from '../changes/list-changes.ts';
 import { MissingChanges } from '../changes/nearest-moments.ts';
@@ -44,7 +44,7 @@ export interface AppliedChanges {
 }
 
 /** How many changes behind the snapshot are compared with the keys in it. */
-const mostProbed = 1000;
+const MAX_PROBED = 1000;
 
 /**
  * Changes `file` in place; after a failure it is useless. Changes nothing if the state has the revision `until` already. Throws
@@ -63,7 +63,7 @@ export async function applyChanges(
   const isEnough = ({ last }: { readonly last: number }) => last >= until;
   const objects = planned ?? (await findReach(store, folder, after, { isEnough, signal })).objects;
 
-  const probe: Change[] = [];
+  const probe: ChangeEntry[] = [];
   // The last revision of the snapshot must come again as it is, if an object has it.
   const overlaps = (findRunFrom(findRuns(objects), after)?.first ?? after + 1) <= after;
   if (overlaps)
@@ -79,7 +79,7 @@ export async function applyChanges(
   const pieces = range[Symbol.asyncIterator]();
   try {
     const first = (await pieces.next()).value ?? [];
-    const { note, findMismatch } = compareHistories(base, probe, first.slice(0, mostProbed));
+    const { note, findMismatch } = compareHistories(base, probe, first.slice(0, MAX_PROBED));
     const opened = await openForChanges(file, engine, note, signal);
     const mismatch = findMismatch();
     if (mismatch !== undefined)

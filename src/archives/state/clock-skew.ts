@@ -11,7 +11,7 @@ const TOLERATED_MS = 60_000;
 /** By how many milliseconds the pod's clock was at least ahead, or 0: an object is written after its safe time. */
 export function findLead(objects: readonly StoredChanges[]): number {
   const lead = objects.reduce(
-    (most, one) => Math.max(most, one.safeUntil - (one.modifiedAt?.getTime() ?? one.safeUntil)),
+    (max, one) => Math.max(max, one.safeUntil - (one.modifiedAt?.getTime() ?? one.safeUntil)),
     0,
   );
   return lead > TOLERATED_MS ? lead : 0;
@@ -19,10 +19,7 @@ export function findLead(objects: readonly StoredChanges[]): number {
 
 /** By how many milliseconds it was at least behind, or 0: a change that a snapshot lacks is received after the snapshot began. */
 export function findLag(base: RevisionTime, times: readonly RevisionTime[]): number {
-  const lag = times.reduce(
-    (most, one) => (one.revision > base.revision ? Math.max(most, base.time - one.time) : most),
-    0,
-  );
+  const lag = times.reduce((max, one) => (one.revision > base.revision ? Math.max(max, base.time - one.time) : max), 0);
   return lag > TOLERATED_MS ? lag : 0;
 }
 

@@ -1,7 +1,7 @@
 /** Tells whether archived changes are of the same history as a state. An etcd that its owner restores may keep its ID, and use revisions again. */
-import type { Change } from '../changes/change-object.ts';
+import type { ChangeEntry } from '../changes/change-object.ts';
 import { RecordView } from '../format/etcd/record-view.ts';
-import type { History } from '../format/moment.ts';
+import type { RevisionSpan } from '../format/moment.ts';
 import type { DigestedRecord } from './digest/digest-file.ts';
 import type { OnChange } from './state-history.ts';
 
@@ -19,12 +19,12 @@ export interface HistoryComparison {
  * each of which must go on from the version that its key has.
  */
 export function compareHistories(
-  state: History,
-  overlap: readonly Change[],
-  next: readonly Change[],
+  state: RevisionSpan,
+  overlap: readonly ChangeEntry[],
+  next: readonly ChangeEntry[],
 ): HistoryComparison {
   const view = new RecordView();
-  const readKey = ({ record }: Change) => {
+  const readKey = ({ record }: ChangeEntry) => {
     view.read(record, 0, record.length);
     return record.toString('latin1', view.keyAt, view.keyEnd);
   };

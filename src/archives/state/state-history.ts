@@ -4,7 +4,7 @@
  */
 
 import type { Fingerprint } from '../../base/fingerprint.ts';
-import type { History } from '../format/moment.ts';
+import type { RevisionSpan } from '../format/moment.ts';
 import type { DigestedRecord, DigestOptions } from './digest/digest-file.ts';
 import type { Positions } from './digest/positions.ts';
 
@@ -17,7 +17,7 @@ export type OnChange = (
   readValue: () => Buffer,
 ) => void;
 
-export interface StateHistory extends History {
+export interface StateHistory extends RevisionSpan {
   /** Calls back for each change since the last compaction, and before that for the last change of each key. Yields now and then. */
   changes(onChange: OnChange): Generator<void, void, undefined>;
   /** The fingerprint of the state at this revision. */

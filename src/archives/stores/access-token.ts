@@ -1,6 +1,13 @@
 /** Access tokens of a cloud's identity: where they come from, and how long one is used. */
 import { readFile } from 'node:fs/promises';
-import { type Answer, Exchange, type ExchangeOptions, isPassing, type Outgoing, type Server } from './http-exchange.ts';
+import {
+  Exchange,
+  type ExchangeOptions,
+  type HttpAnswer,
+  isPassing,
+  type Server,
+  type StoreRequest,
+} from './http-exchange.ts';
 import { isPage, jsonOf } from './parse-answers.ts';
 import { type StoreCallOptions, StoreError } from './store.ts';
 
@@ -71,9 +78,9 @@ interface TokenServer extends Server {
 /** Throws `STORE_UNREACHABLE` if the server, or a proxy in its place, cannot answer yet. */
 export async function askForToken(
   server: TokenServer,
-  request: Outgoing,
+  request: StoreRequest,
   { signal, ...options }: StoreCallOptions & ExchangeOptions = {},
-): Promise<Answer> {
+): Promise<HttpAnswer> {
   const exchange = new Exchange(server, options);
   try {
     const answer = await exchange.send(() => request, signal);
@@ -93,14 +100,14 @@ export async function askForToken(
 }
 
 /** The token in an answer of OAuth's form. Without one, throws `why` with the server's own message. */
-export function tokenIn(answer: Answer, why: string): Token {
+export function tokenIn(answer: HttpAnswer, why: string): Token {
   const { access_token: value, expires_in: lifetime } = jsonOf(answer.body);
   if (answer.status === 200 && typeof value === 'string') return { value, lifetime: Number(lifetime) || 3600 };
   throw refusalError(answer, why);
 }
 
 /** Shows only the error of a JSON answer, and never what may be half a token: the message appears in the status of a store. */
-export function refusalError({ status, body }: Answer, why: string): StoreError {
+export function refusalError({ status, body }: HttpAnswer, why: string): StoreError {
   if (status === 200)
     return new StoreError(
       'STORE_UNREACHABLE',
@@ -114,7 +121,7 @@ export function refusalError({ status, body }: Answer, why: string): StoreError 
   return deniedError(`${why}: ${firstLine || `status ${status}`}`);
 }
 
-export function encodeForm(url: string, fields: Readonly<Record<string, string>>): Outgoing {
+export function encodeForm(url: string, fields: Readonly<Record<string, string>>): StoreRequest {
   return {
     method: 'POST',
     url: new URL(url),

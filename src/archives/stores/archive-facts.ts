@@ -11,7 +11,7 @@ import { type Store, type StoreCallOptions, type StoredObject, StoreError } from
 /** Increase it when an existing field changes its meaning. A new field needs no new version, since older readers leave it out. */
 const version = 1;
 /** In bytes. Ours have less than a thousand, but another program's file of that name can have any size. */
-const mostBytes = 16 * 1024;
+const MAX_BYTES = 16 * 1024;
 
 const schema = Type.Object({
   version: Type.Literal(version),
@@ -89,7 +89,7 @@ export async function readNote(
     for await (const chunk of (await store.get(key, options)).chunks) {
       chunks.push(chunk);
       length += chunk.length;
-      if (length > mostBytes) return undefined;
+      if (length > MAX_BYTES) return undefined;
     }
   } catch (error) {
     if (error instanceof StoreError && (error.code === 'STORE_KEY_MISSING' || error.code === 'STORE_ACCESS_DENIED'))

@@ -23,7 +23,7 @@ export interface AuthoritiesSource {
   readonly key: string;
 }
 
-export function sourceOf({ configMap, secret }: NonNullable<S3Spec['ca']>): AuthoritiesSource {
+export function findAuthoritiesSource({ configMap, secret }: NonNullable<S3Spec['ca']>): AuthoritiesSource {
   const { name, key } = configMap ?? (secret as { readonly name: string; readonly key: string });
   return { kind: configMap ? 'ConfigMap' : 'Secret', name, key };
 }

@@ -8,7 +8,7 @@ const furniture = new Set(['lost+found', '@eaDir', '#recycle', '#snapshot', 'Sys
 /** The names of archives: ours, and those that users bring. Facts count as well, since they may outlive their archive. */
 const archive = /\.(snap|tgz|tar\.gz)$|-[0-9a-f]{8}\.json$/;
 /** How many folders are searched for an archive. Beyond that, the files count as another program's. */
-const most = 2000;
+const MAX_FOLDERS = 2000;
 
 /**
  * The names in a folder that holds files but no archive, and so belongs to another program. Undefined if it has no files, or holds an
@@ -35,14 +35,14 @@ async function contentOf(folder: string): Promise<'nothing' | 'archives' | 'othe
     return false;
   };
   if (take(folder, top)) return 'archives';
-  for (let at = 0; at < folders.length && at < most; at += 1) {
+  for (let at = 0; at < folders.length && at < MAX_FOLDERS; at += 1) {
     const path = folders[at] as string;
     const entries = await entriesOf(path);
     // A folder that we may not read is not ours: ours belong to the user of this process.
     if (entries === undefined) files = true;
     else if (take(path, entries)) return 'archives';
   }
-  return files || folders.length > most ? 'others' : 'nothing';
+  return files || folders.length > MAX_FOLDERS ? 'others' : 'nothing';
 }
 
 /** Undefined where it cannot be read. */

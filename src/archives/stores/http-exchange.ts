@@ -4,7 +4,7 @@ import { Agent as HttpsAgent, request as overHttps } from 'node:https';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isPage } from './parse-answers.ts';
-import type { Waiting } from './remote-store.ts';
+import type { RetryLimits } from './remote-store.ts';
 import { type Read, startIn } from './resume-reading.ts';
 import { StoreError } from './store.ts';
 import { proxyFrom } from './store-proxy.ts';
@@ -19,21 +19,21 @@ import {
   timeoutError,
 } from './store-transfer.ts';
 
-export interface Outgoing {
+export interface StoreRequest {
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
   readonly url: URL;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: readonly Uint8Array[];
 }
 
-export interface Answer {
+export interface HttpAnswer {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
 }
 
 /** Without `stream`, `body` is complete. */
-export type Opened = Answer & { readonly stream?: Readable };
+export type Opened = HttpAnswer & { readonly stream?: Readable };
 
 /** The server's name for messages, and the field that has its address. */
 export interface Server {
@@ -41,7 +41,7 @@ export interface Server {
   readonly field: string;
 }
 
-export interface ExchangeOptions extends Waiting {
+export interface ExchangeOptions extends RetryLimits {
   /** How long the server may be silent while bytes should move. Doubles at each further try. Milliseconds. */
   readonly idleMs?: number;
   /** Before the second try; twice as long before the third. Milliseconds. */
@@ -69,12 +69,12 @@ export class Exchange {
   }
 
   /** Returns the whole answer. `make` is called before each try, since signatures expire. */
-  send(make: () => Outgoing | Promise<Outgoing>, signal?: AbortSignal, tries = attempts): Promise<Answer> {
+  send(make: () => StoreRequest | Promise<StoreRequest>, signal?: AbortSignal, tries = attempts): Promise<HttpAnswer> {
     return this.#try(make, signal, (answer) => this.#read(answer), tries);
   }
 
   /** Returns an answer whose body is a stream. An answer that reports an error is read whole. */
-  open(make: () => Outgoing | Promise<Outgoing>, signal?: AbortSignal): Promise<Opened> {
+  open(make: () => StoreRequest | Promise<StoreRequest>, signal?: AbortSignal): Promise<Opened> {
     return this.#try(make, signal, async (answer) => {
       const { statusCode: status = 0, headers } = answer;
       if (status >= 300) return this.#read(answer);
@@ -105,7 +105,7 @@ export class Exchange {
   }
 
   /** The error for an answer that does not come from such a store. */
-  stranger(kind: string, { status, headers, body }: Answer): StoreError {
+  stranger(kind: string, { status, headers, body }: HttpAnswer): StoreError {
     const { name, field } = this.#server;
     const { location } = headers;
     if (status >= 300 && status < 400)
@@ -122,7 +122,7 @@ export class Exchange {
   }
 
   async #try<T extends { readonly status: number }>(
-    make: () => Outgoing | Promise<Outgoing>,
+    make: () => StoreRequest | Promise<StoreRequest>,
     signal: AbortSignal | undefined,
     take: (answer: IncomingMessage) => Promise<T>,
     tries = attempts,
@@ -147,7 +147,7 @@ export class Exchange {
     }
   }
 
-  #exchange(outgoing: Outgoing, timeout: number, signal?: AbortSignal): Promise<IncomingMessage> {
+  #exchange(outgoing: StoreRequest, timeout: number, signal?: AbortSignal): Promise<IncomingMessage> {
     const { method, url, body = [] } = outgoing;
     const length = body.reduce((sum, { length }) => sum + length, 0);
     const headers = {
@@ -169,7 +169,7 @@ export class Exchange {
     });
   }
 
-  async #read(answer: IncomingMessage): Promise<Answer> {
+  async #read(answer: IncomingMessage): Promise<HttpAnswer> {
     const { statusCode: status = 0, headers } = answer;
     const { bytes, whole } = await readAnswer(answer);
     if (whole) return { status, headers, body: bytes };

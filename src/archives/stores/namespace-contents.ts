@@ -1,13 +1,13 @@
 /** Counts the archives of one namespace in a store, and finds those that were taken before a given time. */
 
 import type { Store } from './store.ts';
-import { type Held, type Known, type SurveyOptions, survey, withFacts } from './survey-archives.ts';
+import { type HeldArchive, type KnownArchive, type SurveyOptions, survey, withFacts } from './survey-archives.ts';
 
 /** How many earlier archives are returned at most: of one cluster, and of all clusters together. Each cluster gets at least one. */
-const mostOfEach = 30;
-const mostOfAll = 1000;
+const MAX_OF_EACH = 30;
+const MAX_OF_ALL = 1000;
 
-export interface Earlier extends Known {
+export interface Earlier extends KnownArchive {
   /** How far archived changes go on after it. `safeUntil`: in milliseconds; 0 if it is not known. */
   readonly changes?: { readonly revision: number; readonly safeUntil: number } | undefined;
 }
@@ -29,11 +29,11 @@ export async function contentsOf(
   namespace: string,
   { before, only, signal }: Pick<SurveyOptions, 'only' | 'signal'> & { readonly before?: Date | undefined },
 ): Promise<Contents> {
-  const isEarlier = ({ takenAt }: Held) => before !== undefined && takenAt < before;
+  const isEarlier = ({ takenAt }: HeldArchive) => before !== undefined && takenAt < before;
   const { count, bytes, pages, newest } = await survey(store, {
     prefix: `${namespace}/`,
     only,
-    most: before === undefined ? 1 : mostOfEach,
+    max: before === undefined ? 1 : MAX_OF_EACH,
     // Later archives are one group, of which only the newest is needed.
     group: (held) => (isEarlier(held) ? held.cluster : ''),
     signal,
@@ -43,9 +43,9 @@ export async function contentsOf(
   if (before === undefined) return sums;
   const found = newest.filter(isEarlier);
   const clusters = Map.groupBy(found, ({ cluster }) => cluster);
-  const share = Math.max(1, Math.floor(mostOfAll / Math.max(1, clusters.size)));
+  const share = Math.max(1, Math.floor(MAX_OF_ALL / Math.max(1, clusters.size)));
   const kept = new Set([...clusters.values()].flatMap((archives) => archives.slice(-share)));
-  const earlier: Known[] = [];
+  const earlier: KnownArchive[] = [];
   const archives = found.filter((held) => kept.has(held));
   // Leaves out files of other programs: each result becomes a RaftSnapshot, and deleting that may delete the file.
   for await (const known of withFacts(store, archives, { signal })) if (!known.stranger) earlier.push(known);

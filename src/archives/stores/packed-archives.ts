@@ -46,7 +46,7 @@ function isCount(value: unknown): value is number {
 }
 
 /** Most bytes that a text may unpack to, whatever is in it. */
-const mostBytes = 1024 * 1024;
+const MAX_BYTES = 1024 * 1024;
 
 /**
  * Packs as many of the newest archives as fit into `room` characters. Of each it keeps what a list needs: the rest is in the archive
@@ -74,7 +74,7 @@ function shorten({ sizeBytes, revision, keys, engine, engineVersion, clusterId, 
 export function unpack(text: string): readonly Earlier[] {
   let rows: unknown;
   try {
-    rows = JSON.parse(inflateRawSync(Buffer.from(text, 'base64'), { maxOutputLength: mostBytes }).toString());
+    rows = JSON.parse(inflateRawSync(Buffer.from(text, 'base64'), { maxOutputLength: MAX_BYTES }).toString());
   } catch {
     return [];
   }

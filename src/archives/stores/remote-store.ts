@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { checkKey, readFirst, readingsOf } from './archive-key.ts';
 import { detectContentType } from './content-type.ts';
 import { checkRights, type Probes } from './credential-rights.ts';
-import { begin, type Read, type Reading, readOn } from './resume-reading.ts';
+import { beginReading, type Read, type Reading, readOn } from './resume-reading.ts';
 import {
   type CheckOptions,
   type PutOptions,
@@ -16,7 +16,7 @@ import {
   type StoredObject,
   StoreError,
 } from './store.ts';
-import { notLockableError, type Operation, stoppedError } from './store-operation.ts';
+import { notLockableError, type StoreOperation, stoppedError } from './store-operation.ts';
 
 export interface ObjectHead {
   readonly sizeBytes: number;
@@ -35,7 +35,7 @@ export interface UploadOptions extends PutOptions {
 export type Headers = Readonly<Record<string, string>>;
 
 /** For how long a server that does not answer is asked again. */
-export interface Waiting {
+export interface RetryLimits {
   /** For a server that has answered before, or that asked to be called later. Milliseconds. */
   readonly awayMs?: number | undefined;
   /**
@@ -46,7 +46,7 @@ export interface Waiting {
 }
 
 /** The store as its constructor knows it. */
-export interface RemotePlace extends Waiting {
+export interface RemotePlace extends RetryLimits {
   readonly location: string;
   readonly prefix: string | undefined;
   /** The field of the spec that says where the server is. */
@@ -95,15 +95,15 @@ export abstract class RemoteStore implements Store {
   /**
    * These three concern the object of `operation.key`, whose full name `nameOf` returns. Each throws the server's refusal as a StoreError.
    */
-  protected abstract read(operation: Operation, headers: Headers): Promise<Read>;
-  protected abstract readHead(operation: Operation): Promise<ObjectHead>;
-  protected abstract remove(operation: Operation): Promise<void>;
+  protected abstract read(operation: StoreOperation, headers: Headers): Promise<Read>;
+  protected abstract readHead(operation: StoreOperation): Promise<ObjectHead>;
+  protected abstract remove(operation: StoreOperation): Promise<void>;
   /** Throws unless the store can be listed below `prefix`: a key, or half of one. */
-  protected abstract lookInto(operation: Operation, prefix: string): Promise<unknown>;
+  protected abstract lookInto(operation: StoreOperation, prefix: string): Promise<unknown>;
   /** Begins an upload that is never completed. The server refuses it if it would refuse a real one. */
-  protected abstract beginNothing(operation: Operation): Promise<unknown>;
+  protected abstract beginNothing(operation: StoreOperation): Promise<unknown>;
   /** Whether the server really locks the archive. Some servers accept the request for a lock and ignore it. */
-  protected abstract isHeld(operation: Operation): Promise<boolean>;
+  protected abstract isHeld(operation: StoreOperation): Promise<boolean>;
   protected abstract readonly rights: Probes['rights'];
   /** What users have to turn on if the store locks nothing. */
   protected abstract readonly lockCure: string;
@@ -148,14 +148,14 @@ export abstract class RemoteStore implements Store {
   ): Promise<{ key: string; sizeBytes: number; chunks: AsyncIterable<Uint8Array> }> {
     const { range: { start = 0, end } = {}, signal } = options;
     return readFirst(key, this.readings(key), async (reading) => {
-      const operation: Operation = { verb: 'read', key: reading, signal };
+      const operation: StoreOperation = { verb: 'read', key: reading, signal };
       const again = (from: number) => {
         const headers: Headers = from === 0 && end === undefined ? {} : { range: `bytes=${from}-${end ?? ''}` };
         return this.attempt(operation, () => this.read(operation, headers));
       };
       const wanted: Reading = { what: `"${reading}" in ${this.location}`, field: this.#field, start, again };
       const first = await again(start);
-      const { sizeBytes } = await begin(first, wanted);
+      const { sizeBytes } = await beginReading(first, wanted);
       return { key: reading, sizeBytes, chunks: untilStopped(operation, readOn(first, wanted)) };
     });
   }
@@ -163,7 +163,7 @@ export abstract class RemoteStore implements Store {
   async head(key: string, { signal }: StoreCallOptions = {}): Promise<StoredObject | undefined> {
     try {
       return await readFirst(key, this.readings(key), async (reading) => {
-        const operation: Operation = { verb: 'look up', key: reading, signal };
+        const operation: StoreOperation = { verb: 'look up', key: reading, signal };
         const { sizeBytes, etag } = await this.attempt(operation, () => this.readHead(operation));
         return { key: reading, sizeBytes, etag };
       });
@@ -174,7 +174,7 @@ export abstract class RemoteStore implements Store {
   }
 
   async delete(key: string, { signal }: StoreCallOptions = {}): Promise<void> {
-    const operation: Operation = { verb: 'delete', key: checkKey(key), signal };
+    const operation: StoreOperation = { verb: 'delete', key: checkKey(key), signal };
     try {
       await this.attempt(operation, () => this.remove(operation));
     } catch (error) {
@@ -183,7 +183,7 @@ export abstract class RemoteStore implements Store {
   }
 
   async confirmLock(key: string, { signal }: StoreCallOptions = {}): Promise<void> {
-    const operation: Operation = { verb: 'look up', key: checkKey(key), signal };
+    const operation: StoreOperation = { verb: 'look up', key: checkKey(key), signal };
     const holds = await this.attempt(operation, () => this.isHeld(operation)).catch((error: unknown) => {
       if (error instanceof StoreError && error.code === 'STORE_ACCESS_DENIED') return true;
       throw error;
@@ -217,7 +217,7 @@ export abstract class RemoteStore implements Store {
   }
 
   /** Finds out whether "not found" means the object or the bucket. If the credentials may not list the bucket, it means the object. */
-  protected async objectOrBucket({ signal, now }: Operation, error: unknown): Promise<unknown> {
+  protected async objectOrBucket({ signal, now }: StoreOperation, error: unknown): Promise<unknown> {
     if (!isMissing(error)) return error;
     return this.lookInto({ verb: 'reach', key: '', signal, now }, '').then(
       () => error,
@@ -229,7 +229,7 @@ export abstract class RemoteStore implements Store {
    * Tries again while the server is away. Each action has its own quick tries, too. A nested attempt does not wait longer, since the outer
    * one began before it.
    */
-  protected async attempt<T>(operation: Operation, action: () => Promise<T>): Promise<T> {
+  protected async attempt<T>(operation: StoreOperation, action: () => Promise<T>): Promise<T> {
     const until = performance.now() + (operation.now === true ? 0 : this.#awayMs);
     for (let pause = firstPauseMs; ; pause = Math.min(2 * pause, longestPauseMs)) {
       try {
@@ -258,7 +258,7 @@ export abstract class RemoteStore implements Store {
   }
 }
 
-async function* untilStopped(operation: Operation, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* untilStopped(operation: StoreOperation, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   try {
     yield* chunks;
   } catch (error) {
@@ -266,7 +266,7 @@ async function* untilStopped(operation: Operation, chunks: AsyncIterable<Uint8Ar
   }
 }
 
-export function stoppedOr({ signal, key }: Pick<Operation, 'signal' | 'key'>, error: unknown): unknown {
+export function stoppedOr({ signal, key }: Pick<StoreOperation, 'signal' | 'key'>, error: unknown): unknown {
   if (signal?.aborted !== true) return error;
   return stoppedError(key, signal.reason);
 }

@@ -27,16 +27,19 @@ export interface Reading {
   again(start: number): Promise<Read>;
 }
 
-/** A try that brings less than this counts as failed. After `mostTries` such tries in a row, the error is thrown. */
+/** A try that brings less than this counts as failed. After `MAX_TRIES` such tries in a row, the error is thrown. */
 const enoughBytes = 1024 * 1024;
-const mostTries = 3;
+const MAX_TRIES = 3;
 
 /** Where an answer with `Content-Range` begins. */
 export function startIn(contentRange: string | undefined): number {
   return Number(/^bytes (\d+)-/.exec(contentRange ?? '')?.[1] ?? 0);
 }
 
-export async function begin(first: Read, { what, field, start }: Reading): Promise<{ readonly sizeBytes: number }> {
+export async function beginReading(
+  first: Read,
+  { what, field, start }: Reading,
+): Promise<{ readonly sizeBytes: number }> {
   const { sizeBytes } = first;
   if (sizeBytes !== undefined && first.start === start) return { sizeBytes };
   await drop(first);
@@ -69,7 +72,7 @@ export async function* readOn(first: Read, { what, field, start, again }: Readin
       tries = at - since >= enoughBytes ? 1 : tries + 1;
       since = at;
       // Without an ETag, the rest may be that of another version.
-      if (tries > mostTries || at >= end || first.etag === undefined) throw error;
+      if (tries > MAX_TRIES || at >= end || first.etag === undefined) throw error;
       read = await again(at);
       if (read.start === at && read.etag === first.etag) continue;
       await drop(read);

@@ -1,7 +1,7 @@
 /** An operation on a store in the network, and the message when it fails. */
 import { StoreError, type StoreErrorCode, type StoreErrorOptions } from './store.ts';
 
-export interface Operation {
+export interface StoreOperation {
   readonly verb: 'reach' | 'list' | 'look up' | 'read' | 'write' | 'delete';
   /** Empty if the operation concerns the whole store. */
   readonly key: string;
@@ -13,7 +13,7 @@ export interface Operation {
 }
 
 /** An operation and the store that it is for. */
-export interface Attempt<Spec> extends Operation {
+export interface Attempt<Spec> extends StoreOperation {
   readonly location: string;
   readonly spec: Spec;
 }

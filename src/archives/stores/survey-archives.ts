@@ -8,7 +8,7 @@ import { timeOf } from './parse-answers.ts';
 import { type ListOptions, type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
 
 /** An archive of a RaftSnapshot. */
-export interface Held extends StoredObject {
+export interface HeldArchive extends StoredObject {
   readonly namespace: string;
   readonly cluster: string;
   readonly snapshot: string;
@@ -16,7 +16,7 @@ export interface Held extends StoredObject {
   readonly takenAt: Date;
 }
 
-export interface Holdings {
+export interface StoreHoldings {
   readonly count: number;
   readonly bytes: number;
   /** Files that Raftsman has not written. */
@@ -24,16 +24,16 @@ export interface Holdings {
   /** Pages of a thousand keys: what another look costs. */
   readonly pages: number;
   /** The newest ones, the oldest of them first. */
-  readonly newest: readonly Held[];
+  readonly newest: readonly HeldArchive[];
 }
 
 export interface SurveyOptions extends StoreCallOptions {
   /** Only keys that begin with this. Default: all. */
   readonly prefix?: string;
-  readonly only?: (held: Held) => boolean;
+  readonly only?: (held: HeldArchive) => boolean;
   /** How many archives of each group are returned. Without `group`, all are one group. */
-  readonly most: number;
-  readonly group?: (held: Held) => string;
+  readonly max: number;
+  readonly group?: (held: HeldArchive) => string;
 }
 
 const name = /^([^/]+)\/([^/]+)\/([^/]+)-[0-9a-f]{8}\.snap$/;
@@ -43,9 +43,9 @@ const atOnce = 16;
 
 export async function survey(
   store: Store,
-  { prefix = '', only = () => true, most, group = () => '', signal }: SurveyOptions,
-): Promise<Holdings> {
-  const groups = new Map<string, Held[]>();
+  { prefix = '', only = () => true, max, group = () => '', signal }: SurveyOptions,
+): Promise<StoreHoldings> {
+  const groups = new Map<string, HeldArchive[]>();
   let [objects, count, bytes, others] = [0, 0, 0, 0];
   for await (const object of listOnce(store, prefix, { signal })) {
     objects += 1;
@@ -59,9 +59,9 @@ export async function survey(
     const kept = groups.get(id) ?? [];
     groups.set(id, kept);
     kept.push(held);
-    if (kept.length >= 2 * most + pageSize) kept.sort(byAge).splice(0, kept.length - most);
+    if (kept.length >= 2 * max + pageSize) kept.sort(byAge).splice(0, kept.length - max);
   }
-  const newest = [...groups.values()].flatMap((kept) => (most > 0 ? kept.sort(byAge).slice(-most) : []));
+  const newest = [...groups.values()].flatMap((kept) => (max > 0 ? kept.sort(byAge).slice(-max) : []));
   return { count, bytes, others, pages: Math.ceil(objects / pageSize), newest: newest.sort(byAge) };
 }
 
@@ -87,7 +87,7 @@ export async function* listOnce(
 }
 
 /** Undefined if the key does not have the form of our archives' names. */
-export function heldAs(object: StoredObject): Held | undefined {
+export function heldAs(object: StoredObject): HeldArchive | undefined {
   const [, namespace, cluster, snapshot] = name.exec(object.key) ?? [];
   if (namespace === undefined || cluster === undefined || snapshot === undefined) return undefined;
   const { sizeBytes } = object;
@@ -116,12 +116,12 @@ export function dueAt(snapshot: string, modifiedAt = new Date()): Date | undefin
   return at >= first && at <= modifiedAt.getTime() + DAY_MS ? new Date(at) : undefined;
 }
 
-function byAge(a: Held, b: Held): number {
+function byAge(a: HeldArchive, b: HeldArchive): number {
   return a.takenAt.getTime() - b.takenAt.getTime() || (a.key < b.key ? -1 : 1);
 }
 
-export interface Known {
-  readonly held: Held;
+export interface KnownArchive {
+  readonly held: HeldArchive;
   readonly facts?: ArchiveFacts;
   /** What the file is, if another program has written it under a name like ours. */
   readonly stranger?: string;
@@ -130,9 +130,9 @@ export interface Known {
 /** Adds to each archive what its facts say, in the same order. Facts have the time to the second. */
 export async function* withFacts(
   store: Store,
-  archives: readonly Held[],
+  archives: readonly HeldArchive[],
   options: StoreCallOptions = {},
-): AsyncGenerator<Known> {
+): AsyncGenerator<KnownArchive> {
   for (let at = 0; at < archives.length; at += atOnce)
     yield* await Promise.all(
       archives.slice(at, at + atOnce).map(async (held) => {

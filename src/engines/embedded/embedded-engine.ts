@@ -5,7 +5,7 @@ import { EtcdError } from '../../etcd/errors.ts';
 import { memberMethods } from '../../etcd/methods.ts';
 import type { CallOptions, Endpoint, OpenSnapshot, OpenSnapshotOptions } from '../engine.ts';
 import { EtcdProtocol, translate } from '../etcd-protocol.ts';
-import { steady } from '../stalled-stream.ts';
+import { failOnStall } from '../stalled-stream.ts';
 
 /** Our own members, over the etcd v3 protocol that they serve. */
 export class EmbeddedEngine extends EtcdProtocol {
@@ -48,7 +48,7 @@ export class EmbeddedEngine extends EtcdProtocol {
       };
       const chunks = async function* (): AsyncGenerator<Uint8Array> {
         try {
-          yield* steady(stream.chunks, stream.endpoint);
+          yield* failOnStall(stream.chunks, stream.endpoint);
         } catch (error) {
           throw translate(error);
         } finally {

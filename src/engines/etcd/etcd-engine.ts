@@ -14,7 +14,7 @@ import type { SnapshotStream } from '../../etcd/snapshot-stream.ts';
 import type { CallOptions, Endpoint, OpenSnapshot, OpenSnapshotOptions } from '../engine.ts';
 import { EtcdProtocol, refused, translate } from '../etcd-protocol.ts';
 import { readSpaceMetrics } from '../etcd-quota.ts';
-import { steady } from '../stalled-stream.ts';
+import { failOnStall } from '../stalled-stream.ts';
 
 const chunkBytes = 1024 * 1024;
 
@@ -33,7 +33,7 @@ const quotaMs = 2_000;
 export class EtcdEngine extends EtcdProtocol {
   readonly type = 'Etcd';
   /** etcd sends 1,000 revisions at a time, and reads all that are left each time: 20,000 cost it 0.5 s, and 80,000 cost 6 s. */
-  protected override readonly mostBehind = 50_000;
+  protected override readonly maxBehind = 50_000;
 
   /**
    * Stores the stream in a file, and reads the facts of the snapshot there. The stream does not tell them, not even the revision, and the
@@ -195,7 +195,7 @@ async function spool(
     writing.catch(() => {});
   };
   try {
-    for await (const chunk of steady(stream.chunks, stream.endpoint)) {
+    for await (const chunk of failOnStall(stream.chunks, stream.endpoint)) {
       parts.push(chunk);
       waiting += chunk.length;
       bytes += chunk.length;

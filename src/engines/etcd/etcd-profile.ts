@@ -28,10 +28,10 @@ import {
   writeConfig,
 } from '../member-flags.ts';
 import { flagProblems } from '../owned-flags.ts';
-import type { EngineProfile, Json, MemberArchive, MemberInput, MemberParts } from '../profile.ts';
+import type { EngineProfile, ManifestPart, MemberArchive, MemberInput, MemberParts } from '../profile.ts';
 import { compareVersions, isVersion, orderedVersion, parseVersion, type Version, versionText } from '../versions.ts';
 import { crash } from './etcd-crash.ts';
-import { type Flags, flagsFor, unknownIn } from './flag-names.ts';
+import { type EtcdFlags, flagsFor, unknownIn } from './flag-names.ts';
 import { cannotRestore, defaultVersion, faultOf, restoredVersion, versionChange } from './releases.ts';
 
 /** The folder of the members' data. It is a folder below the disk's root, so that a restored one can be renamed to it in one step. */
@@ -117,7 +117,7 @@ function faultIn(release: string, users: boolean): string | undefined {
  * One sentence for each flag with which members of this version would not start. `isPublic`: they run etcd's own image. Other images may
  * have flags of their own.
  */
-function unfit(flags: Flags, version: Version, isPublic: boolean): string[] {
+function unfit(flags: EtcdFlags, version: Version, isPublic: boolean): string[] {
   const problems = [...flagsFor(flags, version).problems, ...(isPublic ? unknownIn(flags, version) : [])];
   return problems.map((problem) => `spec.engine.flags: ${problem}`);
 }
@@ -185,7 +185,7 @@ function member(input: MemberInput): MemberParts {
  * Makes the leader compare the members' data after each compaction: without that, a difference stays unnoticed. (The check at the start of
  * a member is left out: members that start together wait seven seconds for each other's answer.)
  */
-function compared(flags: Flags, version: Version): Flags {
+function compared(flags: EtcdFlags, version: Version): EtcdFlags {
   const flag = 'experimental-compact-hash-check-enabled';
   if (flags[flag] !== undefined) return flags;
   if (before(version, '3.6.0')) return { ...flags, [flag]: 'true' };
@@ -198,7 +198,7 @@ function compared(flags: Flags, version: Version): Flags {
  * that it has acknowledged. This container also writes the data of a cluster that begins with an archive, and those of a new lineage. An
  * older image of ours does not know those flags, and stops.
  */
-function preparing(input: MemberInput, archive?: MemberArchive): Json {
+function preparing(input: MemberInput, archive?: MemberArchive): ManifestPart {
   const { settings, config, host, token, lineage } = input;
   const { volumeMounts, ...base } = basics(input);
   const makes = archive !== undefined || lineage !== undefined;

@@ -61,17 +61,17 @@ const experimental = 'experimental-';
 const gates = 'feature-gates';
 const v2 = new Set(['enable-v2', 'experimental-enable-v2v3']);
 
-export type Flags = Readonly<Record<string, string>>;
+export type EtcdFlags = Readonly<Record<string, string>>;
 
-export interface Fitted {
+export interface TranslatedFlags {
   /** The flags under the names of this version. */
-  readonly flags: Flags;
+  readonly flags: EtcdFlags;
   /** One sentence for each flag that this version does not have under any name. */
   readonly problems: readonly string[];
 }
 
 /** Renames flags for this version, so that a spec stays valid through updates and downgrades. */
-export function flagsFor(flags: Flags, version: Version): Fitted {
+export function flagsFor(flags: EtcdFlags, version: Version): TranslatedFlags {
   const fitted: Record<string, string> = {};
   const problems: string[] = [];
   const features: string[] = [];
@@ -89,7 +89,7 @@ export function flagsFor(flags: Flags, version: Version): Fitted {
 }
 
 interface Target {
-  readonly flags?: Flags;
+  readonly flags?: EtcdFlags;
   readonly feature?: string;
   readonly problem?: string;
 }
@@ -119,7 +119,7 @@ function nameIn(name: string, value: string, version: Version, given = ''): Targ
 }
 
 /** One sentence for each flag and feature that etcd's own build of this version does not know. Its members would not start. */
-export function unknownIn(flags: Flags, version: Version): string[] {
+export function unknownIn(flags: EtcdFlags, version: Version): string[] {
   const newest = newestOf(version);
   // A later release may have flags that this table cannot know of.
   if (newest === undefined || compareVersions(version, parseVersion(newest)!) > 0) return [];

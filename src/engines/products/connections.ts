@@ -13,7 +13,7 @@ import { createClientContext, expectName } from '../../base/client-tls.ts';
 import { EngineError, type Unavailable } from '../../base/engine-error.ts';
 import type { EndpointTls } from '../engine.ts';
 
-export type Json = Readonly<Record<string, unknown>>;
+export type ReplyJson = Readonly<Record<string, unknown>>;
 
 export interface Reply {
   readonly status: number;
@@ -25,7 +25,7 @@ export interface Reply {
   readonly location?: string | undefined;
 }
 
-export interface Outgoing {
+export interface ProductRequest {
   readonly method: 'GET' | 'PUT' | 'POST';
   readonly headers?: Readonly<Record<string, string>>;
   readonly json?: object | undefined;
@@ -39,7 +39,7 @@ export interface Outgoing {
 }
 
 /** How connections are made, beyond their certificates. */
-export interface Transport {
+export interface ProductTransport {
   /** Without it each request has a connection of its own, which a load balancer may give to another server. */
   readonly keepAlive?: boolean | undefined;
   /** Accepts any certificate. Only a variable of the product's own command asks for that. */
@@ -54,7 +54,7 @@ export const SOCKET_URL = 'http://localhost';
 const CONNECT_MS = 5_000;
 /** Some proxies never say that they are ready for a body. */
 const CONTINUE_MS = 5_000;
-const MOST_BYTES = 2 ** 20;
+const MAX_BYTES = 2 ** 20;
 
 /** Codes of our own, beside those of the system. */
 export const NOT_KEPT = 'NOT_KEPT';
@@ -72,13 +72,13 @@ export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '')
 
 export class Connections {
   readonly #tls: EndpointTls;
-  readonly #transport: Transport;
+  readonly #transport: ProductTransport;
   #http: HttpAgent | undefined;
   #https: HttpsAgent | undefined;
   #socket: Socket | undefined;
   #wasKept = false;
 
-  constructor(tls: EndpointTls = {}, transport: Transport = {}) {
+  constructor(tls: EndpointTls = {}, transport: ProductTransport = {}) {
     this.#tls = tls;
     this.#transport = transport;
   }
@@ -88,12 +88,12 @@ export class Connections {
     return this.#wasKept;
   }
 
-  async ask(url: URL, outgoing: Outgoing): Promise<Reply> {
+  async ask(url: URL, outgoing: ProductRequest): Promise<Reply> {
     return replyOf(url, await this.open(url, outgoing));
   }
 
   /** Resolves when the answer begins. The caller reads it, or destroys it. */
-  open(url: URL, outgoing: Outgoing): Promise<IncomingMessage> {
+  open(url: URL, outgoing: ProductRequest): Promise<IncomingMessage> {
     const { method, json, archive, needsSameConnection, silentMs, signal } = outgoing;
     const body = json && JSON.stringify(json);
     const headers = {
@@ -108,7 +108,7 @@ export class Connections {
     return new Promise<IncomingMessage>((resolve, reject) => {
       const socketPath = url.origin === SOCKET_URL ? this.#transport.socketPath : undefined;
       // A listener of Vault may add headers of any size to its answers.
-      const options = { method, headers, signal, socketPath, timeout: silentMs, maxHeaderSize: MOST_BYTES };
+      const options = { method, headers, signal, socketPath, timeout: silentMs, maxHeaderSize: MAX_BYTES };
       const request =
         url.protocol === 'https:'
           ? overHttps(url, { ...options, agent: this.#secureAgent() })
@@ -196,7 +196,7 @@ export async function replyOf(url: URL, answer: IncomingMessage): Promise<Reply>
     for await (const chunk of answer as AsyncIterable<Buffer>) {
       parts.push(chunk);
       size += chunk.length;
-      if (size > MOST_BYTES) break;
+      if (size > MAX_BYTES) break;
     }
   } catch (error) {
     throw unavailable(url, error);
@@ -222,9 +222,10 @@ function parsed(text: string): unknown {
 }
 
 /** Servers may be of any version, and strangers may answer in their place: no field is certain. */
-export const objectIn = (value: unknown): Json => (typeof value === 'object' && value !== null ? (value as Json) : {});
-export const textIn = (value: unknown, most = 64): string | undefined =>
-  typeof value === 'string' && value !== '' ? value.slice(0, most) : undefined;
+export const objectIn = (value: unknown): ReplyJson =>
+  typeof value === 'object' && value !== null ? (value as ReplyJson) : {};
+export const textIn = (value: unknown, max = 64): string | undefined =>
+  typeof value === 'string' && value !== '' ? value.slice(0, max) : undefined;
 export const countIn = (value: unknown): number | undefined =>
   Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : undefined;
 

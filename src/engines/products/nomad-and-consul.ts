@@ -16,7 +16,7 @@ const both: Pick<Dialect, 'stateOf' | 'autopilot' | 'knows'> = {
 
   async autopilot(call) {
     const reply = await call('GET', 'operator/autopilot/health');
-    if (isRefusal(reply)) return undefined;
+    if (isTokenRefusal(reply)) return undefined;
     // 429 says that a server is not healthy.
     if (reply.status !== 200 && reply.status !== 429) throw unexpected(reply);
     const { Healthy, FailureTolerance, Servers } = objectIn(reply.json);
@@ -36,11 +36,11 @@ const both: Pick<Dialect, 'stateOf' | 'autopilot' | 'knows'> = {
     };
   },
 
-  knows: async (call) => !isRefusal(await call('GET', 'acl/token/self')),
+  knows: async (call) => !isTokenRefusal(await call('GET', 'acl/token/self')),
 };
 
 /** Nomad takes any token that is no UUID for a signed one, and answers with 500 if it is not. */
-export const isRefusal = ({ status, words }: { readonly status: number; readonly words: string }): boolean =>
+export const isTokenRefusal = ({ status, words }: { readonly status: number; readonly words: string }): boolean =>
   status === 403 || (status >= 400 && /ACL token (not found|expired)|failed to parse signed token/.test(words));
 
 export const nomad: Dialect = {

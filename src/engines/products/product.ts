@@ -5,7 +5,7 @@
 import type { Reply } from './connections.ts';
 
 /** A request to one server, with a token if one is needed. */
-export type Call = (method: 'GET' | 'PUT' | 'POST', path: string, body?: object) => Promise<Reply>;
+export type CallServer = (method: 'GET' | 'PUT' | 'POST', path: string, body?: object) => Promise<Reply>;
 
 /** `force`: to restore an archive that other keys have sealed. */
 export type Right = 'save' | 'restore' | 'force';
@@ -23,21 +23,21 @@ export interface Dialect {
   /** Only for a product whose standbys do not pass requests on to the leader. */
   readonly standbys?: Standbys;
   /** Needs no token. `mark`: the answer at that path. */
-  stateOf(call: Call, mark: Reply): Promise<ServerState>;
+  stateOf(call: CallServer, mark: Reply): Promise<ServerState>;
   /** Undefined if the token may not read it. */
-  autopilot(call: Call): Promise<Autopilot | undefined>;
+  autopilot(call: CallServer): Promise<Autopilot | undefined>;
   /** Whether the servers know the token. */
-  knows(call: Call): Promise<boolean>;
+  knows(call: CallServer): Promise<boolean>;
   /** Undefined if the servers do not tell. */
-  may(call: Call, right: Right): Promise<boolean | undefined>;
+  may(call: CallServer, right: Right): Promise<boolean | undefined>;
 }
 
 /** These need no token. */
 interface Standbys {
   /** Whether the server says that it is the active one. */
-  isActive(call: Call): Promise<boolean>;
+  isActive(call: CallServer): Promise<boolean>;
   /** Where the server sends a client that asks for a snapshot. Undefined if it does not redirect. */
-  findRedirect(call: Call): Promise<string | undefined>;
+  findRedirect(call: CallServer): Promise<string | undefined>;
 }
 
 /** What any client can find out from one server. */
@@ -87,7 +87,7 @@ export interface PilotedServer {
 }
 
 /** One way to get a token. `path`: where Vault has mounted the auth method. */
-export type Identity =
+export type ProductIdentity =
   | { readonly token: string }
   | { readonly path: string; readonly roleId: string; readonly secretId: string }
   | { readonly path: string; readonly role: string; readonly tokenFile: string };

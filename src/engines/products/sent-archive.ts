@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type PassingOptions, passArchive } from '../../archives/format/passing.ts';
 import { ArchiveError, type ArchiveSummary, type ArchiveWriting } from '../../archives/format/types.ts';
 import { EngineError, NotAllowedError } from '../../base/engine-error.ts';
-import { steady } from '../stalled-stream.ts';
+import { failOnStall } from '../stalled-stream.ts';
 import { unavailable } from './connections.ts';
 import type { FromLeader, Servers } from './servers.ts';
 
@@ -61,7 +61,7 @@ async function versionOf(servers: Servers, { url }: FromLeader, signal: AbortSig
 
 async function* bytesOf({ url, answer }: FromLeader): AsyncGenerator<Uint8Array, void, undefined> {
   try {
-    yield* steady(answer, url.origin);
+    yield* failOnStall(answer, url.origin);
   } catch (error) {
     throw error instanceof EngineError ? error : unavailable(url, error);
   }

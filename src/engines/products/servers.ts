@@ -3,10 +3,10 @@ import { isIP } from 'node:net';
 import type { Product } from '../../api/external.ts';
 import type { EngineError, NotAllowedError } from '../../base/engine-error.ts';
 import { leadsNowhere } from '../unreachable.ts';
-import { Connections, hostOf, type Outgoing } from './connections.ts';
+import { Connections, hostOf, type ProductRequest } from './connections.ts';
 import type { Autopilot, Dialect, Right } from './product.ts';
 import { notAllowed, Tokens } from './tokens.ts';
-import { type FromLeader, leaderFirst, Transfer, type Wanted } from './transfer.ts';
+import { type FromLeader, leaderFirst, Transfer, type TransferRequest } from './transfer.ts';
 import { type Answered, explainAnswer, type Subject, serves } from './troubles.ts';
 import { dialects, type ServersNamed, Visit } from './visit.ts';
 
@@ -108,7 +108,11 @@ export class Servers {
   }
 
   /** Vault answers before it has applied the archive. Once a server has asked for its bytes, no other one gets them. */
-  async restore(archive: NonNullable<Outgoing['archive']>, isForced: boolean, signal?: AbortSignal): Promise<void> {
+  async restore(
+    archive: NonNullable<ProductRequest['archive']>,
+    isForced: boolean,
+    signal?: AbortSignal,
+  ): Promise<void> {
     const right = isForced ? 'force' : 'restore';
     const { answer } = await this.#transfer({ right, ...this.#dialect.restoreBy(isForced), archive, signal });
     answer.destroy();
@@ -128,7 +132,7 @@ export class Servers {
     return { ...this.#named, name: this.name };
   }
 
-  #transfer(wanted: Wanted): Promise<FromLeader> {
+  #transfer(wanted: TransferRequest): Promise<FromLeader> {
     const way = {
       named: this.#named,
       describe: () => this.#describe(),

@@ -16,12 +16,12 @@ import type { Product } from '../../api/external.ts';
 import { Bolt } from '../../archives/format/etcd/bolt.ts';
 import { readAt } from '../../archives/format/file.ts';
 import { vaultEntry } from '../../archives/format/products/vault-state.ts';
-import type { ArchiveSummary, Entry, Keyring } from '../../archives/format/types.ts';
+import type { ArchiveSummary, Keyring, ProductEntry } from '../../archives/format/types.ts';
 import { EngineError } from '../../base/engine-error.ts';
-import { Connections, type Json, type Outgoing, objectIn, textIn } from './connections.ts';
+import { Connections, objectIn, type ProductRequest, type ReplyJson, textIn } from './connections.ts';
 import { acceptsSettings, newerSettings } from './consul-settings.ts';
 import { askAboutKeyring, type KeyringAnswer } from './nomad-keyring.ts';
-import { type Identity, inSpec } from './product.ts';
+import { inSpec, type ProductIdentity } from './product.ts';
 import { archiveOfServers } from './sent-archive.ts';
 import { Servers, serves } from './servers.ts';
 
@@ -31,7 +31,7 @@ export interface Trial {
   /** An empty folder for all its files. */
   readonly folder: string;
   readonly env: Readonly<Record<string, string | undefined>>;
-  readonly archive: NonNullable<Outgoing['archive']>;
+  readonly archive: NonNullable<ProductRequest['archive']>;
   /** A server that the archive names. Vault seals itself if its data do not know it. */
   readonly serverId: string;
   /** For Vault: its unseal keys, or the file with the `seal` block of its auto-unseal. For Nomad: the file with its `keyring` blocks. */
@@ -39,7 +39,7 @@ export interface Trial {
   /** For Nomad: the root keys in the archive. */
   readonly keyring?: Keyring | undefined;
   /** Returns the function that gets each entry that the server has afterwards. It is called again if they are read again. */
-  reading(): (entry: Entry) => void;
+  reading(): (entry: ProductEntry) => void;
   readonly signal: AbortSignal;
 }
 
@@ -56,7 +56,7 @@ export class NotDecryptedError extends Error {
 }
 
 /** Of Nomad and Consul. */
-export interface Tried {
+export interface RestoreTestResult {
   /** What the server has sent afterwards. */
   readonly state?: ArchiveSummary;
   readonly answer?: KeyringAnswer | undefined;
@@ -70,7 +70,7 @@ const UNWRAP_MS = 30_000;
 const NO_LIMIT = '24h';
 const LOOK_MS = 100;
 
-export async function tryArchive(trial: Trial): Promise<Tried> {
+export async function tryArchive(trial: Trial): Promise<RestoreTestResult> {
   const server = new ThrowAway(trial, await freePorts(3));
   try {
     if (trial.product !== 'Vault') return await tryPlain(trial, server);
@@ -82,7 +82,7 @@ export async function tryArchive(trial: Trial): Promise<Tried> {
 }
 
 /** Nomad and Consul answer once they have applied the archive. Without ACLs, they then show all that they have. */
-async function tryPlain(trial: Trial, server: ThrowAway): Promise<Tried> {
+async function tryPlain(trial: Trial, server: ThrowAway): Promise<RestoreTestResult> {
   const { product, folder, archive, unseal, keyring, reading, signal } = trial;
   const [http, rpc, serf] = server.ports;
   const common = { data_dir: join(folder, 'data'), bind_addr: HERE, disable_update_check: true };
@@ -199,7 +199,7 @@ async function tryVault(trial: Trial, server: ThrowAway): Promise<void> {
     return server.until('to unseal itself', START_MS, async () => (await isSealed()) === false);
   }
   await start();
-  let answer: Json = {};
+  let answer: ReplyJson = {};
   for (const key of unseal.keys) {
     answer = await server.ask('PUT', 'sys/unseal', { key });
     if (answer['sealed'] !== true) break;
@@ -211,7 +211,7 @@ async function tryVault(trial: Trial, server: ThrowAway): Promise<void> {
 }
 
 /** A sealed Vault shows nothing. Its file has the same keys and values as an archive. */
-async function readStorage(path: string, onEntry: (entry: Entry) => void): Promise<void> {
+async function readStorage(path: string, onEntry: (entry: ProductEntry) => void): Promise<void> {
   await using file = await open(path);
   const bolt = await Bolt.open((position, length) => readAt(file, position, length));
   for await (const { key, value } of (await bolt.bucket('data'))?.all() ?? [])
@@ -274,13 +274,13 @@ class ThrowAway {
     await this.#ended;
   }
 
-  async as<T>(identities: readonly Identity[], use: (servers: Servers) => Promise<T>): Promise<T> {
+  async as<T>(identities: readonly ProductIdentity[], use: (servers: Servers) => Promise<T>): Promise<T> {
     const servers = new Servers({ product: this.#trial.product, urls: [this.url], identities, places: inSpec });
     return use(servers).finally(() => servers.close());
   }
 
   /** The answer as JSON. `refusal`: the server's message instead of one. */
-  async ask(method: 'GET' | 'PUT', path: string, json?: object): Promise<Json> {
+  async ask(method: 'GET' | 'PUT', path: string, json?: object): Promise<ReplyJson> {
     const outgoing = { method, json, silentMs: APPLY_MS, signal: this.#trial.signal };
     const reply = await new Connections().ask(new URL(`/v1/${path}`, this.url), outgoing);
     return reply.status === 200 ? objectIn(reply.json) : { refusal: reply.words };

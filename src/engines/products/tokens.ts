@@ -2,21 +2,21 @@
 import { readFile } from 'node:fs/promises';
 import { EngineError, NotAllowedError } from '../../base/engine-error.ts';
 import { objectIn, textIn, unexpected } from './connections.ts';
-import { audience, type Call, type Dialect, type Identity, type Places } from './product.ts';
+import { audience, type CallServer, type Dialect, type Places, type ProductIdentity } from './product.ts';
 
 /** Requests to one server, with this token or with none. */
-export type Calls = (token: string | undefined) => Call;
+export type Calls = (token: string | undefined) => CallServer;
 
 export const notAllowed = (words: string): NotAllowedError =>
   new NotAllowedError(new EngineError('ENGINE_FORBIDDEN', words), words);
 
 export class Tokens {
   readonly #dialect: Dialect;
-  readonly #identities: readonly Identity[];
+  readonly #identities: readonly ProductIdentity[];
   readonly #places: Places;
-  #held: { readonly token: string; readonly identity: Identity } | undefined;
+  #held: { readonly token: string; readonly identity: ProductIdentity } | undefined;
 
-  constructor(dialect: Dialect, identities: readonly Identity[], places: Places) {
+  constructor(dialect: Dialect, identities: readonly ProductIdentity[], places: Places) {
     this.#dialect = dialect;
     this.#identities = identities;
     this.#places = places;
@@ -72,7 +72,7 @@ export class Tokens {
   }
 }
 
-async function logIn(call: Call, identity: Exclude<Identity, { token: string }>): Promise<string> {
+async function logIn(call: CallServer, identity: Exclude<ProductIdentity, { token: string }>): Promise<string> {
   const path = identity.path.replace(/^auth\/|\/$/g, '');
   const jwt = 'role' in identity ? (await readFile(identity.tokenFile, 'utf8')).trim() : '';
   const body =

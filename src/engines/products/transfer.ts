@@ -6,8 +6,8 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { EngineError, NotAllowedError } from '../../base/engine-error.ts';
-import { findCode, NOT_KEPT, type Outgoing, replyOf, unavailable, unexpected } from './connections.ts';
-import { isRefusal } from './nomad-and-consul.ts';
+import { findCode, NOT_KEPT, type ProductRequest, replyOf, unavailable, unexpected } from './connections.ts';
+import { isTokenRefusal } from './nomad-and-consul.ts';
 import type { Right, ServerState } from './product.ts';
 import {
   type Answered,
@@ -43,7 +43,7 @@ export interface Way {
   checkRefusal(visit: Visit, mayRepeat: boolean): Promise<void>;
 }
 
-export interface Wanted extends Pick<Outgoing, 'method' | 'archive' | 'signal'> {
+export interface TransferRequest extends Pick<ProductRequest, 'method' | 'archive' | 'signal'> {
   readonly right: Right;
   readonly path: string;
 }
@@ -59,13 +59,13 @@ const QUESTIONS = 20;
 
 export class Transfer {
   readonly #way: Way;
-  readonly #wanted: Wanted;
+  readonly #wanted: TransferRequest;
   /** The addresses that standbys have named, and why they cannot be used. */
   readonly #unreached = new Map<string, string>();
   readonly #open = new Set<Visit>();
   #isSent = false;
 
-  constructor(way: Way, wanted: Wanted) {
+  constructor(way: Way, wanted: TransferRequest) {
     this.#way = way;
     this.#wanted = wanted;
   }
@@ -173,7 +173,7 @@ export class Transfer {
         return undefined;
       }
       if (reply.status === 503) throw notLeading(unexpected(reply).message);
-      if (!isRefusal(reply)) throw explainReply(this.#way.describe(), reply);
+      if (!isTokenRefusal(reply)) throw explainReply(this.#way.describe(), reply);
       await this.#way.checkRefusal(visit, !isAgain && !this.#isSent);
     }
   }

@@ -1,6 +1,6 @@
 /** Vault, and OpenBao, which has the same API and other standbys. */
-import { countIn, type Json, objectIn, textIn, unexpected } from './connections.ts';
-import type { Call, Dialect, PilotedServer, Right, ServerState } from './product.ts';
+import { countIn, objectIn, type ReplyJson, textIn, unexpected } from './connections.ts';
+import type { CallServer, Dialect, PilotedServer, Right, ServerState } from './product.ts';
 
 const SNAPSHOT = 'sys/storage/raft/snapshot';
 const rights: Readonly<Record<Right, readonly [path: string, capability: string]>> = {
@@ -78,7 +78,7 @@ const secondary =
   'is a secondary for disaster recovery, which accepts no tokens. Take snapshots of its primary instead';
 
 /** Vault says since 1.16 whether it is Enterprise. OpenBao began with 2.0, and never says so. */
-function recognise(version: string | undefined, health: Json): Omit<ServerState, 'role'> {
+function recognise(version: string | undefined, health: ReplyJson): Omit<ServerState, 'role'> {
   const isFrom = (first: string) =>
     /^\d/.test(version ?? '') && version!.localeCompare(first, 'en', { numeric: true }) >= 0;
   const isOpenBao = isFrom('2') && 'sealed' in health && !('enterprise' in health);
@@ -86,19 +86,19 @@ function recognise(version: string | undefined, health: Json): Omit<ServerState,
   return { version, isOpenBao, standbysAnswer: isFrom('2.5') && !('enterprise' in health) };
 }
 
-async function askLeader(call: Call): Promise<Json> {
+async function askLeader(call: CallServer): Promise<ReplyJson> {
   const reply = await call('GET', 'sys/leader');
   if (reply.status !== 200) throw unexpected(reply);
   return objectIn(reply.json);
 }
 
 /** A standby redirects before it looks for a token. Any other server refuses this request. */
-async function findRedirect(call: Call): Promise<string | undefined> {
+async function findRedirect(call: CallServer): Promise<string | undefined> {
   const { status, location = '' } = await call('GET', SNAPSHOT);
   return status === 307 ? URL.parse(location)?.origin : undefined;
 }
 
-function serverIn(id: string, server: Json): PilotedServer {
+function serverIn(id: string, server: ReplyJson): PilotedServer {
   const name = textIn(server['name'], 253) ?? id;
   // Without node_id in its configuration, a server is called by a UUID. Its address has the name of its pod.
   const host = /^[0-9a-f-]{36}$/.test(name)

@@ -3,23 +3,30 @@ import type { IncomingMessage } from 'node:http';
 import type { Product } from '../../api/external.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { EndpointTls } from '../engine.ts';
-import { type Connections, type Outgoing, objectIn, type Reply, type Transport, unexpected } from './connections.ts';
+import {
+  type Connections,
+  objectIn,
+  type ProductRequest,
+  type ProductTransport,
+  type Reply,
+  unexpected,
+} from './connections.ts';
 import { consul, nomad } from './nomad-and-consul.ts';
-import type { Dialect, Identity, Places } from './product.ts';
+import type { Dialect, Places, ProductIdentity } from './product.ts';
 import type { Calls } from './tokens.ts';
 import { type Answered, at } from './troubles.ts';
 import { vault } from './vault.ts';
 
 export const dialects: Readonly<Record<Product, Dialect>> = { Vault: vault, Nomad: nomad, Consul: consul };
 
-export interface ServersNamed extends Transport {
+export interface ServersNamed extends ProductTransport {
   readonly product: Product;
   /** What is known before a server has answered. */
   readonly isOpenBao?: boolean;
   /** Each may have a path, which comes before `/v1`. */
   readonly urls: readonly string[];
   readonly tls?: EndpointTls | undefined;
-  readonly identities: readonly Identity[];
+  readonly identities: readonly ProductIdentity[];
   readonly places: Places;
   /** For every request. */
   readonly headers?: Readonly<Record<string, string>>;
@@ -58,7 +65,7 @@ export class Visit {
       silentMs: ANSWER_MS,
     });
 
-  transfer(path: string, token: string | undefined, outgoing: Outgoing): Promise<IncomingMessage> {
+  transfer(path: string, token: string | undefined, outgoing: ProductRequest): Promise<IncomingMessage> {
     const headers = { ...this.#named.transferHeaders, ...this.#headers(token) };
     return this.connections.open(this.locate(path), { ...outgoing, headers, signal: this.#signal });
   }

@@ -17,7 +17,7 @@ import {
   withoutPadding,
 } from './frames.ts';
 import { areValidTrailers, RequestDecoder, type RequestHeaders } from './request-headers.ts';
-import { type Connection, Http2Stream, type StreamHandler, streamReceiveWindow } from './stream.ts';
+import { Http2Stream, type StreamConnection, type StreamHandler, streamReceiveWindow } from './stream.ts';
 
 export interface ConnectionLimits {
   readonly maxConcurrentStreams: number;
@@ -58,7 +58,7 @@ export interface ConnectionOptions {
   readonly onPing: (connection: Http2Connection) => boolean;
 }
 
-export class Http2Connection implements Connection {
+export class Http2Connection implements StreamConnection {
   readonly socket: Socket;
   readonly writer: FrameWriter;
   /** Cancelled requests that are still running on the member. */

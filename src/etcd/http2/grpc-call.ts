@@ -49,7 +49,7 @@ const tooManyHeldBytes = (): EtcdError =>
 const deadlineExceeded = (): EtcdError =>
   new EtcdError('ETCD_DEADLINE_EXCEEDED', status.DEADLINE_EXCEEDED, 'context deadline exceeded');
 
-export abstract class Call<R extends Route> implements StreamHandler, Caller {
+export abstract class GrpcCall<R extends Route> implements StreamHandler, Caller {
   protected readonly served: ServedMethod<R>;
   protected readonly stream: Http2Stream;
   protected readonly connection: Http2Connection;

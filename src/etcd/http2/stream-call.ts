@@ -2,12 +2,12 @@
 import type { CallListener, StreamingCall, StreamRoute } from '../routes.ts';
 import { status } from '../status.ts';
 import type { Http2Connection } from './connection.ts';
-import { Call, grpcType, malformed, type ServedMethod } from './grpc-call.ts';
+import { GrpcCall, grpcType, malformed, type ServedMethod } from './grpc-call.ts';
 import { prefixed } from './grpc-messages.ts';
 import type { RequestHeaders } from './request-headers.ts';
 import type { Http2Stream } from './stream.ts';
 
-export class StreamCall extends Call<StreamRoute<unknown, unknown>> {
+export class StreamCall extends GrpcCall<StreamRoute<unknown, unknown>> {
   #listener: CallListener<unknown> | undefined;
   #isPaused = false;
   /** What the client sent while the call was paused. */

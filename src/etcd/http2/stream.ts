@@ -33,7 +33,7 @@ interface QueuedData {
 }
 
 /** The connection as its streams use it. */
-export interface Connection {
+export interface StreamConnection {
   readonly writer: FrameWriter;
   onStreamClosed(stream: Http2Stream): void;
 }
@@ -50,7 +50,7 @@ export class Http2Stream implements SendingStream {
   /** Bytes of the request's body that were received. */
   bodyBytes = 0;
   readonly contentLength: number | undefined;
-  readonly #connection: Connection;
+  readonly #connection: StreamConnection;
   #consumedBytes = 0;
   #headersSent = false;
   #isClosed = false;
@@ -62,7 +62,7 @@ export class Http2Stream implements SendingStream {
   /** Set when the response is complete. Returns the trailers, if there are any. */
   #trailers: (() => Buffer | undefined) | undefined;
 
-  constructor(id: number, connection: Connection, contentLength: number | undefined) {
+  constructor(id: number, connection: StreamConnection, contentLength: number | undefined) {
     this.id = id;
     this.#connection = connection;
     this.contentLength = contentLength;

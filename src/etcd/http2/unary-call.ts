@@ -1,9 +1,9 @@
 /** A gRPC call with one request and one response. */
 import type { Responder, UnaryRoute } from '../routes.ts';
 import { status } from '../status.ts';
-import { Call, grpcType, malformed, trailersOf } from './grpc-call.ts';
+import { GrpcCall, grpcType, malformed, trailersOf } from './grpc-call.ts';
 
-export class UnaryCall extends Call<UnaryRoute<unknown, unknown>> implements Responder {
+export class UnaryCall extends GrpcCall<UnaryRoute<unknown, unknown>> implements Responder {
   #message: Buffer | undefined;
   #isRunning = false;
   /** Called when a response that had to wait was sent, or when the client has gone. */

@@ -1,7 +1,7 @@
 import type { status } from '../status.ts';
 
 /** A unary call of `StatusClient`. */
-export interface Call {
+export interface StatusCall {
   readonly path: string;
   readonly message: Buffer;
   /** The token of a user who has signed in. */

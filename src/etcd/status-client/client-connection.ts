@@ -22,7 +22,7 @@ import { prefixBytes, writePrefix } from '../http2/grpc-messages.ts';
 import { HpackDecoder } from '../http2/hpack-decoder.ts';
 import { HpackEncoder } from '../http2/hpack-encoder.ts';
 import { status } from '../status.ts';
-import { type Call, CallError } from './call.ts';
+import { CallError, type StatusCall } from './call.ts';
 import { maxMessageBytes, UnaryResponse } from './response.ts';
 
 const maxHeaderListSize = 64 * 1024;
@@ -70,9 +70,9 @@ export class ClientConnection {
   readonly #reader = new FrameReader((type, flags, stream, payload) => this.#onFrame(type, flags, stream, payload));
   readonly #decoder = new HpackDecoder(maxHeaderListSize);
   /** By stream id. */
-  readonly #calls = new Map<number, { readonly call: Call; readonly response: UnaryResponse }>();
+  readonly #calls = new Map<number, { readonly call: StatusCall; readonly response: UnaryResponse }>();
   /** Calls that wait for the TLS handshake and the server's SETTINGS. Undefined after that. */
-  #pending: Call[] | undefined = [];
+  #pending: StatusCall[] | undefined = [];
   /** The fragments of an incomplete header block. */
   #headerBlock: Buffer[] = [];
   /** Whether that header block ends its stream. */
@@ -103,12 +103,12 @@ export class ClientConnection {
     return !this.#isClosing && !this.#socket.destroyed && !isFull;
   }
 
-  call(call: Call): void {
+  call(call: StatusCall): void {
     if (this.#pending) this.#pending.push(call);
     else this.#send(call);
   }
 
-  cancel(call: Call): void {
+  cancel(call: StatusCall): void {
     this.#pending = this.#pending?.filter((one) => one !== call);
     for (const [id, one] of this.#calls) {
       if (one.call !== call) continue;
@@ -139,7 +139,7 @@ export class ClientConnection {
     for (const call of pending) this.#send(call);
   }
 
-  #send(call: Call): void {
+  #send(call: StatusCall): void {
     const id = this.#nextStreamId;
     this.#nextStreamId += 2;
     this.#calls.set(id, { call, response: new UnaryResponse() });

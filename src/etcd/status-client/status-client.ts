@@ -8,7 +8,7 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import { expectName } from '../../base/client-tls.ts';
 import type { EtcdAddress } from '../endpoint.ts';
 import { status } from '../status.ts';
-import { type Call, CallError } from './call.ts';
+import { CallError, type StatusCall } from './call.ts';
 import { ClientConnection } from './client-connection.ts';
 
 export interface StatusClientOptions {
@@ -74,7 +74,7 @@ export class StatusClient {
       };
       const timer = setTimeout(onDeadline, deadlineMs);
       signal?.addEventListener('abort', onAbort);
-      const call: Call = {
+      const call: StatusCall = {
         path: method.path,
         message: method.requestSerialize(request),
         token,

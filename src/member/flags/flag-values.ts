@@ -14,12 +14,12 @@ export const listOf = (text: string): string[] =>
     .map((part) => part.trim())
     .filter((part) => part !== '');
 
-export function whole(flag: string, text: string, least: number, most = Number.MAX_SAFE_INTEGER): number {
+export function whole(flag: string, text: string, min: number, max = Number.MAX_SAFE_INTEGER): number {
   const value = /^\d+$/.test(text) ? Number(text) : Number.NaN;
-  if (!(value >= least && value <= most)) {
+  if (!(value >= min && value <= max)) {
     throw wrong(
       flag,
-      `${JSON.stringify(text)} is not a whole number from ${least}${most < Number.MAX_SAFE_INTEGER ? ` to ${most}` : ' up'}`,
+      `${JSON.stringify(text)} is not a whole number from ${min}${max < Number.MAX_SAFE_INTEGER ? ` to ${max}` : ' up'}`,
     );
   }
   return value;

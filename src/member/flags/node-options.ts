@@ -276,15 +276,15 @@ function quota(flag: string, text: string): number {
 }
 
 /** etcd advises against more. Members send a request to each other in one piece, and heartbeats wait behind it. */
-const mostRequestBytes = 10 * 1024 ** 2;
+const MAX_REQUEST_BYTES = 10 * 1024 ** 2;
 
 function requestBytes(text: string): number {
   const flag = 'max-request-bytes';
   const value = whole(flag, text, 1);
-  if (value <= mostRequestBytes) return value;
+  if (value <= MAX_REQUEST_BYTES) return value;
   throw wrong(
     flag,
-    `${text} is more than ${mostRequestBytes}: heartbeats would wait for such a request, and leaders change`,
+    `${text} is more than ${MAX_REQUEST_BYTES}: heartbeats would wait for such a request, and leaders change`,
   );
 }
 

@@ -117,7 +117,7 @@ export interface HistoryView {
 }
 
 /** A part of the history, in the order of revisions. */
-export interface Page {
+export interface HistoryPage {
   readonly changes: readonly Change[];
   /** The history has no later change. */
   readonly isLast: boolean;
@@ -175,10 +175,10 @@ export class History {
   }
 
   /**
-   * The changes from `revision` on, in whole revisions and at least one of them. Ends once there are `most` changes, or `mostBytes` of
+   * The changes from `revision` on, in whole revisions and at least one of them. Ends once there are `max` changes, or `maxBytes` of
    * values. Finds the first by search, because a sweep moves changes.
    */
-  since(revision: number, most: number, mostBytes: number): Page {
+  since(revision: number, max: number, maxBytes: number): HistoryPage {
     const changes: Change[] = [];
     let bytes = 0;
     let s = firstFrom(this.#segments, (segment) => (segment.changes.at(-1)?.modRevision ?? revision) >= revision);
@@ -187,7 +187,7 @@ export class History {
       const segment = this.#segments[s]!.changes;
       for (; i < segment.length; i++) {
         const change = segment[i]!;
-        const isFull = changes.length >= most || bytes >= mostBytes;
+        const isFull = changes.length >= max || bytes >= maxBytes;
         if (isFull && change.modRevision !== changes.at(-1)?.modRevision) return { changes, isLast: false };
         changes.push(change);
         bytes += change.size;

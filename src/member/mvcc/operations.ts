@@ -111,7 +111,7 @@ function matches(compare: Compare, record: KeyRecord | undefined): boolean {
 }
 
 /** Whether a condition holds for all records of its range. */
-export function holds(compare: Compare, read: (range: KeyRange) => readonly KeyRecord[]): boolean {
+export function isConditionMet(compare: Compare, read: (range: KeyRange) => readonly KeyRecord[]): boolean {
   const records = read(compare.range);
   return records.length === 0 ? matches(compare, undefined) : records.every((record) => matches(compare, record));
 }

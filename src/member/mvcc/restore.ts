@@ -27,8 +27,8 @@ function corrupt(offset: number, what: string): MvccError {
   );
 }
 
-function isCount(value: unknown, least: number): value is number {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value >= least;
+function isCount(value: unknown, min: number): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= min;
 }
 
 function keyOf(bytes: Uint8Array): string {

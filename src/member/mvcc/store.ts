@@ -9,7 +9,7 @@ import { type HashSteps, hashSteps } from './hash.ts';
 import { Change, History, type KeyEntry, type PastChanges, stateAt } from './history.ts';
 import { KeyIndex } from './key-index.ts';
 import { type Lease, Leases } from './leases.ts';
-import { filterAndSort, holds, readsWholeRange, withoutValue } from './operations.ts';
+import { filterAndSort, isConditionMet, readsWholeRange, withoutValue } from './operations.ts';
 import { type ValueFile, type ValuePlace, ValueSlabs } from './slabs.ts';
 import { type SnapshotOptions, takeSnapshot } from './snapshot.ts';
 import {
@@ -18,10 +18,10 @@ import {
   type Key,
   type KeyRange,
   type KeyRecord,
+  type KvOperation,
   type LeaseId,
   MvccError,
   noLease,
-  type Operation,
   type PutOperation,
   type PutResult,
   type RangeOperation,
@@ -41,7 +41,7 @@ const [nodeKeys, nodeFill] = [32, 0.8];
 /** A transaction whose conditions have been decided, those of nested ones too. */
 interface Decided {
   readonly succeeded: boolean;
-  readonly operations: readonly Operation[];
+  readonly operations: readonly KvOperation[];
   /** One for each nested transaction among `operations`, in order. */
   readonly nested: readonly Decided[];
 }
@@ -131,16 +131,16 @@ export class MvccStore {
   }
 
   /**
-   * The keys that exist at `revision`, from `from` on. Unlike `range`, it does not count the rest: it looks at `most` keys, and `next` is
+   * The keys that exist at `revision`, from `from` on. Unlike `range`, it does not count the rest: it looks at `max` keys, and `next` is
    * where to go on. Fails as `range` does.
    */
-  page(from: Key, revision: number, most: number): { readonly records: KeyRecord[]; readonly next: Key | undefined } {
+  page(from: Key, revision: number, max: number): { readonly records: KeyRecord[]; readonly next: Key | undefined } {
     if (revision > this.#revision) throw future(revision, this.#revision);
     if (revision < this.#compactRevision) throw compacted(revision, this.#compactRevision);
     const records: KeyRecord[] = [];
     let looked = 0;
     for (const [key, entry] of this.#sorted.entries(from)) {
-      if (looked++ === most) return { records, next: key };
+      if (looked++ === max) return { records, next: key };
       const record = stateAt(entry, revision);
       if (record !== undefined) records.push(record);
     }
@@ -361,12 +361,12 @@ export class MvccStore {
     });
   }
 
-  #read(range: KeyRange, at: number, most: number): { records: KeyRecord[]; count: number } {
+  #read(range: KeyRange, at: number, max: number): { records: KeyRecord[]; count: number } {
     const records: KeyRecord[] = [];
     let count = 0;
     this.#visit(range, at, (record) => {
       count++;
-      if (records.length < most) records.push(record);
+      if (records.length < max) records.push(record);
     });
     return { records, count };
   }
@@ -446,7 +446,7 @@ export class MvccStore {
 
   #decide(operation: TxnOperation): Decided {
     const succeeded = operation.compare.every((compare) =>
-      holds(compare, (range) => this.#read(range, this.#revision, Number.POSITIVE_INFINITY).records),
+      isConditionMet(compare, (range) => this.#read(range, this.#revision, Number.POSITIVE_INFINITY).records),
     );
     const operations = succeeded ? operation.success : operation.failure;
     return {

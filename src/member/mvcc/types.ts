@@ -86,11 +86,11 @@ export interface Compare {
 export interface TxnOperation {
   readonly kind: 'txn';
   readonly compare: readonly Compare[];
-  readonly success: readonly Operation[];
-  readonly failure: readonly Operation[];
+  readonly success: readonly KvOperation[];
+  readonly failure: readonly KvOperation[];
 }
 
-export type Operation = RangeOperation | PutOperation | DeleteOperation | TxnOperation;
+export type KvOperation = RangeOperation | PutOperation | DeleteOperation | TxnOperation;
 
 export interface RangeResult {
   readonly kind: 'range';

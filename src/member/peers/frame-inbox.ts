@@ -2,7 +2,7 @@
 import type { Channel } from './peer-channel.ts';
 
 /** How many frames may wait before the connection is held back. */
-const mostWaiting = 4;
+const MAX_WAITING = 4;
 
 /** The connection ended before everything had come. What came before that is whole. */
 export class ChannelEndedError extends Error {
@@ -23,7 +23,7 @@ export class FrameInbox {
       onPayload: (payload) => {
         if (this.#draining) return;
         this.#frames.push(payload);
-        if (this.#frames.length > mostWaiting) channel.pause();
+        if (this.#frames.length > MAX_WAITING) channel.pause();
         this.#wake?.();
       },
       onClose: (error) => {

@@ -6,7 +6,7 @@
 import { version } from '../../base/version.ts';
 import { isId } from '../raft/membership.ts';
 import { asMemberId, type MemberId } from '../raft/types.ts';
-import type { Certificates } from './member-certificates.ts';
+import type { ReloadingCertificates } from './member-certificates.ts';
 import { genesisFrom, type MemberIdentity, peerUrlsFrom } from './member-ids.ts';
 import { levelFrom } from './member-level.ts';
 import { Channel, controlOf } from './peer-channel.ts';
@@ -56,7 +56,7 @@ export interface Welcome {
 }
 
 export type No = { readonly ok: false; readonly reason: string; readonly why?: Refusal };
-export type Answer = ({ readonly ok: true } & Welcome) | No;
+export type HelloAnswer = ({ readonly ok: true } & Welcome) | No;
 export type JoinAnswer = ({ readonly ok: true } & MemberIdentity) | No;
 
 /** The other member answered, and refused this one. */
@@ -101,7 +101,7 @@ export async function dial(
   url: string,
   meeting: Meeting,
   timeoutMs: number,
-  certificates?: Certificates,
+  certificates?: ReloadingCertificates,
   seen?: Seen,
   givenUp?: AbortSignal,
 ): Promise<{ channel: Channel; welcome: Welcome }> {
@@ -114,7 +114,7 @@ export async function askToJoin(
   url: string,
   request: JoinRequest,
   timeoutMs: number,
-  certificates?: Certificates,
+  certificates?: ReloadingCertificates,
 ): Promise<MemberIdentity> {
   const { channel, answer } = await greet(url, request, timeoutMs, certificates);
   channel.close();
@@ -128,7 +128,7 @@ function greet(
   url: string,
   greeting: Meeting | JoinRequest,
   timeoutMs: number,
-  certificates: Certificates | undefined,
+  certificates: ReloadingCertificates | undefined,
   seen?: Seen,
   givenUp?: AbortSignal,
 ): Promise<{ channel: Channel; answer: Record<string, unknown> }> {

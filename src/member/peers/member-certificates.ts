@@ -40,7 +40,7 @@ export interface Expiry {
   readonly at: number;
 }
 
-export class Certificates {
+export class ReloadingCertificates {
   readonly #files: TlsFiles;
   readonly #log: Log;
   #loaded: Loaded;
@@ -51,9 +51,9 @@ export class Certificates {
   #warned: Loaded | undefined;
 
   /** Rejects with NODE_CERTIFICATE_UNUSABLE, which names the flag and the file. */
-  static async open(files: TlsFiles, log: Log): Promise<Certificates> {
+  static async open(files: TlsFiles, log: Log): Promise<ReloadingCertificates> {
     const seen = await signatureOf(files);
-    const certificates = new Certificates(files, log, await load(files), seen);
+    const certificates = new ReloadingCertificates(files, log, await load(files), seen);
     certificates.#tell('certificates read');
     certificates.#lookLater();
     return certificates;
@@ -165,18 +165,18 @@ export class Certificates {
 }
 
 export interface MemberCertificates {
-  readonly client: Certificates | undefined;
-  readonly peer: Certificates | undefined;
+  readonly client: ReloadingCertificates | undefined;
+  readonly peer: ReloadingCertificates | undefined;
 }
 
-/** Rejects as `Certificates.open` does. */
+/** Rejects as `ReloadingCertificates.open` does. */
 export async function openCertificates(
   { clientTls, peerTls }: Pick<NodeOptions, 'clientTls' | 'peerTls'>,
   log: Log,
 ): Promise<MemberCertificates> {
-  const open = async (files: TlsFiles | undefined): Promise<Certificates | undefined> => {
+  const open = async (files: TlsFiles | undefined): Promise<ReloadingCertificates | undefined> => {
     if (files?.selfSigned) await makeOwn(files, files.selfSigned, log);
-    return files && Certificates.open(files, log);
+    return files && ReloadingCertificates.open(files, log);
   };
   const [client, peer] = [await open(clientTls), await open(peerTls)];
   return { client, peer };

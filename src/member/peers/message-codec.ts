@@ -258,10 +258,10 @@ class Reader {
     return this.#payload.subarray(at, at + length);
   }
 
-  /** Reads a number of elements, each at least `leastBytes` long. */
-  count(leastBytes: number): number {
+  /** Reads a number of elements, each at least `minBytes` long. */
+  count(minBytes: number): number {
     const count = this.u32();
-    if (count * leastBytes > this.#payload.length - this.#at) throw new RangeError('more elements than bytes');
+    if (count * minBytes > this.#payload.length - this.#at) throw new RangeError('more elements than bytes');
     return count;
   }
 

@@ -4,7 +4,7 @@
  */
 import type { Log } from '../../base/log.ts';
 import { dial, type Meeting, RefusedError, type Welcome } from './hello.ts';
-import type { Certificates } from './member-certificates.ts';
+import type { ReloadingCertificates } from './member-certificates.ts';
 import type { Channel } from './peer-channel.ts';
 import { InsecureError, type Seen } from './tls-connections.ts';
 
@@ -20,7 +20,7 @@ export interface LinkOptions {
   readonly urls: readonly string[];
   /** Where the peer itself last said that it is. Tried, too: this member's log may not have the peer's move yet. */
   readonly announced?: () => readonly string[] | undefined;
-  readonly certificates: Certificates | undefined;
+  readonly certificates: ReloadingCertificates | undefined;
   readonly log: Log;
   /** The address from which the peer last connected. */
   readonly seen: Seen;

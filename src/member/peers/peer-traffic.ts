@@ -1,7 +1,7 @@
 /** Watches the messages between this member and each other one: how long a heartbeat's answer takes, and what was not sent. */
 import type { MemberId } from '../raft/types.ts';
 import type { WireMessage } from './message-codec.ts';
-import type { Outgoing } from './peer-transport.ts';
+import type { PeerSender } from './peer-transport.ts';
 
 export interface PeerCounts {
   /** Messages that were not sent: there was no connection, or it was stuck. */
@@ -18,7 +18,7 @@ export class PeerTraffic {
   onRoundTrip: ((peer: MemberId, seconds: number) => void) | undefined;
 
   /** Sends as `outgoing` does, and counts. */
-  through(outgoing: Outgoing): Outgoing {
+  through(outgoing: PeerSender): PeerSender {
     return {
       send: (message) => {
         const isSent = outgoing.send(message);

@@ -6,9 +6,9 @@ import { NodeError } from '../flags/node-error.ts';
 import { hostAndPort, isSecure } from '../flags/urls.ts';
 import type { MemberId } from '../raft/types.ts';
 import {
-  type Answer,
   dial,
   type Hello,
+  type HelloAnswer,
   type JoinAnswer,
   type JoinRequest,
   type Meeting,
@@ -17,7 +17,7 @@ import {
   protocolVersion,
   type Welcome,
 } from './hello.ts';
-import type { Certificates } from './member-certificates.ts';
+import type { ReloadingCertificates } from './member-certificates.ts';
 import { knownLevel } from './member-level.ts';
 import { decodeMessage, encodeMessage, type WireMessage } from './message-codec.ts';
 import { OnceLog } from './once-log.ts';
@@ -53,7 +53,7 @@ export interface TransportSelf {
   /** Where the other members reach it. */
   readonly peerUrls: readonly string[];
   /** Needed to listen at https URLs. */
-  readonly certificates?: Certificates | undefined;
+  readonly certificates?: ReloadingCertificates | undefined;
 }
 
 export type Peers = ReadonlyMap<MemberId, readonly string[]>;
@@ -71,7 +71,7 @@ const maxStrangers = 16;
 const count = (bytes: Map<MemberId, number>, member: MemberId, more: number): void =>
   void bytes.set(member, (bytes.get(member) ?? 0) + more);
 
-export class Transport {
+export class PeerTransport {
   readonly counters: TransportCounters = { badFrames: 0, droppedMessages: 0, refusedConnections: 0 };
   /** Bytes of messages to and from each member. */
   readonly sentBytes = new Map<MemberId, number>();
@@ -285,7 +285,7 @@ export class Transport {
     };
     const onPayload = (payload: Buffer): void => this.#hear(payload, from);
     channel.handOver({ onClose, onPayload: hello.purpose === 'messages' ? onPayload : () => {} });
-    channel.sendControl({ ok: true, knowsYou: this.#handlers.knows(from), level: knownLevel } satisfies Answer);
+    channel.sendControl({ ok: true, knowsYou: this.#handlers.knows(from), level: knownLevel } satisfies HelloAnswer);
     switch (hello.purpose) {
       case 'messages':
         // A member sends on one connection only, so its earlier one is of no use any more.
@@ -362,4 +362,4 @@ export class Transport {
 }
 
 /** The part of a transport that the driver needs. */
-export type Outgoing = Pick<Transport, 'send' | 'flush' | 'openSnapshotChannel'>;
+export type PeerSender = Pick<PeerTransport, 'send' | 'flush' | 'openSnapshotChannel'>;

@@ -60,7 +60,7 @@ export function parseSnapshotAnswer(control: Record<string, unknown> | undefined
   throw new FrameError('the answer to a snapshot makes no sense');
 }
 
-export function metaOf(stored: {
+export function toSnapshotMeta(stored: {
   index: number;
   term: number;
   configuration: unknown;

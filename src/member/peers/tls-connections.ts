@@ -6,7 +6,7 @@ import { lookup as resolve } from 'node:dns';
 import { connect, isIP, type LookupFunction, type Server, type Socket } from 'node:net';
 import { connect as connectSecurely, createServer, type TLSSocket } from 'node:tls';
 import { hostAndPort, isSecure } from '../flags/urls.ts';
-import type { Certificates } from './member-certificates.ts';
+import type { ReloadingCertificates } from './member-certificates.ts';
 
 const handshakeWithinMs = 5000;
 
@@ -28,7 +28,11 @@ export interface Dialled {
  * With https, the other side's certificate must be for the host of the URL, and this member shows its own when it is asked. `seen`: the
  * address from which the other side last connected, in case its name cannot be resolved.
  */
-export function dialUrl(url: string, certificates: Certificates | undefined, seen: Seen = () => undefined): Dialled {
+export function dialUrl(
+  url: string,
+  certificates: ReloadingCertificates | undefined,
+  seen: Seen = () => undefined,
+): Dialled {
   const { host, port } = hostAndPort(url);
   const lookup = lookupOr(seen);
   if (!isSecure(url)) {
@@ -91,7 +95,7 @@ function explainSecure(error: Error, isSecured: boolean): Error {
 }
 
 export interface SecureServerOptions {
-  readonly certificates: Certificates;
+  readonly certificates: ReloadingCertificates;
   readonly onConnection: (socket: TLSSocket) => void;
   /** A connection was refused before it was secured. */
   readonly onRefused: (address: string, reason: string) => void;

@@ -17,9 +17,9 @@ export function snapshotDueByApplied(appliedIndex: Index, snapshotIndex: Index, 
 /** Bytes that an entry counts besides its data: even a small one takes time when the next start reads it. */
 const bytesPerEntry = 256;
 /** Less growth than this makes no snapshot due, so that a small state is not written all the time. */
-export const leastGrowth = 16 << 20;
+export const MIN_GROWTH = 16 << 20;
 /** This much growth always makes a snapshot due. It limits how long a start takes, and the size of the log on the disk. */
-const mostGrowth = 128 << 20;
+const MAX_GROWTH = 128 << 20;
 
 export const growthBy = (entry: Entry): number => (entry.size ?? entry.data.length) + bytesPerEntry;
 
@@ -28,7 +28,7 @@ export const growthBy = (entry: Entry): number => (entry.size ?? entry.data.leng
  * state is.
  */
 export function snapshotDueByGrowth(grownBytes: number, snapshotBytes: number): boolean {
-  return grownBytes >= Math.min(Math.max(snapshotBytes, leastGrowth), mostGrowth);
+  return grownBytes >= Math.min(Math.max(snapshotBytes, MIN_GROWTH), MAX_GROWTH);
 }
 
 /** Milliseconds until the next automatic check, drawn from [interval, 2 * interval). Null if the interval is 0: never (HR-11). */

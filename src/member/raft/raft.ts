@@ -30,7 +30,7 @@ import {
   type SnapshotMeta,
   type Term,
 } from './types.ts';
-import { nonsense } from './validation.ts';
+import { findMessageFault } from './validation.ts';
 
 export class Raft {
   readonly #core: Core;
@@ -224,7 +224,7 @@ export class Raft {
 
   #receive(message: Exclude<Message, SnapshotMessage>): void {
     const core = this.#core;
-    const reason = nonsense(core.id, core.term, message);
+    const reason = findMessageFault(core.id, core.term, message);
     if (reason !== null) {
       core.emit({ type: 'ignored', from: message.from, reason });
       return;
@@ -386,7 +386,7 @@ export class Raft {
 
   #snapshotOffered(message: SnapshotMessage): void {
     const core = this.#core;
-    const reason = nonsense(core.id, core.term, message);
+    const reason = findMessageFault(core.id, core.term, message);
     if (reason !== null) {
       core.emit({ type: 'ignored', from: message.from, reason });
       core.emit({ type: 'refuseSnapshot', message, reason });

@@ -9,14 +9,14 @@
  */
 import { type EtcdError, etcdError } from '../../etcd/errors.ts';
 import type { DropReason, Index, Term } from '../raft/types.ts';
-import type { Change } from '../state/proposer.ts';
+import type { ProposedChange } from '../state/proposer.ts';
 
 /** Proposals, and their bytes, that may be under way. New ones beyond that are refused. */
 const maxProposals = 50_000;
 const maxBytes = 128 << 20;
 
 /** An entry's data, or a change of the configuration. */
-export type Payload = Uint8Array | Change;
+export type Payload = Uint8Array | ProposedChange;
 
 interface Waiting {
   readonly payload: Payload;

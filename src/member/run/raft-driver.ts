@@ -5,7 +5,7 @@
 import type { Log } from '../../base/log.ts';
 import type { WireMessage } from '../peers/message-codec.ts';
 import { OnceLog } from '../peers/once-log.ts';
-import type { Outgoing } from '../peers/peer-transport.ts';
+import type { PeerSender } from '../peers/peer-transport.ts';
 import { Raft } from '../raft/raft.ts';
 import type {
   Configuration,
@@ -78,7 +78,7 @@ export class Driver {
   readonly #options: Omit<DriverOptions, 'restored'>;
   readonly #raft: Raft;
   readonly #applyQueue: ApplyQueue;
-  #transport: Outgoing | undefined;
+  #transport: PeerSender | undefined;
   #ticker: NodeJS.Timeout | undefined;
   /** The newest one handed to the disk. Every snapshot mark is written with it, because a mark counts only up to the commit index. */
   #hardState: HardState;
@@ -170,7 +170,7 @@ export class Driver {
     this.reads.onApplied(restored.snapshot.index);
   }
 
-  start(transport: Outgoing): void {
+  start(transport: PeerSender): void {
     this.#transport = transport;
     this.#tickedUntil = performance.now();
     this.snapshots.start((to) => transport.openSnapshotChannel(to));

@@ -12,7 +12,7 @@ interface Question {
   readonly from: string | undefined;
 }
 
-export interface Page {
+export interface HttpPage {
   /** Default: 200. */
   readonly code?: number;
   /** Default: plain text. */
@@ -21,7 +21,7 @@ export interface Page {
 }
 
 /** By method and path, such as `GET /metrics`. A page for GET answers HEAD as well. */
-export type Pages = Readonly<Record<string, (question: Question) => Page | Promise<Page>>>;
+export type Pages = Readonly<Record<string, (question: Question) => HttpPage | Promise<HttpPage>>>;
 
 export interface PageServer {
   /** Cuts off calls under way. */
@@ -30,7 +30,7 @@ export interface PageServer {
 
 const requestWithinMs = 10_000;
 
-export const jsonPage = (value: object, code = 200): Page => ({
+export const jsonPage = (value: object, code = 200): HttpPage => ({
   code,
   type: 'application/json; charset=utf-8',
   text: JSON.stringify(value),
@@ -41,7 +41,7 @@ function answering(pages: Pages): RequestListener {
     const { method = '', url = '', socket } = request;
     const [path, search] = url.split('?', 2);
     const page = pages[`${method === 'HEAD' ? 'GET' : method} ${path}`];
-    let answer: Page;
+    let answer: HttpPage;
     try {
       answer = page
         ? await page({ query: new URLSearchParams(search), from: socket.remoteAddress })

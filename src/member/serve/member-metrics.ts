@@ -4,7 +4,7 @@ import { version } from '../../base/version.ts';
 import type { Calls } from '../../etcd/call-counts.ts';
 import type { MemberCertificates } from '../peers/member-certificates.ts';
 import type { PeerTraffic } from '../peers/peer-traffic.ts';
-import type { Transport } from '../peers/peer-transport.ts';
+import type { PeerTransport } from '../peers/peer-transport.ts';
 import type { Driver } from '../run/raft-driver.ts';
 import type { KeyValues } from '../state/kv.ts';
 import { callMetrics } from './call-metrics.ts';
@@ -19,7 +19,7 @@ import type { Services } from './services.ts';
 export interface Observed {
   readonly driver: Driver;
   readonly keyValues: KeyValues;
-  readonly transport: Transport;
+  readonly transport: PeerTransport;
   readonly membership: Membership;
   readonly quota: Quota;
   readonly diskSpace: DiskSpace;
@@ -229,7 +229,7 @@ function serviceMetrics(registry: Registry, { leases, watches }: Services, keyVa
 function peerMetrics(
   registry: Registry,
   traffic: PeerTraffic,
-  { sentBytes, receivedBytes }: Pick<Transport, 'sentBytes' | 'receivedBytes'>,
+  { sentBytes, receivedBytes }: Pick<PeerTransport, 'sentBytes' | 'receivedBytes'>,
 ): void {
   const registers = [registry];
   const bytes = (name: string, help: string, label: 'To' | 'From', counts: ReadonlyMap<string, number>): void => {

@@ -5,7 +5,7 @@ import { NodeError } from '../flags/node-error.ts';
 import { hostAndPort } from '../flags/urls.ts';
 import type { StoredSnapshotMeta } from '../storage/storage-types.ts';
 import type { HealthSource } from './health.ts';
-import { jsonPage, type Page, type PageServer, type Pages, servePages } from './http-pages.ts';
+import { type HttpPage, jsonPage, type PageServer, type Pages, servePages } from './http-pages.ts';
 import { etcdApiVersion } from './maintenance-service.ts';
 import type { NodeMetrics } from './member-metrics.ts';
 
@@ -57,7 +57,7 @@ export async function serveHttp(
   return { close };
 }
 
-async function snapshotPage(from: string | undefined, takeSnapshot: TakeSnapshot): Promise<Page> {
+async function snapshotPage(from: string | undefined, takeSnapshot: TakeSnapshot): Promise<HttpPage> {
   if (!isLoopback(from)) {
     const error =
       'POST /snapshot works only from this machine or pod: ask 127.0.0.1, in a pod by kubectl port-forward; for an archive create a RaftSnapshot';
@@ -108,5 +108,5 @@ async function ill(source: HealthSource, query: URLSearchParams): Promise<string
   }
 }
 
-const probe = (check: string, reason: string | undefined): Page =>
+const probe = (check: string, reason: string | undefined): HttpPage =>
   reason === undefined ? { text: 'ok\n' } : { code: 503, text: `[-]${check} failed: ${reason}\n` };

@@ -7,7 +7,7 @@ import type { Route } from '../../etcd/routes.ts';
 import { type EtcdServer, serveEtcd } from '../../etcd/server.ts';
 import { NodeError } from '../flags/node-error.ts';
 import type { NodeOptions } from '../flags/node-options.ts';
-import type { Certificates } from '../peers/member-certificates.ts';
+import type { ReloadingCertificates } from '../peers/member-certificates.ts';
 import { OnceLog } from '../peers/once-log.ts';
 import { secureServer } from '../peers/tls-connections.ts';
 import { clientPages } from './client-pages.ts';
@@ -17,11 +17,11 @@ export interface ClientCounters {
   refusedConnections: number;
 }
 
-export interface ClientOptions {
+export interface ServeClientsOptions {
   readonly routes: readonly Route[];
   readonly listenUrls: readonly string[];
   /** Needed for https URLs. */
-  readonly certificates: Certificates | undefined;
+  readonly certificates: ReloadingCertificates | undefined;
   readonly counters: ClientCounters;
   readonly log: Log;
   readonly calls: Calls;
@@ -43,7 +43,7 @@ async function maxConnections(): Promise<number> {
 }
 
 /** Rejects with NODE_LISTEN_FAILED. */
-export async function serveClients(options: ClientOptions): Promise<EtcdServer> {
+export async function serveClients(options: ServeClientsOptions): Promise<EtcdServer> {
   const { routes, listenUrls, certificates, counters, log, calls, health, metrics } = options;
   const { limits, keepalive, jsonGateway } = options.options;
   const complaints = new OnceLog(log);

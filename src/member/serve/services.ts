@@ -4,7 +4,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { Route } from '../../etcd/routes.ts';
 import type { NodeOptions } from '../flags/node-options.ts';
-import type { Transport } from '../peers/peer-transport.ts';
+import type { PeerTransport } from '../peers/peer-transport.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
 import type { KeyValues } from '../state/kv.ts';
 import { callChecks, Guard } from './call-guard.ts';
@@ -26,7 +26,7 @@ export interface ServiceParts extends Pick<MaintenanceServiceParts, 'measureVolu
   readonly driver: MemberDriver;
   readonly membership: Membership;
   readonly quota: Quota;
-  readonly transport: Pick<Transport, 'openLeaseChannel'>;
+  readonly transport: Pick<PeerTransport, 'openLeaseChannel'>;
   readonly auth: AuthOptions;
   readonly options: Pick<NodeOptions, 'heartbeatMs' | 'electionMs' | 'leaseCheckpoints' | 'limits' | 'watchProgressMs'>;
   readonly requestTimeoutMs: number;

@@ -1,29 +1,29 @@
 /** Checks permissions by this member's state. While authentication is disabled, every client may do everything. */
 import { etcdError } from '../../etcd/errors.ts';
 import type { Caller } from '../../etcd/routes.ts';
-import type { Key, KeyRange, Operation } from '../mvcc/types.ts';
+import type { Key, KeyRange, KvOperation } from '../mvcc/types.ts';
 import type { KeyValues } from '../state/kv.ts';
-import type { Identity } from '../state/users/user-identity.ts';
+import type { UserIdentity } from '../state/users/user-identity.ts';
 
 /** All but `identify` throw an `EtcdError` if the user has no permission. `identify` throws one if the token is not valid. */
 export interface Access {
   /** Undefined while authentication is disabled, and for a client that names no user. */
-  identify(caller: Caller): Identity | undefined;
-  expectRead(identity: Identity | undefined, range: KeyRange): void;
-  expectWrite(identity: Identity | undefined, range: KeyRange): void;
+  identify(caller: Caller): UserIdentity | undefined;
+  expectRead(identity: UserIdentity | undefined, range: KeyRange): void;
+  expectWrite(identity: UserIdentity | undefined, range: KeyRange): void;
   /** Any user may do it. */
-  expectUser(identity: Identity | undefined): void;
+  expectUser(identity: UserIdentity | undefined): void;
   /** For requests about members, maintenance and users. */
-  expectRoot(identity: Identity | undefined): void;
+  expectRoot(identity: UserIdentity | undefined): void;
   /** For requests that concern every key of a lease. */
-  expectLease(identity: Identity | undefined, keys: Iterable<Key>, right: 'read' | 'write'): void;
+  expectLease(identity: UserIdentity | undefined, keys: Iterable<Key>, right: 'read' | 'write'): void;
   /** For everything that a request does, or may do. */
-  expectOperation(identity: Identity | undefined, operation: Operation): void;
+  expectOperation(identity: UserIdentity | undefined, operation: KvOperation): void;
 }
 
 /** Tells which user a token belongs to, and as of which revision of the users. */
 export interface Tokens {
-  identityOf(token: string): Identity | undefined;
+  identityOf(token: string): UserIdentity | undefined;
 }
 
 export interface AccessOptions {
@@ -33,7 +33,7 @@ export interface AccessOptions {
   readonly byCertificate: boolean;
 }
 
-export function accessOf({ keyValues, tokens, byCertificate }: AccessOptions): Access {
+export function createUserAccess({ keyValues, tokens, byCertificate }: AccessOptions): Access {
   return {
     identify(caller) {
       const { users } = keyValues;

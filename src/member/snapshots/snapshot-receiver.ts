@@ -23,7 +23,7 @@ import type { SnapshotSink, StoredSnapshotMeta } from '../storage/storage-types.
 /** How long the beginning of a broken stream is kept, in milliseconds. */
 export const keepSpoolMs = 60_000;
 
-export type Verdict = { readonly wanted: true } | { readonly wanted: false; readonly reason: string };
+export type OfferVerdict = { readonly wanted: true } | { readonly wanted: false; readonly reason: string };
 
 export interface ReceiverOptions {
   readonly self: MemberId;
@@ -34,9 +34,9 @@ export interface ReceiverOptions {
   readonly log: Log;
   readonly counters: TransferCounters;
   /** Asks Raft whether it wants the snapshot. */
-  readonly offer: (message: SnapshotMessage) => Promise<Verdict>;
+  readonly offer: (message: SnapshotMessage) => Promise<OfferVerdict>;
   /** Tells Raft that the snapshot is stored. Resolves when Raft has decided whether to use it. */
-  readonly stored: (message: SnapshotMessage) => Promise<Verdict>;
+  readonly stored: (message: SnapshotMessage) => Promise<OfferVerdict>;
   readonly clock?: Clock;
 }
 

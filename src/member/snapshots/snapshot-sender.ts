@@ -9,11 +9,11 @@ import { type Channel, controlOf } from '../peers/peer-channel.ts';
 import { FrameError, frameHeaderBytes, newFrame, sealFrame } from '../peers/peer-frames.ts';
 import {
   chunkType,
-  metaOf,
   parseSnapshotAnswer,
   type SnapshotAnswer,
   type SnapshotHeader,
   type TransferCounters,
+  toSnapshotMeta,
 } from '../peers/snapshot-header.ts';
 import type { MemberId, SnapshotMessage } from '../raft/types.ts';
 import { streamChunkBytes } from '../storage/disk.ts';
@@ -103,7 +103,11 @@ async function stream(options: SendOptions, onBegin: (from: number) => void): Pr
   const answer = async (): Promise<SnapshotAnswer> => parseSnapshotAnswer(controlOf(await inbox.next()), meta.size);
   try {
     signal.throwIfAborted();
-    const header: SnapshotHeader = { message: { ...message, meta: metaOf(meta) }, size: meta.size, crc: meta.crc };
+    const header: SnapshotHeader = {
+      message: { ...message, meta: toSnapshotMeta(meta) },
+      size: meta.size,
+      crc: meta.crc,
+    };
     channel.sendControl(header);
     const first = await answer();
     if (!('from' in first)) return settle(first);

@@ -23,11 +23,11 @@ import { StorageError } from '../storage/storage-errors.ts';
 import type { OpenSnapshot } from '../storage/storage-types.ts';
 import type { Wal } from '../storage/wal.ts';
 import { SnapshotOutbox } from './snapshot-outbox.ts';
-import { SnapshotReceiver, type Verdict } from './snapshot-receiver.ts';
+import { type OfferVerdict, SnapshotReceiver } from './snapshot-receiver.ts';
 import { pause, sendSnapshot } from './snapshot-sender.ts';
 import { Snapshotter } from './snapshotter.ts';
 
-const stops = { wanted: false, reason: 'the member stops' } as const satisfies Verdict;
+const stops = { wanted: false, reason: 'the member stops' } as const satisfies OfferVerdict;
 /** How long connections to a follower may break without any progress. After that, another follower may have its turn. */
 const giveUpAfterMs = 5000;
 /** The pause after the receiver refused, or gave no sign. Its disk may be full, and each attempt costs both sides a whole snapshot. */
@@ -81,7 +81,7 @@ export class Snapshots {
   readonly #stopping = new AbortController();
   #openChannel: ((to: MemberId) => Promise<Channel>) | undefined;
   /** Snapshots that wait for Raft's decision. Raft passes back the very `meta` object about which it was asked. */
-  readonly #asked = new Map<SnapshotMeta, (verdict: Verdict) => void>();
+  readonly #asked = new Map<SnapshotMeta, (verdict: OfferVerdict) => void>();
 
   constructor(options: SnapshotsOptions) {
     this.#options = options;
@@ -262,7 +262,7 @@ export class Snapshots {
     return store.open((await this.snapshotter.take()).id);
   }
 
-  #ask(message: SnapshotMessage, type: 'snapshotOffered' | 'snapshotReceived'): Promise<Verdict> {
+  #ask(message: SnapshotMessage, type: 'snapshotOffered' | 'snapshotReceived'): Promise<OfferVerdict> {
     if (this.#stopping.signal.aborted) return Promise.resolve(stops);
     return new Promise((resolve) => {
       this.#asked.set(message.meta, resolve);
@@ -285,7 +285,7 @@ export class Snapshots {
     return durable;
   }
 
-  #answer(meta: SnapshotMeta, verdict: Verdict): void {
+  #answer(meta: SnapshotMeta, verdict: OfferVerdict): void {
     this.#asked.get(meta)?.(verdict);
     this.#asked.delete(meta);
   }

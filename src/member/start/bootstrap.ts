@@ -16,7 +16,7 @@ import {
   type MemberIdentity,
   memberIdOf,
 } from '../peers/member-ids.ts';
-import { metaOf } from '../peers/snapshot-header.ts';
+import { toSnapshotMeta } from '../peers/snapshot-header.ts';
 import { configurationOf, initialState } from '../raft/configuration.ts';
 import type { Entry, HardState, MemberId, RestoredState, SnapshotMeta } from '../raft/types.ts';
 import { KeyValues } from '../state/kv.ts';
@@ -28,7 +28,7 @@ import { type Disk, realDisk } from '../storage/disk.ts';
 import { embeddedFolders, markLineage } from '../storage/lineage-folders.ts';
 import { recoverSnapshot } from '../storage/recover.ts';
 import { type FolderSnapshotStore, openSnapshotFolder, retainedSnapshots } from '../storage/snapshots.ts';
-import type { Identity, SnapshotMark, UncheckedSnapshot } from '../storage/storage-types.ts';
+import type { LogIdentity, SnapshotMark, UncheckedSnapshot } from '../storage/storage-types.ts';
 import type { ValueFile } from '../storage/value-file.ts';
 import { Wal, type WalInternals } from '../storage/wal.ts';
 import { markName, putAside } from './force-new-cluster.ts';
@@ -141,7 +141,7 @@ export async function fillDataDir(
   return seed.state;
 }
 
-const foreign = ({ dataDir }: NodeOptions, { clusterId, memberId }: Identity, flags: string): NodeError =>
+const foreign = ({ dataDir }: NodeOptions, { clusterId, memberId }: LogIdentity, flags: string): NodeError =>
   new NodeError(
     'NODE_DATA_FOREIGN',
     `the data directory ${dataDir} belongs to member ${memberId} of cluster ${clusterId}, but the flags name ${flags}`,
@@ -175,11 +175,11 @@ interface Owner {
 /** The member to which the data belongs. */
 async function readOwner(
   paths: DataPaths,
-  { clusterId, memberId }: Identity,
+  { clusterId, memberId }: LogIdentity,
   options: NodeOptions,
   disk: Disk,
 ): Promise<Owner> {
-  if (!(await holds(disk, paths.genesis))) {
+  if (!(await existsOnDisk(disk, paths.genesis))) {
     checkInitialCluster(options);
     // Such data were made in the first lineage.
     const initialClusterToken = firstTokenOf(options.initialClusterToken, options.lineage);
@@ -217,7 +217,7 @@ export async function readDataDir(paths: DataPaths, open: DataOptions, begun?: R
   try {
     const owner = await readOwner(paths, contents.identity, options, disk);
     const { identity } = owner;
-    if (await holds(disk, paths.removed)) throw removedMember(identity.memberId, options.dataDir);
+    if (await existsOnDisk(disk, paths.removed)) throw removedMember(identity.memberId, options.dataDir);
     if (contents.tornBytes > 0) log.warn('cut an unfinished write off the log', { bytes: contents.tornBytes });
     const warn = (message: string, pairs: Record<string, unknown>): void => log.warn(message, pairs);
     const folder = paths.snapshots;
@@ -254,7 +254,7 @@ export async function readDataDir(paths: DataPaths, open: DataOptions, begun?: R
   }
 }
 
-export const holds = async (disk: Disk, path: string): Promise<boolean> =>
+export const existsOnDisk = async (disk: Disk, path: string): Promise<boolean> =>
   (await disk.list(dirname(path))).includes(basename(path));
 
 /** Records that this member was removed from its cluster, so that its next start knows it at once. */
@@ -264,7 +264,7 @@ export async function markRemoved(paths: DataPaths, disk = realDisk): Promise<vo
 }
 
 function restoredState(mark: SnapshotMark, contents: Awaited<ReturnType<typeof Wal.open>>['contents']): RestoredState {
-  const snapshot: SnapshotMeta = metaOf(mark);
+  const snapshot: SnapshotMeta = toSnapshotMeta(mark);
   return {
     hardState: (contents.hardState ?? { term: mark.term, vote: null, commit: mark.index }) as HardState,
     snapshot,

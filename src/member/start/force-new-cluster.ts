@@ -12,7 +12,7 @@
 import { basename, dirname } from 'node:path';
 import type { Log } from '../../base/log.ts';
 import { dial } from '../peers/hello.ts';
-import type { Certificates } from '../peers/member-certificates.ts';
+import type { ReloadingCertificates } from '../peers/member-certificates.ts';
 import { clusterIdOf, type MemberIdentity, memberIdOf } from '../peers/member-ids.ts';
 import { knownLevel } from '../peers/member-level.ts';
 import { configurationOf, isSoleVoter, quorumSize, votersOf } from '../raft/configuration.ts';
@@ -26,7 +26,7 @@ import { openSnapshotFolder } from '../storage/snapshots.ts';
 const probeTimeoutMs = 1000;
 
 /** What the data directory of a member holds. */
-export interface Survivor {
+export interface SurvivorData {
   readonly identity: MemberIdentity;
   readonly keyValues: KeyValues;
   readonly restored: RestoredState;
@@ -54,9 +54,9 @@ export async function settleReplaced(paths: DataPaths, disk: Disk): Promise<void
 
 /** Why the member stays in its cluster; undefined if it is to go on alone. */
 export async function reasonToStay(
-  survivor: Survivor,
+  survivor: SurvivorData,
   isMarked: boolean,
-  certificates: Certificates | undefined,
+  certificates: ReloadingCertificates | undefined,
 ): Promise<string | undefined> {
   if (isMarked) return 'it was set at the last start too: start once without it to use it again';
   const configuration = newestConfiguration(survivor.restored);
@@ -72,9 +72,9 @@ function newestConfiguration({ snapshot, entries }: RestoredState): Configuratio
 }
 
 async function majorityAnswers(
-  { identity, keyValues }: Survivor,
+  { identity, keyValues }: SurvivorData,
   configuration: Configuration,
-  certificates: Certificates | undefined,
+  certificates: ReloadingCertificates | undefined,
 ): Promise<boolean> {
   const { clusterId, memberId: from } = identity;
   const { members } = keyValues.directory;
@@ -111,7 +111,7 @@ export async function applyAll(
 
 /** The member's new ids, which no member of the old cluster has. */
 export function identityAlone(
-  { identity, keyValues }: Survivor,
+  { identity, keyValues }: SurvivorData,
   name: string,
   flagUrls: readonly string[],
 ): MemberIdentity {
@@ -125,7 +125,7 @@ export function identityAlone(
 
 /** Writes the whole state as the first snapshot of a new data directory that has one member. */
 export async function seedAlone(
-  { keyValues, restored }: Survivor,
+  { keyValues, restored }: SurvivorData,
   { memberId, clusterId, genesis }: MemberIdentity,
   place: { readonly snapshots: string; readonly disk: Disk; readonly log: Log },
 ): Promise<RestoredState> {

@@ -6,7 +6,7 @@ import type { Log } from '../../base/log.ts';
 import { NodeError } from '../flags/node-error.ts';
 import { type NodeOptions, requestTimeoutOf } from '../flags/node-options.ts';
 import { askToJoin, dial, type JoinAnswer, type JoinRequest, RefusedError } from '../peers/hello.ts';
-import type { Certificates } from '../peers/member-certificates.ts';
+import type { ReloadingCertificates } from '../peers/member-certificates.ts';
 import type { MemberIdentity } from '../peers/member-ids.ts';
 import { isVoter } from '../raft/configuration.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
@@ -29,7 +29,7 @@ export interface Peers {
   wait(ms: number): Promise<void>;
 }
 
-export const realPeers = (certificates: Certificates | undefined): Peers => ({
+export const realPeers = (certificates: ReloadingCertificates | undefined): Peers => ({
   askToJoin: (url, request, withinMs) => askToJoin(url, request, withinMs, certificates),
   async probe(url, meeting, withinMs) {
     const { channel, welcome } = await dial(url, meeting, withinMs, certificates);

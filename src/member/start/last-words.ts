@@ -2,7 +2,7 @@
 
 import { NodeError } from '../flags/node-error.ts';
 import { renewStore } from '../mvcc/restore.ts';
-import { decodeEntry, type EntryKind } from '../state/kv-entries.ts';
+import { decodeEntry, type KvEntryKind } from '../state/kv-entries.ts';
 import { piecesHere } from '../state/state-pieces.ts';
 import type { DataPaths } from '../storage/data-dir.ts';
 import { realDisk } from '../storage/disk.ts';
@@ -11,10 +11,10 @@ import { damagedLog } from '../storage/settle-data.ts';
 import { FolderSnapshotStore } from '../storage/snapshots.ts';
 import { StorageError, WalCorruptError } from '../storage/storage-errors.ts';
 import type { WalContents } from '../storage/storage-types.ts';
-import { holds } from './bootstrap.ts';
+import { existsOnDisk } from './bootstrap.ts';
 
 /** Entries that may change keys. */
-const writing: readonly EntryKind[] = ['put', 'deleteRange', 'txn', 'leaseRevoke', 'leaseExpire'];
+const writing: readonly KvEntryKind[] = ['put', 'deleteRange', 'txn', 'leaseRevoke', 'leaseExpire'];
 
 /** With the error's code, by which the operator distinguishes a lost disk from a bad flag: this line is all that a pod leaves. */
 export function lastLineOf(error: unknown): string {
@@ -29,7 +29,8 @@ export function lastLineOf(error: unknown): string {
 
 export async function readLogEnd(paths: DataPaths): Promise<{ readonly term: number; readonly index: number }> {
   try {
-    if (await holds(realDisk, paths.removed)) throw new NodeError('NODE_DATA_UNUSABLE', 'its member was removed');
+    if (await existsOnDisk(realDisk, paths.removed))
+      throw new NodeError('NODE_DATA_UNUSABLE', 'its member was removed');
     const { contents, position } = await readLog(realDisk, paths.wal);
     await readSnapshot(paths, contents);
     const { lastIndex: index } = position;

@@ -9,7 +9,7 @@ import { openTokens, type TokenKind } from '../flags/token-options.ts';
 import { type MemberCertificates, openCertificates } from '../peers/member-certificates.ts';
 import type { MemberIdentity } from '../peers/member-ids.ts';
 import { PeerTraffic } from '../peers/peer-traffic.ts';
-import { Transport } from '../peers/peer-transport.ts';
+import { PeerTransport } from '../peers/peer-transport.ts';
 import { membersOf } from '../raft/configuration.ts';
 import { type MemberId, RaftError } from '../raft/types.ts';
 import { FirstElection } from '../run/first-election.ts';
@@ -56,7 +56,7 @@ export class RunningMember {
   readonly #driver: Driver;
   readonly #memberDriver: MemberDriver;
   readonly #firstElection: FirstElection;
-  readonly #transport: Transport;
+  readonly #transport: PeerTransport;
   readonly #level: ClusterLevel;
   readonly #membership: Membership;
   readonly #quota: Quota;
@@ -172,7 +172,7 @@ export class RunningMember {
     this.#memberDriver = memberDriverOf(this.#driver, opened.identity, () => this.#transport.connected());
     const campaign = (): void => this.#driver.campaign();
     this.#firstElection = new FirstElection({ driver: this.#memberDriver, campaign });
-    this.#transport = new Transport(
+    this.#transport = new PeerTransport(
       { clusterId, memberId, peerUrls: options.initialAdvertisePeerUrls, certificates: certificates.peer },
       {
         onMessage: (message) => {

@@ -4,10 +4,10 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { NodeError } from '../flags/node-error.ts';
 import type { NodeOptions } from '../flags/node-options.ts';
-import type { Certificates } from '../peers/member-certificates.ts';
+import type { ReloadingCertificates } from '../peers/member-certificates.ts';
 import { type DataLock, type DataPaths, dataPaths, lockDataDir } from '../storage/data-dir.ts';
 import { realDisk } from '../storage/disk.ts';
-import { type DataOptions, holds, makeDataDir, type OpenedData, readDataDir } from './bootstrap.ts';
+import { type DataOptions, existsOnDisk, makeDataDir, type OpenedData, readDataDir } from './bootstrap.ts';
 import { chooseData } from './choose-data.ts';
 import { applyAll, identityAlone, markName, reasonToStay, seedAlone, settleReplaced } from './force-new-cluster.ts';
 import { realPeers } from './join.ts';
@@ -22,7 +22,7 @@ export interface OpenedMember extends OpenedData {
 
 export interface OpenOptions extends DataOptions {
   /** For connections with the other members. */
-  readonly certificates: Certificates | undefined;
+  readonly certificates: ReloadingCertificates | undefined;
 }
 
 export async function openMember(open: OpenOptions): Promise<OpenedMember> {
@@ -64,7 +64,7 @@ async function discardArchive({ options, log }: OpenOptions): Promise<void> {
 async function aloneWhenAsked(opened: OpenedData, paths: DataPaths, open: OpenOptions): Promise<OpenedData> {
   const { options, certificates, log } = open;
   const mark = join(paths.member, markName);
-  const isMarked = await holds(realDisk, mark);
+  const isMarked = await existsOnDisk(realDisk, mark);
   if (!options.forceNewCluster) {
     if (isMarked) await realDisk.remove(mark);
     return opened;

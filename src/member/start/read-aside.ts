@@ -11,7 +11,7 @@ import { type Disk, realDisk } from '../storage/disk.ts';
 import { recoverSnapshot } from '../storage/recover.ts';
 import { readLog } from '../storage/replay.ts';
 import { FolderSnapshotStore } from '../storage/snapshots.ts';
-import { holds } from './bootstrap.ts';
+import { existsOnDisk } from './bootstrap.ts';
 import { applyAll } from './force-new-cluster.ts';
 
 const refuse = () => Promise.reject(new Error('data that are kept aside are only read'));
@@ -26,7 +26,7 @@ export async function readCommittedState(folder: string, values?: ValueFile): Pr
   const paths = dataPaths(dirname(folder), folder);
   const { contents } = await readLog(readOnlyDisk, paths.wal);
   // Members of the first release wrote no such file. Keys do not depend on the list of members.
-  const written = (await holds(readOnlyDisk, paths.genesis)) ? await readOnlyDisk.read(paths.genesis) : '{}';
+  const written = (await existsOnDisk(readOnlyDisk, paths.genesis)) ? await readOnlyDisk.read(paths.genesis) : '{}';
   const { members = [], level = 0 } = genesisFrom(JSON.parse(written.toString()).genesis) ?? {};
   const keyValues = new KeyValues({ genesis: members, level });
   if (values) keyValues.leaveValuesTo(values);

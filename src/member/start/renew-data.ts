@@ -4,7 +4,7 @@ import { survivorRevision } from '../../base/lineage.ts';
 import type { Restored } from '../mvcc/restore.ts';
 import { configurationOf } from '../raft/configuration.ts';
 import { prepareLeaseEnds, readHeldKeys } from '../state/end-leases.ts';
-import { begin } from '../state/restored-state.ts';
+import { writeFirstState } from '../state/restored-state.ts';
 import { type Beginning, type Seed, seed, seedFromArchive } from '../state/seed-from-archive.ts';
 import { type DataPaths, dataPaths } from '../storage/data-dir.ts';
 import { realDisk } from '../storage/disk.ts';
@@ -115,4 +115,6 @@ function unfit({ keyValues }: OpenedData, until: number): string | undefined {
 }
 
 const seedFromAside = ({ keyValues }: OpenedData, snapshots: string, beginning: Beginning): Promise<Seed> =>
-  seed(snapshots, beginning, first, (writing) => begin(keyValues.surrender(), first, { ...beginning, ...writing }));
+  seed(snapshots, beginning, first, (writing) =>
+    writeFirstState(keyValues.surrender(), first, { ...beginning, ...writing }),
+  );

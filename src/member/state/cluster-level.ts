@@ -10,11 +10,11 @@ import { EtcdError } from '../../etcd/errors.ts';
 import { status } from '../../etcd/status.ts';
 import { knownLevel } from '../peers/member-level.ts';
 import type { MemberId } from '../raft/types.ts';
-import type { EntryKind } from './kv-entries.ts';
+import type { KvEntryKind } from './kv-entries.ts';
 import type { MemberDirectory } from './member-directory.ts';
 
 /** The lowest level at which members can apply each kind of entry. A new kind gets a new level, which `knownLevel` is raised to. */
-const neededFor: Readonly<Record<EntryKind, number>> = {
+const neededFor: Readonly<Record<KvEntryKind, number>> = {
   put: 0,
   deleteRange: 0,
   txn: 0,
@@ -60,7 +60,7 @@ export class ClusterLevel {
   }
 
   /** Throws ETCD_MEMBER_TOO_OLD, which names the member that keeps the kind from being used. */
-  expectKnown(kind: EntryKind): void {
+  expectKnown(kind: KvEntryKind): void {
     const needed = neededFor[kind];
     if (needed === 0) return;
     const others = this.#others();

@@ -1,7 +1,7 @@
 /** Reads the state of an etcd from its database file, for a new cluster that begins with an archive of it. */
 import { open } from 'node:fs/promises';
 import { historyIn } from '../../archives/format/etcd/backend-facts.ts';
-import { Bolt, type Bucket, mostLeasePages } from '../../archives/format/etcd/bolt.ts';
+import { Bolt, type Bucket, MAX_LEASE_PAGES } from '../../archives/format/etcd/bolt.ts';
 import { RecordView } from '../../archives/format/etcd/record-view.ts';
 import { type Pages, readRecords } from '../../archives/format/etcd/records.ts';
 import { readAt } from '../../archives/format/file.ts';
@@ -55,16 +55,16 @@ function readKeys(pages: Pages, { root }: Bucket, store: MvccStore): void {
 
 async function leasesIn(bucket: Bucket | undefined): Promise<Uint8Array | undefined> {
   const leases = new Leases();
-  for (const value of await valuesOf(bucket, mostLeasePages)) {
+  for (const value of await valuesOf(bucket, MAX_LEASE_PAGES)) {
     const { id, ttl } = Lease.decode(value);
     leases.add(id, ttl);
   }
   return leases.encode();
 }
 
-async function valuesOf(bucket: Bucket | undefined, mostPages?: number): Promise<Uint8Array[]> {
+async function valuesOf(bucket: Bucket | undefined, maxPages?: number): Promise<Uint8Array[]> {
   const values: Uint8Array[] = [];
-  if (bucket) for await (const [, value] of bucket.entries(mostPages)) values.push(value);
+  if (bucket) for await (const [, value] of bucket.entries(maxPages)) values.push(value);
   return values;
 }
 

@@ -16,7 +16,7 @@
 import { asBuffer } from '../../etcd/as-buffer.ts';
 import { type PlainPut, plainPut } from '../../etcd/put-request.ts';
 import { KvError } from './kv-errors.ts';
-import type { Identity } from './users/user-identity.ts';
+import type { UserIdentity } from './users/user-identity.ts';
 
 export const entryKinds = {
   put: 1,
@@ -35,7 +35,7 @@ export const entryKinds = {
   door: 14,
   usersBehindDoor: 15,
 } as const;
-export type EntryKind = keyof typeof entryKinds;
+export type KvEntryKind = keyof typeof entryKinds;
 
 const headBytes = 9;
 const identityBytes = 12;
@@ -60,24 +60,24 @@ function room(length: number): Buffer {
   return slab.subarray(used - length, used);
 }
 
-const kinds: (EntryKind | undefined)[] = [];
-for (const [kind, number] of Object.entries(entryKinds)) kinds[number] = kind as EntryKind;
+const kinds: (KvEntryKind | undefined)[] = [];
+for (const [kind, number] of Object.entries(entryKinds)) kinds[number] = kind as KvEntryKind;
 
 export interface KvEntry {
-  readonly kind: EntryKind;
+  readonly kind: KvEntryKind;
   readonly process: number;
   readonly sequence: number;
   /** Undefined while authentication is disabled, for a request without a user, and for a member's own requests. */
-  readonly identity: Identity | undefined;
+  readonly identity: UserIdentity | undefined;
   readonly payload: Uint8Array;
 }
 
 export function encodeEntry(
-  kind: EntryKind,
+  kind: KvEntryKind,
   process: number,
   sequence: number,
   payload: Uint8Array,
-  identity?: Identity,
+  identity?: UserIdentity,
 ): Uint8Array {
   const name = identity && Buffer.from(identity.user);
   const at = headBytes + (name === undefined ? 0 : identityBytes + name.length);

@@ -21,7 +21,7 @@ import type {
   DeleteResult,
   KeyRange,
   KeyRecord,
-  Operation,
+  KvOperation,
   PutOperation,
   PutResult,
   RangeOperation,
@@ -32,13 +32,13 @@ import type {
 } from '../mvcc/types.ts';
 
 /** Latin-1 keeps every byte as one char. */
-export const keyOf = (bytes: Uint8Array): string => asBuffer(bytes).toString('latin1');
+export const decodeKey = (bytes: Uint8Array): string => asBuffer(bytes).toString('latin1');
 
 /** As in every request of etcd's: without an end it is one key, and an end of one zero byte means that there is no end. */
 export function rangeOf(key: Uint8Array, end: Uint8Array): KeyRange {
-  if (end.length === 0) return { kind: 'one', key: keyOf(key) };
-  if (end.length === 1 && end[0] === 0) return { kind: 'from', from: keyOf(key) };
-  return { kind: 'span', from: keyOf(key), to: keyOf(end) };
+  if (end.length === 0) return { kind: 'one', key: decodeKey(key) };
+  if (end.length === 1 && end[0] === 0) return { kind: 'from', from: decodeKey(key) };
+  return { kind: 'span', from: decodeKey(key), to: decodeKey(end) };
 }
 
 const sortOrders = ['none', 'ascend', 'descend'] as const;
@@ -64,7 +64,7 @@ export function rangeOperation(request: RangeRequest): RangeOperation {
 export function putOperation(request: PutRequest): PutOperation {
   return {
     kind: 'put',
-    key: keyOf(request.key),
+    key: decodeKey(request.key),
     value: request.value,
     lease: request.lease,
     previous: request.prevKv,
@@ -105,7 +105,7 @@ function compareOf(message: CompareMessage): Compare | undefined {
   }
 }
 
-function operationOf({ request }: RequestOp): Operation {
+function operationOf({ request }: RequestOp): KvOperation {
   switch (request?.$case) {
     case 'requestRange':
       return rangeOperation(request.value);

@@ -38,9 +38,9 @@ import { asMemberId, type MemberId, type EntryKind as RaftEntryKind } from '../r
 import { type AlarmAction, Alarms } from './alarms.ts';
 import {
   decodeEntry,
-  type EntryKind,
   encodeEntry,
   type KvEntry,
+  type KvEntryKind,
   plainPutIn,
   processOf,
   sequenceOf,
@@ -48,9 +48,9 @@ import {
 import { KvError, refusal } from './kv-errors.ts';
 import { deleteOperation, putOperation, txnCost, txnOperation } from './kv-messages.ts';
 import { decodeContext, encodeContext, MemberDirectory, type MembershipAction } from './member-directory.ts';
-import type { Change, Proposer } from './proposer.ts';
+import type { ProposedChange, Proposer } from './proposer.ts';
 import type { SignIn, UsersChange } from './users/user-changes.ts';
-import type { Identity } from './users/user-identity.ts';
+import type { UserIdentity } from './users/user-identity.ts';
 import { Users, type UsersView } from './users/users.ts';
 
 /** The result of a proposal, by its kind. */
@@ -124,9 +124,9 @@ export interface Awaiting<Outcome> {
   reject(error: unknown): void;
 }
 
-interface Waiting extends Awaiting<Outcomes[EntryKind]> {
+interface Waiting extends Awaiting<Outcomes[KvEntryKind]> {
   /** The request as it was decoded on arrival, so that it need not be decoded again here. */
-  readonly request?: Requests[EntryKind] | undefined;
+  readonly request?: Requests[KvEntryKind] | undefined;
 }
 
 /** Gives a proposal to the driver. */
@@ -163,7 +163,7 @@ export class KeyValues {
   #onLease = (_: LeaseId | undefined): void => {};
   #onOpenedWithUsers = (): void => {};
   #hasUsersBehindDoor = false;
-  #expectKnown = (_: EntryKind): void => {};
+  #expectKnown = (_: KvEntryKind): void => {};
   #appliedIndex = 0;
   #appliedTerm = 0;
   /** Distinguishes entries that this process waits for from those of others, and of earlier processes of this member. */
@@ -265,7 +265,7 @@ export class KeyValues {
   }
 
   /** Calls this before an entry is proposed. It throws an `EtcdError` for a kind that some member does not know, and would stop at. */
-  checkKinds(expectKnown: (kind: EntryKind) => void): void {
+  checkKinds(expectKnown: (kind: KvEntryKind) => void): void {
     this.#expectKnown = expectKnown;
   }
 
@@ -279,12 +279,12 @@ export class KeyValues {
    * `ETCD_TIMEOUT` the request may still be applied. `identity`: the user that asks, from `Access.identify`. Every member checks that
    * user's permissions when it applies the request.
    */
-  propose<K extends EntryKind>(
+  propose<K extends KvEntryKind>(
     driver: Pick<Proposer, 'propose'>,
     kind: K,
     request: Requests[K],
     bytes: Uint8Array,
-    identity?: Identity,
+    identity?: UserIdentity,
   ): Promise<Outcomes[K]> {
     return this.#promise(request, (sequence, lost, awaited) => {
       this.#expectKnown(kind);
@@ -300,13 +300,17 @@ export class KeyValues {
   }
 
   /** Proposes a change of the configuration, together with that of the directory. Resolves and rejects as `propose` does. */
-  change(driver: Pick<Proposer, 'change'>, change: Omit<Change, 'context'>, action: MembershipAction): Promise<void> {
+  change(
+    driver: Pick<Proposer, 'change'>,
+    change: Omit<ProposedChange, 'context'>,
+    action: MembershipAction,
+  ): Promise<void> {
     return this.#promise(undefined, (sequence, lost, awaited) =>
       driver.change({ ...change, context: encodeContext({ process: this.#process, sequence, action }) }, lost, awaited),
     );
   }
 
-  #promise<T>(request: Requests[EntryKind] | undefined, hand: Hand): Promise<T> {
+  #promise<T>(request: Requests[KvEntryKind] | undefined, hand: Hand): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#wait({ request, resolve: resolve as Waiting['resolve'], reject }, hand);
     });
@@ -347,7 +351,7 @@ export class KeyValues {
   async changeUsers(
     driver: Pick<Proposer, 'propose'>,
     change: UsersChange,
-    identity?: Identity,
+    identity?: UserIdentity,
     passesDoor = false,
   ): Promise<void> {
     const kind = passesDoor && this.#alarms.isShut ? 'usersBehindDoor' : 'users';
@@ -516,10 +520,10 @@ export class KeyValues {
 
   #attempt(
     entry: KvEntry,
-    request: Requests[EntryKind] | undefined,
+    request: Requests[KvEntryKind] | undefined,
     index: number,
     term: number,
-  ): { readonly error?: EtcdError; readonly value: Outcomes[EntryKind] } {
+  ): { readonly error?: EtcdError; readonly value: Outcomes[KvEntryKind] } {
     try {
       return { value: this.#perform(entry, request, index, term) };
     } catch (error) {
@@ -530,10 +534,10 @@ export class KeyValues {
   /** `request`, if given, is the decoded payload. */
   #perform(
     { kind, payload, identity }: KvEntry,
-    request: Requests[EntryKind] | undefined,
+    request: Requests[KvEntryKind] | undefined,
     index: number,
     term: number,
-  ): Outcomes[EntryKind] {
+  ): Outcomes[KvEntryKind] {
     switch (kind) {
       case 'put': {
         this.#expectAllowed(true);

@@ -3,7 +3,7 @@ import type { EtcdError } from '../../etcd/errors.ts';
 import type { ConfigurationChange, Index } from '../raft/types.ts';
 
 /** A change of the configuration. */
-export interface Change {
+export interface ProposedChange {
   readonly change: ConfigurationChange;
   readonly context: string;
   readonly basedOn: Index;
@@ -18,5 +18,5 @@ export interface Proposer {
    */
   propose(data: Uint8Array, lost: (error: EtcdError) => void, awaited: () => boolean): void;
   /** The same for a change of the configuration. */
-  change(change: Change, lost: (error: EtcdError) => void, awaited: () => boolean): void;
+  change(change: ProposedChange, lost: (error: EtcdError) => void, awaited: () => boolean): void;
 }

@@ -58,7 +58,7 @@ export interface SaidMeta extends ArchiveMeta {
 }
 
 /** The archive's own description, which comes before its state. */
-export async function metaOf(archive: string): Promise<SaidMeta> {
+export async function readArchiveMeta(archive: string): Promise<SaidMeta> {
   const saved = await savedMetaOf(archive);
   if (saved !== undefined) return { ...saved, isSaved: true };
   const meta = await readMeta(bytesOf(archive));
@@ -76,7 +76,7 @@ async function takeOurs(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
     await using scratch = values?.openScratch(meta.size);
     const state = await restoreStore(pieces, { isAlone: true, values: scratch });
     expectSaid(state.header, meta, facts);
-    return await begin(state, lastOf(meta), taking);
+    return await writeFirstState(state, lastOf(meta), taking);
   }
   let archived: SnapshotHeader | undefined;
   const renew = (header: SnapshotHeader) => {
@@ -135,11 +135,11 @@ async function takeDatabase(path: string, meta: SaidMeta, facts: TakenFacts, tak
   const { keys } = state.store;
   // Only an archive says how many keys there are.
   if (meta.isSaved !== true && keys !== facts.keys) throw otherThanSaid(facts.revision, keys);
-  return await begin(state, lastOf(meta), taking);
+  return await writeFirstState(state, lastOf(meta), taking);
 }
 
 /** Writes the state that a new cluster begins with. `last`: the entry after which its log goes on. */
-export async function begin(
+export async function writeFirstState(
   { store, sections }: Pick<Restored, 'store' | 'sections'>,
   last: Pick<SnapshotHeader, 'index' | 'term'>,
   { attachment, until, revision: raised, endLeases, values, path, write }: Omit<Taking, 'archive' | 'aside'>,

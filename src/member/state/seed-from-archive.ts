@@ -10,7 +10,7 @@ import { asIndex, asTerm, type Configuration, type RestoredState } from '../raft
 import { openSnapshotFolder } from '../storage/snapshots.ts';
 import type { EndLeases } from './end-leases.ts';
 import { KeyValues } from './kv.ts';
-import { lastOf, metaOf, type Taking, takeState } from './restored-state.ts';
+import { lastOf, readArchiveMeta, type Taking, takeState } from './restored-state.ts';
 import { isSavedState } from './saved-state.ts';
 
 /** How a cluster begins. Apart from `values`, it is the same for every member. */
@@ -75,7 +75,7 @@ export async function seedFromArchive(options: SeedOptions): Promise<Seed> {
     reading.catch(async (error: unknown) => {
       throw diskFailure ?? (await unusable(archive, error));
     });
-  const said = await attempt(metaOf(archive));
+  const said = await attempt(readArchiveMeta(archive));
   const begun = await seed(snapshots, options, lastOf(said), ({ attachment, path, write }) => {
     const noting: Taking['write'] = (piece, crc64) =>
       write(piece, crc64).catch((error: unknown) => {

@@ -15,7 +15,7 @@ export const isGivenUp = ({ below, keep }: KeepAside, lineage: number): boolean 
   lineage < below && !keep.includes(lineage);
 
 /** The earlier lineage that the data of this one come from, if a member has to have it on its own disk. */
-export function sourceOf(lineage: Lineage | undefined): number | undefined {
+export function findSourceLineage(lineage: Lineage | undefined): number | undefined {
   const origin = lineage?.origin;
   if (origin === undefined) return undefined;
   if ('aside' in origin) return origin.aside;

@@ -7,7 +7,7 @@ import { decodeEntry, entryHeaderBytes } from './payload.ts';
 import { decodeRecord, recordBytes } from './record.ts';
 import type { Segment } from './segment.ts';
 import { WalCorruptError } from './storage-errors.ts';
-import type { EntryKind, LogEntry } from './storage-types.ts';
+import type { LogEntry, LogEntryKind } from './storage-types.ts';
 
 /** Entries are read in their order. */
 const aheadBytes = 64 << 10;
@@ -35,7 +35,7 @@ export class EntryReader {
 }
 
 export class LeftEntry implements LogEntry {
-  readonly kind: EntryKind;
+  readonly kind: LogEntryKind;
   readonly term: number;
   readonly index: number;
   readonly size: number;

@@ -1,11 +1,11 @@
 /** Encodes and decodes the payloads of the log's records. Integers are u64 little-endian, exact to 2^53. */
-import type { EntryKind, Identity, LogEntry, SnapshotMark, StoredHardState } from './storage-types.ts';
+import type { LogEntry, LogEntryKind, LogIdentity, SnapshotMark, StoredHardState } from './storage-types.ts';
 
-const kinds: readonly EntryKind[] = ['normal', 'noop', 'configuration'];
+const kinds: readonly LogEntryKind[] = ['normal', 'noop', 'configuration'];
 export const entryHeaderBytes = 17;
 
 /** The first record of every segment. It repeats what is still valid from the segments before it, since those may be deleted. */
-export interface SegmentHead extends Identity {
+export interface SegmentHead extends LogIdentity {
   readonly format: 1;
   readonly segment: number;
   readonly allocationBytes: number;

@@ -3,7 +3,14 @@ import { join } from 'node:path';
 import type { Disk } from './disk.ts';
 import { EntryReader, LeftEntry } from './left-entries.ts';
 import { decodeEntry, decodeHardState, decodeSnapshotMark } from './payload.ts';
-import { type ReadSegment, readSegment, type Segment, segmentAt, understand, type WalPosition } from './segment.ts';
+import {
+  decodeOrReportDamage,
+  type ReadSegment,
+  readSegment,
+  type Segment,
+  segmentAt,
+  type WalPosition,
+} from './segment.ts';
 import { StorageError, WalCorruptError } from './storage-errors.ts';
 import type { LogEntry, SnapshotMark, StoredHardState, WalContents } from './storage-types.ts';
 
@@ -103,7 +110,7 @@ export async function readLog(disk: Disk, folder: string, keptBytes = defaultKep
     const isLeft = (segments.length - 1 - i) * file.length > keptBytes;
     const place = (entry: LogEntry, offset: number) => (isLeft ? new LeftEntry(entry, reader, segment, offset) : entry);
     for (const { type, payload, offset } of read.records) {
-      understand(path, offset, () => {
+      decodeOrReportDamage(path, offset, () => {
         if (type === 'entry') replayed!.takeEntry(place(decodeEntry(payload), offset));
         else if (type === 'hardState') replayed!.hardState = decodeHardState(payload);
         else if (type === 'snapshot') replayed!.takeMark(decodeSnapshotMark(payload));

@@ -72,7 +72,7 @@ export function readSegment(path: string, file: Buffer, segment: number, isLast:
   if (first.is !== 'record' || first.record.type !== 'head' || !first.endsBatch) {
     throw new WalCorruptError(path, 0, 'the segment does not begin with its head');
   }
-  const head = understand(path, 0, () => decodeHead(first.record.payload));
+  const head = decodeOrReportDamage(path, 0, () => decodeHead(first.record.payload));
   const records: PlacedRecord[] = [];
   let unfinished: PlacedRecord[] = [];
   let lastBatch = first.batch;
@@ -176,7 +176,7 @@ function whatIs(found: Decoded): string {
 }
 
 /** Runs a decoder; bytes that pass their checksum and make no sense are damage too. */
-export function understand<T>(path: string, offset: number, decode: () => T): T {
+export function decodeOrReportDamage<T>(path: string, offset: number, decode: () => T): T {
   try {
     return decode();
   } catch (error) {

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { fetchedArchive, formatLastWords, type KeepAside, type LastWords, type Lineage } from '../../base/lineage.ts';
 import type { Log } from '../../base/log.ts';
-import { deleteAside, isGivenUp, sourceOf } from './aside-folders.ts';
+import { deleteAside, findSourceLineage, isGivenUp } from './aside-folders.ts';
 import type { Disk } from './disk.ts';
 import {
   discardPresent,
@@ -77,7 +77,7 @@ export async function freeRoom({ folders, lineage, keepAside }: StartOrder, { di
     // The archive of a restore that has failed.
     if (!(origin && 'archive' in origin)) await disk.remove(join(folders.root, fetchedArchive));
     if (keepAside === undefined) return;
-    const needed = found === number ? undefined : sourceOf(lineage);
+    const needed = found === number ? undefined : findSourceLineage(lineage);
     const goes = (each: number) => each !== needed && isGivenUp(keepAside, each);
     const deleted = await deleteAside(folders.root, goes, disk);
     if (needed !== undefined && found !== undefined && goes(found) && (await discardPresent(folders, needed, disk)))

@@ -3,12 +3,12 @@
  * configuration is JSON that it does not interpret.
  */
 
-export type EntryKind = 'normal' | 'noop' | 'configuration';
+export type LogEntryKind = 'normal' | 'noop' | 'configuration';
 
 export interface LogEntry {
   readonly term: number;
   readonly index: number;
-  readonly kind: EntryKind;
+  readonly kind: LogEntryKind;
   readonly data: Uint8Array;
 }
 
@@ -34,7 +34,7 @@ export interface SnapshotMark {
 }
 
 /** The member that the data belongs to. Written once, into the head of every segment. Both ids are lowercase hex. */
-export interface Identity {
+export interface LogIdentity {
   readonly clusterId: string;
   readonly memberId: string;
 }
@@ -49,7 +49,7 @@ export interface WalBatch {
 
 /** What a log held when it was opened. */
 export interface WalContents {
-  readonly identity: Identity;
+  readonly identity: LogIdentity;
   readonly hardState: StoredHardState | undefined;
   /** Contiguous, oldest first: all that was not superseded, replaced or released. May begin before the newest mark. */
   readonly entries: readonly LogEntry[];

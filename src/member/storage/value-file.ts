@@ -19,7 +19,7 @@ const warnEveryMs = 600_000;
  * How many bytes of a disk the file may take. Log and snapshots need four times the data and 512 MiB (docs/start/production.md),
  * and the file may take the rest. If that is little, it may still be a small file.
  */
-export const mostBytes = (diskBytes: number, dataBytes: number): number =>
+export const computeMaxBytes = (diskBytes: number, dataBytes: number): number =>
   Math.max(Math.min(diskBytes / 16, 128 * mebibyte), diskBytes - 4 * dataBytes - 512 * mebibyte);
 
 export interface ValueFileOptions {
@@ -177,7 +177,7 @@ export class ValueFile {
     const { folder, dataBytes, reservedBytes = 0, look = diskRoomNow } = this.#options;
     const disk = look(folder);
     if (disk === undefined || disk.free - room < disk.total * freeShare + reservedBytes) return false;
-    return this.#end + this.#removedBytes + room <= mostBytes(disk.total, dataBytes);
+    return this.#end + this.#removedBytes + room <= computeMaxBytes(disk.total, dataBytes);
   }
 
   #refuse(reason: string): undefined {

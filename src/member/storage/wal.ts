@@ -13,7 +13,7 @@ import { encodeBatch, headerBytes, maxPayloadBytes, type NewRecord, payloadBytes
 import { readLog } from './replay.ts';
 import { type Segment, segmentName, type WalPosition } from './segment.ts';
 import { StorageError } from './storage-errors.ts';
-import type { Identity, SnapshotMark, StoredHardState, WalBatch, WalContents, WalOptions } from './storage-types.ts';
+import type { LogIdentity, SnapshotMark, StoredHardState, WalBatch, WalContents, WalOptions } from './storage-types.ts';
 import { writeSegment } from './write-segment.ts';
 
 interface Waiting {
@@ -35,7 +35,7 @@ const fullPauseMs = 500;
 
 export class Wal {
   readonly #folder: string;
-  readonly #identity: Identity;
+  readonly #identity: LogIdentity;
   readonly #segmentBytes: number;
   readonly #allocationBytes: number;
   readonly #disk: Disk;
@@ -69,7 +69,7 @@ export class Wal {
   #failure: StorageError | undefined;
   #closed = false;
 
-  private constructor(folder: string, identity: Identity, options: WalInternals, file: AppendFile, at: WalPosition) {
+  private constructor(folder: string, identity: LogIdentity, options: WalInternals, file: AppendFile, at: WalPosition) {
     this.#folder = folder;
     this.#identity = identity;
     this.#segmentBytes = options.segmentBytes ?? defaultSegmentBytes;
@@ -91,7 +91,7 @@ export class Wal {
   }
 
   /** A new, empty log in `folder`, which appears whole or not at all. Fails with WAL_EXISTS. */
-  static async create(folder: string, identity: Identity, options: WalInternals = {}): Promise<Wal> {
+  static async create(folder: string, identity: LogIdentity, options: WalInternals = {}): Promise<Wal> {
     const disk = options.disk ?? realDisk;
     const aside = `${folder}.tmp`;
     await disk.remove(aside);

@@ -4,10 +4,10 @@ import { type Disk, isDiskFull } from './disk.ts';
 import { encodeJson, type SegmentHead } from './payload.ts';
 import { encodeBatch, headerBytes } from './record.ts';
 import { type Segment, segmentName, type WalPosition } from './segment.ts';
-import type { Identity } from './storage-types.ts';
+import type { LogIdentity } from './storage-types.ts';
 
 /** Creates a new segment with its head. The file gets its name only when it is complete. */
-export async function writeSegment(disk: Disk, folder: string, identity: Identity, at: WalPosition) {
+export async function writeSegment(disk: Disk, folder: string, identity: LogIdentity, at: WalPosition) {
   const number = (at.segments.at(-1)?.number ?? -1) + 1;
   const firstIndex = at.lastIndex + 1;
   const segment: Segment = { number, firstIndex, path: join(folder, segmentName({ number, firstIndex })) };

@@ -1,5 +1,5 @@
 /** Finds how far the changes of a cluster are archived: from the reports of pods, or from what was known before. Pure. */
-import { type ChangesStatus, MOST_GAPS } from '../../api/changes.ts';
+import { type ChangesStatus, MAX_GAPS } from '../../api/changes.ts';
 import { upTo } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import { timestamp } from '../../api/timestamp.ts';
@@ -10,7 +10,7 @@ import { keyOf } from '../../kube/objects.ts';
 import type { Recorded } from '../resources/archived-changes.ts';
 import type { ChangesObserved } from './changes-types.ts';
 import type { Follower } from './followers.ts';
-import type { Wanted } from './wanted-changes.ts';
+import type { WantedArchiving } from './wanted-changes.ts';
 
 /** What stays true of a store while no pod reports. */
 export type Figures = Pick<
@@ -47,7 +47,7 @@ export function chooseFollower(followers: readonly Follower[], cluster: string):
 /** `job`: the name of the Job that is to archive the cluster's changes. */
 export function recordCluster(
   observed: ChangesObserved,
-  { name, cluster, policies, everySeconds }: Wanted,
+  { name, cluster, policies, everySeconds }: WantedArchiving,
   follower: Follower | undefined,
   job: string | undefined,
   now: Date,
@@ -84,13 +84,13 @@ function recallStatus(
 
 /** In the form and within the bounds of the status. */
 function readFigures(report: ClusterReport): Figures {
-  const gaps = report.gaps.slice(-MOST_GAPS).map(({ afterRevision, nextRevision, from, until }) => ({
+  const gaps = report.gaps.slice(-MAX_GAPS).map(({ afterRevision, nextRevision, from, until }) => ({
     afterRevision,
     nextRevision,
     from: formatTime(from),
     until: formatTime(until, Math.ceil),
   }));
-  const undated = report.undated?.slice(-MOST_GAPS).flatMap((one) => {
+  const undated = report.undated?.slice(-MAX_GAPS).flatMap((one) => {
     const [from, until] = [formatTime(one.from), formatTime(one.until, Math.ceil)];
     return from && until ? [{ from, until }] : [];
   });

@@ -34,7 +34,7 @@ const NAME = 'changes';
 const POLL_EVERY_MS = 2_000;
 const POLL_TIMEOUT_MS = 5_000;
 /** A report takes about a kilobyte for each cluster. */
-const MOST_REPORT_BYTES = 1 << 20;
+const MAX_REPORT_BYTES = 1 << 20;
 /** In one URL. The next poll has the rest. */
 const MAX_STAMPS = 50;
 /** Policies come by the hundred from one that selects clusters, and each new set of clusters is another Job. */
@@ -102,14 +102,14 @@ export function changesController(deps: Dependencies): ChangesController {
     if (ip === undefined) return [];
     const url = `http://${ip.includes(':') ? `[${ip}]` : ip}:${progressPort}${REPORT_PATH}`;
     const ask = async (signal: AbortSignal) => {
-      const report = parseFollowReport(await deps.fetchProgress(url, signal, MOST_REPORT_BYTES));
+      const report = parseFollowReport(await deps.fetchProgress(url, signal, MAX_REPORT_BYTES));
       if (!report) throw new Error('its answer is no report');
       const news = report.clusters.flatMap(({ name: cluster, snapshotsStamp: known }): [string, string][] => {
         const stamp = known === undefined ? undefined : stampSnapshots(deps, store, cluster);
         return stamp === undefined || stamp === known ? [] : [[cluster, stamp]];
       });
       if (news.length > 0)
-        await deps.fetchProgress(`${url}?${new URLSearchParams(news.slice(0, MAX_STAMPS))}`, signal, MOST_REPORT_BYTES);
+        await deps.fetchProgress(`${url}?${new URLSearchParams(news.slice(0, MAX_STAMPS))}`, signal, MAX_REPORT_BYTES);
       return report;
     };
     return [{ id: name, of: url, ask }];

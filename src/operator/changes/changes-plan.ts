@@ -9,7 +9,7 @@ import type { ChangesAction, ChangesObserved, ChangesPlan } from './changes-type
 import { judgeCluster } from './changes-verdict.ts';
 import { makeFollowJob, makeNetworkPolicy, readClusterNames } from './follow-job.ts';
 import { type Follower, listFollowers, needsNewCredentials, planJobs } from './followers.ts';
-import { findReasonToRest, listWanted, type Wanted } from './wanted-changes.ts';
+import { findReasonToRest, listWanted, type WantedArchiving } from './wanted-changes.ts';
 
 /** No watch reports that a pod is still silent, or that a Job is old enough to be created again. */
 const LOOK_AGAIN_MS = 5_000;
@@ -59,7 +59,7 @@ export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
 
 function planCluster(
   observed: ChangesObserved,
-  wanted: Wanted,
+  wanted: WantedArchiving,
   job: Manifest | undefined,
   followers: readonly Follower[],
   now: Date,

@@ -9,7 +9,7 @@ import type { Live } from '../../kube/objects.ts';
 import { note, warning } from '../runtime/event-words.ts';
 import { same } from '../runtime/manifests.ts';
 import type { ChangesAction } from './changes-types.ts';
-import type { Verdict } from './wanted-changes.ts';
+import type { ChangesVerdict } from './wanted-changes.ts';
 
 const ACTION = 'ArchiveChanges';
 /** Reasons that are part of the usual course. */
@@ -20,7 +20,7 @@ type Facts = Omit<ChangesStatus, 'atRisk' | 'updateTime' | 'storeName'>;
 /** News is written at once. Figures that move all the time wait for their turn. */
 export function planStatus(
   policy: Live<RaftSnapshotPolicy>,
-  verdict: Verdict,
+  verdict: ChangesVerdict,
   facts: Facts,
   now: Date,
 ): readonly ChangesAction[] {
@@ -72,7 +72,10 @@ function pickNews({ conditions, changes = {} }: RaftSnapshotPolicyStatus = {}): 
   ];
 }
 
-function reportVerdict(old: RaftSnapshotPolicyStatus | undefined, { status, reason, message }: Verdict): EventInput[] {
+function reportVerdict(
+  old: RaftSnapshotPolicyStatus | undefined,
+  { status, reason, message }: ChangesVerdict,
+): EventInput[] {
   if (status === 'Unknown' || findCondition(old?.conditions, CHANGES_ARCHIVED)?.reason === reason) return [];
   // The condition Ready has these reasons too, with events of its own.
   if (['ClusterNotFound', 'StoreNotFound', 'StoreNotReady'].includes(reason)) return [];

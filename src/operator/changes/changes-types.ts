@@ -9,7 +9,7 @@ import type { Key, Live, Manifest } from '../../kube/objects.ts';
 import type { Recorded } from '../resources/archived-changes.ts';
 import type { JobsObserved } from '../resources/job-state.ts';
 import type { Plan } from '../runtime/carry-out.ts';
-import type { Answer } from '../runtime/polls.ts';
+import type { PollAnswer } from '../runtime/polls.ts';
 
 export interface ChangesObserved extends JobsObserved {
   readonly namespace: string;
@@ -24,7 +24,7 @@ export interface ChangesObserved extends JobsObserved {
   readonly restores: readonly RaftRestore[];
   readonly networkPolicy?: Live | undefined;
   /** What the running pods have answered, by their names. */
-  readonly answers: ReadonlyMap<string, Answer<FollowReport>>;
+  readonly answers: ReadonlyMap<string, PollAnswer<FollowReport>>;
   /** What the last plan has recorded, by the keys of the clusters. */
   readonly recorded: ReadonlyMap<Key, Recorded>;
   /** The time on the clock of `answers` and `recorded`. */

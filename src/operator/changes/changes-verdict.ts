@@ -10,14 +10,14 @@ import { inShort } from '../runtime/event-words.ts';
 import type { ChangesObserved } from './changes-types.ts';
 import { readClusterNames, readCopyStoreNames } from './follow-job.ts';
 import type { Follower } from './followers.ts';
-import type { Verdict, Wanted } from './wanted-changes.ts';
+import type { ChangesVerdict, WantedArchiving } from './wanted-changes.ts';
 
 /** An election, a new pod or a store's hiccup takes less. It is added to the promise of twice `everySeconds`. */
 const PATIENCE_SECONDS = 30;
 
 export interface Situation {
   readonly observed: ChangesObserved;
-  readonly wanted: Wanted;
+  readonly wanted: WantedArchiving;
   /** The Job that there should be. */
   readonly job: Manifest | undefined;
   /** All Jobs. The one that there should be comes first. */
@@ -27,9 +27,9 @@ export interface Situation {
   readonly atRiskSeconds: number;
 }
 
-const no = (reason: string, message: string): Verdict => ({ status: 'False', reason, message });
+const no = (reason: string, message: string): ChangesVerdict => ({ status: 'False', reason, message });
 
-export function judgeCluster(situation: Situation): Verdict {
+export function judgeCluster(situation: Situation): ChangesVerdict {
   const { wanted, follower, atRiskSeconds } = situation;
   if (wanted.obstacle) return wanted.obstacle;
   const report = follower?.reports.get(wanted.name);
@@ -60,7 +60,7 @@ function judgeArchiving(
   situation: Situation,
   { job }: Follower,
   { copies = [], clockAheadSeconds, undated, wantsSnapshotFor }: ClusterReport,
-): Verdict {
+): ChangesVerdict {
   const { observed, wanted } = situation;
   const names = wanted.policies.map(({ metadata }) => metadata.name);
   const shared =
@@ -93,7 +93,7 @@ function judgeArchiving(
 }
 
 /** Why the Job that there should be does not run for this cluster, if the operator knows. */
-function findJobObstacle({ observed, wanted, job, followers }: Situation): Verdict | undefined {
+function findJobObstacle({ observed, wanted, job, followers }: Situation): ChangesVerdict | undefined {
   const { namespace, storeName, stores, refused } = observed;
   if (job === undefined) {
     if (followers.some(({ job: one, stage }) => stage === 'silent' && readClusterNames(one).includes(wanted.name)))
@@ -114,7 +114,7 @@ function findJobObstacle({ observed, wanted, job, followers }: Situation): Verdi
     : no('JobNotStarting', `Job "${name}" does not start: ${why}${cureOf(storeName)}`);
 }
 
-function describeSilence({ observed, followers, job }: Situation): Verdict {
+function describeSilence({ observed, followers, job }: Situation): ChangesVerdict {
   const silent = followers.find(({ stage }) => stage === 'silent');
   if (silent === undefined) {
     const name = job?.metadata.name;
@@ -127,7 +127,10 @@ function describeSilence({ observed, followers, job }: Situation): Verdict {
   return no('PodNotAnswering', message);
 }
 
-function describeDelay({ observed, wanted, follower }: Situation, { state, code, message }: ClusterReport): Verdict {
+function describeDelay(
+  { observed, wanted, follower }: Situation,
+  { state, code, message }: ClusterReport,
+): ChangesVerdict {
   const why = inShort(message ?? code ?? 'it gives no reason');
   if (state === 'StoreAway')
     return no(

@@ -4,9 +4,9 @@ import { findCondition, setCondition } from '../../api/conditions.ts';
 import type { FleetPolicy, RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/policy.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { counted } from '../resources/units.ts';
-import type { Verdict } from './wanted-changes.ts';
+import type { ChangesVerdict } from './wanted-changes.ts';
 
-const MOST_NAMED = 20;
+const MAX_NAMED = 20;
 
 /** The policy's status with `changes` and the condition ChangesArchived. Each figure is that of the cluster with the worst. */
 export function sumUpChanges(
@@ -40,7 +40,7 @@ export function sumUpChanges(
 }
 
 /** Clusters without changes, such as those of Vault, do not count as long as there are others: a selector may well take in both. */
-function judgeParts(parts: readonly RaftSnapshotPolicy[]): Verdict {
+function judgeParts(parts: readonly RaftSnapshotPolicy[]): ChangesVerdict {
   const all = parts
     .flatMap(({ spec, status }) => {
       const condition = findCondition(status?.conditions, CHANGES_ARCHIVED);
@@ -51,8 +51,8 @@ function judgeParts(parts: readonly RaftSnapshotPolicy[]): Verdict {
   const failing = all.filter(({ status, reason }) => status === 'False' && reason !== 'NotSupported');
   const [first] = failing;
   if (first) {
-    const names = failing.slice(0, MOST_NAMED).map(({ name }) => name);
-    const more = failing.length > MOST_NAMED ? ` and ${failing.length - MOST_NAMED} more` : '';
+    const names = failing.slice(0, MAX_NAMED).map(({ name }) => name);
+    const more = failing.length > MAX_NAMED ? ` and ${failing.length - MAX_NAMED} more` : '';
     const message = `changes of ${names.join(', ')}${more} are not archived. RaftCluster "${first.name}": ${first.message}`;
     return { status: 'False', reason: first.reason, message };
   }

@@ -15,11 +15,11 @@ import { listHeldFolders } from '../resources/held-changes.ts';
 import { jobManifest, memberCredentials } from '../resources/job-manifest.ts';
 import { CHANGES, CLUSTER, COMPONENT, followerLabels, objectLabels, operatorPeer } from '../resources/labels.ts';
 import { memberHost, memberNames } from '../resources/names.ts';
-import { accessOf } from '../resources/store-access.ts';
+import { describeStoreAccess } from '../resources/store-access.ts';
 import { isUsable } from '../resources/store-readiness.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import type { ChangesObserved } from './changes-types.ts';
-import type { Wanted } from './wanted-changes.ts';
+import type { WantedArchiving } from './wanted-changes.ts';
 
 type Store = Live<RaftSnapshotStore>;
 
@@ -31,8 +31,8 @@ const COPIES = 'raftsman.dev/copies';
 const ATTEMPT = 'raftsman.dev/attempt';
 const SPOOL = '/spool';
 /** Linux starts no program with an argument of more than 128 KiB. */
-const MOST_ARGUMENT_BYTES = 120 * 1024;
-const MOST_NAME = 63;
+const MAX_ARGUMENT_BYTES = 120 * 1024;
+const MAX_NAME = 63;
 const HASH_LENGTH = 8;
 /** Kubernetes' default is five minutes, and all of them would be at risk. */
 const LOST_NODE_SECONDS = 20;
@@ -61,7 +61,7 @@ const formatVersion = ({ metadata }: Store): string => `${metadata.name}/${metad
 export function makeFollowJob(
   observed: ChangesObserved,
   store: Store,
-  wanted: readonly Wanted[],
+  wanted: readonly WantedArchiving[],
   denied: readonly Live<Job>[],
 ): Manifest {
   const { namespace, storeName, settings } = observed;
@@ -71,12 +71,12 @@ export function makeFollowJob(
     .map((one) => describeCluster(observed, one, store, copies))
     .filter((entry) => {
       bytes += Buffer.byteLength(JSON.stringify(entry)) + 1;
-      return bytes <= MOST_ARGUMENT_BYTES;
+      return bytes <= MAX_ARGUMENT_BYTES;
     });
   const clusters = wanted.slice(0, entries.length).map(({ cluster }) => cluster);
   const names = clusters.map(({ metadata }) => metadata.name);
   const credentials = clusters.flatMap(mountCredentials);
-  const hasClaim = [store, ...copies].some(({ spec }) => accessOf(spec).claim !== undefined);
+  const hasClaim = [store, ...copies].some(({ spec }) => describeStoreAccess(spec).claim !== undefined);
   const { metadata, spec, ...head } = jobManifest({
     name: '',
     namespace,
@@ -126,11 +126,11 @@ export function makeFollowJob(
 
 function nameJob(storeName: string, hash: string, attempt: number): string {
   const suffix = `-changes-${hashOf([hash, attempt]).slice(0, HASH_LENGTH)}`;
-  return `${storeName.slice(0, MOST_NAME - suffix.length).replace(/[-.]+$/, '')}${suffix}`;
+  return `${storeName.slice(0, MAX_NAME - suffix.length).replace(/[-.]+$/, '')}${suffix}`;
 }
 
 /** A store that was ready for a Job stays in the next one: that it is away for a while is no reason for another Job. */
-function listCopyStores({ stores, jobs }: ChangesObserved, wanted: readonly Wanted[]): readonly Store[] {
+function listCopyStores({ stores, jobs }: ChangesObserved, wanted: readonly WantedArchiving[]): readonly Store[] {
   const known = jobs.flatMap((job) => readList(job, COPIES));
   const names = new Set(wanted.flatMap(({ copies }) => copies.map(({ storeName }) => storeName)));
   return [...names]
@@ -142,7 +142,7 @@ function listCopyStores({ stores, jobs }: ChangesObserved, wanted: readonly Want
 
 function describeCluster(
   { namespace, restores }: ChangesObserved,
-  { name, cluster, everySeconds, keepDays, lockDays, copies: asked }: Wanted,
+  { name, cluster, everySeconds, keepDays, lockDays, copies: asked }: WantedArchiving,
   store: Store,
   stores: readonly Store[],
 ): FollowedCluster {
@@ -257,7 +257,7 @@ export const nameNetworkPolicy = (storeName: string): string => `${storeName}.ch
 export function makeNetworkPolicy(
   { namespace, storeName, settings }: ChangesObserved,
   store: Store,
-  wanted: readonly Wanted[],
+  wanted: readonly WantedArchiving[],
 ): Manifest | undefined {
   const { operatorNamespace } = settings;
   const isAsked = wanted.some(({ cluster }) => !isExternal(cluster) && cluster.spec.networkPolicy.enabled);

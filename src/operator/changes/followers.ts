@@ -8,7 +8,7 @@ import { obstacleOf, podEnded } from '../resources/pods.ts';
 import { isUsable } from '../resources/store-readiness.ts';
 import { inShort, messageOf } from '../runtime/event-words.ts';
 import { SILENT_AFTER } from '../runtime/polls.ts';
-import { MOST_MS } from '../runtime/retry.ts';
+import { MAX_RETRY_MS } from '../runtime/retry.ts';
 import { isAhead } from '../schedule/index.ts';
 import type { ChangesAction, ChangesObserved } from './changes-types.ts';
 import { readAttempt, readClusterNames, readCopyStoreNames } from './follow-job.ts';
@@ -23,7 +23,7 @@ const FIRST_RENEWAL_MS = 60_000;
 /** Two pods that both follow are ahead by turns. */
 const CAUGHT_UP_SECONDS = 10;
 /** How long an outdated Job stays for changes that only its pod has, counted from the last time that they were safe. */
-const MOST_WAITING_SECONDS = 24 * 3600;
+const MAX_WAITING_SECONDS = 24 * 3600;
 
 export interface Follower {
   readonly job: Live<Job>;
@@ -61,7 +61,7 @@ export function needsNewCredentials(
     ...(report.code === DENIED ? [storeName] : []),
     ...(report.copies ?? []).flatMap(({ store, code }) => (code === DENIED && copies[store - 1]) || []),
   ]);
-  const pauseMs = backoffMs(FIRST_RENEWAL_MS, MOST_MS, readAttempt(job));
+  const pauseMs = backoffMs(FIRST_RENEWAL_MS, MAX_RETRY_MS, readAttempt(job));
   return refusing.flatMap((name) => stores.get(name) ?? []).some(isUsable) && isOlder(job, pauseMs, now);
 }
 
@@ -169,7 +169,7 @@ function hasCaughtUp(successor: ClusterReport | undefined, older: ClusterReport 
 
 /** Its cluster may have lost these changes, or may be gone. */
 function holdsChanges(report: ClusterReport | undefined): boolean {
-  return report?.state === 'StoreAway' && report.waitingBytes > 0 && report.atRiskSeconds < MOST_WAITING_SECONDS;
+  return report?.state === 'StoreAway' && report.waitingBytes > 0 && report.atRiskSeconds < MAX_WAITING_SECONDS;
 }
 
 /** A pod that reaches neither cluster nor store still waits for them, until a newer pod does that. */

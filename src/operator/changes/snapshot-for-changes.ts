@@ -6,7 +6,7 @@ import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
 
-const [LEAST_PAUSE_MS, MOST_PAUSE_MS] = [MINUTE_MS, 60 * MINUTE_MS];
+const [MIN_PAUSE_MS, MAX_PAUSE_MS] = [MINUTE_MS, 60 * MINUTE_MS];
 /** The pod finds a new archive in the store within this time. */
 const NOTICED_MS = 3 * MINUTE_MS;
 /** The same for a pod that is told of it, or whose need is younger than the archive. */
@@ -64,7 +64,7 @@ const elapsed = (time: string | undefined, now: Date): number =>
 function continueSeries(series: Series | undefined, waitsMs: readonly number[], now: Date) {
   // As long as the series has lasted, so that the pauses double.
   const lastedMs = series ? Date.parse(series.lastTime) - Date.parse(series.firstTime) : 0;
-  const pauseMs = Math.min(MOST_PAUSE_MS, Math.max(LEAST_PAUSE_MS, lastedMs));
+  const pauseMs = Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, lastedMs));
   const sinceMs = elapsed(series?.lastTime, now);
   const continues = series !== undefined && sinceMs < pauseMs + CALM_MS;
   return {

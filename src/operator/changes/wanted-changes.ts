@@ -1,5 +1,5 @@
 /** Decides whose changes go into a store, and with which settings. Pure. */
-import { fillChangesDefaults, MOST_KEEP_DAYS } from '../../api/changes.ts';
+import { fillChangesDefaults, MAX_KEEP_DAYS } from '../../api/changes.ts';
 import { type AnyCluster, hibernates, productOf } from '../../api/cluster.ts';
 import type { Observation } from '../../api/conditions.ts';
 import { CLUSTER_CREDENTIALS } from '../../api/external.ts';
@@ -7,10 +7,10 @@ import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { Live } from '../../kube/objects.ts';
 import type { ChangesObserved, ObservedCluster } from './changes-types.ts';
 
-export type Verdict = Omit<Observation, 'type' | 'observedGeneration'>;
+export type ChangesVerdict = Omit<Observation, 'type' | 'observedGeneration'>;
 
 /** What the policies of a store ask for one cluster. */
-export interface Wanted {
+export interface WantedArchiving {
   readonly name: string;
   readonly cluster: Live<AnyCluster>;
   /** Those that are in force, the oldest first. */
@@ -20,7 +20,7 @@ export interface Wanted {
   readonly lockDays: number | undefined;
   readonly copies: readonly { readonly storeName: string; readonly lockDays: number | undefined }[];
   /** Why no Job can have this cluster. Its changes are at risk all the same. */
-  readonly obstacle: Verdict | undefined;
+  readonly obstacle: ChangesVerdict | undefined;
 }
 
 export function byAge({ metadata: a }: Live, { metadata: b }: Live): number {
@@ -28,7 +28,10 @@ export function byAge({ metadata: a }: Live, { metadata: b }: Live): number {
 }
 
 /** Why a policy with `spec.changes` has nothing to archive now. */
-export function findReasonToRest({ spec }: RaftSnapshotPolicy, seen: ObservedCluster | undefined): Verdict | undefined {
+export function findReasonToRest(
+  { spec }: RaftSnapshotPolicy,
+  seen: ObservedCluster | undefined,
+): ChangesVerdict | undefined {
   const name = `RaftCluster "${spec.clusterName}"`;
   const product = productOf(seen?.cluster);
   if (product !== undefined) {
@@ -52,9 +55,9 @@ export function findReasonToRest({ spec }: RaftSnapshotPolicy, seen: ObservedClu
 }
 
 /** The oldest cluster comes first. Several policies for one cluster share its changes, with settings that fulfil each of them. */
-export function listWanted({ policies, clusters }: ChangesObserved): readonly Wanted[] {
+export function listWanted({ policies, clusters }: ChangesObserved): readonly WantedArchiving[] {
   const asking = policies.filter(({ metadata, spec }) => spec.changes && metadata.deletionTimestamp === undefined);
-  const wanted = [...Map.groupBy(asking, ({ spec }) => spec.clusterName)].flatMap(([name, all]): Wanted[] => {
+  const wanted = [...Map.groupBy(asking, ({ spec }) => spec.clusterName)].flatMap(([name, all]): WantedArchiving[] => {
     const seen = clusters.get(name);
     const inForce = all.filter((policy) => findReasonToRest(policy, seen) === undefined).sort(byAge);
     if (!seen || inForce.length === 0) return [];
@@ -85,7 +88,7 @@ export function listWanted({ policies, clusters }: ChangesObserved): readonly Wa
 /** Fields that this operator does not know may keep changes for longer. */
 function readKeepDays({ metadata, spec }: RaftSnapshotPolicy): number {
   const keepsAll = metadata.unknownFields !== undefined || spec.retention.dryRun === true;
-  return keepsAll ? MOST_KEEP_DAYS : fillChangesDefaults(spec.changes!).keepDays;
+  return keepsAll ? MAX_KEEP_DAYS : fillChangesDefaults(spec.changes!).keepDays;
 }
 
 function findLongestLock(all: readonly { readonly lockDays?: number }[]): number | undefined {
@@ -94,7 +97,7 @@ function findLongestLock(all: readonly { readonly lockDays?: number }[]): number
 }
 
 /** Otherwise, a user who may write a RaftCluster could have the pod send any Secret anywhere. */
-function findSecretObstacle({ cluster, missingSecrets: [secret] }: ObservedCluster): Verdict | undefined {
+function findSecretObstacle({ cluster, missingSecrets: [secret] }: ObservedCluster): ChangesVerdict | undefined {
   if (secret === undefined) return undefined;
   const message = `RaftCluster "${cluster.metadata.name}" names Secret "${secret}" in spec.external.secretNames. Create that Secret with the label ${CLUSTER_CREDENTIALS}=true, or add the label`;
   return { status: 'False', reason: 'SecretNotFound', message };

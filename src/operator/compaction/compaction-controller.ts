@@ -16,7 +16,7 @@ import {
 } from '../runtime/runtime-types.ts';
 import { act } from './compaction-actions.ts';
 import { RunMemory } from './compaction-memory.ts';
-import { observe } from './compaction-observe.ts';
+import { observeCompaction } from './compaction-observe.ts';
 import { hasEnded, planCompaction } from './compaction-plan.ts';
 import type { RevisionMemory } from './revision-history.ts';
 
@@ -40,7 +40,7 @@ export function compactionController(
     }
     const memory = runs.get(key) ?? new RunMemory();
     runs.set(key, memory);
-    const observed = await observe(deps, memory, revisions, compaction, context.signal);
+    const observed = await observeCompaction(deps, memory, revisions, compaction, context.signal);
     const { actions, requeueAfterMs } = planCompaction(observed, new Date(context.now));
     try {
       await act(deps, memory, observed, actions, context);

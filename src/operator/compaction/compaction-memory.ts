@@ -2,13 +2,13 @@
 import { type EngineError, NotAllowedError } from '../../base/engine-error.ts';
 import { OPERATOR_USER } from '../../engines/engine.ts';
 import { messageOf } from '../runtime/event-words.ts';
-import { MOST_REFUSED_MS, retryDelay } from '../runtime/retry.ts';
+import { MAX_REFUSED_MS, retryDelay } from '../runtime/retry.ts';
 import type { CompactionStep, PresentMember } from './compaction-work.ts';
 
 /** Why members that answer do not do what they are asked. Both reasons pass: the run waits, however long it takes. */
 export type RefusalReason = 'MembersBusy' | 'AuthenticationRequired';
 
-export interface Failure {
+export interface StepFailure {
   readonly of: CompactionStep['kind'];
   readonly message: string;
   /** How often in a row. */
@@ -23,8 +23,8 @@ export interface Failure {
 /**
  * After this many failures of a step in a row the run fails. Each try of a defragmentation costs its member a while, so there are fewer.
  */
-const MOST_FAILURES = 10;
-const MOST_FAILED_DEFRAGMENTATIONS = 3;
+const MAX_FAILURES = 10;
+const MAX_FAILED_DEFRAGMENTATIONS = 3;
 
 /** Space in use that has not fallen for this long does not fall any more. */
 const SETTLED_MS = 900;
@@ -33,10 +33,10 @@ const SETTLED_MS = 900;
 export class RunMemory {
   #inUse: { readonly at: number; readonly bytes: ReadonlyMap<string, number> } | undefined;
   /** `since`: when the first failure in a row happened; `at`: when the last one did. */
-  #failure: (Failure & { readonly since: number; readonly at: number; readonly retryMs: number }) | undefined;
+  #failure: (StepFailure & { readonly since: number; readonly at: number; readonly retryMs: number }) | undefined;
 
   /** Why the last step failed, as long as it must not be tried again. */
-  failure(now: number): Failure | undefined {
+  failure(now: number): StepFailure | undefined {
     const failure = this.#failure;
     return failure && (isLast(failure) || now - failure.at < failure.retryMs) ? failure : undefined;
   }
@@ -46,7 +46,7 @@ export class RunMemory {
     this.#failure = {
       since,
       at: now,
-      retryMs: retryDelay(now - since, MOST_REFUSED_MS),
+      retryMs: retryDelay(now - since, MAX_REFUSED_MS),
       of: step.kind,
       message: describeEngineError(error),
       count: (this.#failure?.count ?? 0) + 1,
@@ -71,9 +71,9 @@ export class RunMemory {
 }
 
 /** Whether another try is not worth it. */
-export function isLast({ of, count, isFinal, refusal }: Failure): boolean {
+export function isLast({ of, count, isFinal, refusal }: StepFailure): boolean {
   if (refusal !== undefined) return false;
-  return isFinal || count >= (of === 'defragment' ? MOST_FAILED_DEFRAGMENTATIONS : MOST_FAILURES);
+  return isFinal || count >= (of === 'defragment' ? MAX_FAILED_DEFRAGMENTATIONS : MAX_FAILURES);
 }
 
 /** Refusals that do not fail the run: they pass, or a person ends them. */

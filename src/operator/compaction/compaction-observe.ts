@@ -22,7 +22,7 @@ export interface CompactionSeen extends CompactionObserved {
   readonly live?: Maintained | Unable;
 }
 
-export async function observe(
+export async function observeCompaction(
   deps: Dependencies,
   memory: RunMemory,
   revisions: RevisionMemory,

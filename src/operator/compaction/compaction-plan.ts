@@ -1,6 +1,13 @@
 /** Plans what to do for a RaftCompaction, from what was observed. Pure: no request, no clock. */
 
-import { type AnyCluster, hibernates, isExternal, type Operation, productOf, quotaOf } from '../../api/cluster.ts';
+import {
+  type AnyCluster,
+  type ClusterOperation,
+  hibernates,
+  isExternal,
+  productOf,
+  quotaOf,
+} from '../../api/cluster.ts';
 import type { CompactedMember, RaftCompaction, RaftCompactionStatus } from '../../api/compaction.ts';
 import { findCondition, upTo } from '../../api/conditions.ts';
 import { timestamp } from '../../api/timestamp.ts';
@@ -8,21 +15,28 @@ import type { EventInput } from '../../kube/contract.ts';
 import type { Live } from '../../kube/objects.ts';
 import type { LockAction } from '../resources/lock.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../resources/lock.ts';
-import { mayHaveRun, type Past, pastOf } from '../resources/outcome.ts';
+import { mayHaveRun, pastOf, type RunPast } from '../resources/outcome.ts';
 import type { Plan } from '../runtime/carry-out.ts';
 import { note, warning } from '../runtime/event-words.ts';
 import { same } from '../runtime/manifests.ts';
 import { REQUEUE_NOW, retryDelay } from '../runtime/retry.ts';
-import { type Failure, isLast, type RefusalReason } from './compaction-memory.ts';
-import { compactionStatus, completed, started, whatWasDone, winnings, withMembers } from './compaction-status.ts';
+import { isLast, type RefusalReason, type StepFailure } from './compaction-memory.ts';
+import {
+  compactionStatus,
+  completed,
+  measureFreedSpace,
+  started,
+  whatWasDone,
+  withMembers,
+} from './compaction-status.ts';
 import {
   type Archiving,
   type CompactionStep,
+  findMemberAtStart,
   foremost,
   type LiveView,
   nextWork,
   type Quota,
-  startOf,
   type WorkInput,
 } from './compaction-work.ts';
 import type { Samples } from './revision-history.ts';
@@ -39,7 +53,7 @@ export interface CompactionObserved {
   readonly archiving?: readonly Archiving[];
   readonly inUseBefore?: ReadonlyMap<string, number>;
   /** Why the last step failed, if it did. */
-  readonly failure?: Failure;
+  readonly failure?: StepFailure;
 }
 
 /** Why members cannot be asked, or refuse the operator. */
@@ -172,7 +186,7 @@ export function planCompaction(observed: CompactionObserved, now: Date): Compact
 /**
  * The compaction has run already, perhaps as an earlier object of the same name. Its record is completed, and the members are left alone.
  */
-function over(past: Past<RaftCompactionStatus>): CompactionAction[] {
+function over(past: RunPast<RaftCompactionStatus>): CompactionAction[] {
   const text =
     'this compaction ran before the object was deleted and created again. It has its status back, and nothing is done again';
   return [
@@ -266,7 +280,7 @@ function beginning(live: LiveView, now: Date): RaftCompactionStatus {
     ...started(now),
     clusterId,
     revision,
-    members: live.present.map((member) => startOf(member, new Map())),
+    members: live.present.map((member) => findMemberAtStart(member, new Map())),
   };
 }
 
@@ -282,7 +296,7 @@ function act(
   observed: CompactionObserved,
   status: RaftCompactionStatus,
   step: CompactionStep,
-  { member, message }: Pick<Operation, 'member' | 'message'>,
+  { member, message }: Pick<ClusterOperation, 'member' | 'message'>,
   now: Date,
 ): CompactionPlan {
   const { compaction, cluster } = observed;
@@ -368,7 +382,7 @@ function succeed(
   now: Date,
 ): CompactionPlan {
   const { compaction, cluster } = observed;
-  const won = winnings(status.members, live.present);
+  const won = measureFreedSpace(status.members, live.present);
   const message = whatWasDone(compaction.spec, { ...status, ...won }, live, remarks);
   const facts = { ...status, ...won, ...completed(now) };
   const actions: CompactionAction[] = [

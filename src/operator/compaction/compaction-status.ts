@@ -47,7 +47,7 @@ export function withMembers(
 }
 
 /** How much space the run has freed, by member and in total. */
-export function winnings(
+export function measureFreedSpace(
   members: readonly CompactedMember[] | undefined,
   present: readonly PresentMember[],
 ): Pick<RaftCompactionStatus, 'members' | 'reclaimedBytes'> {

@@ -61,7 +61,7 @@ export interface Quota {
   readonly raise: string;
 }
 
-export type Work =
+export type CompactionWork =
   /** `revision` absent: the history stays as it is. `history`: why no more and no less is removed. */
   | { readonly kind: 'compact'; readonly revision?: number; readonly history: string }
   /** Records why these members are not defragmented, and does nothing else to them. */
@@ -74,7 +74,7 @@ export type Work =
   | { readonly kind: 'done'; readonly remarks: readonly string[] };
 
 /** A change to the cluster. Its outcome is recorded in the run's status before anything else is done. */
-export type CompactionStep = Exclude<Work, { kind: 'skip' | 'wait' | 'done' }>;
+export type CompactionStep = Exclude<CompactionWork, { kind: 'skip' | 'wait' | 'done' }>;
 
 type WaitReason = 'WaitingForHistory' | 'WaitingForChanges' | 'MembersNotReady' | 'Settling';
 
@@ -92,7 +92,7 @@ const MAX_URGENT_WAIT_MS = 10_000;
 /** Begins the message of a member that an urgent run has skipped for that reason. */
 export const NOT_ALL_SERVE = 'not all members serve';
 
-export function nextWork(input: WorkInput): Work {
+export function nextWork(input: WorkInput): CompactionWork {
   const { spec, status, live } = input;
   if (deletesHistory(spec) && status.compactedAt === undefined) return spareChanges(input, compaction(input));
   const falling = stillFalling(input);
@@ -103,7 +103,7 @@ export function nextWork(input: WorkInput): Work {
   }
   const alarms = noSpaceAlarms(live);
   if (spec.disarm && alarms.length > 0 && status.disarmed === undefined) {
-    const why = nearQuota(live, input.quota) ?? (isUrgent(spec) ? undefined : unrest(live));
+    const why = nearQuota(live, input.quota) ?? (isUrgent(spec) ? undefined : findReasonToWait(live));
     if (why === undefined) return { kind: 'disarm', alarms };
     return { kind: 'done', remarks: [`the alarm NoSpace stays active: ${why}`] };
   }
@@ -131,11 +131,11 @@ function nearQuota({ present }: LiveView, { bytes, bounds, raise }: Quota): stri
   return undefined;
 }
 
-function settling(message: string): Work {
+function settling(message: string): CompactionWork {
   return { kind: 'wait', reason: 'Settling', message, waitMs: LOOK_AGAIN_MS };
 }
 
-function compaction({ spec, samples, live, now }: WorkInput): Work {
+function compaction({ spec, samples, live, now }: WorkInput): CompactionWork {
   const { revision } = foremost(live).status;
   if (spec.keepRevisions !== undefined) {
     const target = revision - spec.keepRevisions;
@@ -171,7 +171,10 @@ function compaction({ spec, samples, live, now }: WorkInput): Work {
  * Keeps the history that is not archived yet. The run waits only for the revision with which it began: on a busy cluster, the newest one is
  * never archived. A full cluster takes no writes until it is compacted, so its compaction does not wait.
  */
-function spareChanges({ spec, archiving = [], live, quota, status, now }: WorkInput, work: Work): Work {
+function spareChanges(
+  { spec, archiving = [], live, quota, status, now }: WorkInput,
+  work: CompactionWork,
+): CompactionWork {
   if (work.kind !== 'compact' || work.revision === undefined) return work;
   const slowest = findSlowest(archiving, foremost(live).status.clusterId);
   if (slowest === undefined || slowest.archived >= work.revision) return work;
@@ -236,7 +239,7 @@ function stillFalling(input: WorkInput): string | undefined {
 }
 
 /** Why members must be left alone for now, if so: one is away, is a learner, or has yet to catch up. */
-function unrest(live: LiveView): string | undefined {
+function findReasonToWait(live: LiveView): string | undefined {
   const { present, list, elusive } = live;
   const { status: best } = foremost(live);
   for (const { id, name } of list) {
@@ -270,7 +273,10 @@ export function untouchable(live: LiveView, id: string): string | undefined {
   return `a member does not serve while it is defragmented, and the operator cannot tell whether ${names} would serve meanwhile: ${elusive?.get(hidden[0]!.id)}`;
 }
 
-function defragmentation(input: WorkInput, wanted: NonNullable<RaftCompactionSpec['defragment']>): Work | undefined {
+function defragmentation(
+  input: WorkInput,
+  wanted: NonNullable<RaftCompactionSpec['defragment']>,
+): CompactionWork | undefined {
   const { live, status } = input;
   const done = new Map((status.members ?? []).map((member) => [member.name, member]));
   const isDone = ({ name }: PresentMember) => done.get(name)?.result !== undefined;
@@ -279,13 +285,16 @@ function defragmentation(input: WorkInput, wanted: NonNullable<RaftCompactionSpe
   const isFull = cannotCount(input);
   const skipped = left.flatMap((member) => {
     const message = untouchable(live, member.status.memberId) ?? (isFull ? undefined : notWorth(member.status, wanted));
-    return message === undefined ? [] : [{ ...startOf(member, done), result: 'Skipped' as const, message }];
+    return message === undefined ? [] : [{ ...findMemberAtStart(member, done), result: 'Skipped' as const, message }];
   });
   if (skipped.length > 0) return { kind: 'skip', members: skipped };
-  const unready = unrest(live);
+  const unready = findReasonToWait(live);
   if (unready !== undefined && hasWaitedEnough(input)) {
     const message = `${NOT_ALL_SERVE}: ${unready}`;
-    return { kind: 'skip', members: left.map((member) => ({ ...startOf(member, done), result: 'Skipped', message })) };
+    return {
+      kind: 'skip',
+      members: left.map((member) => ({ ...findMemberAtStart(member, done), result: 'Skipped', message })),
+    };
   }
   if (unready !== undefined)
     return { kind: 'wait', reason: 'MembersNotReady', message: unready, waitMs: LOOK_AGAIN_MS };
@@ -326,6 +335,9 @@ function notWorth(
 }
 
 /** A member as the run found it, or as it is now if it joined later. */
-export function startOf({ name, status }: PresentMember, known: ReadonlyMap<string, CompactedMember>): CompactedMember {
+export function findMemberAtStart(
+  { name, status }: PresentMember,
+  known: ReadonlyMap<string, CompactedMember>,
+): CompactedMember {
   return known.get(name) ?? { name, sizeBytesBefore: status.sizeBytes, inUseBytesBefore: status.sizeInUseBytes };
 }

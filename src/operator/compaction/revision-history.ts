@@ -56,13 +56,13 @@ export function since(samples: Samples, keepSeconds: number, now: Date): Samples
   return at <= 0 ? samples : samples.slice(at);
 }
 
-export type Known =
+export type RevisionLookup =
   | { readonly kind: 'known'; readonly sample: RevisionSample }
   /** `from`: when it will be known, if anything is known at all. */
   | { readonly kind: 'unknown'; readonly from?: Date };
 
 /** A revision that is no newer than the one that was current `keepSeconds` ago. */
-export function currentBefore(samples: Samples, keepSeconds: number, now: Date): Known {
+export function currentBefore(samples: Samples, keepSeconds: number, now: Date): RevisionLookup {
   const sample = samples.findLast((one) => ms(one) <= now.getTime() - keepSeconds * 1000);
   if (sample) return { kind: 'known', sample };
   const [oldest] = samples;

@@ -26,7 +26,7 @@ export interface Surroundings extends Related {
 }
 
 /** A retention may keep ten thousand. */
-const MOST_SNAPSHOTS = 500;
+const MAX_SNAPSHOTS = 500;
 const MAX_RESTORES = 3;
 
 /** The line of a cluster in a list. For objects that the caller leaves out, the answer in the cluster's status counts. */
@@ -100,7 +100,7 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
       .sort((a, b) => b.time.localeCompare(a.time))
       .slice(0, MAX_RESTORES),
     restoreTest: findRestoreTest(archiving, taken),
-    snapshots: snapshots.slice(0, MOST_SNAPSHOTS).map((row) => ({ ...row, ...formatRestores(cluster, row) })),
+    snapshots: snapshots.slice(0, MAX_SNAPSHOTS).map((row) => ({ ...row, ...formatRestores(cluster, row) })),
     snapshotCount: snapshots.length,
     keptAside: keptAsideRows(cluster),
     upcoming: upcoming(cluster, policies, runs, now),

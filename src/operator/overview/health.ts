@@ -11,7 +11,7 @@ import { findMemberTrouble } from './member-troubles.ts';
 import { limitsMs, Patience } from './patience.ts';
 import { findChangesProblem, findPolicyProblem, outcomeOf, type Policy } from './rows.ts';
 import { clusterOf, judgeRun, type Run } from './run-state.ts';
-import type { State, Trouble } from './shown.ts';
+import type { ShownTrouble, State } from './shown.ts';
 import { spanWords } from './time-words.ts';
 
 /** Objects in the cluster's namespace, as far as the caller may list them. Those of other clusters are ignored. */
@@ -28,7 +28,7 @@ export interface Health {
   /** The other object that decides the answer, as Kind/name. */
   readonly about?: string | undefined;
   /** The one that matters most comes first. */
-  readonly troubles: readonly Trouble[];
+  readonly troubles: readonly ShownTrouble[];
   /** When the answer may change although no object does, in milliseconds since 1970. */
   readonly changesAt?: number | undefined;
 }
@@ -53,7 +53,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const backups = judgeBackups(cluster, open, patience, recorded);
   const ofRuns = open.flatMap((run) => findRunTrouble(run, patience) ?? []);
   const change = findChange(cluster);
-  const isOfSnapshot = ({ about }: Trouble) => about?.startsWith('RaftSnapshot/');
+  const isOfSnapshot = ({ about }: ShownTrouble) => about?.startsWith('RaftSnapshot/');
   const lesser = [
     ofSpace,
     describeIgnored(cluster, findIgnoredInCluster(cluster)),
@@ -80,7 +80,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   return { state, summary, about, troubles, changesAt: patience.endsAt };
 }
 
-const isSame = (a: Trouble, b: Trouble) =>
+const isSame = (a: ShownTrouble, b: ShownTrouble) =>
   a.title === b.title || (a.about !== undefined && b.about !== undefined && a.command === b.command);
 
 const kindsByWeight = ['RaftRecovery', 'RaftRestore', 'RaftCompaction', 'RaftSnapshot'];
@@ -117,7 +117,10 @@ export const changesProblem = (before: Policy, after: Policy): boolean =>
   [findPolicyProblem, findChangesProblem].some((find) => find(before)?.reason !== find(after)?.reason);
 
 /** What the operator has concluded from an object that the caller does not see. */
-function readRecorded({ status }: AnyCluster, seen: readonly (Run | Policy)[]): { trouble?: Trouble; change?: Change } {
+function readRecorded(
+  { status }: AnyCluster,
+  seen: readonly (Run | Policy)[],
+): { trouble?: ShownTrouble; change?: Change } {
   const { state, summary: title = '', about, command = '' } = status?.health ?? {};
   if (about === undefined || seen.some((one) => nameWithKind(one) === about)) return {};
   if (state === 'Changing') return { change: { title, about } };
@@ -136,7 +139,7 @@ function findChange({ status }: AnyCluster): Change | undefined {
 }
 
 /** A change that has not moved for too long. Each member that leaves or returns counts as a move. */
-function findStandstill(cluster: AnyCluster, patience: Patience): Trouble | undefined {
+function findStandstill(cluster: AnyCluster, patience: Patience): ShownTrouble | undefined {
   const { conditions = [], operation } = cluster.status ?? {};
   const change = findChange(cluster);
   // A restore or a compaction that holds the lock has limits of its own.
@@ -149,12 +152,15 @@ function findStandstill(cluster: AnyCluster, patience: Patience): Trouble | unde
   return { isOutage: false, title, message, command: pluginCommand('logs', namedAs(cluster)) };
 }
 
-function findSpecTroubles(cluster: AnyCluster, patience: Patience): Trouble[] {
+function findSpecTroubles(cluster: AnyCluster, patience: Patience): ShownTrouble[] {
   const { metadata, status } = cluster;
   const findWithStatus = (type: string, is: Condition['status']) =>
     status?.conditions?.find((one) => one.type === type && one.status === is);
-  const warning = (title: string, condition: Pick<Condition, 'message'> | undefined, command: string): Trouble[] =>
-    condition ? [{ isOutage: false, title, message: condition.message, command }] : [];
+  const warning = (
+    title: string,
+    condition: Pick<Condition, 'message'> | undefined,
+    command: string,
+  ): ShownTrouble[] => (condition ? [{ isOutage: false, title, message: condition.message, command }] : []);
   const describe = kubectlCommand('describe', cluster.kind, namedAs(cluster));
   const edit = kubectlCommand('edit', cluster.kind, namedAs(cluster));
   const isUnseen =
@@ -175,7 +181,7 @@ function findSpecTroubles(cluster: AnyCluster, patience: Patience): Trouble[] {
   ];
 }
 
-function describeIgnored(object: AnyCluster | Policy, ignored: readonly IgnoredSetting[]): Trouble | undefined {
+function describeIgnored(object: AnyCluster | Policy, ignored: readonly IgnoredSetting[]): ShownTrouble | undefined {
   const [first] = ignored;
   if (first === undefined || !isLasting(object)) return undefined;
   // A policy that selects clusters writes the specs of its parts.
@@ -190,7 +196,7 @@ function describeIgnored(object: AnyCluster | Policy, ignored: readonly IgnoredS
   };
 }
 
-function findRunTrouble(run: Run, patience: Patience): Trouble | undefined {
+function findRunTrouble(run: Run, patience: Patience): ShownTrouble | undefined {
   const { need, message } = judgeRun(run, patience);
   if (need === undefined) return undefined;
   const title = `${run.kind.replace('Raft', '')} ${run.metadata.name} ${need.problem}`;
@@ -203,7 +209,7 @@ function judgeBackups(
   open: readonly Run[],
   patience: Patience,
   recorded: { readonly change?: Change },
-): { trouble?: Trouble; change?: Change } {
+): { trouble?: ShownTrouble; change?: Change } {
   const { metadata, status = {} } = cluster;
   const { formed, lastSnapshot, snapshotDueTime = status.nextSnapshotTime } = status;
   const backedUp = findCondition(status.conditions, 'BackedUp');
@@ -241,7 +247,7 @@ function judgeBackups(
 }
 
 /** The status of a cluster does not say that one of its archives has failed verification. */
-function findBadArchive(runs: readonly Run[]): Trouble | undefined {
+function findBadArchive(runs: readonly Run[]): ShownTrouble | undefined {
   const findFailure = ({ status }: Run) => findFailedProof(status?.conditions);
   const ended = ({ status }: RaftSnapshot) => status?.completionTime ?? '';
   const [newest] = runs
@@ -264,7 +270,7 @@ const spaceTitles: Readonly<Record<string, string>> = {
 };
 
 /** Why a policy with `nearQuota` has not made room. */
-function findSpaceTrouble(cluster: AnyCluster, policy: Policy): Trouble | undefined {
+function findSpaceTrouble(cluster: AnyCluster, policy: Policy): ShownTrouble | undefined {
   const { reason = '', message = '' } = findPolicyProblem(policy) ?? {};
   if (!(reason in spaceTitles)) return undefined;
   return {
@@ -284,16 +290,16 @@ const isFull = ({ status }: AnyCluster): boolean => status?.alarms?.[0]?.type ==
 /** The usual advice for a full cluster is to compact it. That is wrong once a policy has tried. */
 function explainFull(
   cluster: AnyCluster,
-  ofMembers?: Trouble,
-  ofSpace?: Trouble,
-  recorded?: Trouble,
-): Trouble | undefined {
+  ofMembers?: ShownTrouble,
+  ofSpace?: ShownTrouble,
+  recorded?: ShownTrouble,
+): ShownTrouble | undefined {
   const cause = ofSpace ?? (recorded?.about?.startsWith('RaftCompactionPolicy/') ? recorded : undefined);
   return ofMembers && cause && isFull(cluster) ? { ...cause, isOutage: true } : ofMembers;
 }
 
 /** Problems that the condition `BackedUp` leaves out: with copies, retention and compaction. */
-function findPolicyTrouble({ status }: AnyCluster, policy: Policy): Trouble | undefined {
+function findPolicyTrouble({ status }: AnyCluster, policy: Policy): ShownTrouble | undefined {
   const problem = findPolicyProblem(policy);
   if (problem === undefined || problem.reason === 'ClusterNotReady' || problem.reason === 'ClusterNotFound')
     return undefined;
@@ -310,7 +316,7 @@ function findPolicyTrouble({ status }: AnyCluster, policy: Policy): Trouble | un
 }
 
 /** A pod is replaced within seconds. The snapshot that a policy takes for its changes may need minutes. */
-function findChangesTrouble(cluster: AnyCluster, policy: Policy, patience: Patience): Trouble | undefined {
+function findChangesTrouble(cluster: AnyCluster, policy: Policy, patience: Patience): ShownTrouble | undefined {
   const problem = findChangesProblem(policy);
   if (problem === undefined || !cluster.status?.formed) return undefined;
   const { reason, message, lastTransitionTime } = problem;

@@ -1,9 +1,10 @@
 /** What a cluster's status says is wrong with its members. Pure. */
 import { type AnyCluster, hibernates, isExternal, type MemberStatus } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
+import { allowTimeFor } from '../../base/time-for-data.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import { limitsMs, type Patience } from './patience.ts';
-import type { Trouble } from './shown.ts';
+import type { ShownTrouble } from './shown.ts';
 
 const obstacleWords: Readonly<Record<NonNullable<MemberStatus['obstacle']>, string>> = {
   PodRefused: 'Kubernetes refuses pods',
@@ -11,7 +12,7 @@ const obstacleWords: Readonly<Record<NonNullable<MemberStatus['obstacle']>, stri
   CannotStart: 'Members cannot start',
 };
 
-export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Trouble | undefined {
+export function findMemberTrouble(cluster: AnyCluster, patience: Patience): ShownTrouble | undefined {
   const { status } = cluster;
   const named = namedAs(cluster);
   const [available, ready, degraded, progressing] = ['Available', 'Ready', 'Degraded', 'Progressing'].map((type) =>
@@ -27,8 +28,8 @@ export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Trou
     const about = status?.operation?.holder;
     if (cause && hasLasted())
       return { isOutage: true, title: `The restore is stuck: ${cause.toLowerCase()}`, message, command, about };
-    if (!patience.hasRunOut(limitsMs.clientsOut, available.lastTransitionTime, status?.operation?.since))
-      return undefined;
+    const limitMs = limitsMs.clientsOut + allowTimeFor(status?.sizeBytes);
+    if (!patience.hasRunOut(limitMs, available.lastTransitionTime, status?.operation?.since)) return undefined;
     const title = 'The restore is stuck, and keeps clients out';
     return { isOutage: true, title, message: describeAbsent(status?.members) || available.message, command, about };
   }

@@ -7,7 +7,7 @@ export const TOKEN_HEADER = 'x-raftsman-token';
 /** The header in which the plugin names the context of its kubeconfig, encoded as in a URL. */
 export const CONTEXT_HEADER = 'x-raftsman-context';
 
-export interface Answer<T> {
+export interface PageAnswer<T> {
   /** The operator's time, in milliseconds: the reader's clock may be wrong. */
   readonly now: number;
   readonly reader: string;
@@ -52,7 +52,7 @@ export interface Sample {
   readonly leader?: string | undefined;
 }
 
-export interface History {
+export interface SampleHistory {
   readonly from: number;
   readonly to: number;
   readonly source: 'memory' | 'Prometheus';

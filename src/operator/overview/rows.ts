@@ -15,13 +15,13 @@ import { namedAs, spelledOut } from './cluster-state.ts';
 import { Patience } from './patience.ts';
 import { formatUndo, listPlanFacts } from './put-back-words.ts';
 import { clusterOf, judgeRun, type Run } from './run-state.ts';
-import type { Outcome, PolicyRow, RunRow, SnapshotRow, StoreRow } from './shown.ts';
+import type { PolicyRow, RunOutcome, RunRow, SnapshotRow, StoreRow } from './shown.ts';
 import { formatUtc, spanWords } from './time-words.ts';
 
 export { clusterOf, type Run };
 export type Policy = AnySnapshotPolicy | RaftCompactionPolicy;
 
-export function outcomeOf({ status }: Run): Outcome {
+export function outcomeOf({ status }: Run): RunOutcome {
   if (isTrue(status?.conditions, 'Complete')) return 'Succeeded';
   return status?.completionTime === undefined ? 'Running' : 'Failed';
 }
@@ -80,7 +80,7 @@ export function snapshotRows(snapshots: readonly RaftSnapshot[]): SnapshotRow[] 
     .sort((a, b) => Date.parse(b.time) - Date.parse(a.time));
 }
 
-const outcomes: Readonly<Record<Condition['status'], Outcome>> = {
+const outcomes: Readonly<Record<Condition['status'], RunOutcome>> = {
   True: 'Succeeded',
   False: 'Failed',
   Unknown: 'Running',

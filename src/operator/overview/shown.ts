@@ -16,7 +16,7 @@ export interface Named {
 }
 
 /** Something that is wrong. */
-export interface Trouble {
+export interface ShownTrouble {
   /** Whether clients are refused because of it. */
   readonly isOutage: boolean;
   readonly title: string;
@@ -95,10 +95,10 @@ export interface MemberRow {
 }
 
 /** How far something is that runs once. */
-export type Outcome = 'Running' | 'Succeeded' | 'Failed';
+export type RunOutcome = 'Running' | 'Succeeded' | 'Failed';
 
 export interface SnapshotRow extends Named {
-  readonly outcome: Outcome;
+  readonly outcome: RunOutcome;
   /** It has not ended, and does no work now. */
   readonly isWaiting: boolean;
   /** The command that brings its data back, if it is good. */
@@ -117,8 +117,8 @@ export interface SnapshotRow extends Named {
   readonly keptFor: readonly string[];
   /** The restore that took writes out of the cluster that this snapshot has. */
   readonly givenUpBy?: string;
-  readonly verified?: { readonly outcome: Outcome; readonly mode?: string; readonly time?: string };
-  readonly copies: readonly { readonly store: string; readonly outcome: Outcome }[];
+  readonly verified?: { readonly outcome: RunOutcome; readonly mode?: string; readonly time?: string };
+  readonly copies: readonly { readonly store: string; readonly outcome: RunOutcome }[];
 }
 
 export type Fact = readonly [term: string, text: string];
@@ -127,7 +127,7 @@ export type Fact = readonly [term: string, text: string];
 export interface RunRow extends Named {
   readonly kind: string;
   readonly cluster: string;
-  readonly outcome: Outcome;
+  readonly outcome: RunOutcome;
   /** The present step, or the result. */
   readonly step: string;
   readonly message: string;
@@ -232,7 +232,7 @@ export interface ClusterDetails extends ClusterRow {
   readonly quotaBytes?: number;
   /** When the data reach the quota, if they grow steadily. */
   readonly fullTime?: string;
-  readonly troubles: readonly Trouble[];
+  readonly troubles: readonly ShownTrouble[];
   /** What the operator is doing to the members, or why it does nothing. */
   readonly notes: readonly string[];
   readonly memberRows: readonly MemberRow[];

@@ -25,7 +25,7 @@ import { FLEET, isLasting } from '../resources/labels.ts';
 import type { Latest } from '../runtime/latest.ts';
 import type { Reader } from './readers.ts';
 
-const MOST_EVENTS = 10;
+const MAX_EVENTS = 10;
 
 const byName = (a: Named, b: Named) => (keyOf(a) < keyOf(b) ? -1 : 1);
 const troubledFirst = (a: Named & { problem?: string }, b: Named & { problem?: string }) =>
@@ -130,7 +130,7 @@ export class Lists {
         message: note,
       }),
     );
-    return { rows: rows?.sort((a, b) => Date.parse(b.time) - Date.parse(a.time)).slice(0, MOST_EVENTS) };
+    return { rows: rows?.sort((a, b) => Date.parse(b.time) - Date.parse(a.time)).slice(0, MAX_EVENTS) };
   }
 
   async backups(): Promise<Backups> {

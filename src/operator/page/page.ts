@@ -6,8 +6,8 @@
 import type { FastifyPluginAsync } from 'fastify';
 import { type Clock, pause } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import { largest, type MemberStatus, mostLag } from '../../engines/engine.ts';
-import type { Connection } from '../../kube/contract.ts';
+import { findLargestLag, largest, type MemberStatus } from '../../engines/engine.ts';
+import type { KubeConnection } from '../../kube/contract.ts';
 import { othersTurn } from '../../kube/event-loop.ts';
 import { type Key, keyOf } from '../../kube/objects.ts';
 import type { Sample } from '../overview/page-answers.ts';
@@ -19,7 +19,7 @@ import { pageRoutes } from './routes.ts';
 
 export interface PageSettings {
   /** To the API server, which is asked who a reader is. */
-  readonly connection: Connection;
+  readonly connection: KubeConnection;
   readonly prometheus?: string | undefined;
   /** The folder with the browser's files; for tests. */
   readonly files?: URL;
@@ -35,19 +35,24 @@ export interface PageOptions extends PageSettings {
   readonly log: Log;
 }
 
-export interface Page {
+export interface WebPage {
   readonly routes: FastifyPluginAsync;
   /** Runs on standby too: the Service leads readers to either pod, and the next active one then knows the last hours. */
   keepSamples(signal: AbortSignal): Promise<void>;
 }
 
-export function openPage(options: PageOptions): Page {
+export function openPage(options: PageOptions): WebPage {
   const { views, members, clock } = options;
   const recent = new RecentSamples();
   const sampleOf = (key: Key): Sample => {
     const { sizeBytes, leader } = anyCluster(views, key)?.status ?? {};
     const answers = members(key);
-    return { time: clock.now(), sizeBytes: largest(answers, 'sizeBytes') ?? sizeBytes, lag: mostLag(answers), leader };
+    return {
+      time: clock.now(),
+      sizeBytes: largest(answers, 'sizeBytes') ?? sizeBytes,
+      lag: findLargestLag(answers),
+      leader,
+    };
   };
   for (const { cache } of [views.clusters, views.external])
     cache.subscribe((before, after) => before && !after && recent.forget(keyOf(before)));

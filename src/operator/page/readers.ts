@@ -5,13 +5,13 @@
 import { createHash } from 'node:crypto';
 import type { Clock } from '../../base/clock.ts';
 import { createClient } from '../../kube/client.ts';
-import type { Connection, KubeClient } from '../../kube/contract.ts';
+import type { KubeClient, KubeConnection } from '../../kube/contract.ts';
 import { type Event, events } from '../../kube/kinds.ts';
 import { apiVersionOf, type KubeObject, type Live, type ResourceType } from '../../kube/objects.ts';
 
 /** A right that is taken away, or a token that expires, counts for this long. */
 const REMEMBERED_MS = 60_000;
-const MOST_READERS = 100;
+const MAX_READERS = 100;
 const CHECKS_AT_ONCE = 8;
 
 interface Review extends KubeObject {
@@ -35,7 +35,7 @@ export class Reader {
   /** Rejects with status 401 if the API server does not accept the token. */
   readonly name: Promise<string>;
 
-  constructor({ server, namespace, credentials }: Connection, token: string) {
+  constructor({ server, namespace, credentials }: KubeConnection, token: string) {
     this.#client = createClient({
       server,
       namespace,
@@ -96,12 +96,12 @@ export class Reader {
 }
 
 export class Readers {
-  readonly #connection: Connection;
+  readonly #connection: KubeConnection;
   readonly #clock: Clock;
   /** By the hash of their token. */
   readonly #known = new Map<string, Reader>();
 
-  constructor(connection: Connection, clock: Clock) {
+  constructor(connection: KubeConnection, clock: Clock) {
     this.#connection = connection;
     this.#clock = clock;
   }
@@ -110,7 +110,7 @@ export class Readers {
   of(token: string): Reader | undefined {
     const hash = createHash('sha256').update(token).digest('base64');
     const known = this.#known.get(hash);
-    if (known !== undefined || this.#known.size >= MOST_READERS) return known;
+    if (known !== undefined || this.#known.size >= MAX_READERS) return known;
     const reader = new Reader(this.#connection, token);
     this.#known.set(hash, reader);
     const forget = () => this.#known.get(hash) === reader && this.#known.delete(hash);

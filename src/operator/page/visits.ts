@@ -5,9 +5,15 @@ import { raftCluster } from '../../api/kinds.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { MemberStatus } from '../../engines/engine.ts';
-import type { Connection } from '../../kube/contract.ts';
+import type { KubeConnection } from '../../kube/contract.ts';
 import { type Key, keyOf } from '../../kube/objects.ts';
-import { type Answer, CONTEXT_HEADER, type History, type Sample, TOKEN_HEADER } from '../overview/page-answers.ts';
+import {
+  CONTEXT_HEADER,
+  type PageAnswer,
+  type Sample,
+  type SampleHistory,
+  TOKEN_HEADER,
+} from '../overview/page-answers.ts';
 import { type Named, states } from '../overview/shown.ts';
 import type { Archived } from '../resources/archived-changes.ts';
 import { anyCluster, type Views } from '../resources/dependencies.ts';
@@ -18,7 +24,7 @@ import { type Reader, Readers } from './readers.ts';
 import { HISTORY_MS } from './recent-samples.ts';
 
 export interface Sources {
-  readonly connection: Connection;
+  readonly connection: KubeConnection;
   readonly prometheus?: string | undefined;
   readonly files?: URL | undefined;
   readonly manager: { readonly leading: boolean };
@@ -32,8 +38,8 @@ export interface Sources {
 
 export type Query = Partial<Record<'rows' | 'namespace' | 'state' | 'for', string>>;
 
-const [USUAL_ROWS, MOST_ROWS] = [100, 5_000];
-const MOST_SEARCHED = 200;
+const [USUAL_ROWS, MAX_ROWS] = [100, 5_000];
+const MAX_SEARCHED = 200;
 const NO_CLUSTER = 'There is no such RaftCluster, or you may not see it.';
 
 export class Visits {
@@ -64,7 +70,7 @@ function readToken(headers: IncomingHttpHeaders): string {
   return token;
 }
 
-type About = Pick<Answer<unknown>, 'now' | 'reader' | 'context'>;
+type About = Pick<PageAnswer<unknown>, 'now' | 'reader' | 'context'>;
 
 export class Visit {
   readonly lists: Lists;
@@ -73,7 +79,7 @@ export class Visit {
   readonly #about: About;
 
   constructor(sources: Sources, reader: Reader, { rows, namespace = '' }: Query, about: About) {
-    const limit = Math.min(MOST_ROWS, Math.max(1, Number(rows) || USUAL_ROWS));
+    const limit = Math.min(MAX_ROWS, Math.max(1, Number(rows) || USUAL_ROWS));
     this.lists = new Lists(sources.views, reader, about.now, limit, namespace);
     this.#sources = sources;
     this.#reader = reader;
@@ -81,7 +87,7 @@ export class Visit {
   }
 
   /** The body for `data`. The namespaces are known only after a list was read. */
-  answer<T>(data: T): Answer<T> {
+  answer<T>(data: T): PageAnswer<T> {
     return { ...this.#about, namespaces: [...this.lists.namespaces].sort(), data };
   }
 
@@ -93,7 +99,7 @@ export class Visit {
   }
 
   search(text = '') {
-    return this.lists.search(text.slice(0, MOST_SEARCHED));
+    return this.lists.search(text.slice(0, MAX_SEARCHED));
   }
 
   async readCluster(cluster: Named) {
@@ -108,7 +114,7 @@ export class Visit {
     return this.lists.events(cluster);
   }
 
-  async readHistory(cluster: Named): Promise<History> {
+  async readHistory(cluster: Named): Promise<SampleHistory> {
     await this.#checkVisible(cluster);
     const { prometheus, samples, manager } = this.#sources;
     const to = this.#about.now;

@@ -63,7 +63,7 @@ import { CHANGES, CLUSTER, COPIED_BY, FLEET, MANAGED_SELECTOR, POLICY, PROOF, RE
 import { briefly } from './pods.ts';
 import type { PodSettings } from './restricted.ts';
 import { asChecked } from './store-readiness.ts';
-import type { Certificates } from './tls-state.ts';
+import type { TlsStates } from './tls-state.ts';
 import type { UsersState } from './users-state.ts';
 
 export interface Dependencies {
@@ -74,7 +74,7 @@ export interface Dependencies {
   readonly clock: Clock;
   readonly settings: PodSettings;
   readonly views: Views;
-  readonly certificates: Certificates;
+  readonly certificates: TlsStates;
   readonly users: UsersState;
   readonly changes: ArchivedChanges;
   /** The members of external clusters. */
@@ -82,7 +82,7 @@ export interface Dependencies {
   engine(type: EngineType): Engine;
   openStore(spec: StoreSpec, environment: Environment, authorities?: OpenOptions['authorities']): Promise<ArchiveStore>;
   /** Reads a running Job's progress: one GET, whose body it returns. */
-  fetchProgress(url: string, signal: AbortSignal, mostBytes?: number): Promise<string>;
+  fetchProgress(url: string, signal: AbortSignal, maxBytes?: number): Promise<string>;
   readonly workers: number;
   /** How many clusters replace members at the same time for an update of the operator. */
   readonly clustersAtOnce: number;

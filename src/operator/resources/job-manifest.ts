@@ -25,7 +25,7 @@ import {
 } from './certificates.ts';
 import { JOB_CONTAINER, POINTLESS } from './job-state.ts';
 import { type Component, type Labels, objectLabels, podLabels, STORE, TEMPLATE } from './labels.ts';
-import { furnished, podFields } from './pod-fields.ts';
+import { podFields, withTemplateSettings } from './pod-fields.ts';
 import { jobResources } from './pod-resources.ts';
 import { jobPods, memberPods } from './pod-template-merge.ts';
 import { containerSecurityContext, type PodSettings } from './restricted.ts';
@@ -116,7 +116,7 @@ export function jobManifest(input: JobInput): Manifest {
   const { deadlineSeconds } = jobVerbs[verb];
   const isReadOnly = !writesStore(verb, input.args);
   const resources = jobResources(server?.resources ?? template.resources, members);
-  const container = furnished(
+  const container = withTemplateSettings(
     {
       name: JOB_CONTAINER,
       image: settings.image,

@@ -5,7 +5,7 @@
 
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { KeptAside, PastRestore } from '../../api/cluster-status.ts';
-import { mostPastRestores } from '../../api/cluster-status.ts';
+import { MAX_PAST_RESTORES } from '../../api/cluster-status.ts';
 import { isTrue } from '../../api/conditions.ts';
 import { raftRecovery, raftRestore } from '../../api/kinds.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
@@ -192,5 +192,5 @@ export function pastRestores({
     ];
   });
   const all = [...known, ...added.filter(({ lineage }) => lineage > newest).sort((a, b) => a.lineage - b.lineage)];
-  return all.length === 0 ? undefined : all.slice(-mostPastRestores);
+  return all.length === 0 ? undefined : all.slice(-MAX_PAST_RESTORES);
 }

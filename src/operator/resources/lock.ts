@@ -1,6 +1,6 @@
 /** The one lock of a cluster, `status.operation`. Only this file decides who holds it, and writes it for other holders than the cluster. */
 
-import type { AnyCluster, Operation } from '../../api/cluster.ts';
+import type { AnyCluster, ClusterOperation } from '../../api/cluster.ts';
 import { raftCompaction, raftRecovery, raftRestore } from '../../api/kinds.ts';
 import { isPutBack, type RaftRestore, type Replacement } from '../../api/restore.ts';
 import { timestamp } from '../../api/timestamp.ts';
@@ -35,7 +35,7 @@ export function holderName(holder: KubeObject): string {
 /** Takes the lock, or changes what it says. Without an operation: releases it. */
 export interface LockAction {
   readonly kind: 'lock';
-  readonly operation: Operation | undefined;
+  readonly operation: ClusterOperation | undefined;
 }
 
 type Locked = Pick<AnyCluster, 'status'> | undefined;
@@ -45,7 +45,7 @@ export const holdsLock = (cluster: Locked, holder: KubeObject): boolean =>
 
 export function takeLock(
   holder: KubeObject,
-  what: Pick<Operation, 'type' | 'member' | 'message'>,
+  what: Pick<ClusterOperation, 'type' | 'member' | 'message'>,
   now: Date,
 ): LockAction {
   return { kind: 'lock', operation: { ...what, holder: holderName(holder), since: timestamp(now) } };
@@ -63,7 +63,7 @@ export function releaseLock(cluster: Locked, holder: KubeObject): LockAction[] {
  * members other data: that one first brings them back to one lineage, and then ends. A RaftRestore takes the lock from an operation of the
  * cluster itself that is overdue `now`.
  */
-export function lockedAgainst(cluster: Locked, holder: KubeObject, now?: Date): Operation | undefined {
+export function lockedAgainst(cluster: Locked, holder: KubeObject, now?: Date): ClusterOperation | undefined {
   const operation = cluster?.status?.operation;
   if (operation === undefined || holdsLock(cluster, holder)) return undefined;
   const isOwn = operation.holder === undefined;
@@ -82,7 +82,7 @@ export async function writeLock(
 }
 
 /** The lock that the cluster's own controller leaves in place: that of another object, until that one has ended. */
-export function foreignLock(cluster: Locked, hasHolderEnded = false): Operation | undefined {
+export function foreignLock(cluster: Locked, hasHolderEnded = false): ClusterOperation | undefined {
   const operation = cluster?.status?.operation;
   return operation?.holder === undefined || hasHolderEnded ? undefined : operation;
 }
@@ -93,7 +93,8 @@ const KEEPS_DATA = 'the cluster keeps the data that it has';
 export const recordAbandon = (holder: KubeObject, now: Date): LockAction =>
   takeLock(holder, { type: 'Restore', message: KEEPS_DATA }, now);
 
-export const isAbandonRecorded = (operation: Operation | undefined): boolean => operation?.message === KEEPS_DATA;
+export const isAbandonRecorded = (operation: ClusterOperation | undefined): boolean =>
+  operation?.message === KEEPS_DATA;
 
 /** Whether the holder is deleted, or has ended without releasing the lock. The cluster's own controller then releases it. */
 export function holderEnded(cluster: Live<AnyCluster>, views: Holders): boolean {

@@ -27,7 +27,7 @@ const ANOTHER_TIME_MS = 2 * 3_600_000;
 /** Velero puts this label on everything that it restores. */
 const BROUGHT_BACK = 'velero.io/restore-name';
 /** All annotations of an object together may take 256 KiB. */
-const MOST_BYTES = 64 * 1024;
+const MAX_BYTES = 64 * 1024;
 
 /** A RaftSnapshot, RaftRestore, RaftRecovery or RaftCompaction. */
 export interface OnceRecord<S extends RunStatus = RunStatus> extends KubeObject {
@@ -37,14 +37,14 @@ export interface OnceRecord<S extends RunStatus = RunStatus> extends KubeObject 
 type StatusOf<R extends OnceRecord> = NonNullable<R['status']>;
 
 /** What is known of a record's run before anything else is checked. `write`: a status that still has to be written. */
-export type Past<S> =
+export type RunPast<S> =
   /** It has ended. If there is `write`, the annotation is missing, or a condition that only later versions write. */
   | { readonly kind: 'ended'; readonly write?: S }
   /** An earlier object of this name has ended: this one gets its status, and never runs. */
   | { readonly kind: 'returned'; readonly write: S };
 
 /** Undefined: nothing proves that the record has run. A plan passes `write` to `writeRecord` and does nothing else. */
-export function pastOf<R extends OnceRecord>(record: Live<R>): Past<StatusOf<R>> | undefined {
+export function pastOf<R extends OnceRecord>(record: Live<R>): RunPast<StatusOf<R>> | undefined {
   const proven = provenOutcome(record);
   if (record.status?.completionTime === undefined) return proven && { kind: 'returned', write: proven };
   const status = withEnd(record.status) as StatusOf<R>;
@@ -139,11 +139,11 @@ export async function writeRecord<R extends OnceRecord>(
 /** The annotation's value. */
 export function outcomeOf(record: OnceRecord, status: RunStatus): string {
   const order = orderOf(record);
-  for (let most = 4096; ; most = Math.floor(most / 2)) {
+  for (let max = 4096; ; max = Math.floor(max / 2)) {
     const text = JSON.stringify({ ...order, status }, (field, value: unknown) =>
-      (field === 'message' || field === 'history') && typeof value === 'string' ? value.slice(0, most) : value,
+      (field === 'message' || field === 'history') && typeof value === 'string' ? value.slice(0, max) : value,
     );
-    if (Buffer.byteLength(text) <= MOST_BYTES || most === 0) return text;
+    if (Buffer.byteLength(text) <= MAX_BYTES || max === 0) return text;
   }
 }
 

@@ -3,7 +3,7 @@
  * have their plans carried out here. What to do is decided by the pure plan of each kind.
  */
 import type { RunStatus } from '../../api/scheduled.ts';
-import { type Progress, parseProgress } from '../../archives/contract/job-result.ts';
+import { type JobProgress, parseProgress } from '../../archives/contract/job-result.ts';
 import { progressPort } from '../../engines/member-containers.ts';
 import type { EventInput } from '../../kube/contract.ts';
 import { isNotFound } from '../../kube/errors.ts';
@@ -53,7 +53,7 @@ interface Options<T extends Owner> {
 export class OwnedJobs<T extends Owner> {
   readonly #deps: Dependencies;
   readonly #options: Options<T>;
-  readonly #progress: Polls<Progress>;
+  readonly #progress: Polls<JobProgress>;
   readonly #refusals: Refusals;
   readonly #refusedPods: PodRefusals;
 
@@ -97,7 +97,7 @@ export class OwnedJobs<T extends Owner> {
   }
 
   /** Asks these pods of an object how far they are, from now on, and no others. Returns the last answer of the slowest one. */
-  progress(key: Key, asked: readonly Live<Pod>[]): Progress | undefined {
+  progress(key: Key, asked: readonly Live<Pod>[]): JobProgress | undefined {
     this.#progress.ask(
       key,
       asked.flatMap(({ metadata: { name }, status }) => {
@@ -112,7 +112,7 @@ export class OwnedJobs<T extends Owner> {
   }
 
   /** An invalid answer counts as none, since progress is only for display. */
-  async #askProgress(url: string, signal: AbortSignal): Promise<Progress> {
+  async #askProgress(url: string, signal: AbortSignal): Promise<JobProgress> {
     const progress = parseProgress(await this.#deps.fetchProgress(url, signal));
     if (!progress) throw new Error('the answer is no progress');
     return progress;

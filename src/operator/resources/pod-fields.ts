@@ -24,7 +24,7 @@ export function podFields(settings: PodSettings, template: PodTemplate): Json {
 }
 
 /** The container with the variables and mounts of its template. If both have the same name or path, the container's own wins. */
-export function furnished<C extends Json>(container: C, { env, envFrom, volumeMounts }: PodTemplate): C {
+export function withTemplateSettings<C extends Json>(container: C, { env, envFrom, volumeMounts }: PodTemplate): C {
   const added = {
     ...(env === undefined ? {} : { env: joined(container['env'], env, 'name') }),
     ...(envFrom === undefined ? {} : { envFrom }),

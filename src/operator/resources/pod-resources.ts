@@ -30,7 +30,7 @@ export function jobResources({ requests = {}, limits = {} }: Resources = {}, mem
 }
 
 /** What a process of Raftsman needs to start at all, even if a member of etcd gets less. With less CPU it only takes longer. */
-const LEAST_MEMORY = '256Mi';
+const MIN_MEMORY = '256Mi';
 
 /**
  * A container that runs before a member gets as much as the member. That costs nothing, since both never run at once.
@@ -40,7 +40,7 @@ export function initResources({ resources }: PodTemplate): Resources | undefined
   if (resources === undefined) return undefined;
   const { limits } = resources;
   if (limits?.['memory'] === undefined) return resources;
-  return { ...resources, limits: { ...limits, memory: larger(limits['memory'], LEAST_MEMORY) } };
+  return { ...resources, limits: { ...limits, memory: larger(limits['memory'], MIN_MEMORY) } };
 }
 
 type Amount = Amounts[string];

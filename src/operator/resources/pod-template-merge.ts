@@ -9,7 +9,7 @@ import { secretOf } from '../../archives/stores/store-secret.ts';
 import { isObject } from '../../base/is-object.ts';
 import { quantity } from '../../kube/quantity.ts';
 import type { PodSettings } from './restricted.ts';
-import { accessOf } from './store-access.ts';
+import { describeStoreAccess } from './store-access.ts';
 
 type Resources = NonNullable<PodTemplate['resources']>;
 
@@ -72,7 +72,7 @@ export function jobPods(
     ...inherited
   } = alone(cluster?.podTemplate) ?? {};
   const stores = [store, ...others].filter((one) => one !== undefined);
-  const isVolume = (one: RaftSnapshotStoreSpec) => accessOf(one).claim !== undefined;
+  const isVolume = (one: RaftSnapshotStoreSpec) => describeStoreAccess(one).claim !== undefined;
   // A volume may be on a node where no member can run.
   const nodes = stores.some(isVolume) ? {} : { nodeSelector, affinity };
   // A store without credentials is used with the identity of the service account. That has to be the account with which the

@@ -8,7 +8,7 @@ import {
   AUTHORITIES_FOLDER,
   type AuthoritiesSource,
   authoritiesFile,
-  sourceOf,
+  findAuthoritiesSource,
 } from '../../archives/stores/authorities.ts';
 import { secretOf } from '../../archives/stores/store-secret.ts';
 import { KEYS_FOLDER, plainSpec } from '../../archives/stores/store-spec.ts';
@@ -28,7 +28,7 @@ interface Access {
   readonly claim: string | undefined;
 }
 
-export function accessOf(spec: RaftSnapshotStoreSpec): Access {
+export function describeStoreAccess(spec: RaftSnapshotStoreSpec): Access {
   return byPlace(spec, {
     volume: ({ claimName, path }): Access => ({ prefix: path, claim: claimName }),
     s3: ({ prefix }) => ({ prefix, claim: undefined }),
@@ -45,7 +45,7 @@ export function whyUnreadable(store: RaftSnapshotStore, key: string): string | u
   const { spec, metadata } = store;
   if (spec.archives !== 'OwnNamespace') return undefined;
   const { namespace = '', name } = metadata;
-  if (readingsOf(key, accessOf(spec).prefix, namespace).length > 0) return undefined;
+  if (readingsOf(key, describeStoreAccess(spec).prefix, namespace).length > 0) return undefined;
   return `"${key}" was not taken in namespace "${namespace}", and RaftSnapshotStore "${name}" gives no others (spec.archives: OwnNamespace). Set spec.archives of the store to AnyNamespace to read it, or copy it to a key that begins with ${namespace}/`;
 }
 
@@ -78,13 +78,13 @@ export function storeEnvironment(spec: RaftSnapshotStoreSpec, optionalSecret = f
 }
 
 export function storeMounts(spec: RaftSnapshotStoreSpec, readOnly: boolean): Json[] {
-  if (accessOf(spec).claim === undefined) return [...trustMounts(spec), ...keysMounts(spec)];
+  if (describeStoreAccess(spec).claim === undefined) return [...trustMounts(spec), ...keysMounts(spec)];
   return [{ name: VOLUME, mountPath: STORE_MOUNT, ...(readOnly ? { readOnly } : {}) }, ...keysMounts(spec)];
 }
 
 /** With `readOnly`, the kubelet does not change the group of the files in a claim that is only read. */
 export function storeVolumes(spec: RaftSnapshotStoreSpec, readOnly = false): Json[] {
-  const { claim } = accessOf(spec);
+  const { claim } = describeStoreAccess(spec);
   if (claim === undefined) return [...trustVolumes(spec), ...keysVolumes(spec)];
   return [
     { name: VOLUME, persistentVolumeClaim: { claimName: claim, ...(readOnly ? { readOnly } : {}) } },
@@ -95,7 +95,7 @@ export function storeVolumes(spec: RaftSnapshotStoreSpec, readOnly = false): Jso
 const AUTHORITIES_VOLUME = 'store-ca';
 
 export function trustOf({ s3 }: RaftSnapshotStoreSpec): AuthoritiesSource | undefined {
-  return s3?.ca && sourceOf(s3.ca);
+  return s3?.ca && findAuthoritiesSource(s3.ca);
 }
 
 function trustMounts(spec: RaftSnapshotStoreSpec): Json[] {

@@ -35,7 +35,7 @@ export type TlsState =
       readonly checked?: RaftClusterStatus['certificatesChecked'];
     };
 
-export class Certificates {
+export class TlsStates {
   readonly #states = new Map<Key, { readonly uid: string; readonly state: TlsState }>();
   readonly #roots = new Map<Key, { readonly uid: string; readonly user: Endpoint['user'] }>();
 

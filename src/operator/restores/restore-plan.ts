@@ -15,7 +15,7 @@ import { whatIsThere } from './new-cluster/cluster-name.ts';
 import { planNewCluster } from './new-cluster/new-cluster-plan.ts';
 import type { NewClusterObserved } from './new-cluster/new-cluster-types.ts';
 import { planIntoProduct } from './product/product-plan.ts';
-import { planPutBack } from './put-back/put-back-plan.ts';
+import { planPutBackRestore } from './put-back/put-back-plan.ts';
 import { expireJobs } from './put-back/put-back-status.ts';
 import type { PutBackFacts } from './put-back/put-back-types.ts';
 import { planEnd } from './restore-status.ts';
@@ -33,7 +33,7 @@ export function planRestore(observed: AnyRestoreObserved, now: Date): RestorePla
     const message = `this restore may have run before, and how it ended is unknown: ${doubt}. Nothing was done${isPutBack(restore) ? '' : `, and ${whatIsThere(observed)}`}. To restore now, create another RaftRestore`;
     return planEnd(observed, 'Rejected', message, now);
   }
-  if (isPutBack(restore)) return planPutBack(observed, now);
+  if (isPutBack(restore)) return planPutBackRestore(observed, now);
   if (!restore.spec.target.cluster) return planNewCluster(observed, now);
   const product = productOf(observed.target);
   return product || restore.status?.sending ? planIntoProduct(observed, product, now) : planInPlace(observed, now);

@@ -178,7 +178,7 @@ export function describeFound(archive: Archive): string {
 }
 
 /** A sentence for the result of a restore of a whole cluster. Empty without changes. */
-export function describeChanges({ changes }: Archive = {}): string[] {
+export function describeAppliedChanges({ changes }: Archive = {}): string[] {
   if (!changes) return [];
   return [
     `The data come from archive "${changes.baseKey}" and ${counted(changes.count, 'archived change')} after it. Users and roles are those of the archive`,

@@ -6,7 +6,7 @@ import type { RaftRestore, RaftRestoreStatus } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import type { ClusterReport } from '../../archives/contract/follow-report.ts';
-import type { Progress } from '../../archives/contract/job-result.ts';
+import type { JobProgress } from '../../archives/contract/job-result.ts';
 import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
 import type { Live, Manifest } from '../../kube/objects.ts';
 import type { JobsObserved } from '../resources/job-state.ts';
@@ -28,7 +28,7 @@ export interface RestoreObserved extends JobsObserved {
   readonly target?: Live<RaftCluster>;
   /** Disks with the names that the target's disks would have. */
   readonly disks: readonly Live<PersistentVolumeClaim>[];
-  readonly progress?: Progress;
+  readonly progress?: JobProgress;
   /** The cluster whose newest archive or revision is wanted, if it exists. */
   readonly newestOf?: Live<AnyCluster> | undefined;
   /** The store in which a policy archives the changes of the target. */

@@ -4,13 +4,13 @@ import type { EventInput } from '../../kube/contract.ts';
 import { ApiError } from '../../kube/errors.ts';
 
 /** Leaves room in a condition (4096) for the source of the words, and for advice. */
-const MOST_WORDS = 2_000;
+const MAX_WORDS = 2_000;
 
 /**
  * Shortens the words of a server, a webhook or a process before they go into a status, so that the operator's advice always fits as well.
  */
 export function inShort(words: string): string {
-  return upTo(MOST_WORDS, words);
+  return upTo(MAX_WORDS, words);
 }
 
 /** Kubernetes' messages that name the object. The reader then need not know which request the API server refused. */

@@ -1,7 +1,7 @@
 import type { FastifyPluginAsync } from 'fastify';
 import { pause, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import type { KubeClient, Selection } from '../../kube/contract.ts';
+import type { KubeClient, ListSelection } from '../../kube/contract.ts';
 import { createElection, type Election } from '../../kube/leader-election.ts';
 import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import { createReflector, type Reflector } from '../../kube/reflector.ts';
@@ -75,7 +75,7 @@ export function createManager(options: ManagerOptions): StartedManager {
   };
 
   const cache = <T extends KubeObject>(type: ResourceType<T>, wanted: CacheOptions<T> = {}): FilledCache<T> => {
-    const selection: Selection = {
+    const selection: ListSelection = {
       namespace: wanted.namespace,
       labelSelector: wanted.labelSelector,
       fieldSelector: wanted.fieldSelector,

@@ -26,7 +26,7 @@ export interface Question<T> {
   readonly ask: (signal: AbortSignal) => Promise<T>;
 }
 
-export interface Answer<T> {
+export interface PollAnswer<T> {
   readonly value?: T;
   /** When the value came, in milliseconds on the polls' own clock. */
   readonly at?: number;
@@ -40,7 +40,7 @@ export interface Answer<T> {
 export interface PollOptions<T> {
   readonly clock: Clock;
   /** How long an answer counts at most, in milliseconds; undefined: for good. */
-  readonly everyMs: (answer: Answer<T>) => number | undefined;
+  readonly everyMs: (answer: PollAnswer<T>) => number | undefined;
   readonly timeoutMs: number;
   readonly concurrency: number;
   /** Called when an answer differs from the one before. */
@@ -50,7 +50,7 @@ export interface PollOptions<T> {
 interface Entry<T> {
   readonly group: Key;
   question: Question<T>;
-  answer: Answer<T>;
+  answer: PollAnswer<T>;
   /** When it is asked next. */
   beat: Beat<T> | undefined;
   asking: AbortController | undefined;
@@ -124,11 +124,11 @@ export class Polls<T> {
     }
   }
 
-  answers(group: Key): ReadonlyMap<string, Answer<T>> {
+  answers(group: Key): ReadonlyMap<string, PollAnswer<T>> {
     return new Map([...(this.#groups.get(group) ?? [])].map(([id, { answer }]) => [id, answer]));
   }
 
-  answer(group: Key, id: string): Answer<T> | undefined {
+  answer(group: Key, id: string): PollAnswer<T> | undefined {
     return this.#groups.get(group)?.get(id)?.answer;
   }
 

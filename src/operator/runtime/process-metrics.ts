@@ -3,16 +3,16 @@ import { collectDefaultMetrics, Gauge, type Registry } from 'prom-client';
 
 /** prom-client would measure every ten milliseconds: half of what an operator at rest takes, and half a megabyte for the counts. */
 const lookMs = 500;
-const mostNanoseconds = 3600e9;
+const MAX_NANOSECONDS = 3600e9;
 
 /** Memory, CPU and event loop of the process. */
 export function measureProcess(registry: Registry): void {
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: 2 ** 31 - 1 });
-  const late = createHistogram({ highest: mostNanoseconds, figures: 2 });
+  const late = createHistogram({ highest: MAX_NANOSECONDS, figures: 2 });
   let due = performance.now() + lookMs;
   const look = (): void => {
     const now = performance.now();
-    late.record(Math.min(Math.max(1, Math.round((now - due) * 1e6)), mostNanoseconds));
+    late.record(Math.min(Math.max(1, Math.round((now - due) * 1e6)), MAX_NANOSECONDS));
     due = now + lookMs;
   };
   setInterval(look, lookMs).unref();

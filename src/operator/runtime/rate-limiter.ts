@@ -11,13 +11,13 @@ export interface RateLimiter {
 }
 
 /** Doubles per key from 5 ms to 1000 s, as client-go's per-item exponential limiter. */
-export function exponential(firstMs = 5, mostMs = 1_000_000): RateLimiter {
+export function exponential(firstMs = 5, maxMs = 1_000_000): RateLimiter {
   const failed = new Map<Key, number>();
   return {
     next(key) {
       const times = failed.get(key) ?? 0;
       failed.set(key, times + 1);
-      return backoffMs(firstMs, mostMs, times);
+      return backoffMs(firstMs, maxMs, times);
     },
     forget: (key) => void failed.delete(key),
     failures: (key) => failed.get(key) ?? 0,

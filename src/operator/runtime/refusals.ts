@@ -4,12 +4,12 @@ import { type Clock, systemClock } from '../../base/clock.ts';
 import { ApiError } from '../../kube/errors.ts';
 import type { Key } from '../../kube/objects.ts';
 import { messageOf } from './event-words.ts';
-import { MOST_REFUSED_MS, REQUEUE_NOW, retryDelay } from './retry.ts';
+import { MAX_REFUSED_MS, REQUEUE_NOW, retryDelay } from './retry.ts';
 import type { ReconcileResult } from './runtime-types.ts';
 import { NameTakenError } from './writes.ts';
 
 /** Whether the API server refuses an object: it is invalid, forbidden by admission, or over a quota. */
-export function isRefusal(error: unknown): boolean {
+export function isApiRefusal(error: unknown): boolean {
   return error instanceof ApiError && [400, 403, 413, 422].includes(error.status);
 }
 
@@ -38,7 +38,7 @@ export class Refusals {
    * error. `refusedMs`: how long the refusal had already lasted when this operator began.
    */
   note(key: Key, error: unknown, refusedMs = 0): Required<ReconcileResult> {
-    if (!(error instanceof NameTakenError) && !isRefusal(error)) throw error;
+    if (!(error instanceof NameTakenError) && !isApiRefusal(error)) throw error;
     const before = this.#refusals.get(key);
     const now = this.#clock.monotonic();
     const reason = messageOf(error);
@@ -47,7 +47,7 @@ export class Refusals {
       reason: before && withoutIds(before.reason) === withoutIds(reason) ? before.reason : reason,
       since: before?.since ?? now - refusedMs,
     });
-    return { requeueAfterMs: before ? retryDelay(now - before.since, MOST_REFUSED_MS) : REQUEUE_NOW };
+    return { requeueAfterMs: before ? retryDelay(now - before.since, MAX_REFUSED_MS) : REQUEUE_NOW };
   }
 
   forget(key: Key): void {

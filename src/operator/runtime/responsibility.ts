@@ -16,7 +16,7 @@ import { leases } from '../../kube/kinds.ts';
 import { createClaims } from './claims.ts';
 import { createTenure, type Tenure } from './tenure.ts';
 
-export interface Patience {
+export interface LeaseTimings {
   /** An installation that has not renewed its Lease for this long is gone. */
   readonly leaseDurationMs: number;
   readonly renewDeadlineMs: number;
@@ -28,7 +28,7 @@ export interface Patience {
 }
 
 /** Long enough for a pod to move to another node and pull its image there. Otherwise it would lose its namespaces to another operator. */
-export const PATIENCE: Patience = {
+export const PATIENCE: LeaseTimings = {
   leaseDurationMs: 300_000,
   renewDeadlineMs: 240_000,
   retryPeriodMs: 20_000,
@@ -49,7 +49,7 @@ export interface ResponsibilityOptions {
   /** The namespaces that it was told to watch; all if absent. */
   readonly namespaces?: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
-  readonly patience?: Patience;
+  readonly patience?: LeaseTimings;
   /** What has to end before anything is done here. */
   readonly before?: (signal: AbortSignal) => Promise<void>;
   /** Called when another installation, or this one, has begun to act in this namespace; in all if absent. */

@@ -6,13 +6,13 @@ import { isAhead } from '../schedule/index.ts';
 
 const FIRST_MS = 15_000;
 /** For tries that cost pods, and load on other people's servers. */
-export const MOST_MS = 6 * 3_600_000;
+export const MAX_RETRY_MS = 6 * 3_600_000;
 /** For tries that cost one request. A person who has just fixed the cause is waiting for the next one. */
-export const MOST_REFUSED_MS = 600_000;
+export const MAX_REFUSED_MS = 600_000;
 
 /** How long to wait after a try, if it had been failing for `failingMs` by then. */
-export function retryDelay(failingMs: number, mostMs: number = MOST_MS): number {
-  return Math.min(mostMs, Math.max(FIRST_MS, failingMs));
+export function retryDelay(failingMs: number, maxMs: number = MAX_RETRY_MS): number {
+  return Math.min(maxMs, Math.max(FIRST_MS, failingMs));
 }
 
 /**

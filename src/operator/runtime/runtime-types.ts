@@ -1,7 +1,7 @@
 import type { Registry } from 'prom-client';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import type { Selection } from '../../kube/contract.ts';
+import type { ListSelection } from '../../kube/contract.ts';
 import type { ElectionOptions } from '../../kube/leader-election.ts';
 import type { Key, KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 
@@ -17,7 +17,7 @@ export interface Store<T extends KubeObject> {
 
 export type IndexFunctions<T extends KubeObject> = Readonly<Record<string, (object: Live<T>) => readonly string[]>>;
 
-export interface CacheOptions<T extends KubeObject> extends Selection {
+export interface CacheOptions<T extends KubeObject> extends ListSelection {
   /** One namespace, or several separated by commas; every namespace when absent. */
   readonly namespace?: string;
   readonly indexes?: IndexFunctions<T>;
@@ -58,7 +58,7 @@ export interface ReconcileContext {
 /** One kind whose changes wake the controller. Caches with the same kind and selection are shared. */
 export interface Watch<T extends KubeObject = KubeObject> {
   readonly kind: ResourceType<T>;
-  readonly selector?: Selection;
+  readonly selector?: ListSelection;
   /** The reconcile keys that a change of `object` concerns. Both the old and the new object are asked. */
   keys(object: Live<NoInfer<T>>): readonly Key[];
   /** False leaves a change unnoticed, e.g. one of the status only. Every change counts when absent. */
@@ -78,7 +78,7 @@ export interface ControllerDefinition<T extends KubeObject = KubeObject> {
   /** The kind that is reconciled; its own changes wake it under its own key. */
   readonly kind: ResourceType<T>;
   /** Narrows `kind`. */
-  readonly selector?: Selection;
+  readonly selector?: ListSelection;
   readonly watches?: readonly Watch[];
   /** Like a watch's `changed`, for the kind itself. */
   changed?(before: Live<T>, after: Live<T>): boolean;

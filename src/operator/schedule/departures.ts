@@ -4,7 +4,7 @@ import { DAY_MS } from '../../base/time-units.ts';
 import { goesOf, judge, type Kept, type Retention } from './retention.ts';
 
 /** How many future moments are considered. If a policy still keeps all snapshots after these, it deletes none for a long time. */
-const MOST_MOMENTS = 64;
+const MAX_MOMENTS = 64;
 
 /** The snapshots to delete, oldest first. */
 export function expired<T extends Kept>(snapshots: readonly T[], retention: Retention, now: Date): readonly T[] {
@@ -44,7 +44,7 @@ export function nextToGo<T extends Kept>(
   const moments = [...runs, ...ages, ...unlocked]
     .filter((at) => at > now)
     .sort((a, b) => a.getTime() - b.getTime())
-    .slice(0, MOST_MOMENTS);
+    .slice(0, MAX_MOMENTS);
   const goneBy = (at: Date) => {
     const gone = goesOf(
       judge(

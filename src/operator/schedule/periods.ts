@@ -10,7 +10,7 @@ export type PeriodRule = (typeof periodRules)[number];
 const thursday = 3;
 
 /** A number for the period that an instant is in: the same for all of it, and greater for later ones. */
-export function startOf(rule: PeriodRule, instant: Date, zone: Zone): number {
+export function identifyPeriod(rule: PeriodRule, instant: Date, zone: Zone): number {
   const seconds = Math.floor(instant.getTime() / 1000);
   const wall = seconds + zone.periodAt(seconds).offset;
   switch (rule) {

@@ -2,7 +2,7 @@
 
 import { DAY_MS } from '../../base/time-units.ts';
 import { isAhead } from './ahead.ts';
-import { type PeriodRule, periodRules, startOf } from './periods.ts';
+import { identifyPeriod, type PeriodRule, periodRules } from './periods.ts';
 import type { Zone } from './zone.ts';
 
 export interface Kept {
@@ -206,16 +206,16 @@ function listBasesOfMoments(
 
 /** The newest snapshot of each of the last periods that have one. Periods without a snapshot do not count. */
 function newestOfPeriods(good: readonly Kept[], rule: PeriodRule, { periods }: Retention): readonly Kept[] {
-  const most = wholeNumber(periods?.[rule]);
-  if (periods === undefined || most === 0) return [];
+  const max = wholeNumber(periods?.[rule]);
+  if (periods === undefined || max === 0) return [];
   const newest = new Map<number, Kept>();
   for (const one of good) {
-    const period = startOf(rule, one.due ?? one.at, periods.zone);
+    const period = identifyPeriod(rule, one.due ?? one.at, periods.zone);
     if (!newest.has(period)) newest.set(period, one);
   }
   return [...newest]
     .sort(([a], [b]) => b - a)
-    .slice(0, most)
+    .slice(0, max)
     .map(([, one]) => one);
 }
 
@@ -223,10 +223,10 @@ function newestOfPeriods(good: readonly Kept[], rule: PeriodRule, { periods }: R
 const MIN_LOST_HISTORIES = 7;
 
 /**
- * The last good snapshot of each earlier history of this name, up to `most`. If a lost cluster is created again, empty, its
+ * The last good snapshot of each earlier history of this name, up to `max`. If a lost cluster is created again, empty, its
  * snapshots would otherwise push out all those of the old one, run by run. Neither do further empty or restored clusters.
  */
-function lastOfEarlier(good: readonly Kept[], most: number): ReadonlySet<Kept> {
+function lastOfEarlier(good: readonly Kept[], max: number): ReadonlySet<Kept> {
   const [ends, lost]: [Kept[], Kept[]] = [[], []];
   const next = new Map<string, Kept>();
   for (const [at, one] of good.entries()) {
@@ -245,7 +245,7 @@ function lastOfEarlier(good: readonly Kept[], most: number): ReadonlySet<Kept> {
   const isKnown = good[0]?.of !== undefined;
   const withKeysFirst = [...lost.filter(({ keys }) => keys), ...lost.filter(({ keys }) => !keys)];
   return new Set([
-    ...ends.slice(isKnown ? 1 : 0, most + 1),
-    ...withKeysFirst.slice(0, Math.max(most, MIN_LOST_HISTORIES)),
+    ...ends.slice(isKnown ? 1 : 0, max + 1),
+    ...withKeysFirst.slice(0, Math.max(max, MIN_LOST_HISTORIES)),
   ]);
 }

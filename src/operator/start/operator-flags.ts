@@ -182,10 +182,10 @@ export function parseOperatorFlags(argv: readonly string[], env: Environment): O
   };
 }
 
-function wholeNumber(name: string, text: string, least: number, most: number): number {
+function wholeNumber(name: string, text: string, min: number, max: number): number {
   const number = Number(text.trim() || Number.NaN);
-  if (!Number.isInteger(number) || number < least || number > most)
-    throw new OperatorUsageError(`${name}: ${JSON.stringify(text)} is not a whole number from ${least} to ${most}`);
+  if (!Number.isInteger(number) || number < min || number > max)
+    throw new OperatorUsageError(`${name}: ${JSON.stringify(text)} is not a whole number from ${min} to ${max}`);
   return number;
 }
 

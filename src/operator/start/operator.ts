@@ -33,13 +33,13 @@ import { USERS_CONTROLLER, usersController } from '../clusters/users/users-contr
 import { compactionController } from '../compaction/compaction-controller.ts';
 import { observeSpace, watchQuotas } from '../compaction/near-quota-observe.ts';
 import { openRevisionMemory, RevisionSampler } from '../compaction/revision-sampler.ts';
-import { openPage, type Page, type PageSettings } from '../page/page.ts';
+import { openPage, type PageSettings, type WebPage } from '../page/page.ts';
 import { ArchivedChanges } from '../resources/archived-changes.ts';
 import { createViews, type Dependencies } from '../resources/dependencies.ts';
 import { ExternalPolls } from '../resources/external-members/external-polls.ts';
 import { MANAGED_BY } from '../resources/labels.ts';
 import type { PodSettings } from '../resources/restricted.ts';
-import { Certificates } from '../resources/tls-state.ts';
+import { TlsStates } from '../resources/tls-state.ts';
 import { UnknownFieldsReporter } from '../resources/unknown-fields-reporter.ts';
 import { UsersState } from '../resources/users-state.ts';
 import { recoveryController } from '../restores/recovery/recovery-controller.ts';
@@ -48,7 +48,7 @@ import { createManager, type StartedManager } from '../runtime/manager.ts';
 import { NamespaceGate } from '../runtime/namespace-gate.ts';
 import { predecessorEnded } from '../runtime/predecessor.ts';
 import { measureProcess } from '../runtime/process-metrics.ts';
-import { createResponsibility, type Patience } from '../runtime/responsibility.ts';
+import { createResponsibility, type LeaseTimings } from '../runtime/responsibility.ts';
 import type { ControllerDefinition, LeaderOptions } from '../runtime/runtime-types.ts';
 import { type WallClock, wallClock } from '../runtime/wall-clock.ts';
 import { type MetricsSource, registerMetrics } from './metrics/metrics.ts';
@@ -78,7 +78,7 @@ export interface OperatorOptions {
   /** The Lease by which the pods of this installation agree on a leader. Without it this process acts, even if others do as well. */
   readonly leader?: LeaderOptions;
   /** How installations wait for each other; for tests. */
-  readonly patience?: Patience;
+  readonly patience?: LeaseTimings;
   /** Health and metrics, `host:port`. */
   readonly httpAddress?: string;
   readonly listening?: (url: string) => void;
@@ -172,7 +172,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     clock,
     settings: options.settings,
     views,
-    certificates: new Certificates(),
+    certificates: new TlsStates(),
     users: new UsersState(),
     changes: new ArchivedChanges(clock),
     external: new ExternalPolls(
@@ -242,7 +242,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   );
   registerMetrics(manager.metrics, known);
   manager.run('revisions', (signal) => new RevisionSampler(deps, revisions, known, log).run(signal));
-  const page: Page | undefined = options.page && openPage({ ...options.page, ...known, manager, clock, log });
+  const page: WebPage | undefined = options.page && openPage({ ...options.page, ...known, manager, clock, log });
   if (responsibility) manager.run('responsibility', responsibility.run);
   return {
     manager,
@@ -345,20 +345,20 @@ export async function runOperator(argv: readonly string[], env: Environment = pr
 }
 
 /** A Job's progress takes some hundred bytes. An answer longer than this is ignored. */
-const MOST_BYTES = 4096;
+const MAX_BYTES = 4096;
 
 /**
  * The body of one GET to a pod. Users may have created the pod, so its answer is not trusted: it has to be small, direct and soon. Rejects as
- * soon as the answer exceeds `mostBytes` or redirects, or when `signal` aborts.
+ * soon as the answer exceeds `maxBytes` or redirects, or when `signal` aborts.
  */
-export async function readAnswer(url: string, signal: AbortSignal, mostBytes = MOST_BYTES): Promise<string> {
+export async function readAnswer(url: string, signal: AbortSignal, maxBytes = MAX_BYTES): Promise<string> {
   const response = await fetch(url, { signal, redirect: 'error' });
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response.body ?? []) {
     bytes += chunk.length;
     // Leaving the loop cancels the stream, and with it the connection.
-    if (bytes > mostBytes) throw new Error(`${url} answers more than ${mostBytes} bytes`);
+    if (bytes > maxBytes) throw new Error(`${url} answers more than ${maxBytes} bytes`);
     chunks.push(chunk);
   }
   if (!response.ok) throw new Error(`${url} answers ${response.status}`);

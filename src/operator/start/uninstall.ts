@@ -16,7 +16,7 @@ import { type Lease, leases } from '../../kube/kinds.ts';
 import { microTime } from '../../kube/micro-time.ts';
 import type { Live, ObjectRef } from '../../kube/objects.ts';
 import { ARCHIVE_FINALIZER } from '../backups/store/archive-ownership.ts';
-import { isRefusal } from '../runtime/refusals.ts';
+import { isApiRefusal } from '../runtime/refusals.ts';
 import { PATIENCE } from '../runtime/responsibility.ts';
 import { OperatorUsageError, parseOperatorFlags, RELEASED_LEASE } from './operator-flags.ts';
 
@@ -108,7 +108,7 @@ async function remove(client: KubeClient, ref: ObjectRef, holder: string): Promi
     await client.delete(leases, ref, { preconditions: { uid, resourceVersion } });
   } catch (error) {
     // A role that people wrote themselves may not grant this. The Lease then stays, and does no harm.
-    if (!isConflict(error) && !isRefusal(error)) throw error;
+    if (!isConflict(error) && !isApiRefusal(error)) throw error;
   }
 }
 

@@ -18,14 +18,14 @@ import {
   type UsageCommand,
 } from './history-flags.ts';
 import type { ListCommand } from './list.ts';
-import { type MembersNamed, type Place, parseClusterId, parseMembers, parsePlace } from './source-flags.ts';
+import { type MembersNamed, parseClusterId, parseMembers, parsePlace, type TypedPlace } from './source-flags.ts';
 
 /** How many archives `list` shows. People do not read longer lists. */
 export const lastByDefault = 100;
 
 export interface SaveCommand extends MembersNamed {
   readonly verb: 'save';
-  readonly place: Place;
+  readonly place: TypedPlace;
   readonly cluster: string;
   readonly force: boolean;
   readonly compression: Compression | undefined;
@@ -40,7 +40,7 @@ export interface SaveCommand extends MembersNamed {
 export type ArchiveCommand =
   | { readonly verb: 'help' }
   | SaveCommand
-  | { readonly verb: 'inspect' | 'verify'; readonly place: Place; readonly keys: string | undefined }
+  | { readonly verb: 'inspect' | 'verify'; readonly place: TypedPlace; readonly keys: string | undefined }
   | ListCommand
   | LogCommand
   | GetCommand
@@ -55,7 +55,7 @@ export type ArchiveCommand =
       readonly compression: Compression | undefined;
       readonly keys: string | undefined;
       readonly keyId: string | undefined;
-      readonly place: Place;
+      readonly place: TypedPlace;
     };
 
 export function parseArchiveCommand(argv: readonly string[]): ArchiveCommand {

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseChangeKey } from '../../archives/changes/change-keys.ts';
-import { describeChanges, readChanges } from '../../archives/changes/change-object.ts';
+import { describeChangeObject, readChanges } from '../../archives/changes/change-object.ts';
 import { changesEngine, isTaken } from '../../archives/format/check.ts';
 import { inHex } from '../../archives/format/checksum.ts';
 import { type ConvertOptions, convertSource, convertToFile, verifyWritten } from '../../archives/format/convert.ts';
@@ -10,7 +10,7 @@ import { describeArchive } from '../../archives/format/describe.ts';
 import { readBytes } from '../../archives/format/file.ts';
 import { entriesIn } from '../../archives/format/products/contents.ts';
 import { openSource } from '../../archives/format/sources/open.ts';
-import type { Source } from '../../archives/format/sources/source.ts';
+import type { ForeignSource } from '../../archives/format/sources/source.ts';
 import { ArchiveError, type ArchiveSummary, type VerifyOptions } from '../../archives/format/types.ts';
 import { openForeignFile } from '../../archives/state/foreign/foreign-file.ts';
 import { openEtcdSource, unsealed } from '../../archives/state/foreign/foreign-source.ts';
@@ -21,8 +21,8 @@ import { type ArchiveCommand, parseArchiveCommand } from './archive-flags.ts';
 import { escapeControls } from './change-lines.ts';
 import { UsageError } from './flag-table.ts';
 import { openNamedKeys } from './named-keys.ts';
-import type { Place } from './source-flags.ts';
-import { keyOf, nameOf, noteTo, openStoreAt, openTarget, refuseFolder, refuseTaken } from './target.ts';
+import type { TypedPlace } from './source-flags.ts';
+import { nameOf, noteTo, openStoreAt, openTarget, refuseFolder, refuseTaken, storeKeyOf } from './target.ts';
 import { endWithReader, type Terminal, terminal } from './terminal.ts';
 
 /** `raftsman archive`. Exit status 0: it succeeded, and the archive is good; 1: it failed, or the archive is bad; 2: wrong usage. */
@@ -137,7 +137,7 @@ async function convert(
       const summary =
         store === undefined
           ? await convertToFile(source, nameOf(place), options)
-          : await convertToStore(source, store, keyOf(place), options);
+          : await convertToStore(source, store, storeKeyOf(place), options);
       return { path: source.path, summary };
     } finally {
       await source.close?.();
@@ -148,7 +148,7 @@ async function convert(
 }
 
 async function convertToStore(
-  source: Source,
+  source: ForeignSource,
   store: Store,
   key: string,
   options: ConvertOptions,
@@ -199,7 +199,7 @@ async function verifyAtPlace(
 /** Reads an object of changes a second time, for its records: only its metadata tell what it is. */
 async function verifyWhole(
   open: () => Promise<AsyncIterable<Uint8Array>>,
-  place: Place,
+  place: TypedPlace,
   options: Pick<VerifyOptions, 'keys' | 'signal'>,
 ): Promise<ArchiveSummary> {
   const summary = await verifyAnyForm(await open(), options).catch(rethrowWithName(place));
@@ -211,7 +211,7 @@ async function verifyWhole(
 }
 
 /** Adds the name of the archive to an error that only says what is wrong. */
-function rethrowWithName(place: Place): (error: unknown) => never {
+function rethrowWithName(place: TypedPlace): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof ArchiveError)) throw error;
     throw new ArchiveError(error.code, `${nameOf(place)}: ${error.message}`, { cause: error });
@@ -221,7 +221,7 @@ function rethrowWithName(place: Place): (error: unknown) => never {
 function formatSummary({ meta, sizeBytes, checksum, foreign, contents }: ArchiveSummary): string {
   const facts = meta.raftsman;
   const file = `${sizeBytes} bytes, sha-256=${inHex(checksum)}`;
-  if (facts?.engine === changesEngine) return `${describeChanges(meta)}, ${file}`;
+  if (facts?.engine === changesEngine) return `${describeChangeObject(meta)}, ${file}`;
   const entries = contents?.kinds ? ` with ${entriesIn(contents.kinds)} entries` : '';
   const data =
     facts === undefined

@@ -1,6 +1,6 @@
 /** The flags of the verbs that read a history: `log`, `get`, `diff`, `usage`, `put-back` and `export`. */
 import { type FlagValues, formatChoice, parseOutput, UsageError } from './flag-table.ts';
-import { type MembersNamed, parseMembers, parseSource, type Source } from './source-flags.ts';
+import { type HistorySource, type MembersNamed, parseMembers, parseSource } from './source-flags.ts';
 import { machineZone } from './time-zones.ts';
 import { parseTime } from './typed-time.ts';
 
@@ -10,7 +10,7 @@ export type Bound = { readonly revision: number } | { readonly time: number };
 export type When = Bound | 'last' | 'before-deletion' | undefined;
 
 export interface HistoryCommand {
-  readonly source: Source;
+  readonly source: HistorySource;
   /** Where the keys of encrypted archives are. */
   readonly keys: string | undefined;
 }

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { timestamp } from '../../api/timestamp.ts';
 import { type SurveyedFolder, surveyChanges } from '../../archives/moments/survey-changes.ts';
 import { type Environment, type Store, StoreError } from '../../archives/stores/store.ts';
-import { type Holdings, type Known, survey, withFacts } from '../../archives/stores/survey-archives.ts';
+import { type KnownArchive, type StoreHoldings, survey, withFacts } from '../../archives/stores/survey-archives.ts';
 import { openStoreFile } from './store-file.ts';
 
 export interface ListCommand {
@@ -35,7 +35,7 @@ export async function list(
     const all = await survey(store, {
       prefix: namespace === undefined ? '' : `${namespace}/${cluster === undefined ? '' : `${cluster}/`}`,
       only: (held) => cluster === undefined || held.cluster === cluster,
-      most: clusterId === undefined ? last : Number.POSITIVE_INFINITY,
+      max: clusterId === undefined ? last : Number.POSITIVE_INFINITY,
       signal,
     });
     const holdings = clusterId === undefined ? all : await narrowToId(store, all, { clusterId, last }, signal);
@@ -52,11 +52,11 @@ export async function list(
 /** Histories of an etcd that kept its ID through a restore differ only in their suffix, which archives do not record. */
 async function narrowToId(
   store: Store,
-  all: Holdings,
+  all: StoreHoldings,
   { clusterId, last }: { readonly clusterId: string; readonly last: number },
   signal: AbortSignal,
-): Promise<Holdings> {
-  const own: Known['held'][] = [];
+): Promise<StoreHoldings> {
+  const own: KnownArchive['held'][] = [];
   for await (const { held, facts } of withFacts(store, all.newest, { signal }))
     if (facts?.clusterId === clusterId.split('-')[0]) own.push(held);
   const bytes = own.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
@@ -82,8 +82,8 @@ async function findChanges(
 
 async function writeJson(
   { location }: Store,
-  { count, bytes, others }: Holdings,
-  archives: AsyncIterable<Known>,
+  { count, bytes, others }: StoreHoldings,
+  archives: AsyncIterable<KnownArchive>,
   folders: readonly SurveyedFolder[],
   write: (text: string) => void,
 ): Promise<void> {
@@ -105,8 +105,8 @@ const columns = { TAKEN: 20, SIZE: 10, REVISION: 10, KEYS: 9, ENGINE: 8, PROVEN:
 
 async function writeTable(
   { location }: Store,
-  { count, bytes, others, newest }: Holdings,
-  archives: AsyncIterable<Known>,
+  { count, bytes, others, newest }: StoreHoldings,
+  archives: AsyncIterable<KnownArchive>,
   { namespace, cluster }: ListCommand,
   write: (text: string) => void,
 ): Promise<void> {
@@ -115,9 +115,9 @@ async function writeTable(
       `${Object.values(columns).reduce((line, width, at) => `${line}${(cells[at] ?? '').padEnd(width)}  `, '')}${key}\n`,
     );
   if (newest.length > 0) row(Object.keys(columns), 'KEY');
-  let last: Known | undefined;
+  let last: KnownArchive | undefined;
   for await (const one of archives) {
-    const { held, stranger, facts = {} as NonNullable<Known['facts']> } = one;
+    const { held, stranger, facts = {} as NonNullable<KnownArchive['facts']> } = one;
     const { revision = '-', keys = '-', engine = '-', verification } = facts;
     const cells = [timestamp(held.takenAt), formatBytes(held.sizeBytes), revision, keys, engine];
     const proven = verification ? timestamp(new Date(verification.time)) : '-';

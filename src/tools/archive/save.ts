@@ -5,7 +5,7 @@ import { writeAll } from '../../base/durable-files.ts';
 import { archiveOfAny } from '../../engines/snapshot-archive.ts';
 import type { SaveCommand } from './archive-flags.ts';
 import { askMembers } from './ask-members.ts';
-import { keyOf, nameOf, openTarget, refuseFolder, refuseTaken } from './target.ts';
+import { nameOf, openTarget, refuseFolder, refuseTaken, storeKeyOf } from './target.ts';
 import type { Terminal } from './terminal.ts';
 
 export async function save(command: SaveCommand, io: Terminal, signal: AbortSignal): Promise<ArchiveSummary> {
@@ -22,7 +22,7 @@ export async function save(command: SaveCommand, io: Terminal, signal: AbortSign
         };
         await writeAside(nameOf(place), fill, { overwrite: force });
       } else {
-        await store.put(keyOf(place), archive.chunks, { signal, sizeHint: archive.stateBytes });
+        await store.put(storeKeyOf(place), archive.chunks, { signal, sizeHint: archive.stateBytes });
       }
       return archive.summary();
     };

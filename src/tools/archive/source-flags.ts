@@ -2,7 +2,7 @@
 import { type FlagValues, UsageError } from './flag-table.ts';
 
 /** Where an archive is. */
-export type Place =
+export type TypedPlace =
   | { readonly kind: 'file'; readonly path: string }
   | { readonly kind: 'store'; readonly manifest: string; readonly key: string; readonly mount: string | undefined };
 
@@ -18,8 +18,8 @@ export interface MembersNamed {
 }
 
 /** Where `log`, `get`, `diff`, `put-back` and `export` read a history. */
-export type Source =
-  | Place
+export type HistorySource =
+  | TypedPlace
   /** The archives of a cluster, which is named NAMESPACE/NAME. */
   | {
       readonly kind: 'cluster';
@@ -31,7 +31,7 @@ export type Source =
     }
   | ({ readonly kind: 'members' } & MembersNamed);
 
-export function parsePlace(verb: string, { store, key, mount }: FlagValues, rest: readonly string[]): Place {
+export function parsePlace(verb: string, { store, key, mount }: FlagValues, rest: readonly string[]): TypedPlace {
   const [path, more] = rest;
   if (more !== undefined) throw new UsageError(`unexpected argument "${more}"`);
   if (store === undefined) {
@@ -59,7 +59,7 @@ export function parseClusterId(text: string | undefined): string | undefined {
 }
 
 /** `files`: the words that may name a file. */
-export function parseSource(verb: string, values: FlagValues, files: readonly string[]): Source {
+export function parseSource(verb: string, values: FlagValues, files: readonly string[]): HistorySource {
   const { endpoints, cluster, store, key, mount } = values;
   const clusterId = parseClusterId(values['cluster-id']);
   if (clusterId !== undefined && (cluster === undefined || endpoints !== undefined))

@@ -4,7 +4,7 @@ import { faultIn } from '../../api/check-schema.ts';
 import { fillDefaults } from '../../api/schema.ts';
 import { placeOf, places, type RaftSnapshotStoreSpec, storeSpec } from '../../api/store.ts';
 import type { Compression, Keys } from '../../archives/format/types.ts';
-import { sourceOf } from '../../archives/stores/authorities.ts';
+import { findAuthoritiesSource } from '../../archives/stores/authorities.ts';
 import { openStore } from '../../archives/stores/open-store.ts';
 import { textOf } from '../../archives/stores/parse-answers.ts';
 import { type Environment, type Store, StoreError, type StoreSpec } from '../../archives/stores/store.ts';
@@ -148,7 +148,7 @@ function authoritiesIn(
 ): (() => Promise<Uint8Array>) | undefined {
   const { s3 } = fillDefaults(storeSpec, store['spec']) as RaftSnapshotStoreSpec;
   if (!s3?.ca) return undefined;
-  const source = sourceOf(s3.ca);
+  const source = findAuthoritiesSource(s3.ca);
   const object = besideStore(objects, store, source);
   const bytes = object && valueIn(manifest, object, source.key);
   return bytes && (async () => bytes);

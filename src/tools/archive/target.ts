@@ -7,7 +7,7 @@ import type { Store } from '../../archives/stores/store.ts';
 import type { ArchiveCommand } from './archive-flags.ts';
 import { escapeControls } from './change-lines.ts';
 import { openNamedKeys } from './named-keys.ts';
-import type { Place } from './source-flags.ts';
+import type { TypedPlace } from './source-flags.ts';
 import type { Terminal } from './terminal.ts';
 
 /**
@@ -36,7 +36,7 @@ export async function openTarget(
 }
 
 /** Fails before anything is read: if the path is a folder, or if its folder does not exist. */
-export async function refuseFolder(place: Place): Promise<void> {
+export async function refuseFolder(place: TypedPlace): Promise<void> {
   if (place.kind === 'store') return;
   const { path } = place;
   if ((await stat(path).catch(() => undefined))?.isDirectory())
@@ -46,25 +46,28 @@ export async function refuseFolder(place: Place): Promise<void> {
 
 /** Fails before anything is read, if the archive already exists. */
 export async function refuseTaken(
-  place: Place,
+  place: TypedPlace,
   store: Store | undefined,
   advice: string,
   signal: AbortSignal,
 ): Promise<void> {
   const taken =
-    store === undefined ? await exists(nameOf(place)) : (await store.head(keyOf(place), { signal })) !== undefined;
+    store === undefined ? await exists(nameOf(place)) : (await store.head(storeKeyOf(place), { signal })) !== undefined;
   if (taken) throw new Error(`${nameOf(place)} already exists: ${advice}`);
 }
 
-export function nameOf(place: Place): string {
+export function nameOf(place: TypedPlace): string {
   return place.kind === 'file' ? place.path : place.key;
 }
 
-export function keyOf(place: Place): string {
+export function storeKeyOf(place: TypedPlace): string {
   return place.kind === 'store' ? place.key : '';
 }
 
-export async function openStoreAt(place: Pick<Extract<Place, { kind: 'store' }>, 'manifest' | 'mount'>, io: Terminal) {
+export async function openStoreAt(
+  place: Pick<Extract<TypedPlace, { kind: 'store' }>, 'manifest' | 'mount'>,
+  io: Terminal,
+) {
   const { openStorePlace } = await import('./store-file.ts');
   return openStorePlace(place, io.env, noteTo(io));
 }

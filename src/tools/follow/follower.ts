@@ -13,10 +13,10 @@ import { withSurplus, withUsers } from './history-notes.ts';
 import type { Keeping, KeptStore } from './keeping/keeping.ts';
 import { type Instant, Ledger, type Reading, type Tail } from './ledger.ts';
 import { type Delivered, Outbox } from './outbox.ts';
-import { Session, type Shared, StalledError } from './session.ts';
+import { FollowSession, type Shared, StalledError } from './session.ts';
 import type { SpoolFolder } from './spool-folder.ts';
 import type { StoreClock } from './store-clock.ts';
-import { describeTrouble, type Trouble } from './trouble.ts';
+import { describeTrouble, type ReportedTrouble } from './trouble.ts';
 import { Bell, computePauseMs } from './waiting.ts';
 import { agreesWithWitnesses } from './witnesses.ts';
 
@@ -35,7 +35,7 @@ export interface FollowerOptions {
 }
 
 /** How long a member may take to answer: short, so that another one is asked in time, and longer for a cluster that has been slow. */
-const callMs = { least: 3_000, most: 15_000 };
+const callMs = { min: 3_000, max: 15_000 };
 const longestPauseMs = 5_000;
 /** After a session of this length, earlier failures do not count any more. */
 const steadyMs = 5_000;
@@ -54,8 +54,8 @@ export class Follower {
   #seenRevision: number | undefined;
   #safe: Instant | undefined;
   #hasStored = false;
-  #trouble: Trouble | undefined;
-  #callMs = callMs.least;
+  #trouble: ReportedTrouble | undefined;
+  #callMs = callMs.min;
   #stallMs: number;
   #needsFragments = false;
   /** An answer was too large even so: etcd's gRPC proxy sends no fragments. */
@@ -149,7 +149,7 @@ export class Follower {
     } catch (error) {
       if (error instanceof StalledError) this.#stallMs *= 2;
       else if (error instanceof EngineError && error.reason === 'timeout')
-        this.#callMs = Math.min(callMs.most, 2 * this.#callMs);
+        this.#callMs = Math.min(callMs.max, 2 * this.#callMs);
       if (error instanceof EngineError && error.code === 'ENGINE_TOO_LARGE' && !this.#mustSkip) {
         [this.#mustSkip, this.#needsFragments] = [this.#needsFragments, !this.#needsFragments];
         return undefined;
@@ -185,7 +185,7 @@ export class Follower {
     if (isFromNow && first.revision > ledger.revision) {
       this.#noteGap(ledger.revision, first.revision + 1, 'the endpoint sends them in an answer that is too large');
       ledger.skipTo(first.revision);
-    } else if (first.revision - ledger.revision > feed.mostBehind) {
+    } else if (first.revision - ledger.revision > feed.maxBehind) {
       this.#noteGap(ledger.revision, first.revision, 'a snapshot costs the members less than catching up');
       ledger.skipTo(first.revision - 1);
     }
@@ -193,7 +193,7 @@ export class Follower {
     const watch = await feed.watch(ledger.revision, { clusterId, inFragments, isFromNow, timeoutMs: this.#callMs });
     log.info('following', { endpoint: url, folder, afterRevision: ledger.revision, inFragments });
     this.#trouble = undefined;
-    const session = new Session({
+    const session = new FollowSession({
       engine: cluster.engine,
       everyMs: cluster.everySeconds * 1000,
       feed,
@@ -285,9 +285,9 @@ export class Follower {
 
   async #readPosition(feed: ChangeFeed): Promise<Position> {
     const began = performance.now();
-    const position = await feed.readPosition(this.#options.stop.aborted ? callMs.least : this.#callMs);
+    const position = await feed.readPosition(this.#options.stop.aborted ? callMs.min : this.#callMs);
     // It shrinks slowly: on a busy node, new connections after each late answer would make the next ones later still.
-    this.#callMs = Math.min(callMs.most, Math.max(callMs.least, 4 * (performance.now() - began), 0.9 * this.#callMs));
+    this.#callMs = Math.min(callMs.max, Math.max(callMs.min, 4 * (performance.now() - began), 0.9 * this.#callMs));
     return position;
   }
 

@@ -1,5 +1,5 @@
 /** What a follower has received of one history, and until when that is known to be all. Pure: times are arguments. */
-import type { Change, ChangeBatch } from '../../archives/changes/change-object.ts';
+import type { ChangeBatch, ChangeEntry } from '../../archives/changes/change-object.ts';
 import type { RevisionTime } from '../../base/revision-times.ts';
 import { type HistoryNotes, MAX_LATE_MS, withUndated } from './history-notes.ts';
 import { pickWitnesses, type Witness } from './witnesses.ts';
@@ -48,7 +48,7 @@ export class Ledger {
   /** The memory of the changes since the last cut. */
   bytes = 0;
   readonly #earlierSafeUntil: number;
-  #changes: Change[] = [];
+  #changes: ChangeEntry[] = [];
   #times: RevisionTime[] = [];
   /** Readings whose revisions have not come yet. */
   #ahead: Reading[] = [];
@@ -65,7 +65,7 @@ export class Ledger {
   }
 
   /** `changes` are whole revisions, and follow `revision`. */
-  add(changes: readonly Change[], time: number): void {
+  add(changes: readonly ChangeEntry[], time: number): void {
     const from = this.safe?.time ?? this.#earlierSafeUntil;
     if (from > 0 && time - from > MAX_LATE_MS) this.notes = withUndated(this.notes, { from, until: time });
     const wasQuiet = this.safe?.revision === this.revision;

@@ -6,8 +6,8 @@ import { type StoredObject, StoreError } from '../../archives/stores/store.ts';
 import type { Log } from '../../base/log.ts';
 import { type KeptStore, lockSmallUntil } from './keeping/keeping.ts';
 import type { Cut } from './ledger.ts';
-import type { SpoolFolder, Waiting } from './spool-folder.ts';
-import { describeTrouble, type Trouble } from './trouble.ts';
+import type { SpooledObject, SpoolFolder } from './spool-folder.ts';
+import { describeTrouble, type ReportedTrouble } from './trouble.ts';
 import { Bell, computePauseMs } from './waiting.ts';
 
 export type Parcel = Cut & ChangeBatch;
@@ -31,12 +31,12 @@ const bytesPerMs = 1_000;
 
 export class Outbox {
   /** Why the store fails at present. */
-  trouble: Trouble | undefined;
+  trouble: ReportedTrouble | undefined;
   /** Of the packed objects that are not stored yet. */
   waitingBytes = 0;
   readonly #options: OutboxOptions;
   readonly #changed = new Bell();
-  readonly #queue: (Delivered & { readonly waiting: Waiting })[] = [];
+  readonly #queue: (Delivered & { readonly waiting: SpooledObject })[] = [];
   #adding = Promise.resolve();
   #unfinished = 0;
   #putMs = firstPutMs;

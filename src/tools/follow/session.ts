@@ -52,11 +52,11 @@ export class StalledError extends EngineError {}
 /** The revision is read at least this often. */
 const longestTickMs = 5_000;
 /** Smaller objects would save little memory. */
-const leastObjectBytes = 256 * 1024;
+const MIN_OBJECT_BYTES = 256 * 1024;
 const leaseMs = 5_000;
 const never = Number.POSITIVE_INFINITY;
 
-export class Session {
+export class FollowSession {
   readonly #options: SessionOptions;
   readonly #changed = new Bell();
   readonly #tickMs: number;
@@ -117,7 +117,7 @@ export class Session {
       onSafe();
       this.#changed.ring();
       if (ledger.revision > untilRevision) return;
-      if (ledger.bytes < (shared.openBytes < allBytes ? objectBytes : leastObjectBytes)) continue;
+      if (ledger.bytes < (shared.openBytes < allBytes ? objectBytes : MIN_OBJECT_BYTES)) continue;
       this.#isHeld = true;
       await this.#cut(never);
       this.#isHeld = false;
@@ -134,7 +134,7 @@ export class Session {
       // An object is safe until this reading only if it has the reading's revision.
       const waitMs = isLast ? 3_000 : Math.min(1_000, tickMs / 2);
       await this.#changed.until(() => this.#isOver || ledger.revision >= revision, waitMs);
-      if (this.#isOver || isLast || revision - ledger.revision > feed.mostBehind) return;
+      if (this.#isOver || isLast || revision - ledger.revision > feed.maxBehind) return;
       if (ledger.revision < revision) this.#expectChanges();
       if (at - this.#cutAt > everyMs - tickMs / 2) void this.#cutWhenFree(at);
       // All clusters are asked at the same moments, so that an idle pod wakes up seldom.

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Log } from '../../base/log.ts';
 
-export interface Waiting {
+export interface SpooledObject {
   read(): Promise<Buffer>;
   remove(): Promise<void>;
 }
@@ -18,19 +18,19 @@ export class SpoolFolder {
   #files = 0;
   #isFull = false;
 
-  static async create(parent: string, mostBytes: number, log: Log): Promise<SpoolFolder> {
+  static async create(parent: string, maxBytes: number, log: Log): Promise<SpoolFolder> {
     await mkdir(parent, { recursive: true });
-    return new SpoolFolder(await mkdtemp(join(parent, 'changes-')), mostBytes, log);
+    return new SpoolFolder(await mkdtemp(join(parent, 'changes-')), maxBytes, log);
   }
 
-  private constructor(folder: string, mostBytes: number, log: Log) {
+  private constructor(folder: string, maxBytes: number, log: Log) {
     this.#folder = folder;
-    this.#freeBytes = mostBytes;
+    this.#freeBytes = maxBytes;
     this.#log = log;
   }
 
   /** Undefined if there is no room. */
-  async write(bytes: Buffer): Promise<Waiting | undefined> {
+  async write(bytes: Buffer): Promise<SpooledObject | undefined> {
     const takenBytes = Math.ceil(bytes.length / blockBytes) * blockBytes;
     if (takenBytes > this.#freeBytes) return this.#refuse();
     this.#freeBytes -= takenBytes;

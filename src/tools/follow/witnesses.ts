@@ -3,7 +3,7 @@
  * keeps it, and may have passed the archived revision again.
  */
 import { hash } from 'node:crypto';
-import type { Change } from '../../archives/changes/change-object.ts';
+import type { ChangeEntry } from '../../archives/changes/change-object.ts';
 import { RecordView } from '../../archives/format/etcd/record-view.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { ChangeFeed } from '../../engines/change-feed.ts';
@@ -26,7 +26,7 @@ export interface Witness {
 }
 
 /** Two histories may have one change in common by chance, such as a heartbeat. */
-const mostWitnesses = 8;
+const MAX_WITNESSES = 8;
 const view = new RecordView();
 
 function readFacts(record: Buffer): RecordFacts {
@@ -36,7 +36,11 @@ function readFacts(record: Buffer): RecordFacts {
 }
 
 /** The newest first. They hold on to no memory of `changes`. */
-export function pickWitnesses(changes: readonly Change[], older: readonly Witness[], max = mostWitnesses): Witness[] {
+export function pickWitnesses(
+  changes: readonly ChangeEntry[],
+  older: readonly Witness[],
+  max = MAX_WITNESSES,
+): Witness[] {
   const lastPut = changes.findLast(({ isDeletion }) => !isDeletion)?.revision ?? older[0]?.revision ?? 0;
   const picked: Witness[] = [];
   const isReplaced = ({ key, revision }: Pick<Witness, 'key' | 'revision'>) =>
@@ -85,7 +89,7 @@ export async function agreesWithWitnesses(
     if (put !== undefined) return then !== undefined && canFollow(witness, then);
     return then === undefined && !(existedBefore && (await read(key, revision - 1)) === undefined);
   };
-  for (let at = 0; at < witnesses.length; at += mostWitnesses)
-    if ((await Promise.all(witnesses.slice(at, at + mostWitnesses).map(agrees))).includes(false)) return false;
+  for (let at = 0; at < witnesses.length; at += MAX_WITNESSES)
+    if ((await Promise.all(witnesses.slice(at, at + MAX_WITNESSES).map(agrees))).includes(false)) return false;
   return true;
 }

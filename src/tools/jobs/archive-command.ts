@@ -1,5 +1,5 @@
 import { writeFile } from 'node:fs/promises';
-import { exitStatus, isFailure, type JobFailure, type Outcome } from '../../archives/contract/job-result.ts';
+import { exitStatus, isFailure, type JobFailure, type JobOutcome } from '../../archives/contract/job-result.ts';
 import { jobVerbs, type Verb } from '../../archives/contract/job-verbs.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import { openStore } from '../../archives/stores/open-store.ts';
@@ -9,8 +9,8 @@ import { createLog } from '../../base/log.ts';
 import { PutBackError } from '../put-back/put-back-way.ts';
 import { NamedError } from './archives-by-name.ts';
 import type { Env, Output } from './command-io.ts';
-import type { RunVerb, Verdict } from './job.ts';
-import { type Flags, parseJob } from './job-flags.ts';
+import type { FailureWithVerdict, RunVerb } from './job.ts';
+import { type JobFlags, parseJob } from './job-flags.ts';
 import { leaveTerminationMessage } from './job-report.ts';
 import { runWithProgress } from './run-with-progress.ts';
 
@@ -26,7 +26,7 @@ export async function runArchiveJob(
 ): Promise<number> {
   const log = createLog({ write: (line) => output.stderr(`${line}\n`) }).with({ component: 'job' });
   let verb: Verb;
-  let given: Flags;
+  let given: JobFlags;
   try {
     const parsed = parseJob(argv);
     if (parsed === undefined) {
@@ -43,7 +43,7 @@ export async function runArchiveJob(
 
   const stop = new AbortController();
   const messagePath = env['RAFTSMAN_TERMINATION_LOG'] ?? '/dev/termination-log';
-  let outcome: Outcome | Verdict;
+  let outcome: JobOutcome | FailureWithVerdict;
   try {
     const run = await loadVerb(verb);
     onLoaded();

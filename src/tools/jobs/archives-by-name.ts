@@ -8,7 +8,7 @@ import type { Log } from '../../base/log.ts';
 
 const ending = /^[0-9a-f]{8}\.snap$/;
 /** The most keys that a message names. */
-const mostKeys = 10;
+const MAX_KEYS = 10;
 
 export class NamedError extends Error {
   override readonly name = 'NamedError';
@@ -31,7 +31,7 @@ async function listNamed(store: Store, prefix: string, signal: AbortSignal, exce
   for await (const { key } of store.list(prefix, { signal })) {
     if (key === except || !key.startsWith(prefix) || !ending.test(key.slice(prefix.length))) continue;
     count += 1;
-    if (keys.length < mostKeys) keys.push(key);
+    if (keys.length < MAX_KEYS) keys.push(key);
   }
   return { keys, count };
 }

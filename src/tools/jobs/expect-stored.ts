@@ -1,9 +1,9 @@
 import { type StoredObject, StoreError } from '../../archives/stores/store.ts';
-import type { Work } from './job.ts';
+import type { ArchiveWork } from './job.ts';
 
 /** Makes sure that the store has all that was written. */
 export async function expectStored(
-  { store, key, signal }: Pick<Work, 'store' | 'key' | 'signal'>,
+  { store, key, signal }: Pick<ArchiveWork, 'store' | 'key' | 'signal'>,
   put: StoredObject,
   sizeBytes: number,
 ): Promise<void> {

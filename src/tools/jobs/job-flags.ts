@@ -7,7 +7,7 @@ import { flagFault } from '../../base/flag-errors.ts';
 import { parseRestores } from '../../base/given-up.ts';
 import { decodeTimes, type RevisionTimes } from '../../base/revision-times.ts';
 
-export type Flags = { readonly [F in Flag]?: (typeof jobFlags)[F]['type'] extends 'boolean' ? boolean : string };
+export type JobFlags = { readonly [F in Flag]?: (typeof jobFlags)[F]['type'] extends 'boolean' ? boolean : string };
 
 const options = { ...jobFlags, help: { type: 'boolean', short: 'h' } } as const;
 
@@ -21,7 +21,7 @@ export class UsageError extends Error {
 }
 
 /** Undefined if the user asks for help. */
-export function parseJob(argv: readonly string[]): { verb: Verb; given: Flags } | undefined {
+export function parseJob(argv: readonly string[]): { verb: Verb; given: JobFlags } | undefined {
   const { values, positionals } = parseStrictly(argv);
   if (values.help === true) return undefined;
   const [verb, ...more] = positionals;
@@ -52,7 +52,7 @@ export function parseJob(argv: readonly string[]): { verb: Verb; given: Flags } 
   return { verb: verb as Verb, given };
 }
 
-function checkValues(given: Flags): void {
+function checkValues(given: JobFlags): void {
   const { aside, volume, endpoints } = given;
   if ((aside ?? volume) !== undefined && !(aside && volume && endpoints))
     throw new UsageError('--aside and --volume need each other, and --endpoints');
@@ -72,7 +72,7 @@ function checkValues(given: Flags): void {
     throw new UsageError(`--lock-days must be a number of days, not "${days}"`);
 }
 
-function checkPutBack(given: Flags): void {
+function checkPutBack(given: JobFlags): void {
   const has = (name: Flag) => given[name] !== undefined;
   if ((['key', 'prefix', 'aside'] as const).filter(has).length > 1)
     throw new UsageError('put-back takes only one of --key, --prefix, --aside');
@@ -83,17 +83,17 @@ function checkPutBack(given: Flags): void {
   checkNeeds(given, { changes: 'revision' });
 }
 
-function checkNeeds(given: Flags, needs: { readonly [F in Flag]?: Flag }): void {
+function checkNeeds(given: JobFlags, needs: { readonly [F in Flag]?: Flag }): void {
   for (const [name, needed] of Object.entries(needs))
     if (given[name as Flag] !== undefined && given[needed] === undefined)
       throw new UsageError(`--${name} needs --${needed}`);
 }
 
 /** Without samples that cannot be read: an archive is as good without them. */
-export const parseTimes = ({ times: text }: Flags): RevisionTimes =>
+export const parseTimes = ({ times: text }: JobFlags): RevisionTimes =>
   decodeTimes(text === undefined ? [] : text.split(',').map(Number));
 
-export const parseAside = ({ aside }: Flags): readonly number[] => aside?.split(',').map(Number) ?? [];
+export const parseAside = ({ aside }: JobFlags): readonly number[] => aside?.split(',').map(Number) ?? [];
 
 function parseStrictly(argv: readonly string[]) {
   try {

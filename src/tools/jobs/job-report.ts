@@ -4,9 +4,9 @@ import { type FollowReport, REPORT_PATH } from '../../archives/contract/follow-r
 import {
   type DeleteResult,
   type JobFailure,
-  type Outcome,
+  type JobOutcome,
+  type JobProgress,
   type Phase,
-  type Progress,
   terminationMessageLimit,
   toWritten,
 } from '../../archives/contract/job-result.ts';
@@ -14,11 +14,11 @@ import type { Log } from '../../base/log.ts';
 
 /** The progress of a job, for its progress server. */
 export class Tracker {
-  #progress: Progress = { phase: 'Starting', bytes: 0 };
+  #progress: JobProgress = { phase: 'Starting', bytes: 0 };
   /** Only `follow` sets it. */
   reportChanges: ((query: URLSearchParams) => FollowReport) | undefined;
 
-  get progress(): Progress {
+  get progress(): JobProgress {
     return this.#progress;
   }
 
@@ -62,7 +62,7 @@ export async function serveProgress(tracker: Tracker, port: number, log: Log): P
  * The outcome as JSON that fits into a termination message. If it is too long, the message of an error is shortened, and the
  * longest facts of an archive are left out.
  */
-export function formatTerminationMessage(outcome: Outcome): string {
+export function formatTerminationMessage(outcome: JobOutcome): string {
   const whole = JSON.stringify(toWritten(outcome));
   if (Buffer.byteLength(whole) <= terminationMessageLimit) return whole;
   if (!('error' in outcome))
@@ -76,13 +76,13 @@ export function formatTerminationMessage(outcome: Outcome): string {
   return JSON.stringify({ error: { ...error, message: '' } });
 }
 
-function withoutLongest<T extends Exclude<Outcome, JobFailure>>({ key, ...facts }: T): DeleteResult {
+function withoutLongest<T extends Exclude<JobOutcome, JobFailure>>({ key, ...facts }: T): DeleteResult {
   const lengthOf = (fact: unknown) => JSON.stringify({ fact }).length;
   const [longest] = Object.entries(facts).sort(([, one], [, other]) => lengthOf(other) - lengthOf(one));
   return { key, ...Object.fromEntries(Object.entries(facts).filter(([name]) => name !== longest?.[0])) };
 }
 
-export async function leaveTerminationMessage(path: string, outcome: Outcome, log: Log): Promise<void> {
+export async function leaveTerminationMessage(path: string, outcome: JobOutcome, log: Log): Promise<void> {
   try {
     await writeFile(path, formatTerminationMessage(outcome));
   } catch (error) {

@@ -9,14 +9,14 @@ import {
   type HistoryHints,
 } from '../../archives/moments/choose-history.ts';
 import { type ClusterPast, findHistoryOf, readPast } from '../../archives/moments/cluster-past.ts';
-import { isBadArchive, MARGIN_MS, mostRead, mostSeen, newestFirst } from '../../archives/moments/newest-first.ts';
+import { isBadArchive, MARGIN_MS, MAX_READ, MAX_SEEN, newestFirst } from '../../archives/moments/newest-first.ts';
 import { survey } from '../../archives/stores/survey-archives.ts';
 import { givenUpBy } from '../../base/given-up.ts';
 import type { Log } from '../../base/log.ts';
-import type { Work } from './job.ts';
+import type { ArchiveWork } from './job.ts';
 import { verifyKnown } from './verify-unchanged.ts';
 
-export interface Wanted extends HistoryHints {
+export interface WantedArchive extends HistoryHints {
   /** `namespace/cluster/`. */
   readonly prefix: string;
   readonly engine: string | undefined;
@@ -27,8 +27,8 @@ export interface Wanted extends HistoryHints {
 
 /** `notes` says which archives were skipped, and why. The key is empty if there is none. */
 export async function findNewest(
-  work: Omit<Work, 'key'>,
-  wanted: Wanted,
+  work: Omit<ArchiveWork, 'key'>,
+  wanted: WantedArchive,
   log: Log,
 ): Promise<ArchiveResult | DeleteResult> {
   const { store, signal } = work;
@@ -46,7 +46,7 @@ export async function findNewest(
       : wanted.clusterId !== undefined && clusterId?.replaceAll('-', '') !== wanted.clusterId;
   const found = await survey(store, {
     prefix,
-    most: mostSeen,
+    max: MAX_SEEN,
     only: ({ takenAt }) => takenAt.getTime() <= latest + MARGIN_MS,
     signal,
   });
@@ -71,7 +71,7 @@ export async function findNewest(
       unproven += 1;
       continue;
     }
-    // These do not count towards `mostRead`, so they never hide an archive, however many there are.
+    // These do not count towards `MAX_READ`, so they never hide an archive, however many there are.
     if (stranger) {
       notes.push(`${held.key} is bad: ${stranger}`);
       continue;
@@ -95,7 +95,7 @@ export async function findNewest(
       if (!isBadArchive(error) || (error.code === 'ARCHIVE_FOREIGN' && facts?.engine !== undefined)) throw error;
       notes.push(`${held.key} ${error instanceof ArchiveError ? 'is bad' : 'is gone'}: ${error.message}`);
       bad += 1;
-      if (bad === mostRead)
+      if (bad === MAX_READ)
         throw new ArchiveError(
           error instanceof ArchiveError ? error.code : 'ARCHIVE_READ_FAILED',
           `the newest ${bad} cannot be used: ${notes.join('; ')}`,

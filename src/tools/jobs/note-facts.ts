@@ -4,11 +4,11 @@ import { type ArchiveResult, type DeleteResult, isArchiveResult } from '../../ar
 import { inHex } from '../../archives/format/checksum.ts';
 import { type ArchiveFacts, readFacts, writeFacts } from '../../archives/stores/archive-facts.ts';
 import type { Log } from '../../base/log.ts';
-import type { Work } from './job.ts';
+import type { ArchiveWork } from './job.ts';
 
 /** Called after an archive was written or read whole. The credentials may be valid for archives only. */
 export async function noteFacts(
-  { store, signal }: Pick<Work, 'store' | 'signal'>,
+  { store, signal }: Pick<ArchiveWork, 'store' | 'signal'>,
   { key, ...result }: ArchiveResult,
   log: Log,
   proof: Pick<ArchiveFacts, 'verification'> = {},
@@ -26,7 +26,7 @@ export async function noteFacts(
 
 /** An archive of Vault, Nomad or Consul does not say when it was taken, and from which cluster and version. The facts beside it do. */
 export async function withNoted<R extends ArchiveResult | DeleteResult>(
-  { store, signal }: Pick<Work, 'store' | 'signal'>,
+  { store, signal }: Pick<ArchiveWork, 'store' | 'signal'>,
   result: R,
   key = result.key,
 ): Promise<R> {

@@ -6,12 +6,12 @@ import type { Store } from '../../archives/stores/store.ts';
 import { archiveOfServers } from '../../engines/products/sent-archive.ts';
 import { toArchiveResult } from './archive-result.ts';
 import { expectStored } from './expect-stored.ts';
-import type { Flags } from './job-flags.ts';
+import type { JobFlags } from './job-flags.ts';
 import { type ProductWork, warnOfRetry, withServers } from './product-work.ts';
 
 export async function saveOfServers(
   work: ProductWork,
-  given: Flags,
+  given: JobFlags,
   { key: sealWith }: Packing,
   put: Store['put'] = work.store.put.bind(work.store),
 ): Promise<ArchiveResult> {

@@ -2,7 +2,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { isProduct, type Product, products } from '../../api/external.ts';
-import type { Comparison } from '../../archives/contract/job-result.ts';
+import type { ProductComparison } from '../../archives/contract/job-result.ts';
 import { type Expectation, expectArchive } from '../../archives/format/check.ts';
 import { gzip } from '../../archives/format/compress.ts';
 import { openNameless, piecesOf, readAt, readBytes, withPlace } from '../../archives/format/file.ts';
@@ -20,13 +20,19 @@ import { unknownEngine } from '../../engines/engine.ts';
 import { inSpec } from '../../engines/products/product.ts';
 import { Servers } from '../../engines/products/servers.ts';
 import type { Trial } from '../../engines/products/throw-away.ts';
-import { type Job, type Work, withStore } from './job.ts';
-import type { Flags } from './job-flags.ts';
+import { type ArchiveWork, type Job, withStore } from './job.ts';
+import type { JobFlags } from './job-flags.ts';
 
-export type ProductWork = Work & { readonly expected: Expectation & { readonly engine: Product }; readonly log: Log };
+export type ProductWork = ArchiveWork & {
+  readonly expected: Expectation & { readonly engine: Product };
+  readonly log: Log;
+};
 
 /** The archive is in the source. `target` is the same store, unless the Job has two. */
-export function withProductStores<T>(job: Job, use: (work: ProductWork, target: Work) => Promise<T>): Promise<T> {
+export function withProductStores<T>(
+  job: Job,
+  use: (work: ProductWork, target: ArchiveWork) => Promise<T>,
+): Promise<T> {
   const { given, env, log } = job;
   const { engine, checksum } = given;
   if (!isProduct(engine)) throw unknownEngine(engine ?? '', products);
@@ -39,7 +45,7 @@ export function withProductStores<T>(job: Job, use: (work: ProductWork, target: 
 
 export async function withServers<T>(
   product: Product,
-  given: Flags,
+  given: JobFlags,
   use: (servers: Servers) => Promise<T>,
 ): Promise<T> {
   const all = await givenIn(given['credentials-dir']);
@@ -71,7 +77,7 @@ export async function readExpected(work: Omit<ProductWork, 'log'>, options: Veri
 }
 
 /** `states`: those that the entries were read from. */
-export function compareEntries(wanted: EntrySet, held: EntrySet, states: readonly ArchiveSummary[]): Comparison {
+export function compareEntries(wanted: EntrySet, held: EntrySet, states: readonly ArchiveSummary[]): ProductComparison {
   const missing = wanted.without(held);
   return {
     entries: wanted.size,

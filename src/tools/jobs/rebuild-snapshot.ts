@@ -6,10 +6,10 @@ import { ArchiveError } from '../../archives/format/types.ts';
 import { findHistoryOf, readPast } from '../../archives/moments/cluster-past.ts';
 import { openHistory } from '../../archives/state/open-history.ts';
 import { heldAs } from '../../archives/stores/survey-archives.ts';
-import type { Work } from './job.ts';
+import type { ArchiveWork } from './job.ts';
 
 /** `archive`: as its verification has found it. Throws if the store, a key or the snapshot before it fails. */
-export async function rebuildSnapshot(work: Work, archive: ArchiveResult): Promise<Rebuilt> {
+export async function rebuildSnapshot(work: ArchiveWork, archive: ArchiveResult): Promise<Rebuilt> {
   const { store, keys, signal } = work;
   const { revision, compactedRevision = 0, hash } = archive;
   const held = heldAs(archive);
@@ -27,7 +27,7 @@ export async function rebuildSnapshot(work: Work, archive: ArchiveResult): Promi
 }
 
 async function compareStates(
-  { store, keys, tracker, signal }: Work,
+  { store, keys, tracker, signal }: ArchiveWork,
   base: string,
   folder: string,
   archive: ArchiveResult,

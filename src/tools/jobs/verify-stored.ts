@@ -8,11 +8,11 @@ import { verifyAnyForm } from '../../archives/state/verify-any-form.ts';
 import type { Store } from '../../archives/stores/store.ts';
 import { toArchiveResult } from './archive-result.ts';
 import { HeldState } from './held-state.ts';
-import type { Work } from './job.ts';
+import type { ArchiveWork } from './job.ts';
 
 /** Reads a whole archive from its store, and compares it with what is expected. */
 export async function verifyStored(
-  work: Omit<Work, 'store'> & {
+  work: Omit<ArchiveWork, 'store'> & {
     readonly store: Pick<Store, 'get'>;
     readonly expected: Expectation;
     readonly phase?: Phase;

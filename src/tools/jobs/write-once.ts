@@ -7,12 +7,12 @@ import type { ArchiveResult } from '../../archives/contract/job-result.ts';
 import type { Expectation } from '../../archives/format/check.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import { type Store, type StoredObject, StoreError } from '../../archives/stores/store.ts';
-import type { Work } from './job.ts';
+import type { ArchiveWork } from './job.ts';
 import { verifyStored } from './verify-stored.ts';
 
 /** `write` gets a `put` that stores nothing if another pod has written the archive meanwhile. It is not called if a good archive exists. */
 export async function writeOnce(
-  work: Work & { readonly expected: Expectation },
+  work: ArchiveWork & { readonly expected: Expectation },
   write: (put: Store['put']) => Promise<ArchiveResult>,
 ): Promise<ArchiveResult> {
   const { store, key, signal } = work;
@@ -49,7 +49,9 @@ export async function writeOnce(
  * with later data, and with those of an empty cluster if the old one was lost meanwhile. Undefined if there is none, or none
  * that is good.
  */
-async function findEarlierArchive(work: Work & { readonly expected: Expectation }): Promise<ArchiveResult | undefined> {
+async function findEarlierArchive(
+  work: ArchiveWork & { readonly expected: Expectation },
+): Promise<ArchiveResult | undefined> {
   try {
     const found = await verifyStored(work);
     // That pod may have ended before the store told it that it locks nothing.

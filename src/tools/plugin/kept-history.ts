@@ -14,7 +14,7 @@ import type { Session } from './session.ts';
 type Kept = Pick<RaftCompactionSpec, 'keepRevisions' | 'keepSeconds'>;
 
 /** The most that `spec.keepSeconds` takes. */
-const MOST_DAYS = 365;
+const MAX_DAYS = 365;
 
 export function parseKeep(keep: string): Kept {
   const keepRevisions = parseCount(keep);
@@ -22,8 +22,8 @@ export function parseKeep(keep: string): Kept {
   const keepSeconds = Math.ceil((durationIn(keep) ?? 0) / 1000);
   if (keepSeconds === 0)
     throw new UsageError(`--keep is "${keep}": use a number of revisions such as 1000, or a time such as 2h`);
-  if (keepSeconds > MOST_DAYS * 86_400)
-    throw new UsageError(`--keep is "${keep}": use at most ${MOST_DAYS}d, or leave it out to keep all history`);
+  if (keepSeconds > MAX_DAYS * 86_400)
+    throw new UsageError(`--keep is "${keep}": use at most ${MAX_DAYS}d, or leave it out to keep all history`);
   return { keepSeconds };
 }
 

@@ -10,7 +10,7 @@ import { Failure, type Session } from './session.ts';
 
 const AGAIN_MS = 1_000;
 
-export interface Certificates {
+export interface SecretCertificates {
   readonly ca: Buffer;
   readonly cert: Buffer;
   readonly key: Buffer;
@@ -23,7 +23,7 @@ export async function readCertificates(
   session: Session,
   cluster: RaftCluster,
   secret: string,
-): Promise<Certificates | undefined> {
+): Promise<SecretCertificates | undefined> {
   if (schemeOf(cluster) === 'http') return undefined;
   const { data = {} } = await session.client.get(secrets, session.ref(secret));
   const read = (file: string) => Buffer.from(data[file] ?? '', 'base64');

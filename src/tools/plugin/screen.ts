@@ -28,7 +28,7 @@ export function wrapped(text: string, columns: number, indent = ''): string[] {
 /** Leaves out the last columns if a line has no room for them. */
 export function tabled(rows: readonly (readonly string[])[], columns: number, indent = ''): string[] {
   const cells = rows.map((row) => row.map(plain));
-  const widths = (cells[0] ?? []).map((_, at) => cells.reduce((most, row) => Math.max(most, row[at]!.length), 0));
+  const widths = (cells[0] ?? []).map((_, at) => cells.reduce((max, row) => Math.max(max, row[at]!.length), 0));
   const total = () => widths.reduce((sum, width) => sum + width + 2, indent.length - 2);
   while (widths.length > 2 && total() > columns) widths.pop();
   return cells.map((row) => `${indent}${widths.map((width, at) => row[at]!.padEnd(width)).join('  ')}`.trimEnd());

@@ -3,9 +3,9 @@ import type { AnyCluster } from '../../api/cluster.ts';
 import { raftCluster } from '../../api/kinds.ts';
 import { apiVersion } from '../../api/meta.ts';
 import { systemClock } from '../../base/clock.ts';
-import { createTransport, type Transport } from '../../kube/api-transport.ts';
+import { type ApiTransport, createTransport } from '../../kube/api-transport.ts';
 import { createClient } from '../../kube/client.ts';
-import type { KubeClient, Selection } from '../../kube/contract.ts';
+import type { KubeClient, ListSelection } from '../../kube/contract.ts';
 import { ApiError, isNotFound } from '../../kube/errors.ts';
 import { services } from '../../kube/kinds.ts';
 import { fromKubeconfig, type KubeconfigConnection } from '../../kube/kubeconfig.ts';
@@ -14,7 +14,7 @@ import type { Named } from '../../operator/overview/shown.ts';
 import { clusterNames } from '../../operator/resources/names.ts';
 import { notFound } from '../../operator/resources/not-found.ts';
 import { parseRequestTimeout, pickOverrides } from './flags/connection-flags.ts';
-import type { Flags, PluginCommand } from './flags/plugin-flags.ts';
+import type { PluginCommand, PluginFlags } from './flags/plugin-flags.ts';
 import type { Screen } from './screen.ts';
 
 export const anyCluster = raftCluster as ResourceType<AnyCluster>;
@@ -35,14 +35,14 @@ export class Failure extends Error {
 export class Session {
   readonly client: KubeClient;
   /** For what is no object: logs, and the proxy to a Service. */
-  readonly transport: Transport;
+  readonly transport: ApiTransport;
   readonly server: URL;
   /** The name of the kubeconfig's context, or words for the pod's own account where there is none. */
   readonly context: string;
   /** Only the name, if there is a context. */
   readonly contextName: string | undefined;
   readonly namespace: string;
-  readonly flags: Flags;
+  readonly flags: PluginFlags;
   readonly screen: Screen;
   /** Aborts when the user ends the command. */
   readonly signal: AbortSignal;
@@ -57,7 +57,7 @@ export class Session {
     return new Session(connection, flags, screen, signal);
   }
 
-  private constructor(connection: KubeconfigConnection, flags: Flags, screen: Screen, signal: AbortSignal) {
+  private constructor(connection: KubeconfigConnection, flags: PluginFlags, screen: Screen, signal: AbortSignal) {
     this.client = createClient(connection);
     this.transport = createTransport(connection, systemClock);
     this.server = connection.server;
@@ -95,12 +95,12 @@ export class Session {
   }
 
   /** Without Raftsman, or without the right, this fails. */
-  async clusters(where: Selection = { namespace: this.namespace }): Promise<readonly Live<AnyCluster>[]> {
+  async clusters(where: ListSelection = { namespace: this.namespace }): Promise<readonly Live<AnyCluster>[]> {
     return (await this.client.listAll(anyCluster, { ...where, signal: this.signal }).catch(explainAbsence)).items;
   }
 
   /** The objects of a kind in the namespace. None if the user may not list them, or an older Raftsman lacks the kind. */
-  async visible<T extends KubeObject>(type: ResourceType<T>, where: Selection = {}): Promise<readonly Live<T>[]> {
+  async visible<T extends KubeObject>(type: ResourceType<T>, where: ListSelection = {}): Promise<readonly Live<T>[]> {
     try {
       return (await this.client.listAll(type, { namespace: this.namespace, ...where, signal: this.signal })).items;
     } catch (error) {
@@ -134,7 +134,7 @@ export class Session {
 }
 
 /** With --server or --cluster, the context's name alone would name the wrong Kubernetes. */
-function describeContext({ context, server }: KubeconfigConnection, flags: Flags): string {
+function describeContext({ context, server }: KubeconfigConnection, flags: PluginFlags): string {
   if (flags.server || flags.cluster) return context ? `${context} at ${server.origin}` : server.origin;
   return context ?? "this pod's service account";
 }

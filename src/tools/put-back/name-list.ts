@@ -8,7 +8,7 @@ export type Topic = (typeof topics)[number];
 export type NameList = Readonly<Partial<Record<Topic, readonly (Named & { readonly reason?: string })[]>>>;
 
 /** For each topic. The kubelet keeps 10 MB of a log. */
-const mostLogged = 5_000;
+const MAX_LOGGED = 5_000;
 const longestName = 1024;
 
 /** `KIND/NAME` for a command. Without its group, the kind of a custom resource may mean another one. */
@@ -49,9 +49,9 @@ export const listChecked = ({ goneAgain, changedByOthers }: Checked): NameList =
 export function logNames(log: Log, list: NameList): void {
   for (const topic of topics) {
     const all = list[topic] ?? [];
-    for (const { kind, crd, namespace, name, reason } of all.slice(0, mostLogged))
+    for (const { kind, crd, namespace, name, reason } of all.slice(0, MAX_LOGGED))
       log.info(topic, { kind, crd, namespace, name: name.slice(0, longestName), reason });
-    if (all.length > mostLogged) log.info('further names are not logged', { topic, count: all.length - mostLogged });
+    if (all.length > MAX_LOGGED) log.info('further names are not logged', { topic, count: all.length - MAX_LOGGED });
   }
 }
 

@@ -5,14 +5,14 @@ import type { Preview } from './put-back-way.ts';
 
 export type PreviewCounts = Pick<PutBackFacts, 'isAtomic' | 'comesBack' | 'leftOut' | 'warnings' | 'unknownQuota'>;
 
-/** The largest counts come first. Beyond `mostKinds` in a list, further kinds count as `Other`, or only by their reason. */
+/** The largest counts come first. Beyond `maxKinds` in a list, further kinds count as `Other`, or only by their reason. */
 export function countPreview(
   { isAtomic, comesBack, leftOut, warnings, unknownQuota }: Preview,
-  mostKinds = Number.POSITIVE_INFINITY,
+  maxKinds = Number.POSITIVE_INFINITY,
 ): PreviewCounts {
   const fold = <T extends object>(counted: readonly Counted<T>[], rename: (one: T) => T): Counted<T>[] => [
-    ...counted.slice(0, mostKinds),
-    ...countBy(counted.slice(mostKinds), rename, ({ count }) => count),
+    ...counted.slice(0, maxKinds),
+    ...countBy(counted.slice(maxKinds), rename, ({ count }) => count),
   ];
   const byReason = countBy(leftOut, ({ reason, kind }): { reason: string; kind?: string } => ({ reason, kind }));
   return {

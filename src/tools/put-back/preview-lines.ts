@@ -9,7 +9,7 @@ import type { Named } from './put-back-way.ts';
 export type Row = readonly [term: string, text: string];
 
 /** A namespace has about this many kinds. */
-const MOST_NAMES = 15;
+const MAX_NAMES = 15;
 
 /** The kinds of keys in a plan. */
 const keyTerms: ReadonlyMap<string, string> = new Map([
@@ -23,11 +23,11 @@ const routine: readonly string[] = ['Generated', 'DescribesPresent'] satisfies L
 
 const isKey = ({ kind }: { readonly kind?: string | undefined }) => kind === 'Key' || keyTerms.has(kind ?? '');
 
-/** `names`: a row with at most `mostNames` of them follows each count. */
-export function describePreview(counts: Partial<PreviewCounts>, names: NameList = {}, mostNames = MOST_NAMES): Row[] {
+/** `names`: a row with at most `maxNames` of them follows each count. */
+export function describePreview(counts: Partial<PreviewCounts>, names: NameList = {}, maxNames = MAX_NAMES): Row[] {
   const { isAtomic, comesBack = [], leftOut = [], warnings = [], unknownQuota } = counts;
   const nameRows = (topic: Topic, count: number, isMeant: (one: Named & { reason?: string }) => boolean) =>
-    describeNames(names[topic]?.filter(isMeant), count, mostNames);
+    describeNames(names[topic]?.filter(isMeant), count, maxNames);
   const describeKeys = (): Row[] => [
     ...[...keyTerms].flatMap(([kind, term]): Row[] => {
       const count = sum(comesBack.filter((one) => one.kind === kind));
@@ -63,10 +63,10 @@ export function describePreview(counts: Partial<PreviewCounts>, names: NameList 
 export function describeWritten(
   { count, alreadyThere, keptNewer, goneAgain, changedByOthers }: Omit<WrittenCounts, 'lastRevision'>,
   names: NameList = {},
-  mostNames = MOST_NAMES,
+  maxNames = MAX_NAMES,
 ): Row[] {
   const describe = (topic: Topic, howMany: number, meaning: string): Row[] =>
-    howMany === 0 ? [] : [[topic, `${howMany}. ${meaning}`], ...describeNames(names[topic], howMany, mostNames)];
+    howMany === 0 ? [] : [[topic, `${howMany}. ${meaning}`], ...describeNames(names[topic], howMany, maxNames)];
   return [
     ['written', alreadyThere === 0 ? `${count}` : `${count}, and ${alreadyThere} already there`],
     ...describe('kept', keptNewer, 'Not written: the cluster has changed since the plan, and the newer write stays.'),
@@ -83,7 +83,7 @@ export function describeChangedNames(
   const describe = (term: string, these: readonly Named[], others: readonly Named[]) => {
     const known = new Set(others.map((one) => JSON.stringify(one)));
     const own = these.filter((one) => !known.has(JSON.stringify(one)));
-    return describeNames(own, own.length, MOST_NAMES).map(([, text]): Row => [term, text]);
+    return describeNames(own, own.length, MAX_NAMES).map(([, text]): Row => [term, text]);
   };
   return [...describe('now also', after, before), ...describe('no longer', before, after)];
 }
@@ -104,8 +104,8 @@ function formatKinds(kinds: readonly { readonly kind?: string | undefined; reado
   return `${formatCount(total, 'object')}: ${kinds.map(({ kind = 'Other', count }) => `${kind} ${count}`).join(', ')}`;
 }
 
-function describeNames(all: readonly Named[] = [], count: number, mostNames: number): Row[] {
-  const shown = chooseNames(all, mostNames);
+function describeNames(all: readonly Named[] = [], count: number, maxNames: number): Row[] {
+  const shown = chooseNames(all, maxNames);
   if (shown.length === 0) return [];
   const groups = [...new Set(shown.map(({ namespace = '' }) => namespace))].sort().map((namespace) => {
     const named = shown.filter((one) => (one.namespace ?? '') === namespace);
@@ -115,15 +115,15 @@ function describeNames(all: readonly Named[] = [], count: number, mostNames: num
 }
 
 /** Takes the kinds in turn, so that many ConfigMaps do not hide the one StatefulSet. */
-function chooseNames(all: readonly Named[], mostNames: number): Named[] {
-  const kinds = [...new Set(all.map(({ kind }) => kind))].slice(0, mostNames);
+function chooseNames(all: readonly Named[], maxNames: number): Named[] {
+  const kinds = [...new Set(all.map(({ kind }) => kind))].slice(0, maxNames);
   const ranked = kinds.flatMap((kind) =>
     all
       .filter((one) => one.kind === kind)
-      .slice(0, mostNames)
+      .slice(0, maxNames)
       .map((one, rank) => ({ one, rank })),
   );
-  const chosen = new Set(ranked.toSorted((a, b) => a.rank - b.rank).slice(0, mostNames));
+  const chosen = new Set(ranked.toSorted((a, b) => a.rank - b.rank).slice(0, maxNames));
   return ranked.filter((each) => chosen.has(each)).map(({ one }) => one);
 }
 

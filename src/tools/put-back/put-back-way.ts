@@ -6,7 +6,7 @@ import type { RevisionTimes } from '../../base/revision-times.ts';
 import type { LiveKeys } from '../../engines/live-keys.ts';
 
 /** The source at the chosen moment. */
-export interface Past {
+export interface SourceAtMoment {
   readonly history: StateHistory;
   readonly times: RevisionTimes;
   readonly revision: number;
@@ -77,7 +77,7 @@ export interface PutBackWay<P extends Plan = Plan, W extends Written = Written> 
    * Reads the cluster at `base`, and writes nothing. The same past and base give the same steps, also after a part was written. It may be
    * called again with a newer base, if `base` turns out to be compacted.
    */
-  plan(past: Past, live: LiveKeys, base: number): Promise<P>;
+  plan(past: SourceAtMoment, live: LiveKeys, base: number): Promise<P>;
   /** Refuses a plan that would fill the cluster. Not called for an acknowledged plan, of which a part may be written already. */
   expectRoom?(plan: P, live: LiveKeys): Promise<UnknownQuota | undefined>;
   /** Writes what is part of the plan and still right now. It may be interrupted anywhere, and may run twice at once. */

@@ -5,10 +5,10 @@ import { EngineError, type EngineErrorCode } from '../../base/engine-error.ts';
 import type { LiveKeys } from '../../engines/live-keys.ts';
 import {
   type Checked,
-  type Past,
   type Plan,
   PutBackError,
   type PutBackWay,
+  type SourceAtMoment,
   type Step,
   type Written,
 } from './put-back-way.ts';
@@ -22,12 +22,12 @@ export interface Planned {
 }
 
 /** A compaction may remove the present revision while the plan reads it. */
-const mostAttempts = 3;
+const MAX_ATTEMPTS = 3;
 
 /** Writes nothing. Plans at `acknowledgedBase`, or at the present if there is none or the members no longer have it. */
 export async function planPutBack(
   way: PutBackWay,
-  past: Past,
+  past: SourceAtMoment,
   live: LiveKeys,
   acknowledgedBase?: number,
 ): Promise<Planned> {
@@ -39,7 +39,7 @@ export async function planPutBack(
       const preview = unknownQuota ? { ...plan.preview, unknownQuota } : plan.preview;
       return { plan: { ...plan, preview }, base, hash: hashSteps(plan.steps) };
     } catch (error) {
-      if (attempt === mostAttempts || !hasCode(error, 'ENGINE_REVISION_UNAVAILABLE')) throw toRefusal(error);
+      if (attempt === MAX_ATTEMPTS || !hasCode(error, 'ENGINE_REVISION_UNAVAILABLE')) throw toRefusal(error);
     }
   }
 }
@@ -80,7 +80,7 @@ async function checkAtPresent(way: PutBackWay, plan: Plan, live: LiveKeys, writt
     try {
       return await way.check(plan, live, written);
     } catch (error) {
-      if (attempt === mostAttempts || !hasCode(error, 'ENGINE_REVISION_UNAVAILABLE')) throw error;
+      if (attempt === MAX_ATTEMPTS || !hasCode(error, 'ENGINE_REVISION_UNAVAILABLE')) throw error;
     }
   }
 }

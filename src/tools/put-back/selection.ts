@@ -8,7 +8,7 @@ export type KeySelection = Omit<KeysTarget, 'clusterName' | 'safetyStoreName'>;
 export type ObjectSelection = Omit<ObjectsTarget, 'clusterName'>;
 
 /** The target of a RaftRestore, without the names of cluster and store. */
-export type Selection =
+export type PutBackSelection =
   | { readonly keys: KeySelection; readonly objects?: undefined }
   | { readonly objects: ObjectSelection; readonly keys?: undefined };
 
@@ -20,7 +20,7 @@ const schema = Type.Object({
 });
 
 /** Reads `--selection`. No selection stands for all keys or all objects. */
-export function parseSelection(text: string): Selection {
+export function parseSelection(text: string): PutBackSelection {
   let value: unknown;
   try {
     value = JSON.parse(text);

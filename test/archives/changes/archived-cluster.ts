@@ -3,7 +3,7 @@
 import { rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatChangeKey } from '../../../src/archives/changes/change-keys.ts';
-import { type Change, writeChanges } from '../../../src/archives/changes/change-object.ts';
+import { type ChangeEntry, writeChanges } from '../../../src/archives/changes/change-object.ts';
 import type { Packing } from '../../../src/archives/format/types.ts';
 import { writeArchive } from '../../../src/archives/format/write.ts';
 import { writeFacts } from '../../../src/archives/stores/archive-facts.ts';
@@ -50,7 +50,7 @@ export class ArchivedCluster {
   told: { readonly revision?: number; readonly compactedRevision?: number } = {};
   readonly #bucket: Bucket;
   readonly name: string;
-  readonly #changes: Change[] = [];
+  readonly #changes: ChangeEntry[] = [];
   readonly #times: RevisionTime[] = [];
   readonly #records = new Map<number, readonly KeyRecord[]>([[1, []]]);
   #archived = 1;

@@ -1,7 +1,13 @@
-import type { Change, ChangeBatch } from '../../../src/archives/changes/change-object.ts';
+import type { ChangeBatch, ChangeEntry } from '../../../src/archives/changes/change-object.ts';
 import { KeyValue } from '../../../src/etcd/gen/kv.ts';
 
-export function toChange(revision: number, sub: number, key: string, value?: string | Buffer, lease = '0'): Change {
+export function toChange(
+  revision: number,
+  sub: number,
+  key: string,
+  value?: string | Buffer,
+  lease = '0',
+): ChangeEntry {
   const isDeletion = value === undefined;
   const [createRevision, version] = isDeletion ? [0, 0] : [revision, 1];
   const fields = { key: Buffer.from(key), value: Buffer.from(value ?? ''), createRevision, version, lease };

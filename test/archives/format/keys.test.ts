@@ -1,7 +1,7 @@
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from '@jest/globals';
-import { keyForNew, keyOf, keysAt, keysNamed } from '../../../src/archives/format/keys.ts';
+import { findEncryptionKey, keyForNew, keysAt, keysNamed } from '../../../src/archives/format/keys.ts';
 import type { Keys } from '../../../src/archives/format/types.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { sampleState } from './samples.ts';
@@ -28,7 +28,7 @@ test.each([
   ['hex', hex],
   ['hex in capitals, with a line break', `${hex.toUpperCase()}\n`],
 ])('a key is 32 bytes: %s', async (_, value) => {
-  expect(Buffer.from(await keyOf('k', holding({ k: value }))).equals(bytes)).toBe(true);
+  expect(Buffer.from(await findEncryptionKey('k', holding({ k: value }))).equals(bytes)).toBe(true);
 });
 
 test.each([
@@ -38,7 +38,7 @@ test.each([
   ['twice as much', hex + hex],
   ['a PEM', `-----BEGIN PRIVATE KEY-----\n${base64}\n`],
 ])('%s is no key: a new one is advised only for new archives, and under a free name', async (_, value) => {
-  await expect(keyOf('k', holding({ k: value }))).rejects.toMatchObject({
+  await expect(findEncryptionKey('k', holding({ k: value }))).rejects.toMatchObject({
     code: 'ARCHIVE_KEY_INVALID',
     message: expect.stringMatching(/or hex\. Use the saved key .* no other key opens it$/),
   });
@@ -76,8 +76,10 @@ test('a folder as Kubernetes mounts a Secret, and a single file of any name', as
   await symlink('..data/first', join(folder, 'first'));
   expect([...((await keysAt(folder).held()) ?? [])].map(([id]) => id)).toEqual(['first']);
   expect(await keysAt(join(folder, 'away')).held()).toBeUndefined();
-  expect(Buffer.from(await keyOf('another', await keysNamed(join(folder, 'first')))).equals(bytes)).toBe(true);
-  await expect(keyOf('another', keysAt(folder, 'Secret "s"'))).rejects.toThrow(
+  expect(Buffer.from(await findEncryptionKey('another', await keysNamed(join(folder, 'first')))).equals(bytes)).toBe(
+    true,
+  );
+  await expect(findEncryptionKey('another', keysAt(folder, 'Secret "s"'))).rejects.toThrow(
     'Secret "s" does not have (it has "first")',
   );
 });

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { newestFirst } from '../../../src/archives/moments/newest-first.ts';
 import { factsText } from '../../../src/archives/stores/archive-facts.ts';
 import type { Store } from '../../../src/archives/stores/store.ts';
-import { type Held, heldAs } from '../../../src/archives/stores/survey-archives.ts';
+import { type HeldArchive, heldAs } from '../../../src/archives/stores/survey-archives.ts';
 
 const HOUR_MS = 3_600_000;
 const start = Date.UTC(2026, 0, 1);
@@ -31,19 +31,19 @@ function storeOf(archives: readonly Archive[]) {
     return { key, sizeBytes: text.length, chunks: [Buffer.from(text)] };
   };
   const held = archives.map(
-    ({ key, modifiedAt }) => heldAs({ key, sizeBytes, modifiedAt: new Date(modifiedAt) }) as Held,
+    ({ key, modifiedAt }) => heldAs({ key, sizeBytes, modifiedAt: new Date(modifiedAt) }) as HeldArchive,
   );
   return { store: { get } as unknown as Store, held, asked };
 }
 
 const scheduled = (at: number, name = 'nightly') => `ns/demo/${name}-${Math.floor(at / 60_000)}-0badcafe.snap`;
 
-async function inOrder(archives: readonly Archive[], most = Number.POSITIVE_INFINITY) {
+async function inOrder(archives: readonly Archive[], max = Number.POSITIVE_INFINITY) {
   const { store, held, asked } = storeOf(archives);
   const keys: string[] = [];
   for await (const known of newestFirst(store, held)) {
     keys.push(known.held.key);
-    if (keys.length === most) break;
+    if (keys.length === max) break;
   }
   return { keys, asked };
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { type EngineType, engineTypes } from '../../../src/api/engine.ts';
-import type { Change } from '../../../src/archives/changes/change-entries.ts';
+import type { ChangeEntry } from '../../../src/archives/changes/change-entries.ts';
 import { EtcdFile } from '../../../src/archives/state/embedded/etcd-file.ts';
 import { appendChanges, openForChanges } from '../../../src/archives/state/rebuild/append-changes.ts';
 import { sealDatabase } from '../../../src/archives/state/rebuild/etcd-end.ts';
@@ -46,8 +46,8 @@ async function readBack(engine: EngineType, revision: number) {
 }
 
 /** What a watch from the revision after `after` tells. */
-function watch(store: MvccStore, after: number): Change[] {
-  const changes: Change[] = [];
+function watch(store: MvccStore, after: number): ChangeEntry[] {
+  const changes: ChangeEntry[] = [];
   const page = store.history.since(after + 1, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
   for (const { key, value, sub, modRevision, createRevision, version, lease } of page.changes) {
     const fields = { key: Buffer.from(key, 'latin1'), value, modRevision, createRevision, version, lease };
@@ -147,7 +147,7 @@ describe.each(engineTypes)('a state of %s', (engine) => {
   const store = storeOf([put('a', '1')], true);
   const base = stateOf(store);
   applyChanges(store, [put('b', '1'), txn([], [put('c', '1'), put('d', '1'), del(one('a'))]), put('e', '1')]);
-  const [b, c, d, a, e] = watch(store, 2) as [Change, Change, Change, Change, Change];
+  const [b, c, d, a, e] = watch(store, 2) as [ChangeEntry, ChangeEntry, ChangeEntry, ChangeEntry, ChangeEntry];
   test.each([
     ['the first revision is missing', [c, d, a], 'MOMENT_MISSING', 'revision 4 follows revision 2'],
     ['a later revision is missing', [b, e], 'MOMENT_MISSING', 'The nearest moment before the gap is revision 3'],

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { KeptToken, tokenIn } from '../../../src/archives/stores/access-token.ts';
-import type { Answer } from '../../../src/archives/stores/http-exchange.ts';
+import type { HttpAnswer } from '../../../src/archives/stores/http-exchange.ts';
 import { StoreError } from '../../../src/archives/stores/store.ts';
 
 const minutes = 60_000;
@@ -44,7 +44,7 @@ test('a token with little time left is used for half of that', async () => {
 test('an incomplete token is refused, and never shown in a message', () => {
   const whole = JSON.stringify({ access_token: 'ya29.secret-of-the-pod', expires_in: 3599 });
   for (let length = 0; length < whole.length; length += 1) {
-    const answer: Answer = { status: 200, headers: {}, body: Buffer.from(whole.slice(0, length)) };
+    const answer: HttpAnswer = { status: 200, headers: {}, body: Buffer.from(whole.slice(0, length)) };
     expect(() => tokenIn(answer, 'why')).toThrow(expect.objectContaining({ code: 'STORE_UNREACHABLE' }));
     expect(() => tokenIn(answer, 'why')).not.toThrow(/ya29/);
   }

@@ -47,6 +47,6 @@ test('when archives of a store get their records back, files of other programs, 
   const { earlier = [], count } = await contentsOf(store, 'ns', { before: new Date() });
   expect([count, earlier.map(({ held }) => held.snapshot)]).toEqual([3, ['ours']]);
   const all = [];
-  for await (const { stranger } of withFacts(store, (await survey(store, { most: 9 })).newest)) all.push(stranger);
+  for await (const { stranger } of withFacts(store, (await survey(store, { max: 9 })).newest)) all.push(stranger);
   expect(all).toEqual(['no archive', 'an empty file', undefined]);
 });

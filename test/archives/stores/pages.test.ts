@@ -65,7 +65,7 @@ test.each(Object.keys(kinds))(
       response.writeHead(200, { 'x-ms-request-id': '1' }).end(page(keysOn(at), next));
     });
     const store = open(endpoint);
-    const { count, bytes, newest } = await survey(store, { most: 1 });
+    const { count, bytes, newest } = await survey(store, { max: 1 });
     store.close();
     expect([count, bytes, asked]).toEqual([pages * onPage, 7 * pages * onPage, pages]);
     expect(newest.map(({ key }) => key)).toEqual(keysOn(pages - 1).slice(-1));

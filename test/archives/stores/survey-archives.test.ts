@@ -28,7 +28,7 @@ describe('the archives of a store', () => {
         if (one % 10_000 === 0) yield { key: `ns/${minute}/readme.txt`, sizeBytes: 1 };
       }
     });
-    const { newest, ...sums } = await survey(store, { most: 2, group: ({ cluster }) => cluster });
+    const { newest, ...sums } = await survey(store, { max: 2, group: ({ cluster }) => cluster });
     expect(sums).toEqual({ count: all, bytes: 10 * all, others: 10, pages: 101 });
     expect(newest.map(({ key }) => key)).toEqual(
       [4, 3, 2, 1].map((before) => keyOf(before % 2 === 0 ? 'even' : 'odd', all - before)),
@@ -42,7 +42,7 @@ describe('the archives of a store', () => {
           for (let one = 0; ; one = one + 1 < before + circle ? one + 1 : before)
             yield { key: keyOf('demo', one), sizeBytes: 1 };
         });
-        await expect(survey(store, { most: 1 })).rejects.toMatchObject({ code: 'STORE_ANSWER_INVALID' });
+        await expect(survey(store, { max: 1 })).rejects.toMatchObject({ code: 'STORE_ANSWER_INVALID' });
       }),
       { seed: 20261221, numRuns: 100 },
     );

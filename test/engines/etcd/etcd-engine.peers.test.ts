@@ -157,13 +157,13 @@ describe('etcd as an engine', () => {
     const { url } = pods.endpoint('e-0');
     const whole = await pods.engine.fingerprint({ url }, revision);
     const client = patientClient({ endpoints: [url] });
-    for (const [mostNames, mostValues] of [
+    for (const [maxNames, maxValues] of [
       [1, 1],
       [7, 3],
       [80, 80],
       [81, 79],
     ] as const) {
-      expect(await digestKeys(client, revision, () => ({}), { mostNames, mostValues })).toEqual(whole);
+      expect(await digestKeys(client, revision, () => ({}), { maxNames, maxValues })).toEqual(whole);
     }
     client.close();
   });

@@ -5,7 +5,7 @@ import type {
   Compare,
   DeleteOperation,
   KeyRange,
-  Operation,
+  KvOperation,
   PutOperation,
   RangeOperation,
   StateHash,
@@ -54,8 +54,8 @@ export function del(over: KeyRange, previous = false): DeleteOperation {
 
 export function txn(
   compare: readonly Compare[],
-  success: readonly Operation[],
-  failure: readonly Operation[] = [],
+  success: readonly KvOperation[],
+  failure: readonly KvOperation[] = [],
 ): TxnOperation {
   return { kind: 'txn', compare, success, failure };
 }
@@ -118,7 +118,7 @@ const anyCompare: fc.Arbitrary<Compare> = fc.record({
 });
 
 /** A transaction does not put a key twice, or put and delete it. The services refuse that before the store sees it. */
-function withoutOverlap(operations: readonly Operation[], taken = new Set<string>()): Operation[] {
+function withoutOverlap(operations: readonly KvOperation[], taken = new Set<string>()): KvOperation[] {
   const covers = ({ range: r }: DeleteOperation, key: string): boolean =>
     r.kind === 'one' ? r.key === key : key >= r.from && (r.kind === 'from' || key < r.to);
   const deletions = operations.filter((operation) => operation.kind === 'delete');

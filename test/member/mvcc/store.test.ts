@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { restoreStore } from '../../../src/member/mvcc/restore.ts';
 import { MvccStore } from '../../../src/member/mvcc/store.ts';
-import { type KeyRecord, MvccError, type Operation, type Result } from '../../../src/member/mvcc/types.ts';
+import { type KeyRecord, type KvOperation, MvccError, type Result } from '../../../src/member/mvcc/types.ts';
 import { realDisk } from '../../../src/member/storage/disk.ts';
 import { ValueFile } from '../../../src/member/storage/value-file.ts';
 import { newFolder } from '../../setup/folder.ts';
@@ -38,7 +38,7 @@ function outcome(run: () => Result): unknown {
 }
 
 type Step =
-  | Operation
+  | KvOperation
   | { kind: 'compact'; back: number }
   | { kind: 'grant'; id: string }
   | { kind: 'revoke'; id: string }
@@ -65,7 +65,7 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
 const hanging = (leases: Iterable<{ id: string; ttl: number; keys: Iterable<string> }>): unknown =>
   Array.from(leases, ({ id, ttl, keys }) => [id, ttl, [...keys].sort()]);
 
-function run(store: MvccStore, step: Operation): Result {
+function run(store: MvccStore, step: KvOperation): Result {
   switch (step.kind) {
     case 'put':
       return store.put(step);

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { type Authority, issue, newAuthority, type Pair } from '../../../hack/kubernetes/certificates.ts';
 import { createLog } from '../../../src/base/log.ts';
 import type { TlsFiles } from '../../../src/member/flags/tls-flags.ts';
-import { Certificates } from '../../../src/member/peers/member-certificates.ts';
+import { ReloadingCertificates } from '../../../src/member/peers/member-certificates.ts';
 import { dialUrl, secureServer } from '../../../src/member/peers/tls-connections.ts';
 import { newAuthority as authorityOfOperator, issueLeaf } from '../../../src/operator/clusters/tls/x509.ts';
 import { newFolder } from '../../setup/folder.ts';
@@ -19,7 +19,7 @@ import { MountedSecret, serving } from '../tls-files.ts';
 let folder: string;
 let lines: string[];
 const log = createLog({ write: (line) => lines.push(line) });
-const opened: Certificates[] = [];
+const opened: ReloadingCertificates[] = [];
 const servers: Server[] = [];
 const sockets: Socket[] = [];
 
@@ -50,19 +50,26 @@ function filesIn(at: string, more: Partial<TlsFiles> = {}): TlsFiles {
 }
 
 let named = 0;
-async function open(pair: Pair, authorities: readonly Authority[], more?: Partial<TlsFiles>): Promise<Certificates> {
+async function open(
+  pair: Pair,
+  authorities: readonly Authority[],
+  more?: Partial<TlsFiles>,
+): Promise<ReloadingCertificates> {
   const { folder: at } = await MountedSecret.create(join(folder, `secret-${named++}`), { pair, authorities });
   return opening(filesIn(at, more));
 }
 
-async function opening(files: TlsFiles): Promise<Certificates> {
-  const certificates = await Certificates.open(files, log);
+async function opening(files: TlsFiles): Promise<ReloadingCertificates> {
+  const certificates = await ReloadingCertificates.open(files, log);
   opened.push(certificates);
   return certificates;
 }
 
 /** A server that sends one byte to each accepted client. */
-async function listen(certificates: Certificates, host = '127.0.0.1'): Promise<{ url: string; refused: string[] }> {
+async function listen(
+  certificates: ReloadingCertificates,
+  host = '127.0.0.1',
+): Promise<{ url: string; refused: string[] }> {
   const refused: string[] = [];
   const server = secureServer({
     certificates,
@@ -85,7 +92,7 @@ interface Met {
 }
 
 /** Resolves when the server has sent its byte. Rejects with the reason if there is no secure connection. */
-function meet(url: string, certificates: Certificates | undefined): Promise<Met> {
+function meet(url: string, certificates: ReloadingCertificates | undefined): Promise<Met> {
   return new Promise((resolve, reject) => {
     const { socket, onReady, explain } = dialUrl(url, certificates);
     sockets.push(socket);

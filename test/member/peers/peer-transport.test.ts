@@ -7,13 +7,13 @@ import type { ClusterMember } from '../../../src/member/peers/member-ids.ts';
 import { knownLevel } from '../../../src/member/peers/member-level.ts';
 import type { WireMessage } from '../../../src/member/peers/message-codec.ts';
 import { frameOf } from '../../../src/member/peers/peer-frames.ts';
-import { type Peers, Transport, type TransportHandlers } from '../../../src/member/peers/peer-transport.ts';
+import { type Peers, PeerTransport, type TransportHandlers } from '../../../src/member/peers/peer-transport.ts';
 import { dialUrl } from '../../../src/member/peers/tls-connections.ts';
 import { asIndex, asMemberId, asTerm, type MemberId } from '../../../src/member/raft/types.ts';
 import { freePorts } from '../../setup/ports.ts';
 import { until } from '../../setup/until.ts';
 
-const running: Transport[] = [];
+const running: PeerTransport[] = [];
 afterEach(async () => {
   await Promise.all(running.splice(0).map((transport) => transport.close()));
 });
@@ -46,7 +46,7 @@ async function twoMembers() {
       },
     };
     const log = createLog({ write: (line) => lines.push(line) });
-    const transport = new Transport({ clusterId, memberId: self.id, peerUrls: self.peerUrls }, handlers, log);
+    const transport = new PeerTransport({ clusterId, memberId: self.id, peerUrls: self.peerUrls }, handlers, log);
     running.push(transport);
     const listen = (): Promise<void> => transport.start(self.peerUrls);
     const peersOf = (known: readonly ClusterMember[]): Peers =>

@@ -5,7 +5,7 @@ import { etcdError } from '../../../src/etcd/errors.ts';
 import { PutRequest } from '../../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../../src/etcd/requests.ts';
 import type { WireMessage } from '../../../src/member/peers/message-codec.ts';
-import type { Transport } from '../../../src/member/peers/peer-transport.ts';
+import type { PeerTransport } from '../../../src/member/peers/peer-transport.ts';
 import { configurationOf, initialState } from '../../../src/member/raft/configuration.ts';
 import { asIndex, asMemberId, asTerm, type MemberId, type Message } from '../../../src/member/raft/types.ts';
 import { Driver } from '../../../src/member/run/raft-driver.ts';
@@ -41,8 +41,8 @@ function answerTo(message: Message): WireMessage | undefined {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-async function turns(until: () => boolean, atMost = 1000): Promise<void> {
-  for (let i = 0; i < atMost && !until(); i++) await turn();
+async function turns(until: () => boolean, max = 1000): Promise<void> {
+  for (let i = 0; i < max && !until(); i++) await turn();
 }
 
 function newDriver(random = () => 0) {
@@ -77,7 +77,7 @@ function newDriver(random = () => 0) {
       return true;
     },
     flush: () => {},
-  } as unknown as Transport);
+  } as unknown as PeerTransport);
   return { driver, keyValues, world };
 }
 

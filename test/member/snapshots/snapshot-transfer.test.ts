@@ -9,9 +9,9 @@ import { chunkType, type TransferCounters } from '../../../src/member/peers/snap
 import { asIndex, asMemberId, asTerm, type SnapshotMessage } from '../../../src/member/raft/types.ts';
 import {
   keepSpoolMs,
+  type OfferVerdict,
   type ReceiverOptions,
   SnapshotReceiver,
-  type Verdict,
 } from '../../../src/member/snapshots/snapshot-receiver.ts';
 import { type SendOptions, sendSnapshot } from '../../../src/member/snapshots/snapshot-sender.ts';
 import { type FolderSnapshotStore, openSnapshotFolder } from '../../../src/member/storage/snapshots.ts';
@@ -95,11 +95,11 @@ async function pair(receiving: Partial<ReceiverOptions> = {}, troubles: Trouble[
     log,
     counters: received,
     clock,
-    offer: async (): Promise<Verdict> => {
+    offer: async (): Promise<OfferVerdict> => {
       asked.push('offered');
       return { wanted: true };
     },
-    stored: async (): Promise<Verdict> => {
+    stored: async (): Promise<OfferVerdict> => {
       asked.push('stored');
       return { wanted: true };
     },

@@ -31,7 +31,7 @@ import type { MemberDriver } from '../../../src/member/run/member-driver.ts';
 import { maintenanceRoutes } from '../../../src/member/serve/maintenance-service.ts';
 import type { Membership } from '../../../src/member/serve/membership.ts';
 import type { Quota } from '../../../src/member/serve/quota.ts';
-import { accessOf } from '../../../src/member/serve/user-access.ts';
+import { createUserAccess } from '../../../src/member/serve/user-access.ts';
 import { Snapshots } from '../../../src/member/snapshots/snapshots.ts';
 import { KeyValues } from '../../../src/member/state/kv.ts';
 import { encodeEntry } from '../../../src/member/state/kv-entries.ts';
@@ -411,7 +411,7 @@ describe('the frozen view of the state', () => {
       const driver = { clusterId: 'c1', memberId: 'a' } as unknown as MemberDriver;
       const membership = { configuration: { members: [], index: 0 } } as unknown as Membership;
       const { keyValues } = member;
-      const access = accessOf({ keyValues, tokens: { identityOf: () => undefined }, byCertificate: false });
+      const access = createUserAccess({ keyValues, tokens: { identityOf: () => undefined }, byCertificate: false });
       const routes = maintenanceRoutes({ keyValues, driver, membership, quota: {} as Quota, access });
       const route = routes.find(({ method }) => method === methods.snapshot) as StreamRoute<object, SnapshotResponse>;
       const ended = Promise.withResolvers<unknown>();

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
-import { leastGrowth } from '../../../src/member/raft/compaction.ts';
+import { MIN_GROWTH } from '../../../src/member/raft/compaction.ts';
 import { asIndex, asTerm, type Index, RaftError, type SnapshotMeta } from '../../../src/member/raft/types.ts';
 import { type Positions, Snapshotter, type SnapshotterOptions } from '../../../src/member/snapshots/snapshotter.ts';
 import type { StoredSnapshotMeta } from '../../../src/member/storage/storage-types.ts';
@@ -155,13 +155,13 @@ describe('when a snapshot is due', () => {
 
   test('RA-23 growth of the log makes one due whatever the count says, and is measured from there', async () => {
     const { snapshotter, positions } = snapshotterWith({ options: { threshold: Number.POSITIVE_INFINITY } });
-    snapshotter.onApplied(leastGrowth - 1);
+    snapshotter.onApplied(MIN_GROWTH - 1);
     expect(snapshotter.counters.taken).toBe(0);
     snapshotter.onApplied(1);
     await settled();
     expect(snapshotter.counters.taken).toBe(1);
     positions.applied = asIndex(20);
-    snapshotter.onApplied(leastGrowth - 1);
+    snapshotter.onApplied(MIN_GROWTH - 1);
     await settled();
     expect(snapshotter.counters.taken).toBe(1);
     snapshotter.onApplied(1);
@@ -171,15 +171,15 @@ describe('when a snapshot is due', () => {
 
   test('growth during a snapshot makes the next one due, also if no entry follows', async () => {
     const { snapshotter, positions } = snapshotterWith({ options: { threshold: Number.POSITIVE_INFINITY } });
-    snapshotter.onApplied(leastGrowth);
+    snapshotter.onApplied(MIN_GROWTH);
     positions.applied = asIndex(20);
-    snapshotter.onApplied(leastGrowth);
+    snapshotter.onApplied(MIN_GROWTH);
     await settled();
     expect(snapshotter.counters.taken).toBe(2);
   });
 
   test('RA-23 as much growth as the last snapshot had bytes: the one at the start, a leader’s, or its own', async () => {
-    let stateBytes = 3 * leastGrowth;
+    let stateBytes = 3 * MIN_GROWTH;
     const { snapshotter, positions } = snapshotterWith({
       options: { threshold: Number.POSITIVE_INFINITY, stateBytes: () => stateBytes },
     });
@@ -189,13 +189,13 @@ describe('when a snapshot is due', () => {
       positions.applied = asIndex(positions.applied + 1);
       return snapshotter.counters.taken;
     };
-    expect(await takenAfter(3 * leastGrowth - 1)).toBe(0);
-    stateBytes = 2 * leastGrowth;
+    expect(await takenAfter(3 * MIN_GROWTH - 1)).toBe(0);
+    stateBytes = 2 * MIN_GROWTH;
     snapshotter.onInstalled();
-    expect(await takenAfter(2 * leastGrowth - 1)).toBe(0);
+    expect(await takenAfter(2 * MIN_GROWTH - 1)).toBe(0);
     expect(await takenAfter(1)).toBe(1);
     // The member's own snapshot had two bytes, so the usual minimum applies.
-    expect(await takenAfter(leastGrowth)).toBe(2);
+    expect(await takenAfter(MIN_GROWTH)).toBe(2);
   });
 
   test('HR-13 when the positions cannot be read, that is logged, no snapshot is taken, and the loop goes on', async () => {

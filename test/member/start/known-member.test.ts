@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { createLog } from '../../../src/base/log.ts';
 import { parseFlags } from '../../../src/member/flags/node-options.ts';
 import { dial } from '../../../src/member/peers/hello.ts';
-import { Transport } from '../../../src/member/peers/peer-transport.ts';
+import { PeerTransport } from '../../../src/member/peers/peer-transport.ts';
 import { asIndex, asTerm } from '../../../src/member/raft/types.ts';
 import { RunningMember } from '../../../src/member/start/member.ts';
 import { newFolder } from '../../setup/folder.ts';
@@ -26,8 +26,8 @@ async function startPair() {
   const from = genesis.members.find(({ name }) => name === 'b')!.id;
   const nothing = () => {};
 
-  async function connect(knowsIt: boolean): Promise<Transport> {
-    const transport = new Transport(
+  async function connect(knowsIt: boolean): Promise<PeerTransport> {
+    const transport = new PeerTransport(
       { clusterId, memberId: from, peerUrls: [other!] },
       {
         ...{ onUp: nothing, onDown: nothing, onEnded: nothing, onSnapshot: nothing, onLeases: nothing },
@@ -43,7 +43,7 @@ async function startPair() {
     transport.connect(new Map([[to, [own!]]]));
     return transport;
   }
-  const lead = (transport: Transport) => {
+  const lead = (transport: PeerTransport) => {
     transport.send({ type: 'heartbeat', from, to, term: asTerm(9), commit: asIndex(0), round: 0 });
     transport.flush();
   };

@@ -16,23 +16,23 @@ import { encodeConfiguration } from '../../../src/member/raft/membership.ts';
 import { asMemberId } from '../../../src/member/raft/types.ts';
 import { type AlarmAction, Alarms } from '../../../src/member/state/alarms.ts';
 import { KeyValues } from '../../../src/member/state/kv.ts';
-import { type EntryKind, encodeEntry } from '../../../src/member/state/kv-entries.ts';
+import { encodeEntry, type KvEntryKind } from '../../../src/member/state/kv-entries.ts';
 import { encodeContext } from '../../../src/member/state/member-directory.ts';
 import { ValueFile } from '../../../src/member/storage/value-file.ts';
 import { newFolder } from '../../setup/folder.ts';
 
 const [a, b] = [asMemberId('a'), asMemberId('b')];
 const bytes = (text: string): Uint8Array => Buffer.from(text);
-const alarm = (action: AlarmAction): [EntryKind, Uint8Array] => ['alarm', bytes(JSON.stringify(action))];
-const put = (key: string): [EntryKind, Uint8Array] => [
+const alarm = (action: AlarmAction): [KvEntryKind, Uint8Array] => ['alarm', bytes(JSON.stringify(action))];
+const put = (key: string): [KvEntryKind, Uint8Array] => [
   'put',
   PutRequest.encode(withDefaults(PutRequest, { key: bytes(key), value: bytes('v') })).finish(),
 ];
-const del = (key: string): [EntryKind, Uint8Array] => [
+const del = (key: string): [KvEntryKind, Uint8Array] => [
   'deleteRange',
   DeleteRangeRequest.encode(withDefaults(DeleteRangeRequest, { key: bytes(key) })).finish(),
 ];
-const txn = (success: RequestOp[]): [EntryKind, Uint8Array] => [
+const txn = (success: RequestOp[]): [KvEntryKind, Uint8Array] => [
   'txn',
   TxnRequest.encode(withDefaults(TxnRequest, { success })).finish(),
 ];
@@ -176,15 +176,15 @@ describe('entries while an alarm stands', () => {
     const changed: (string | undefined)[] = [];
     keyValues.watchLeases((id) => changed.push(id));
     let index = 0;
-    const apply = (...[kind, payload]: [EntryKind, Uint8Array]) =>
+    const apply = (...[kind, payload]: [KvEntryKind, Uint8Array]) =>
       keyValues.apply(++index, 1, encodeEntry(kind, 1, index, payload));
-    const door = (type: 'shut' | 'open'): [EntryKind, Uint8Array] => [
+    const door = (type: 'shut' | 'open'): [KvEntryKind, Uint8Array] => [
       'door',
       bytes(JSON.stringify({ type, memberId: a })),
     ];
     for (const ID of ['7', '9']) apply('leaseGrant', LeaseGrantRequest.encode({ ...lease, ID }).finish());
     apply(...put('k1'));
-    const changes: [EntryKind, Uint8Array][] = [
+    const changes: [KvEntryKind, Uint8Array][] = [
       put('k1'),
       txn(putting),
       txn(deleting),

@@ -3,7 +3,7 @@ import { genesisFrom } from '../../../src/member/peers/member-ids.ts';
 import { asMemberId, type MemberId } from '../../../src/member/raft/types.ts';
 import { ClusterLevel } from '../../../src/member/state/cluster-level.ts';
 import { KeyValues } from '../../../src/member/state/kv.ts';
-import type { EntryKind } from '../../../src/member/state/kv-entries.ts';
+import type { KvEntryKind } from '../../../src/member/state/kv-entries.ts';
 import { encodeEntry } from '../../../src/member/state/kv-entries.ts';
 import { MemberDirectory } from '../../../src/member/state/member-directory.ts';
 
@@ -17,7 +17,7 @@ function memberOf(clusterLevel: number, heard: Partial<Record<'b' | 'c', number>
   return new ClusterLevel({ self: a, directory: () => directory, levelOf: (id) => heard[id as 'b' | 'c'] });
 }
 
-function refusalOf(level: ClusterLevel, kind: EntryKind): string | undefined {
+function refusalOf(level: ClusterLevel, kind: KvEntryKind): string | undefined {
   try {
     level.expectKnown(kind);
     return undefined;

@@ -11,13 +11,13 @@ import {
 import { putOp, withDefaults } from '../../../src/etcd/requests.ts';
 import { isProposable } from '../../../src/member/state/entry-check.ts';
 import { KeyValues } from '../../../src/member/state/kv.ts';
-import { type EntryKind, encodeEntry, entryKinds } from '../../../src/member/state/kv-entries.ts';
+import { encodeEntry, entryKinds, type KvEntryKind } from '../../../src/member/state/kv-entries.ts';
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
 const json = (value: unknown): Uint8Array => bytes(JSON.stringify(value));
 const put = PutRequest.encode(withDefaults(PutRequest, { key: bytes('k'), value: bytes('v') })).finish();
 
-const good: Record<EntryKind, Uint8Array> = {
+const good: Record<KvEntryKind, Uint8Array> = {
   put,
   deleteRange: DeleteRangeRequest.encode(withDefaults(DeleteRangeRequest, { key: bytes('k') })).finish(),
   txn: TxnRequest.encode(withDefaults(TxnRequest, { success: [putOp({ key: bytes('k') })] })).finish(),
@@ -36,7 +36,7 @@ const good: Record<EntryKind, Uint8Array> = {
 };
 
 describe('an entry that another member proposes', () => {
-  test.each(Object.keys(good) as EntryKind[])('%s as members make it is accepted', (kind) => {
+  test.each(Object.keys(good) as KvEntryKind[])('%s as members make it is accepted', (kind) => {
     expect(isProposable(encodeEntry(kind, 1, 2, good[kind]))).toBe(true);
     expect(isProposable(encodeEntry(kind, 1, 2, good[kind], { user: 'alice', revision: 3 }))).toBe(true);
   });
@@ -71,7 +71,7 @@ describe('an entry that another member proposes', () => {
   test('every accepted entry can be applied: no bytes stop a member', () => {
     const keyValues = new KeyValues();
     let index = 0;
-    const kind = fc.constantFrom(...(Object.keys(entryKinds) as EntryKind[]));
+    const kind = fc.constantFrom(...(Object.keys(entryKinds) as KvEntryKind[]));
     const change = fc.tuple(fc.nat(60), fc.integer({ min: 1, max: 255 }));
     const data = fc.oneof(
       fc.tuple(kind, fc.uint8Array({ maxLength: 40 })).map(([one, payload]) => encodeEntry(one, 1, 2, payload)),

@@ -4,7 +4,7 @@ import { CompactionRequest, DeleteRangeRequest, PutRequest, TxnRequest } from '.
 import { putOp, withDefaults } from '../../../src/etcd/requests.ts';
 import { asMemberId } from '../../../src/member/raft/types.ts';
 import { KeyValues } from '../../../src/member/state/kv.ts';
-import { type EntryKind, encodeEntry } from '../../../src/member/state/kv-entries.ts';
+import { encodeEntry, type KvEntryKind } from '../../../src/member/state/kv-entries.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const putBytes = (key: string, value: string): Uint8Array =>
@@ -32,7 +32,7 @@ const encoded = putBytes('k', 'v');
 
 describe('entries', () => {
   test('make the same state on every member, whether it proposed them or not, also on one that loaded a snapshot', async () => {
-    const log: [EntryKind, Uint8Array][] = [
+    const log: [KvEntryKind, Uint8Array][] = [
       ['put', putBytes('a', '1')],
       ['put', putBytes('b', '2')],
       ['attributes', bytes(JSON.stringify({ memberId: 'ab', name: 'm0', clientUrls: ['http://h:1'] }))],

@@ -9,7 +9,7 @@ import { snapshotArchive } from '../../../src/engines/snapshot-archive.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { LeaseGrantRequest, LeaseRevokeRequest } from '../../../src/etcd/gen/rpc.ts';
 import { withDefaults } from '../../../src/etcd/requests.ts';
-import { metaOf, takeState } from '../../../src/member/state/restored-state.ts';
+import { readArchiveMeta, takeState } from '../../../src/member/state/restored-state.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { saveAs } from '../../etcd/saved.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';
@@ -170,7 +170,7 @@ test('a disk that fails ends it: no write is running then, and none follows', as
       if (begun++ === failing) throw new Error('the disk fails');
     };
     const taking = { archive, aside: join(folder, 'aside'), path: '', attachment: null, write };
-    await expect(takeState(await metaOf(archive), taking)).rejects.toThrow('the disk fails');
+    await expect(takeState(await readArchiveMeta(archive), taking)).rejects.toThrow('the disk fails');
     expect(underWay).toBe(0);
     await new Promise((resolve) => setImmediate(resolve));
     expect(begun).toBe(failing + 1);

@@ -6,7 +6,7 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { SlabReader } from '../../../src/member/mvcc/slabs.ts';
 import type { DiskRoom } from '../../../src/member/storage/disk.ts';
-import { mostBytes, ValueFile } from '../../../src/member/storage/value-file.ts';
+import { computeMaxBytes, ValueFile } from '../../../src/member/storage/value-file.ts';
 import { newFolder } from '../../setup/folder.ts';
 
 async function newFile(look?: () => DiskRoom) {
@@ -91,10 +91,10 @@ test('accepts no value while log and snapshots need the disk, and continues when
 
 test('leaves as much free space as log and snapshots need', () => {
   const [mebibyte, gibibyte] = [2 ** 20, 2 ** 30];
-  expect(mostBytes(10 * gibibyte, 2 * gibibyte)).toBe(1.5 * gibibyte);
-  expect(mostBytes(8.5 * gibibyte, 2 * gibibyte)).toBe(128 * mebibyte);
-  expect(mostBytes(320 * mebibyte, 2 * gibibyte)).toBe(20 * mebibyte);
-  expect(mostBytes(100 * gibibyte, Number.POSITIVE_INFINITY)).toBe(128 * mebibyte);
+  expect(computeMaxBytes(10 * gibibyte, 2 * gibibyte)).toBe(1.5 * gibibyte);
+  expect(computeMaxBytes(8.5 * gibibyte, 2 * gibibyte)).toBe(128 * mebibyte);
+  expect(computeMaxBytes(320 * mebibyte, 2 * gibibyte)).toBe(20 * mebibyte);
+  expect(computeMaxBytes(100 * gibibyte, Number.POSITIVE_INFINITY)).toBe(128 * mebibyte);
 });
 
 test('uses the space of values again that are no longer referenced', async () => {

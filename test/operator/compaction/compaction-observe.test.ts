@@ -5,7 +5,7 @@ import { apiVersion } from '../../../src/api/meta.ts';
 import { EngineError } from '../../../src/base/engine-error.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import { RunMemory } from '../../../src/operator/compaction/compaction-memory.ts';
-import { observe } from '../../../src/operator/compaction/compaction-observe.ts';
+import { observeCompaction } from '../../../src/operator/compaction/compaction-observe.ts';
 import { RevisionMemory } from '../../../src/operator/compaction/revision-history.ts';
 import { fakeDependencies } from '../resources/fake-dependencies.ts';
 import { clusterOf, formedStatus, listOf, memberPod, meta, snapshotOf, view, viewsOf } from '../resources/objects.ts';
@@ -34,9 +34,12 @@ async function look(views: object = {}, engine: Partial<Engine> = {}, work: obje
     kind: raftCompaction.kind,
     metadata: meta('x'),
     spec: { clusterName: 'c', ...work },
-  }) as Parameters<typeof observe>[3];
+  }) as Parameters<typeof observeCompaction>[3];
   const { signal } = new AbortController();
-  return { seen: await observe(deps, new RunMemory(), new RevisionMemory(), compaction, signal), asked: () => asked };
+  return {
+    seen: await observeCompaction(deps, new RunMemory(), new RevisionMemory(), compaction, signal),
+    asked: () => asked,
+  };
 }
 
 test('members are asked only if their answers decide the next step', async () => {

@@ -18,7 +18,7 @@ import { createTransport } from '../../../src/kube/api-transport.ts';
 import { createClient } from '../../../src/kube/client.ts';
 import { leases, namespaces, pods } from '../../../src/kube/kinds.ts';
 import type { KubeObject, Live, ResourceType } from '../../../src/kube/objects.ts';
-import { type Answer, type History, TOKEN_HEADER } from '../../../src/operator/overview/page-answers.ts';
+import { type PageAnswer, type SampleHistory, TOKEN_HEADER } from '../../../src/operator/overview/page-answers.ts';
 import { SAMPLE_MS } from '../../../src/operator/page/recent-samples.ts';
 import { LEADER } from '../../../src/operator/resources/labels.ts';
 import type { LeaderOptions } from '../../../src/operator/runtime/runtime-types.ts';
@@ -82,7 +82,7 @@ const once = <T extends KubeObject>(type: ResourceType<T>, name: string, holds: 
   until(`${type.kind} ${name}`, async () => server.client.get(type, shop(name)).then((one) => !!holds(one) && one));
 const url = (hash = '') => `http://127.0.0.1:${port}/${hash}`;
 const asking = (path: string, token = tokens.all) => fetch(url(`api/${path}`), { headers: { [TOKEN_HEADER]: token } });
-const history = async () => ((await (await asking('history/shop/orders')).json()) as Answer<History>).data;
+const history = async () => ((await (await asking('history/shop/orders')).json()) as PageAnswer<SampleHistory>).data;
 
 /** As behind a proxy that signs users in. */
 const open = (hash = '', more: object = {}, token = tokens.all) =>

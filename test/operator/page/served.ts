@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { systemClock } from '../../../src/base/clock.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { createClient } from '../../../src/kube/client.ts';
-import type { Connection } from '../../../src/kube/contract.ts';
+import type { KubeConnection } from '../../../src/kube/contract.ts';
 import { openPage } from '../../../src/operator/page/page.ts';
 import { createViews } from '../../../src/operator/resources/dependencies.ts';
 import { serveHttp } from '../../../src/operator/runtime/http.ts';
@@ -17,7 +17,7 @@ import { until } from '../../setup/until.ts';
 export type Served = Awaited<ReturnType<typeof servePage>>;
 
 /** Its caches are empty until `fill`. */
-export async function servePage(connection: Connection, namespaces: readonly string[], host = '127.0.0.1') {
+export async function servePage(connection: KubeConnection, namespaces: readonly string[], host = '127.0.0.1') {
   const folder = newFolder();
   for (const name of ['index.html', 'page.js', 'style.css', 'other.js']) writeFileSync(join(folder, name), name);
   const client = createClient(connection);

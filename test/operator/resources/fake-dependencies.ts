@@ -9,7 +9,7 @@ import type { Applier } from '../../../src/kube/apply.ts';
 import type { EventRecorder, KubeClient } from '../../../src/kube/contract.ts';
 import { ArchivedChanges } from '../../../src/operator/resources/archived-changes.ts';
 import type { Dependencies, Views } from '../../../src/operator/resources/dependencies.ts';
-import { Certificates } from '../../../src/operator/resources/tls-state.ts';
+import { TlsStates } from '../../../src/operator/resources/tls-state.ts';
 import { UsersState } from '../../../src/operator/resources/users-state.ts';
 import type { Manager, ReconcileContext } from '../../../src/operator/runtime/runtime-types.ts';
 import { manualClock } from '../../base/manual-clock.ts';
@@ -25,7 +25,7 @@ export interface Given extends Partial<Pick<Dependencies, 'clock' | 'settings' |
   readonly manager?: Some<Manager>;
   /** The answers of all members, for every engine. */
   readonly engine?: Partial<Engine>;
-  readonly certificates?: Some<Certificates>;
+  readonly certificates?: Some<TlsStates>;
   /** Each as `view` makes it, or only the parts that the test needs. */
   readonly views?: { readonly [V in keyof Views]?: object };
 }
@@ -40,7 +40,7 @@ export function fakeDependencies(given: Given = {}): Dependencies {
     manager: { enqueue: () => {}, ...manager },
     clock,
     settings,
-    certificates: new Certificates(),
+    certificates: new TlsStates(),
     users: new UsersState(),
     changes: new ArchivedChanges(clock),
     engine: () => engine,

@@ -20,7 +20,7 @@ import { createClient } from '../../../src/kube/client.ts';
 import type { KubeClient } from '../../../src/kube/contract.ts';
 import { type Event, events, namespaces, persistentVolumeClaims } from '../../../src/kube/kinds.ts';
 import type { KubeObject, Live, Manifest, ResourceType } from '../../../src/kube/objects.ts';
-import type { Patience } from '../../../src/operator/runtime/responsibility.ts';
+import type { LeaseTimings } from '../../../src/operator/runtime/responsibility.ts';
 import { createOperator, type OperatorOptions } from '../../../src/operator/start/operator.ts';
 import { type ApiServer, apiServer, type Wanted } from '../../kube/api-server.ts';
 import { calmElections } from '../../setup/elections.ts';
@@ -54,7 +54,7 @@ export interface Plane extends ApiServer {
 }
 
 /** The times of leader election in tests. */
-export const patience: Patience = {
+export const patience: LeaseTimings = {
   leaseDurationMs: 20_000,
   renewDeadlineMs: 18_000,
   retryPeriodMs: 500,

@@ -8,7 +8,7 @@ import { raftCompaction, raftCompactionPolicy, withDefaults } from '../../../src
 import { apiVersion } from '../../../src/api/meta.ts';
 import type { KubeObject, Live } from '../../../src/kube/objects.ts';
 import { compactionRuns } from '../../../src/operator/backups/policy/compaction-policy.ts';
-import { clusterObstacle } from '../../../src/operator/backups/policy/policy-controller.ts';
+import { findPolicyObstacle } from '../../../src/operator/backups/policy/policy-controller.ts';
 import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts';
 import { snapshotObstacle, snapshotRuns } from '../../../src/operator/backups/policy/snapshot-policy.ts';
 import { planSnapshot } from '../../../src/operator/backups/snapshot/snapshot-plan.ts';
@@ -227,7 +227,7 @@ const compactionPolicy = (spec: object = {}, of = serving): Live => {
     metadata: meta('p'),
     spec: { clusterName: 'c', schedule: '0 3 * * *', keepRevisions: 100, ...spec },
   }) as Live<NonNullable<typeof raftCompactionPolicy.shape>>;
-  const obstacle = clusterObstacle(policy, of, 'compactions');
+  const obstacle = findPolicyObstacle(policy, of, 'compactions');
   return after(policy, planPolicy(compactionRuns, { policy, runs: [], obstacle }, now).actions);
 };
 const sleeping = clusterOf('c', { replicas: 0 }, formedStatus);

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { type Answer, Polls, type Question } from '../../../src/operator/runtime/polls.ts';
+import { type PollAnswer, Polls, type Question } from '../../../src/operator/runtime/polls.ts';
 import { manualClock, settle } from '../../base/manual-clock.ts';
 
-function setup({ concurrency = 4, everyMs = (_: Answer<string>): number | undefined => 1_000 } = {}) {
+function setup({ concurrency = 4, everyMs = (_: PollAnswer<string>): number | undefined => 1_000 } = {}) {
   const clock = manualClock();
   const woken: string[] = [];
   const polls = new Polls<string>({ clock, everyMs, timeoutMs: 500, concurrency, wake: (group) => woken.push(group) });

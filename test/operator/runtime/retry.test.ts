@@ -3,11 +3,11 @@ import { expect, test } from '@jest/globals';
 import { systemClock } from '../../../src/base/clock.ts';
 import { ApiError } from '../../../src/kube/errors.ts';
 import { Refusals } from '../../../src/operator/runtime/refusals.ts';
-import { MOST_REFUSED_MS, nextTry, retryDelay } from '../../../src/operator/runtime/retry.ts';
+import { MAX_REFUSED_MS, nextTry, retryDelay } from '../../../src/operator/runtime/retry.ts';
 
 test('a delay is as long as the action has been failing, within limits', () => {
   expect([0, 60_000, 86_400_000].map((failing) => retryDelay(failing))).toEqual([15_000, 60_000, 6 * 3_600_000]);
-  expect(retryDelay(86_400_000, MOST_REFUSED_MS)).toBe(600_000);
+  expect(retryDelay(86_400_000, MAX_REFUSED_MS)).toBe(600_000);
 });
 
 test('a try that a wrong clock has dated into the next year does not prevent the following ones', () => {

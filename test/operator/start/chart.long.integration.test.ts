@@ -9,7 +9,7 @@ import { standInFor } from '../../../src/api/restore.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { version as raftsmanVersion } from '../../../src/base/version.ts';
 import { createClient } from '../../../src/kube/client.ts';
-import type { Connection, KubeClient } from '../../../src/kube/contract.ts';
+import type { KubeClient, KubeConnection } from '../../../src/kube/contract.ts';
 import {
   type ConfigMap,
   configMaps,
@@ -73,7 +73,7 @@ async function install(name: string, namespace: string, ...values: string[]): Pr
 }
 
 /** A connection that the API server takes for the pod of a release. */
-const as = (account: string, namespace: string): Connection => ({
+const as = (account: string, namespace: string): KubeConnection => ({
   ...server.connection,
   async credentials() {
     const own = await server.connection.credentials();

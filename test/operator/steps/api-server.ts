@@ -12,8 +12,8 @@ import {
   FIELD_MANAGER,
   type JsonPatch,
   type KubeClient,
+  type ListSelection,
   type PatchOptions,
-  type Selection,
 } from '../../../src/kube/contract.ts';
 import { ApiError } from '../../../src/kube/errors.ts';
 import { type KubeObject, keyOf, type Live, type ObjectRef, type ResourceType } from '../../../src/kube/objects.ts';
@@ -99,7 +99,7 @@ export class ApiServer {
     };
     const client = {
       find,
-      listAll: async (type: ResourceType, { namespace }: Selection = {}) => {
+      listAll: async (type: ResourceType, { namespace }: ListSelection = {}) => {
         read();
         const items = this.all(type.kind).filter(
           ({ metadata }) => namespace === undefined || metadata.namespace === namespace,

@@ -1,7 +1,7 @@
 /** What users see of each kind of restore and of a recovery, step by step. The transcripts are in test/operator/resources/testdata/steps. */
 import { test } from '@jest/globals';
 import type { RaftRestore } from '../../../src/api/restore.ts';
-import type { ArchiveResult, Comparison, Outcome } from '../../../src/archives/contract/job-result.ts';
+import type { ArchiveResult, JobOutcome, ProductComparison } from '../../../src/archives/contract/job-result.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { expectGoldenText } from '../resources/golden.ts';
 import {
@@ -65,7 +65,7 @@ class Story {
   }
 
   /** The Job of this name will end so. */
-  answer(job: string, outcome: Outcome): void {
+  answer(job: string, outcome: JobOutcome): void {
     this.world.nodes.outcomes.set(job, outcome);
   }
 
@@ -105,16 +105,16 @@ const newest = { newest: { storeName: 's', clusterName: 'c', verified: false } }
 const moment = { moment: { clusterName: 'c', revision: 700 } };
 const file = { archive: { storeName: 's', key: 'a.snap' } };
 
-const failure = (code: string, message: string): Outcome => ({ error: { code, message, permanent: true } });
+const failure = (code: string, message: string): JobOutcome => ({ error: { code, message, permanent: true } });
 const whole: ArchiveResult = { ...archiveResult, key: 'a.snap', checksum: checksumHex, hash: 'aa' };
-const compared = (comparison: Partial<Comparison>): Outcome => ({
+const compared = (comparison: Partial<ProductComparison>): JobOutcome => ({
   ...whole,
   comparison: { entries: 5, missing: 0, newer: 0, ...comparison },
 });
 
 /** One restore for each way in which the Job that reads the archive can end it. */
 async function refuseArchives(story: Story, target: Target): Promise<void> {
-  const refusals: Record<string, readonly [Source, Outcome]> = {
+  const refusals: Record<string, readonly [Source, JobOutcome]> = {
     damaged: [snapshot, failure('ARCHIVE_TRUNCATED', 'the archive ends too early')],
     unreadable: [snapshot, failure('ARCHIVE_READ_FAILED', 'the connection was reset')],
     missing: [file, failure('STORE_KEY_MISSING', 'there is no a.snap')],
@@ -129,7 +129,7 @@ async function refuseArchives(story: Story, target: Target): Promise<void> {
 /** One restore for each way in which a whole archive does not suit a cluster that the operator runs. */
 async function refuseMisfits(story: Story, target: Target): Promise<void> {
   const { revision: _, ...foreign } = whole;
-  const misfits: Record<string, readonly [Source, Outcome]> = {
+  const misfits: Record<string, readonly [Source, JobOutcome]> = {
     foreign: [file, foreign],
     changed: [snapshot, { ...whole, checksum: 'cd'.repeat(32) }],
     'over-quota': [file, { ...whole, stateBytes: 20 * 2 ** 30 }],

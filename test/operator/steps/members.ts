@@ -2,7 +2,7 @@
 
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { RaftRestore, Replacement } from '../../../src/api/restore.ts';
-import type { Outcome } from '../../../src/archives/contract/job-result.ts';
+import type { JobOutcome } from '../../../src/archives/contract/job-result.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import type { KubeObject, Live } from '../../../src/kube/objects.ts';
 import { keptAside, pastRestores } from '../../../src/operator/resources/kept-aside.ts';
@@ -38,7 +38,7 @@ export class Members {
   }
 
   /** What a Job finds that looks for an old revision in their history. */
-  get moment(): Outcome {
+  get moment(): JobOutcome {
     if (this.#lineage > 1)
       return { error: { code: 'ARCHIVE_MOMENT_MISSING', message: 'it was compacted', permanent: true } };
     return {
@@ -49,7 +49,7 @@ export class Members {
       recordsHash: OLD_HASH,
       oldestRevision: 1,
       newestRevision: 1_000_000,
-    } as Outcome;
+    } as JobOutcome;
   }
 
   get #present() {

@@ -1,7 +1,7 @@
 /** The work on the nodes: Jobs, which use buckets in memory, and the members of restored clusters. */
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
-import type { ArchiveResult, Outcome } from '../../../src/archives/contract/job-result.ts';
+import type { ArchiveResult, JobOutcome } from '../../../src/archives/contract/job-result.ts';
 import { type ArchiveFacts, parseFacts } from '../../../src/archives/stores/archive-facts.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import type { Job } from '../../../src/kube/kinds.ts';
@@ -37,7 +37,7 @@ export class Nodes {
   /** The keys of all written archives, in order. */
   readonly written: string[] = [];
   /** The outcomes of Jobs by their names, in place of their work. */
-  readonly outcomes = new Map<string, Outcome>();
+  readonly outcomes = new Map<string, JobOutcome>();
   /** What `note` has written beside each archive, by its key. */
   readonly noted = new Map<string, ArchiveFacts | undefined>();
   readonly members: Members;
@@ -99,7 +99,7 @@ export class Nodes {
     });
   }
 
-  #end(job: Live<Job>, pod: Live, outcome: Outcome): void {
+  #end(job: Live<Job>, pod: Live, outcome: JobOutcome): void {
     if (!this.#isThere(job)) return;
     const isGood = !('error' in outcome);
     const terminated = { exitCode: isGood ? 0 : 3, message: JSON.stringify(outcome) };
@@ -124,7 +124,7 @@ export class Nodes {
     });
   }
 
-  #work({ args: [, verb, ...flags], env }: JobSpec['template']['spec']['containers'][0]): Outcome {
+  #work({ args: [, verb, ...flags], env }: JobSpec['template']['spec']['containers'][0]): JobOutcome {
     const given = (name: string) => flags.find((flag) => flag.startsWith(`--${name}=`))?.slice(name.length + 3) ?? '';
     if (verb === 'moment') return this.members.moment;
     const bucketIn = (prefix = '') => {

@@ -12,7 +12,7 @@ import { Worker } from 'node:worker_threads';
 import { cacheRoot } from '../../../hack/kubernetes/places.ts';
 import { bundleTarget } from './bundle.ts';
 import type { Report, Setting } from './fuzz.ts';
-import { mostBytes } from './mutate.ts';
+import { MAX_BYTES } from './mutate.ts';
 import { parsers } from './parsers.ts';
 
 const targets = Object.keys(parsers);
@@ -24,7 +24,7 @@ const turnMs = 60_000;
 const longestMs = 20_000;
 const heap = { maxOldGenerationSizeMb: 256, maxYoungGenerationSizeMb: 32 };
 /** Memory outside the heap: buffers, zlib and OpenSSL. */
-const mostMemory = 1024 * 1024 * 1024;
+const MAX_MEMORY = 1024 * 1024 * 1024;
 
 const nameOf = (input: Uint8Array): string => createHash('sha256').update(input).digest('hex').slice(0, 16);
 
@@ -40,7 +40,7 @@ const known = (folder: string): Buffer[] =>
 
 /** The report has no `failure` if the time ended without one. */
 async function run(name: string, file: string, seed: number, forMs: number): Promise<Report> {
-  const trying = new SharedArrayBuffer(8 + mostBytes);
+  const trying = new SharedArrayBuffer(8 + MAX_BYTES);
   const setting: Setting = { seed, untilMs: Date.now() + forMs, known: known(join(corpora, name)), trying };
   const code = `
     import { parentPort, workerData } from 'node:worker_threads';
@@ -67,7 +67,7 @@ async function run(name: string, file: string, seed: number, forMs: number): Pro
       const now = Atomics.load(state, 0);
       if (now !== before) [before, since] = [now, Date.now()];
       else if (now > 0 && Date.now() - since > longestMs) fail(`it takes longer than ${longestMs / 1000} s`);
-      if (process.memoryUsage.rss() > mostMemory) fail(`it takes more than ${mostMemory / 2 ** 20} MiB`);
+      if (process.memoryUsage.rss() > MAX_MEMORY) fail(`it takes more than ${MAX_MEMORY / 2 ** 20} MiB`);
     }
   };
   const watching = watch();

@@ -1,7 +1,7 @@
 /** Changes inputs as damage, typing errors and other programs do. The same random numbers give the same changes. */
 import type { Chance } from '../soak/random.ts';
 
-export const mostBytes = 64 * 1024;
+export const MAX_BYTES = 64 * 1024;
 /** Numbers at which lengths, counts and signs often go wrong. */
 const edges = [0, 1, 0x7f, 0x80, 0xff, 0x7fff, 0x8000, 0xffff, 0x7fffffff, 0x80000000, 0xffffffff];
 
@@ -77,5 +77,5 @@ const changes: readonly Change[] = [
 export function mutate(input: Buffer, chance: Chance, others: readonly Buffer[], words: readonly Buffer[]): Buffer {
   let result = input;
   for (let left = 2 ** chance.below(4); left > 0; left--) result = chance.pick(changes)(result, chance, others, words);
-  return result.subarray(0, mostBytes);
+  return result.subarray(0, MAX_BYTES);
 }

@@ -6,7 +6,7 @@ import type { Log, Pairs } from '../../../src/base/log.ts';
 import { etcdError } from '../../../src/etcd/errors.ts';
 import type { NodeOptions } from '../../../src/member/flags/node-options.ts';
 import type { MemberIdentity } from '../../../src/member/peers/member-ids.ts';
-import type { Outgoing } from '../../../src/member/peers/peer-transport.ts';
+import type { PeerSender } from '../../../src/member/peers/peer-transport.ts';
 import type { Entry, MemberId, RaftCommand } from '../../../src/member/raft/types.ts';
 import type { MemberDriver } from '../../../src/member/run/member-driver.ts';
 import type { Driver } from '../../../src/member/run/raft-driver.ts';
@@ -250,13 +250,13 @@ export class Member {
     }
   }
 
-  #outgoing(): Outgoing {
+  #outgoing(): PeerSender {
     const world = this.#world;
     const { network, product } = world;
     const from = this.id!;
     let waiting: {
       readonly to: MemberId;
-      readonly type: Parameters<Outgoing['send']>[0]['type'];
+      readonly type: Parameters<PeerSender['send']>[0]['type'];
       readonly frame: Buffer;
     }[] = [];
     return {

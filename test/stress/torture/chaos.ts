@@ -33,7 +33,7 @@ export interface Event {
   to: number;
 }
 
-const era = { leastMs: 5000, mostMs: 22_000, atOnce: 4, pauseMs: 1500, calmMs: 5000 } as const;
+const era = { minMs: 5000, maxMs: 22_000, atOnce: 4, pauseMs: 1500, calmMs: 5000 } as const;
 /** One era in this many strikes any members, even if no quorum is left. */
 const recklessEras = 4;
 const operationEveryMs = 2500;
@@ -89,7 +89,7 @@ export class Chaos {
     while (!this.#isOver) {
       const over = new AbortController();
       const signal = AbortSignal.any([over.signal, this.#ended.signal]);
-      const end = performance.now() + era.leastMs + chance.below(era.mostMs - era.leastMs);
+      const end = performance.now() + era.minMs + chance.below(era.maxMs - era.minMs);
       const [isReckless, atOnce] = [chance.below(recklessEras) === 0, 1 + chance.below(era.atOnce)];
       const struck = this.#someMembers(chance);
       const running = new Set<Promise<void>>();

@@ -113,9 +113,9 @@ export const faults = {
   },
   limitPods(scene, chance) {
     const { sets } = scene.world;
-    sets.mostPods = scene.setting.size - 1;
+    sets.maxPods = scene.setting.size - 1;
     scene.endAfter(pickDuration(chance), 'limitPods', () => {
-      sets.mostPods = Number.POSITIVE_INFINITY;
+      sets.maxPods = Number.POSITIVE_INFINITY;
       sets.wake();
     });
   },

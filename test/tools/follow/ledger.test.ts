@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import type { Change } from '../../../src/archives/changes/change-object.ts';
+import type { ChangeEntry } from '../../../src/archives/changes/change-object.ts';
 import { KeyValue } from '../../../src/etcd/gen/kv.ts';
 import { type Cut, Ledger } from '../../../src/tools/follow/ledger.ts';
 import { canFollow, pickWitnesses } from '../../../src/tools/follow/witnesses.ts';
@@ -9,7 +9,7 @@ const recordOf = (createRevision: number, modRevision: number, version: number, 
   const fields = { key: Buffer.from('k'), createRevision, modRevision, version, value: Buffer.from(value), lease: '0' };
   return Buffer.from(KeyValue.encode(fields).finish());
 };
-const changeAt = (revision: number, isDeletion = false, sub = 0): Change => ({
+const changeAt = (revision: number, isDeletion = false, sub = 0): ChangeEntry => ({
   revision,
   sub,
   isDeletion,

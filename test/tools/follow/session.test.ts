@@ -5,7 +5,7 @@ import { KeyValue } from '../../../src/etcd/gen/kv.ts';
 import { withDefaults } from '../../../src/etcd/requests.ts';
 import { Ledger } from '../../../src/tools/follow/ledger.ts';
 import type { Outbox, Parcel } from '../../../src/tools/follow/outbox.ts';
-import { type Limits, Session, StalledError } from '../../../src/tools/follow/session.ts';
+import { FollowSession, type Limits, StalledError } from '../../../src/tools/follow/session.ts';
 
 const changeAt = (revision: number): WatchedChange => {
   const record = KeyValue.encode(withDefaults(KeyValue, { key: Buffer.from('k'), modRevision: revision })).finish();
@@ -13,7 +13,7 @@ const changeAt = (revision: number): WatchedChange => {
 };
 
 /** The watch sends these revisions, and then nothing. The cluster is at revision `present`. */
-function follow(sent: readonly number[], present: number, mostBehind = 100) {
+function follow(sent: readonly number[], present: number, maxBehind = 100) {
   async function* changes() {
     for (const revision of sent) yield [changeAt(revision)];
     await new Promise(() => {});
@@ -22,10 +22,10 @@ function follow(sent: readonly number[], present: number, mostBehind = 100) {
   const gaps: number[][] = [];
   const outbox = { emptied: async () => {}, add: async (parcel: Promise<Parcel>) => void parcels.push(await parcel) };
   const read = async () => ({ time: Date.now(), at: performance.now(), revision: present });
-  const session = new Session({
+  const session = new FollowSession({
     engine: 'Etcd',
     everyMs: 10,
-    feed: { mostBehind } as ChangeFeed,
+    feed: { maxBehind } as ChangeFeed,
     watch: { changes: changes(), close: () => {} },
     ledger: new Ledger({ clusterId: 'a', folder: 'f/', revision: 1, safeUntil: 0, witnesses: [] }),
     outbox: outbox as Outbox,

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
-import { type ArchiveResult, type Outcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
+import { type ArchiveResult, type JobOutcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import type { TakenFacts } from '../../../src/archives/format/types.ts';
 import { S3Store } from '../../../src/archives/stores/s3/s3.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
@@ -59,7 +59,7 @@ const environmentFor = ({ server }: Side, part: string, endpoint: string) => ({
   [`${part}_AWS_SECRET_ACCESS_KEY`]: server.credentials.secretAccessKey,
 });
 
-async function copy(target = away.way.endpoint): Promise<{ status: number; outcome: Outcome | undefined }> {
+async function copy(target = away.way.endpoint): Promise<{ status: number; outcome: JobOutcome | undefined }> {
   const log = join(folder, 'termination.json');
   const env = {
     ...environmentFor(near, 'SOURCE', near.way.endpoint),

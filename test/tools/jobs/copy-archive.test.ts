@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
-import { type ArchiveResult, type Outcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
+import { type ArchiveResult, type JobOutcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import type { TakenFacts } from '../../../src/archives/format/types.ts';
 import { environmentOf } from '../../../src/archives/stores/source-and-target.ts';
 import { VolumeStore } from '../../../src/archives/stores/volume/volume.ts';
@@ -38,7 +38,7 @@ let keys: { source?: string; target?: string };
 const spec = (secretName?: string) =>
   JSON.stringify({ volume: { claimName: 'claim' }, ...(secretName ? { encryption: { secretName } } : {}) });
 
-async function copy(...argv: string[]): Promise<{ status: number; outcome: Outcome | undefined }> {
+async function copy(...argv: string[]): Promise<{ status: number; outcome: JobOutcome | undefined }> {
   const log = join(folder, 'termination.json');
   const env = {
     SOURCE_RAFTSMAN_STORE: spec(keys.source && 'near'),

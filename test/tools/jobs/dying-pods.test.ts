@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { type ArchiveResult, type Outcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
+import { type ArchiveResult, type JobOutcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import { parseFacts } from '../../../src/archives/stores/archive-facts.ts';
 import { runArchiveJob } from '../../../src/tools/jobs/archive-command.ts';
 import { hex } from '../../archives/format/samples.ts';
@@ -33,7 +33,7 @@ interface Buckets {
   readonly away: Bucket;
 }
 
-async function run(pod: Pod, argv: readonly string[]): Promise<{ status: number; outcome: Outcome | undefined }> {
+async function run(pod: Pod, argv: readonly string[]): Promise<{ status: number; outcome: JobOutcome | undefined }> {
   const spec = (bucket: keyof Buckets) => JSON.stringify({ s3: { bucket } });
   const log = join(folder, 'termination.json');
   const env = {
@@ -92,7 +92,7 @@ const save = () => ['save', `--endpoints=${member.url}`, `--key=${key}`, '--once
  * Expects one archive under this key, locked and with its facts beside it. If a whole archive was there before, it must still be the same
  * one.
  */
-function expectOne(bucket: Bucket, before: Bucket, name: string, result: Outcome | undefined): void {
+function expectOne(bucket: Bucket, before: Bucket, name: string, result: JobOutcome | undefined): void {
   const facts = name.replace('snap', 'json');
   expect([...bucket.objects.keys()].sort()).toEqual([facts, name]);
   const { bytes, lockedUntil } = bucket.objects.get(name)!;
@@ -169,7 +169,7 @@ describe('a pod sleeps before any request, as its machine may, while another one
     async (_, argv, prepare, where, name) => {
       for (let requests = 0, woke = true; woke; requests++) {
         const buckets = await prepare();
-        let other: Outcome | undefined;
+        let other: JobOutcome | undefined;
         woke = false;
         const pod = new Pod({ ...buckets }, requests, async () => {
           woke = true;

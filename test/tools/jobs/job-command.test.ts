@@ -8,7 +8,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/g
 import {
   type ArchiveResult,
   type JobFailure,
-  type Outcome,
+  type JobOutcome,
   parseOutcome,
   parseProgress,
 } from '../../../src/archives/contract/job-result.ts';
@@ -50,7 +50,7 @@ beforeEach(async () => {
   };
 });
 
-async function job(...argv: string[]): Promise<{ status: number; outcome: Outcome | undefined }> {
+async function job(...argv: string[]): Promise<{ status: number; outcome: JobOutcome | undefined }> {
   const status = await runJob(argv, env, { stdout: (text) => lines.push(text), stderr: (text) => lines.push(text) });
   const message = await readFile(join(folder, 'termination.json'), 'utf8').catch(() => undefined);
   return { status, outcome: parseOutcome(message) };

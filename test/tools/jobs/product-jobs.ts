@@ -7,7 +7,7 @@ import type { Product } from '../../../src/api/external.ts';
 import type { ArchiveResult, JobFailure } from '../../../src/archives/contract/job-result.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { EndpointTls } from '../../../src/engines/engine.ts';
-import type { Identity } from '../../../src/engines/products/product.ts';
+import type { ProductIdentity } from '../../../src/engines/products/product.ts';
 import type { Live } from '../../../src/kube/objects.ts';
 import { ProductPolls } from '../../../src/operator/resources/external-members/product-polls.ts';
 import { run } from '../../member/members.ts';
@@ -57,7 +57,7 @@ export const save = (server: At, key = newKey(), env?: NodeJS.ProcessEnv) =>
 export async function status(
   product: Product,
   endpoints: readonly string[],
-  identities: readonly Identity[] = [],
+  identities: readonly ProductIdentity[] = [],
   tls?: EndpointTls,
 ) {
   const polls = new ProductPolls(systemClock, () => {});

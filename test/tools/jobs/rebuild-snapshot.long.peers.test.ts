@@ -1,7 +1,7 @@
 /** `job verify --rebuild`, with snapshots of real members and the changes that a follower has archived. */
 import { describe, expect, test } from '@jest/globals';
 import { toArchivesPrefix } from '../../../src/archives/changes/change-keys.ts';
-import { type Change, readChanges, writeChanges } from '../../../src/archives/changes/change-object.ts';
+import { type ChangeEntry, readChanges, writeChanges } from '../../../src/archives/changes/change-object.ts';
 import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts';
 import { readFacts } from '../../../src/archives/stores/archive-facts.ts';
 import { createLog } from '../../../src/base/log.ts';
@@ -99,7 +99,7 @@ describe.each(engines)('%s', (engine) => {
 
     const { key } = (await place.objects()).find((one) => one.first === revision && one.last === revision)!;
     const object = await readChanges((await place.store.get(key)).chunks);
-    const changes: Change[] = [];
+    const changes: ChangeEntry[] = [];
     for await (const some of object.changes()) changes.push(...some);
     changes[0]!.record.write('wrong', changes[0]!.record.indexOf('right'));
     await place.store.put(key, writeChanges({ ...object, changes }).chunks);

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Outcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
+import { type JobOutcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import type { Environment, StoreSpec } from '../../../src/archives/stores/store.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { sampleState } from '../../archives/format/samples.ts';
@@ -9,7 +9,7 @@ import type { Single } from '../../etcd/single.ts';
 
 export type StoreJob = (
   ...argv: string[]
-) => Promise<{ readonly status: number; readonly outcome: Outcome | undefined }>;
+) => Promise<{ readonly status: number; readonly outcome: JobOutcome | undefined }>;
 
 /** Runs the Jobs of a store in this process. Their termination messages are written to `folder`. */
 export function jobsOf(spec: StoreSpec, credentials: Environment, folder: string): StoreJob {

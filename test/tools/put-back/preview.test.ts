@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { parseOutcome, terminationMessageLimit } from '../../../src/archives/contract/job-result.ts';
 import { toPutBackResult } from '../../../src/tools/jobs/put-back/put-back-result.ts';
 import { findChanges } from '../../../src/tools/put-back/keys/key-changes.ts';
-import { most } from '../../../src/tools/put-back/keys/key-state.ts';
+import { selectionLimits } from '../../../src/tools/put-back/keys/key-state.ts';
 import { listPlanned } from '../../../src/tools/put-back/name-list.ts';
 import { countPreview } from '../../../src/tools/put-back/preview-counts.ts';
 import { describePreview, formatRows } from '../../../src/tools/put-back/preview-lines.ts';
@@ -44,7 +44,7 @@ test('a result with very many kinds fits into a termination message, and keeps i
 test('a plan beyond the limit is refused while it is made', async () => {
   const facts = { modRevision: 2, hasLease: false, bytes: 0, digest: '' };
   function* endless() {
-    for (let at = 0; ; at++) yield { ...facts, key: `${at}`.padEnd(most.nameBytes / 1_000) };
+    for (let at = 0; ; at++) yield { ...facts, key: `${at}`.padEnd(selectionLimits.nameBytes / 1_000) };
   }
   await expect(findChanges([], endless(), 'Exact')).rejects.toMatchObject({ code: 'PUT_BACK_TOO_LARGE' });
 });

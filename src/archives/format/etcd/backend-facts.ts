@@ -1,5 +1,5 @@
 /** Reads from etcd's backend file which state it holds, and which members the cluster had. */
-import type { History } from '../moment.ts';
+import type { RevisionSpan } from '../moment.ts';
 import { ArchiveError } from '../types.ts';
 import { Bolt, type Bucket, type ReadAt } from './bolt.ts';
 
@@ -43,7 +43,7 @@ export async function factsIn(read: ReadAt): Promise<BackendFacts> {
 }
 
 /** A compaction that was scheduled may have removed changes already, even if it has not finished. */
-export async function historyIn(read: ReadAt): Promise<History> {
+export async function historyIn(read: ReadAt): Promise<RevisionSpan> {
   const { revision } = await factsIn(read);
   const meta = await (await Bolt.open(read)).bucket('meta');
   const marks = [await meta?.get('scheduledCompactRev'), await meta?.get('finishedCompactRev')];

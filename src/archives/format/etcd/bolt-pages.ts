@@ -4,15 +4,15 @@
  */
 import {
   type Bolt,
+  type BoltEntry,
+  boltVersion,
   bucketElement,
   bucketHeader,
-  type Entry,
   fnv64a,
   magic,
   metaBytes,
   metaPage,
   pageHeader,
-  version,
 } from './bolt.ts';
 import { type NewPage, TreeWriter } from './tree-writer.ts';
 
@@ -82,7 +82,7 @@ export class BoltPages {
    * Ends all buckets, and returns the pages that the file begins with. After that, the last blocks can be taken. `kept`: buckets that the
    * file already has.
    */
-  finish(kept: Iterable<Pick<Entry, 'key' | 'value'>> = []): Buffer {
+  finish(kept: Iterable<Pick<BoltEntry, 'key' | 'value'>> = []): Buffer {
     const buckets = new Map<string, Uint8Array>();
     for (const { key, value } of kept) buckets.set(Buffer.from(key).toString(), value);
     for (const [name, tree] of this.#trees) {
@@ -138,7 +138,7 @@ export class BoltPages {
       page.writeUInt16LE(metaPage, 8);
       const meta = page.subarray(pageHeader, pageHeader + metaBytes);
       meta.writeUInt32LE(magic, 0);
-      meta.writeUInt32LE(version, 4);
+      meta.writeUInt32LE(boltVersion, 4);
       meta.writeUInt32LE(this.pageSize, 8);
       meta.writeBigUInt64LE(BigInt(root), 16);
       meta.writeBigUInt64LE(noFreeList, 32);

@@ -4,7 +4,7 @@
  */
 import type { FileHandle } from 'node:fs/promises';
 import { writeAll } from '../../../base/durable-files.ts';
-import { type Bolt, type Child, CorruptBoltError, deepest, type Entry, largestPage } from './bolt.ts';
+import { type Bolt, type BoltEntry, type Child, CorruptBoltError, deepest, largestPage } from './bolt.ts';
 import { BoltPages } from './bolt-pages.ts';
 import type { TreeWriter } from './tree-writer.ts';
 
@@ -80,7 +80,7 @@ export class BoltWriter {
   }
 
   async end(): Promise<void> {
-    const kept: Entry[] = [];
+    const kept: BoltEntry[] = [];
     for await (const bucket of this.#before?.buckets() ?? []) kept.push(bucket);
     const first = this.#pages.finish(kept);
     await this.flush(true);

@@ -8,7 +8,7 @@ import { ArchiveError } from '../types.ts';
 export type ReadAt = (position: number, length: number) => Promise<Uint8Array>;
 
 export const magic = 0xed0cdaed;
-export const version = 2;
+export const boltVersion = 2;
 export const pageHeader = 16;
 export const metaBytes = 64;
 export const elementBytes = 16;
@@ -24,11 +24,11 @@ const pageSizes = Array.from({ length: 7 }, (_, at) => 1024 << at);
 const longest = 4 * 1024 * 1024;
 /** No request to etcd is larger, so only a damaged file has a larger page. */
 export const largestPage = 256 * 1024 * 1024;
-const mostPages = 1_000;
+const MAX_PAGES = 1_000;
 /** Of the bucket with the leases, of which there can be millions. */
-export const mostLeasePages = 100_000;
+export const MAX_LEASE_PAGES = 100_000;
 
-export interface Page {
+export interface BoltPage {
   readonly kind: 'branch' | 'leaf';
   /** Where its elements begin, from the start of the file. */
   readonly at: number;
@@ -38,7 +38,7 @@ export interface Page {
   readonly count: number;
 }
 
-export interface Entry {
+export interface BoltEntry {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
   readonly isBucket: boolean;
@@ -114,11 +114,11 @@ export class Bolt {
   }
 
   /** All buckets, as the file has them. */
-  buckets(): AsyncGenerator<Entry> {
+  buckets(): AsyncGenerator<BoltEntry> {
     return this.#root.all();
   }
 
-  async page(root: Root): Promise<Page> {
+  async page(root: Root): Promise<BoltPage> {
     const at = 'page' in root ? root.page * this.pageSize : root.inline;
     // One read for the whole page, unless it is a long one.
     const bytes = await this.#read(at, this.pageSize);
@@ -135,7 +135,7 @@ export class Bolt {
     return { ...place, kind, count, elements: viewOf(await this.#bytesOn(place, 0, count * elementBytes)) };
   }
 
-  key(page: Page, index: number): Promise<Uint8Array> {
+  key(page: BoltPage, index: number): Promise<Uint8Array> {
     const { kind, elements } = page;
     const element = index * elementBytes;
     // Positions are from the element itself.
@@ -143,28 +143,28 @@ export class Bolt {
     return this.#bytesOn(page, element + elements.getUint32(pos, true), elements.getUint32(length, true));
   }
 
-  async childrenOn(branch: Page): Promise<Child[]> {
+  async childrenOn(branch: BoltPage): Promise<Child[]> {
     const children: Child[] = [];
     for (let at = 0; at < branch.count; at++)
       children.push({ key: await this.key(branch, at), page: childOf(branch, at) });
     return children;
   }
 
-  async *entriesOn(leaf: Page, most = longest): AsyncGenerator<Entry> {
+  async *entriesOn(leaf: BoltPage, max = longest): AsyncGenerator<BoltEntry> {
     for (let at = 0; at < leaf.count; at++) {
       const { isBucket, valueAt, valueLength } = leafAt(leaf, at);
-      const value = await this.#bytesOn(leaf, valueAt - leaf.at, valueLength, most);
+      const value = await this.#bytesOn(leaf, valueAt - leaf.at, valueLength, max);
       yield { key: await this.key(leaf, at), value, isBucket };
     }
   }
 
-  #bytesOn({ at, content }: Pick<Page, 'at' | 'content'>, from: number, length: number, most = longest) {
+  #bytesOn({ at, content }: Pick<BoltPage, 'at' | 'content'>, from: number, length: number, max = longest) {
     const isThere = from + length <= content.length;
-    return isThere ? Promise.resolve(content.subarray(from, from + length)) : this.bytes(at + from, length, most);
+    return isThere ? Promise.resolve(content.subarray(from, from + length)) : this.bytes(at + from, length, max);
   }
 
-  async bytes(position: number, length: number, most = longest): Promise<Uint8Array> {
-    if (length > most) throw new CorruptBoltError(`${length} bytes are asked for at byte ${position}`);
+  async bytes(position: number, length: number, max = longest): Promise<Uint8Array> {
+    if (length > max) throw new CorruptBoltError(`${length} bytes are asked for at byte ${position}`);
     if (length === 0) return new Uint8Array(0);
     const bytes = await this.#read(position, length);
     if (bytes.length < length) throw new CorruptBoltError(`it ends before byte ${position + length}`);
@@ -201,8 +201,8 @@ export class Bucket {
   }
 
   /** The pages from the root to the last leaf. */
-  async lastPages(): Promise<readonly Page[]> {
-    const pages: Page[] = [];
+  async lastPages(): Promise<readonly BoltPage[]> {
+    const pages: BoltPage[] = [];
     for (let root = this.root; pages.length < deepest; ) {
       const page = await this.#bolt.page(root);
       pages.push(page);
@@ -221,19 +221,18 @@ export class Bucket {
   }
 
   /** The entries of a small bucket, in the order of keys. Leaves out the buckets inside. */
-  async *entries(most = mostPages): AsyncGenerator<readonly [key: Uint8Array, value: Uint8Array]> {
-    for await (const { key, value, isBucket } of this.all(most)) if (!isBucket) yield [key, value];
+  async *entries(max = MAX_PAGES): AsyncGenerator<readonly [key: Uint8Array, value: Uint8Array]> {
+    for await (const { key, value, isBucket } of this.all(max)) if (!isBucket) yield [key, value];
   }
 
   /** Like `entries`, but with the buckets inside. */
-  all(most = mostPages): AsyncGenerator<Entry> {
-    return this.#entriesOf(this.root, { pages: most, most });
+  all(max = MAX_PAGES): AsyncGenerator<BoltEntry> {
+    return this.#entriesOf(this.root, { pages: max, max });
   }
 
-  async *#entriesOf(root: Root, left: { pages: number; readonly most: number }): AsyncGenerator<Entry> {
+  async *#entriesOf(root: Root, left: { pages: number; readonly max: number }): AsyncGenerator<BoltEntry> {
     // Ends the walk through a damaged tree whose pages lead in a circle.
-    if (left.pages-- === 0)
-      throw new CorruptBoltError(`a bucket that should be small has more than ${left.most} pages`);
+    if (left.pages-- === 0) throw new CorruptBoltError(`a bucket that should be small has more than ${left.max} pages`);
     const page = await this.#bolt.page(root);
     if (page.kind === 'leaf') yield* this.#bolt.entriesOn(page);
     else for (let at = 0; at < page.count; at++) yield* this.#entriesOf({ page: childOf(page, at) }, left);
@@ -262,7 +261,7 @@ export class Bucket {
   }
 }
 
-function leafAt({ at, elements }: Page, index: number) {
+function leafAt({ at, elements }: BoltPage, index: number) {
   const element = index * elementBytes;
   const keyLength = elements.getUint32(element + 8, true);
   return {
@@ -272,7 +271,7 @@ function leafAt({ at, elements }: Page, index: number) {
   };
 }
 
-const childOf = ({ elements }: Page, index: number): number => pageNumber(elements, index * elementBytes + 8);
+const childOf = ({ elements }: BoltPage, index: number): number => pageNumber(elements, index * elementBytes + 8);
 
 function pageNumber(view: DataView, at: number): number {
   const number = view.getBigUint64(at, true);
@@ -294,7 +293,7 @@ async function metaAt(read: ReadAt, position: number): Promise<Meta | undefined>
   const meta = bytes.subarray(pageHeader);
   if ((view.getUint16(8, true) & metaPage) === 0 || view.getUint32(pageHeader, true) !== magic) return undefined;
   const found = view.getUint32(pageHeader + 4, true);
-  if (found !== version) throw new CorruptBoltError(`it is of version ${found}, and ${version} can be read`);
+  if (found !== boltVersion) throw new CorruptBoltError(`it is of version ${found}, and ${boltVersion} can be read`);
   if (fnv64a(meta.subarray(0, 56)) !== view.getBigUint64(pageHeader + 56, true)) return undefined;
   const pageSize = view.getUint32(pageHeader + 8, true);
   if (pageSize < 512 || pageSize > 65_536 || (pageSize & (pageSize - 1)) !== 0) return undefined;

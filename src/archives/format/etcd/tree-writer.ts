@@ -14,7 +14,7 @@ export type NewPage = (
 /** bbolt's limit. */
 const longestKey = 32_768;
 /** Children of a branch. With revisions as keys, this many fill a page. */
-const mostChildren = 120;
+const MAX_CHILDREN = 120;
 
 /** A file that is being filled, bucket by bucket. */
 export interface Buckets {
@@ -83,7 +83,7 @@ export class TreeWriter {
     for (let level = 0; ; level++) {
       const children = this.#levels[level]!;
       if (children.length === 1) return children[0]!.page;
-      const first = children.length > mostChildren ? children.length >> 1 : children.length;
+      const first = children.length > MAX_CHILDREN ? children.length >> 1 : children.length;
       this.#endBranch(level, first);
       if (children.length > 0) this.#endBranch(level, children.length);
     }
@@ -116,7 +116,7 @@ export class TreeWriter {
     this.#levels[level] ??= [];
     const children = this.#levels[level];
     children.push(child);
-    if (children.length >= mostChildren + 2) this.#endBranch(level, mostChildren);
+    if (children.length >= MAX_CHILDREN + 2) this.#endBranch(level, MAX_CHILDREN);
   }
 
   #endBranch(level: number, count: number): void {

@@ -1,5 +1,5 @@
 /** Finds out what a state of Vault, Nomad or Consul holds while it passes by. It keeps one entry at a time. */
-import type { Contents, Entry, EntryForm, KindCount, Product, StateFacts } from '../types.ts';
+import type { Contents, EntryForm, KindCount, Product, ProductEntry, StateFacts } from '../types.ts';
 import { applicationBytes, applicationOf } from './application.ts';
 import { consulForm } from './consul-state.ts';
 import { nomadForm } from './nomad-state.ts';
@@ -10,12 +10,12 @@ const forms: Readonly<Record<Product, EntryForm>> = { Vault: vaultForm, Nomad: n
 /** By default, no product stores an entry of more than a few megabytes. */
 const largestEntry = 64 * 2 ** 20;
 /** How many kinds fit into the result of a Job. The smallest ones are counted together. */
-export const mostKinds = 24;
+export const MAX_KINDS = 24;
 /** No product has more. */
 const countedKinds = 256;
 
 export class ContentsReader {
-  readonly #onEntry: ((entry: Entry) => void) | undefined;
+  readonly #onEntry: ((entry: ProductEntry) => void) | undefined;
   readonly #kinds = new Map<string, { entries: number; bytes: number }>();
   #facts: StateFacts = {};
   #product: ReturnType<typeof applicationOf> | undefined;
@@ -28,7 +28,7 @@ export class ContentsReader {
   /** An entry that is not whole is tried again when its bytes have doubled. So a long one is not walked once for each chunk. */
   #wanted = applicationBytes;
 
-  constructor(onEntry?: (entry: Entry) => void) {
+  constructor(onEntry?: (entry: ProductEntry) => void) {
     this.#onEntry = onEntry;
   }
 
@@ -79,7 +79,7 @@ export class ContentsReader {
     return at;
   }
 
-  #count(entry: Entry, bytes: number): void {
+  #count(entry: ProductEntry, bytes: number): void {
     const kind = this.#kinds.has(entry.kind) || this.#kinds.size < countedKinds ? entry.kind : 'other';
     const sum = this.#kinds.get(kind) ?? { entries: 0, bytes: 0 };
     if (sum.entries === 0) this.#kinds.set(kind, sum);
@@ -91,7 +91,7 @@ export class ContentsReader {
 
   #counts(): readonly KindCount[] {
     const all = [...this.#kinds].map(([kind, sum]) => ({ kind, ...sum })).sort((a, b) => b.bytes - a.bytes);
-    const shown = all.filter(({ kind }) => kind !== 'other').slice(0, mostKinds - 1);
+    const shown = all.filter(({ kind }) => kind !== 'other').slice(0, MAX_KINDS - 1);
     const rest = all.filter((one) => !shown.includes(one));
     if (rest.length === 0) return shown;
     return [

@@ -1,6 +1,6 @@
 /** The lasting entries of a state, to compare them with those of another one. It keeps eight bytes of each, and no secret. */
 import { createHash } from 'node:crypto';
-import type { Entry } from '../types.ts';
+import type { ProductEntry } from '../types.ts';
 
 /** The lowest bit of a digest says whether its entry is stamped. */
 const STAMPED = 1n;
@@ -16,7 +16,7 @@ export class EntrySet {
     return [...this.#byKind.keys()].sort();
   }
 
-  readonly add = (entry: Entry): void => {
+  readonly add = (entry: ProductEntry): void => {
     const stored = entry.lasting();
     if (stored === undefined) return;
     const hash = createHash('sha256');

@@ -56,7 +56,7 @@ export const nomadForm = formOf({
 });
 
 /** Nomad makes a key each month, and deletes unused ones. */
-const MOST_KEYS = 256;
+const MAX_KEYS = 256;
 /** The provider that keeps its own key beside the wrapped one. */
 const BUILT_IN = /^(aead\b|$)/;
 
@@ -65,7 +65,7 @@ function noteRootKey(key: PackedValue, known: StateFacts): StateFacts {
   const [keyId, state] = [key.field('KeyID').text, key.field('State').text];
   const providers = key.field('WrappedKeys').items.map((wrapped) => wrapped.field('ProviderID').text);
   const isNeeded = providers.length === 0 ? state === 'active' : state !== 'deprecated';
-  if (!isNeeded || !/^[\w-]{1,64}$/.test(keyId) || keyIds.length === MOST_KEYS) return known;
+  if (!isNeeded || !/^[\w-]{1,64}$/.test(keyId) || keyIds.length === MAX_KEYS) return known;
   const external = providers.some((one) => BUILT_IN.test(one)) ? [] : providers.map((one) => one.slice(0, 64));
   return {
     ...known,

@@ -1,6 +1,6 @@
 /** The states of Nomad and Consul: a header, and then records of a byte for the type and a value in MessagePack. */
 import { BinaryReader } from '@bufbuild/protobuf/wire';
-import type { Entry, EntryForm, StateFacts, Stored } from '../types.ts';
+import type { EntryForm, ProductEntry, StateFacts, Stored } from '../types.ts';
 import { endOfValue, PackedValue } from './message-pack.ts';
 
 export interface RecordType {
@@ -26,7 +26,7 @@ export function formOf(types: Readonly<Record<number, RecordType>>): EntryForm {
   };
 }
 
-function entryOf({ kind, stored, nameField, facts }: RecordType, record: PackedValue): Entry {
+function entryOf({ kind, stored, nameField, facts }: RecordType, record: PackedValue): ProductEntry {
   return {
     kind,
     name: () => (nameField === undefined ? undefined : record.field(nameField).text),

@@ -3,7 +3,7 @@
  * stay so.
  */
 import { hash } from 'node:crypto';
-import type { Entry, EntryForm, StateFacts } from '../types.ts';
+import type { EntryForm, ProductEntry, StateFacts } from '../types.ts';
 
 export const vaultForm: EntryForm = {
   firstEntry: () => 0,
@@ -42,7 +42,7 @@ const ofServers = /^(sys\/(token|expire|counters|billing)|core|autopilot|wal|ind
 const settings =
   /^(sys\/token\/roles|core\/((local-)?(mounts|auth|audit)|plugin-catalog|namespaces|raft\/autopilot\/configuration))(\/|$)/;
 
-export function vaultEntry(key: Buffer, value: Uint8Array): Entry {
+export function vaultEntry(key: Buffer, value: Uint8Array): ProductEntry {
   const path = key.toString();
   const kind = kindIn.exec(path)?.[1] ?? 'other';
   return {

@@ -4,10 +4,10 @@ import { open, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { Crc64 } from '../../../base/crc/crc64.ts';
 import { JsonFields, parseJson } from '../json.ts';
-import { decodePeers, largestMeta, metaOf } from '../meta.ts';
+import { decodePeers, largestMeta, parseMetaFields } from '../meta.ts';
 import { applicationBytes, applicationOf } from '../products/application.ts';
 import { ArchiveError, type ArchiveMeta } from '../types.ts';
-import { compareNewestFirst, inSource, type Source, type SourceOptions } from './source.ts';
+import { compareNewestFirst, type ForeignSource, inSource, type SourceOptions } from './source.ts';
 
 const unfinished = '.tmp';
 
@@ -15,7 +15,7 @@ const unfinished = '.tmp';
  * One snapshot of hashicorp/raft's FileSnapshotStore: a folder with `meta.json` and `state.bin` (HR-33). The state is hashed again, and
  * checked against the CRC-64 and the size in the metadata (HR-34).
  */
-export async function openStoredSnapshot(folder: string, options: SourceOptions = {}): Promise<Source> {
+export async function openStoredSnapshot(folder: string, options: SourceOptions = {}): Promise<ForeignSource> {
   return inSource(folder, async () => {
     if (basename(folder).endsWith(unfinished))
       throw invalidSourceError('it was never finished: its writer stopped before it was whole');
@@ -25,7 +25,7 @@ export async function openStoredSnapshot(folder: string, options: SourceOptions 
 }
 
 /** Opens the newest good snapshot. HashiCorp's own store skips the same ones, and also goes on to the next (HR-33, HR-35). */
-export async function openFileStore(folder: string, options: SourceOptions = {}): Promise<Source> {
+export async function openFileStore(folder: string, options: SourceOptions = {}): Promise<ForeignSource> {
   const notes: string[] = [];
   const found: { name: string; meta: ArchiveMeta; crc: string }[] = [];
   const entries = await readdir(folder, { withFileTypes: true });
@@ -71,7 +71,7 @@ async function readMeta(path: string): Promise<{ meta: ArchiveMeta; crc: string 
     });
   }
   const fields = new JsonFields(parsed, 'meta.json', invalidMetaError);
-  const meta = metaOf(fields);
+  const meta = parseMetaFields(fields);
   if (/^[0-9a-f]{16}$/.test(String(fields.get('CRC')))) {
     throw invalidMetaError('its CRC is one of a Raftsman member: take a snapshot of that cluster with archive save');
   }
@@ -80,7 +80,12 @@ async function readMeta(path: string): Promise<{ meta: ArchiveMeta; crc: string 
   return { meta, crc: crc.toString('hex') };
 }
 
-async function hashed(folder: string, meta: ArchiveMeta, crc: string, { signal }: SourceOptions): Promise<Source> {
+async function hashed(
+  folder: string,
+  meta: ArchiveMeta,
+  crc: string,
+  { signal }: SourceOptions,
+): Promise<ForeignSource> {
   const path = join(folder, 'state.bin');
   const size = await stat(path).then(
     (found) => found.size,

@@ -9,8 +9,8 @@ import { GoraftJson } from './goraft-json.ts';
 import {
   addSourcePath,
   compareNewestFirst,
+  type ForeignSource,
   inSource,
-  type Source,
   type SourceOptions,
   unreadableError,
 } from './source.ts';
@@ -24,7 +24,7 @@ const headSize = 9;
  * A goraft snapshot file: CRC-32 (IEEE) of what follows, then one JSON object (GR-27, GR-31). Peers are names in the
  * oldest versions, names with addresses later.
  */
-export async function openGoraftFile(path: string, options: SourceOptions = {}): Promise<Source> {
+export async function openGoraftFile(path: string, options: SourceOptions = {}): Promise<ForeignSource> {
   return inSource(path, async () => {
     const hash = createHash('sha256');
     let size = 0;
@@ -68,7 +68,7 @@ export function goraftNames(names: readonly string[]): GoraftName[] {
  * Opens the newest snapshot of a folder. If it is damaged, that is an error, as in goraft: an older one has older data, and the user must
  * decide whether to take it.
  */
-export async function openGoraftFolder(folder: string, options: SourceOptions = {}): Promise<Source> {
+export async function openGoraftFolder(folder: string, options: SourceOptions = {}): Promise<ForeignSource> {
   const [newest, ...older] = goraftNames(await readdir(folder));
   if (newest === undefined) {
     throw new ArchiveError('ARCHIVE_SOURCE_EMPTY', `${folder}: no snapshot: there is no <term>_<index>.ss in it`);

@@ -5,12 +5,12 @@ import { isPacked } from '../unpack.ts';
 import { openFileStore, openStoredSnapshot } from './file-store.ts';
 import { goraftNames, openGoraftFile, openGoraftFolder } from './goraft.ts';
 import { openSnap } from './snap.ts';
-import type { Source, SourceKind, SourceOptions } from './source.ts';
+import type { ForeignSource, SourceKind, SourceOptions } from './source.ts';
 
 /** A snapshot that was found, and the function that reads it. */
 interface Candidate {
   readonly kind: SourceKind;
-  readonly open: (options: SourceOptions) => Promise<Source>;
+  readonly open: (options: SourceOptions) => Promise<ForeignSource>;
 }
 
 /**
@@ -20,7 +20,7 @@ interface Candidate {
 export async function openSource(
   path: string,
   options: SourceOptions & { readonly kind?: SourceKind } = {},
-): Promise<Source> {
+): Promise<ForeignSource> {
   const { kind, ...rest } = options;
   const isFolder = (await stat(path)).isDirectory();
   const candidates = isFolder ? await findInFolder(path) : await findInFile(path, kind);

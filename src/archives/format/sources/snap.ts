@@ -5,10 +5,10 @@ import { ArchiveError, type ArchiveSummary } from '../types.ts';
 import { isGzip } from '../unpack.ts';
 import { readArchive } from '../verify.ts';
 import { withConfiguration } from './file-store.ts';
-import { inSource, type Source, type SourceOptions } from './source.ts';
+import { type ForeignSource, inSource, type SourceOptions } from './source.ts';
 
 /** Opens what `snapshot save` of Vault, Consul and Nomad writes. It is an archive already (NS-01), but does not say whose state it holds. */
-export async function openSnap(path: string, options: SourceOptions = {}): Promise<Source> {
+export async function openSnap(path: string, options: SourceOptions = {}): Promise<ForeignSource> {
   return inSource(path, async () => {
     const hash = createHash('sha256');
     let head: Uint8Array = new Uint8Array(0);

@@ -7,7 +7,7 @@ export type SourceKind = 'etcd' | 'goraft' | 'hashicorp' | 'snap';
 export const sourceKinds: readonly SourceKind[] = ['etcd', 'goraft', 'hashicorp', 'snap'];
 
 /** One snapshot of another program, found good. */
-export interface Source {
+export interface ForeignSource {
   /** The file or folder that was chosen at the user's path. */
   readonly path: string;
   /** As the source has it; `id` is empty where it gives none. */

@@ -4,13 +4,13 @@ import type { Fingerprint } from '../../../base/fingerprint.ts';
 import { KeyHash, type KeyRecord } from '../../format/key-hash.ts';
 import { readWhole } from '../../format/read-whole.ts';
 import { KeyOrder } from './key-order.ts';
-import { KeySort, mostBytes, mostKeys } from './key-sort.ts';
+import { KeySort, maxBytes, maxKeys } from './key-sort.ts';
 import type { Positions } from './positions.ts';
 
 /** How long this work may block the event loop at a time, in milliseconds. */
 const turnMs = 20;
 /** The smallest size of a record, with its key and header. */
-const leastBytes = 32;
+const MIN_BYTES = 32;
 
 /** One record in a buffer, in an engine's own form. The same object is used for all records. */
 export interface DigestedRecord extends KeyRecord {
@@ -43,7 +43,7 @@ export async function digestFile(
   readRecords: ReadRecords,
   { folder, signal, live }: DigestOptions,
 ): Promise<Omit<Fingerprint, 'revision'>> {
-  const sort = new KeySort(Math.min(mostBytes, sizeBytes), Math.min(mostKeys, Math.ceil(sizeBytes / leastBytes)));
+  const sort = new KeySort(Math.min(maxBytes, sizeBytes), Math.min(maxKeys, Math.ceil(sizeBytes / MIN_BYTES)));
   const order = await KeyOrder.open(folder, sort);
   let until = performance.now() + turnMs;
   const turn = async () => {

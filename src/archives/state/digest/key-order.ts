@@ -6,7 +6,7 @@ import { readSync, writeSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { EngineError } from '../../../base/engine-error.ts';
 import { openNameless, withPlace } from '../../format/file.ts';
-import type { KeySort, Place } from './key-sort.ts';
+import type { KeySort, RecordPlace } from './key-sort.ts';
 
 const headBytes = 16;
 const bufferBytes = 128 * 1024;
@@ -41,7 +41,7 @@ export class KeyOrder {
   }
 
   /** Yields the last place of each key, in the order of keys. No key can be added after that. */
-  *places(): Generator<Place, void, undefined> {
+  *places(): Generator<RecordPlace, void, undefined> {
     if (this.#runs.length === 0) {
       yield* this.#sort.places();
       return;
@@ -106,7 +106,7 @@ export class KeyOrder {
 }
 
 /** One sorted piece of the file, a key at a time. */
-class Run implements Place {
+class Run implements RecordPlace {
   key = Buffer.alloc(0);
   position = 0;
   length = 0;

@@ -4,7 +4,7 @@
  */
 
 /** Where the record of a key is. Valid until the next one. */
-export interface Place {
+export interface RecordPlace {
   position: number;
   /** 0: the key is deleted. */
   length: number;
@@ -26,7 +26,7 @@ interface Part {
 }
 
 /** How many bytes and keys are held at a time: 32 MiB, with the numbers that belong to each key. */
-export const [mostBytes, mostKeys] = [20 * 1024 * 1024, 400_000];
+export const [maxBytes, maxKeys] = [20 * 1024 * 1024, 400_000];
 
 export class KeySort {
   readonly #bytes: Buffer;
@@ -74,7 +74,7 @@ export class KeySort {
   }
 
   /** The place of the last one of each key, in the order of keys. */
-  *places(): Generator<Place, void, undefined> {
+  *places(): Generator<RecordPlace, void, undefined> {
     this.#sort();
     const place = { position: 0, length: 0 };
     for (let at = 0; at < this.#count; ) {

@@ -21,7 +21,7 @@ import { headerLengthAt, preambleBytes, recordMarker, type StateHeader } from '.
 
 /** Magic, version and two lengths. Then comes the header, as long as the second length says, and then the records. */
 /** The shortest record. */
-const leastBytes = 6;
+const MIN_BYTES = 6;
 
 /** Computes the fingerprint of a state in a file, as it was at the revision `until`. */
 export async function digestState(
@@ -59,7 +59,7 @@ export async function openEmbeddedHistory(file: FileHandle): Promise<StateHistor
         ),
       ),
     fingerprint: async (revision, options) => ({ revision, ...(await digestState(file, options, revision)) }),
-    places: () => new Positions(state.sizeBytes, leastBytes),
+    places: () => new Positions(state.sizeBytes, MIN_BYTES),
     recordsHash: async (revision, live, signal) => {
       let crc = crc32c(0, Buffer.from('key'));
       const onRecord = (buffer: Buffer, at: number, position: number) => {

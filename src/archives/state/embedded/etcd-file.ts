@@ -12,7 +12,7 @@ import { type Beside, makeBuckets, revisionKey, writeBeside } from '../../format
 import { BoltWriter } from '../../format/etcd/bolt-writer.ts';
 import { piecesOf } from '../../format/file.ts';
 import { ArchiveError, type ArchiveMeta } from '../../format/types.ts';
-import { type Change, type StateHeader, StateReader } from './state-reader.ts';
+import { type EncodedChange, type StateHeader, StateReader } from './state-reader.ts';
 
 /** As `member/mvcc/leases.ts` writes it. */
 type Lease = readonly [id: string, ttl: number, remaining: number];
@@ -92,7 +92,7 @@ export class EtcdFile {
     return this.#bolt.sizeBytes + sealBytes;
   }
 
-  #addChange({ revision, sub, modRevision, key, put }: Change): void {
+  #addChange({ revision, sub, modRevision, key, put }: EncodedChange): void {
     if (revision > this.#until) return;
     this.#revision = revision;
     const fields = [keyTag, key];

@@ -19,7 +19,7 @@ export interface StateHeader {
 }
 
 /** One change in its stored form. Numbers are varints, as in protobuf. Keys and values come with their lengths before them. */
-export interface Change {
+export interface EncodedChange {
   readonly revision: number;
   /** Its place among the changes of one revision. */
   readonly sub: number;
@@ -37,7 +37,7 @@ export interface Change {
 /** The bytes are valid until the call returns. */
 export interface StateParts {
   onHeader(header: StateHeader): void;
-  onChange(change: Change): void;
+  onChange(change: EncodedChange): void;
   onSection(name: string, content: Buffer): void;
 }
 
@@ -148,7 +148,7 @@ export class StateReader {
     }
   }
 
-  #readChange(): Change {
+  #readChange(): EncodedChange {
     const begin = this.#at;
     const revision = this.#number();
     const modRevision = this.#bytes.subarray(begin, this.#at);

@@ -1,6 +1,6 @@
 import type { FileHandle } from 'node:fs/promises';
 import { type LeaseEntry, leaseEntry, revisionKey, writeLeases } from '../../format/etcd/backend-writer.ts';
-import { Bolt, type Bucket, mostLeasePages } from '../../format/etcd/bolt.ts';
+import { Bolt, type Bucket, MAX_LEASE_PAGES } from '../../format/etcd/bolt.ts';
 import { BoltWriter } from '../../format/etcd/bolt-writer.ts';
 import { readAt } from '../../format/file.ts';
 import { expectRevision, unknownLeaseSeconds } from '../../format/moment.ts';
@@ -29,7 +29,7 @@ export async function cutDatabase(file: FileHandle, until: number): Promise<void
 
 export async function leasesIn(bucket: Bucket | undefined): Promise<LeaseEntry[]> {
   const leases: LeaseEntry[] = [];
-  for await (const [key, value] of bucket?.entries(mostLeasePages) ?? []) leases.push([Buffer.from(key), value]);
+  for await (const [key, value] of bucket?.entries(MAX_LEASE_PAGES) ?? []) leases.push([Buffer.from(key), value]);
   return leases;
 }
 

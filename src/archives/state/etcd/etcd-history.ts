@@ -12,7 +12,7 @@ import { measureShrunk } from './shrink-database.ts';
 import { digestBackend } from './snapshot-file.ts';
 
 /** The shortest record, with its revision. */
-const leastBytes = 20;
+const MIN_BYTES = 20;
 
 /** `file`: etcd's database, with or without the checksum at its end. */
 export async function openEtcdHistory(file: FileHandle): Promise<StateHistory> {
@@ -37,7 +37,7 @@ export async function openEtcdHistory(file: FileHandle): Promise<StateHistory> {
       ...(await digestBackend(read, place, options, revision)),
     }),
     measureAt: (revision, signal) => measureShrunk(file, revision, signal),
-    places: () => new Positions(place.sizeBytes, leastBytes),
+    places: () => new Positions(place.sizeBytes, MIN_BYTES),
     recordsHash: async (revision, live, signal) => {
       let crc = crc32c(0, Buffer.from('key'));
       const onRecord = ({ page, from, length, position }: StoredRecord) => {

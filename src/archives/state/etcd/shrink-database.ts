@@ -3,7 +3,7 @@
  * its size, which etcd counts against its quota.
  */
 import type { FileHandle } from 'node:fs/promises';
-import { Bolt, mostLeasePages } from '../../format/etcd/bolt.ts';
+import { Bolt, MAX_LEASE_PAGES } from '../../format/etcd/bolt.ts';
 import { BoltWriter } from '../../format/etcd/bolt-writer.ts';
 import { readRecords, revisionBytes, type StoredRecord } from '../../format/etcd/records.ts';
 import { readAt } from '../../format/file.ts';
@@ -46,7 +46,7 @@ async function rewrite(
     const name = Buffer.from(key).toString();
     const [bucket, tree] = [(await bolt.bucket(name))!, writer.bucket(name)];
     if (name !== 'key') {
-      for await (const entry of bucket.entries(mostLeasePages)) tree.add(...entry);
+      for await (const entry of bucket.entries(MAX_LEASE_PAGES)) tree.add(...entry);
       continue;
     }
     const add = ({ page, from, length, isTombstone }: StoredRecord) => {

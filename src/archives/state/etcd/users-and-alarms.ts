@@ -12,9 +12,9 @@ import { withEngineErrors } from './backend-file.ts';
 
 const root = 'root';
 /** How many bytes the names of all users may have together: they go into the termination message of a Job, which holds 4096. */
-const mostNameBytes = 1_000;
+const MAX_NAME_BYTES = 1_000;
 /** There can be no more than two for each member of a cluster. */
-const mostAlarms = 16;
+const MAX_ALARMS = 16;
 const alarmTypes = [undefined, 'NoSpace', 'Corrupt'] as const;
 
 /** `ENGINE_SNAPSHOT_CORRUPT` when the file is no backend. */
@@ -37,7 +37,7 @@ async function heldIn(read: ReadAt): Promise<HeldFacts> {
 
 async function rootUsers(users: Bucket | undefined): Promise<HeldUsers['root']> {
   const names: string[] = [];
-  let left = mostNameBytes;
+  let left = MAX_NAME_BYTES;
   if (users === undefined) return names;
   for await (const [, value] of users.entries()) {
     const user = decoded(() => User.decode(value));
@@ -57,7 +57,7 @@ async function alarmsIn(bucket: Bucket | undefined): Promise<HeldAlarm[]> {
     const { member, kind } = decoded(() => Alarm.decode(key));
     const type = alarmTypes[kind];
     if (type !== undefined) alarms.push({ type, memberId: hexId(member) });
-    if (alarms.length === mostAlarms) break;
+    if (alarms.length === MAX_ALARMS) break;
   }
   return alarms;
 }

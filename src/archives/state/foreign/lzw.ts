@@ -6,13 +6,13 @@ import { ArchiveError } from '../../format/types.ts';
 
 const clear = 256;
 const end = 257;
-const most = 4096;
+const MAX_CODES = 4096;
 const outputBytes = 64 * 1024;
 
 export class Lzw {
-  readonly #prefix = new Uint16Array(most);
-  readonly #suffix = new Uint8Array(most);
-  readonly #length = new Uint16Array(most).fill(1, 0, clear);
+  readonly #prefix = new Uint16Array(MAX_CODES);
+  readonly #suffix = new Uint8Array(MAX_CODES);
+  readonly #length = new Uint16Array(MAX_CODES).fill(1, 0, clear);
   #next = end + 1;
   #width = 9;
   /** The code before; -1 after a clear. */
@@ -69,7 +69,7 @@ export class Lzw {
     const isNew = code === this.#next && last >= 0;
     if (code >= this.#next && !isNew) throw damageError();
     this.#last = code;
-    if (last >= 0 && this.#next < most) {
+    if (last >= 0 && this.#next < MAX_CODES) {
       let first = isNew ? last : code;
       while (first >= clear) first = this.#prefix[first]!;
       this.#prefix[this.#next] = last;

@@ -4,7 +4,7 @@
  */
 import type { FileHandle } from 'node:fs/promises';
 import type { EngineType } from '../../../api/engine.ts';
-import type { Change, Leases } from '../../changes/change-entries.ts';
+import type { ChangeEntry, Leases } from '../../changes/change-entries.ts';
 import { RecordView } from '../../format/etcd/record-view.ts';
 import { momentMissing, unknownLeaseSeconds } from '../../format/moment.ts';
 import { ArchiveError } from '../../format/types.ts';
@@ -57,7 +57,7 @@ export async function openForChanges(
  */
 export async function appendChanges(
   { end, leased }: OpenedForChanges,
-  changes: AsyncIterable<Iterable<Change>> | Iterable<Iterable<Change>>,
+  changes: AsyncIterable<Iterable<ChangeEntry>> | Iterable<Iterable<ChangeEntry>>,
   leases: Leases,
   signal?: AbortSignal,
 ): Promise<Appended> {
@@ -88,7 +88,7 @@ export async function appendChanges(
   return { revision, count };
 }
 
-function outOfOrderError({ revision, sub }: Change, reached: number): ArchiveError {
+function outOfOrderError({ revision, sub }: ChangeEntry, reached: number): ArchiveError {
   if (revision > reached + 1)
     return momentMissing(
       `the archived changes have a gap: revision ${revision} follows revision ${reached}. The nearest moment before the gap is revision ${reached}`,
@@ -98,7 +98,7 @@ function outOfOrderError({ revision, sub }: Change, reached: number): ArchiveErr
   );
 }
 
-function readFields({ revision, isDeletion, record }: Change, fields: RecordView): void {
+function readFields({ revision, isDeletion, record }: ChangeEntry, fields: RecordView): void {
   const invalid = (what: string, cause?: unknown) =>
     new ArchiveError('ARCHIVE_CHANGES_INVALID', `an archived change of revision ${revision} ${what}`, { cause });
   try {

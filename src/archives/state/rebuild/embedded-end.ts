@@ -6,7 +6,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { crc32c, followed, preceded } from '../../../base/crc/crc32c.ts';
 import { writeAll } from '../../../base/durable-files.ts';
 import { isSealed } from '../../../etcd/maintenance-stream.ts';
-import type { Change } from '../../changes/change-entries.ts';
+import type { ChangeEntry } from '../../changes/change-entries.ts';
 import type { RecordView } from '../../format/etcd/record-view.ts';
 import { readWhole } from '../../format/read-whole.ts';
 import { headerIn, walkRecords } from '../embedded/embedded-history.ts';
@@ -130,7 +130,7 @@ class StateBytes {
   #bytes = Buffer.allocUnsafeSlow(64 * 1024);
   #used = 0;
 
-  addRecord({ revision, sub, isDeletion, record }: Change, fields: RecordView): void {
+  addRecord({ revision, sub, isDeletion, record }: ChangeEntry, fields: RecordView): void {
     this.#reserve(recordOverhead + record.length);
     this.#bytes[this.#used++] = recordMarker;
     this.#addNumber(revision);

@@ -5,7 +5,7 @@ import { BinaryWriter } from '@bufbuild/protobuf/wire';
 import { writeAll } from '../../../base/durable-files.ts';
 import { Lease } from '../../../etcd/gen/stored.ts';
 import { leaseEntry, revisionKey, writeLeases } from '../../format/etcd/backend-writer.ts';
-import { Bolt, mostLeasePages } from '../../format/etcd/bolt.ts';
+import { Bolt, MAX_LEASE_PAGES } from '../../format/etcd/bolt.ts';
 import { BoltWriter } from '../../format/etcd/bolt-writer.ts';
 import { piecesOf, readAt } from '../../format/file.ts';
 import { inTurns } from '../digest/digest-file.ts';
@@ -20,7 +20,7 @@ export async function openEtcdEnd(file: FileHandle, onChange: OnChange, signal?:
   const history = await openEtcdHistory(file);
   const bolt = await Bolt.open((position, length) => readAt(file, position, length));
   const leases = new Map<string, number>();
-  for await (const [id, lease] of (await bolt.bucket('lease'))?.entries(mostLeasePages) ?? [])
+  for await (const [id, lease] of (await bolt.bucket('lease'))?.entries(MAX_LEASE_PAGES) ?? [])
     leases.set(String(Buffer.from(id).readBigInt64BE()), Lease.decode(lease).ttl);
   await inTurns(history.changes(onChange), signal);
   const writer = new BoltWriter(file, bolt);

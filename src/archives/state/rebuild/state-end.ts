@@ -1,4 +1,4 @@
-import type { Change } from '../../changes/change-entries.ts';
+import type { ChangeEntry } from '../../changes/change-entries.ts';
 import type { RecordView } from '../../format/etcd/record-view.ts';
 
 export interface GrantedLease {
@@ -14,7 +14,7 @@ export interface StateEnd {
   /** The seconds that were granted to each of the state's leases, by its decimal ID. */
   readonly leases: ReadonlyMap<string, number>;
   /** `fields`: of the change's record. Both are valid until the call returns. */
-  add(change: Change, fields: RecordView): void;
+  add(change: ChangeEntry, fields: RecordView): void;
   /** Writes what was added, so that memory stays small. */
   flush(): Promise<void>;
   /** Makes the file a whole state again. `leases` replace the state's own. */

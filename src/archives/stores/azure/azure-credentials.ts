@@ -10,7 +10,7 @@ import {
   type TokenSource,
   tokenIn,
 } from '../access-token.ts';
-import type { Outgoing } from '../http-exchange.ts';
+import type { StoreRequest } from '../http-exchange.ts';
 import { type Environment, type StoreCallOptions, StoreError } from '../store.ts';
 import { azureKeys, bareText, credentialsIn } from '../store-secret.ts';
 
@@ -18,7 +18,7 @@ export interface AzureAccess {
   /** Of the Blob service, without a slash at its end. */
   readonly endpoint: string;
   /** Adds the credentials to a request. */
-  authorize(outgoing: Outgoing, options?: StoreCallOptions): Promise<Outgoing>;
+  authorize(outgoing: StoreRequest, options?: StoreCallOptions): Promise<StoreRequest>;
   /** Forgets credentials that the server refused. Present if there may be newer ones. */
   readonly renew?: () => void;
 }

@@ -1,6 +1,6 @@
 /** Turns the errors of Azure Blob Storage into messages that say what to do. */
 import type { AzureSpec } from '../../../api/store-azure.ts';
-import type { Answer } from '../http-exchange.ts';
+import type { HttpAnswer } from '../http-exchange.ts';
 import type { StoreError, StoreErrorCode } from '../store.ts';
 import { type Attempt, operationError } from '../store-operation.ts';
 import { isBusy, parseRetryAfter } from '../store-transfer.ts';
@@ -91,12 +91,12 @@ const lacking: ReadonlySet<string> = new Set([
 ]);
 
 /** Azure's code for the error. An answer to HEAD has it in the header only. Undefined if the answer is not Azure's. */
-export function azureCode({ headers, body }: Answer): string | undefined {
+export function azureCode({ headers, body }: HttpAnswer): string | undefined {
   const codes = headers['x-ms-error-code'] ?? elementOf('Code', body.toString('utf8'));
   return Array.isArray(codes) ? codes[0] : codes;
 }
 
-export function translateAzure(answer: Answer, attempt: Attempt<AzureSpec>): StoreError {
+export function translateAzure(answer: HttpAnswer, attempt: Attempt<AzureSpec>): StoreError {
   const { status, body } = answer;
   const name = azureCode(answer) ?? '';
   const [code, advice] = known[name] ?? explainByStatus(codeOf(status, attempt.key));

@@ -4,11 +4,11 @@ import { places } from '../../../api/store.ts';
 import type { AzureSpec } from '../../../api/store-azure.ts';
 import type { TokenSource } from '../access-token.ts';
 import { checkPrefix } from '../archive-key.ts';
-import { type Answer, Exchange, type ExchangeOptions, type Outgoing } from '../http-exchange.ts';
+import { Exchange, type ExchangeOptions, type HttpAnswer, type StoreRequest } from '../http-exchange.ts';
 import { timeOf } from '../parse-answers.ts';
 import { type Headers, type ObjectHead, RemoteStore, type UploadOptions } from '../remote-store.ts';
 import { type Environment, type ListOptions, type StoredObject, StoreError } from '../store.ts';
-import { notLockableError, type Operation } from '../store-operation.ts';
+import { notLockableError, type StoreOperation } from '../store-operation.ts';
 import { sendInParts } from '../upload-parts.ts';
 import { type AzureAccess, azureAccess } from './azure-credentials.ts';
 import { azureCode, elementOf, translateAzure } from './azure-errors.ts';
@@ -35,7 +35,7 @@ function isWithoutLock(error: unknown): boolean {
   );
 }
 
-interface Call extends Omit<Outgoing, 'url'> {
+interface Call extends Omit<StoreRequest, 'url'> {
   /** Absent for the container. */
   readonly blob?: string;
   readonly query?: Readonly<Record<string, string>>;
@@ -93,7 +93,7 @@ export class AzureStore extends RemoteStore {
     { type, id: upload, signal, sizeHint = 0, lockUntil, isNew }: UploadOptions,
   ): Promise<StoredObject> {
     const blob = this.nameOf(key);
-    const operation: Operation = { verb: 'write', key, locks: lockUntil !== undefined };
+    const operation: StoreOperation = { verb: 'write', key, locks: lockUntil !== undefined };
     const size = Math.max(blockSize, Math.ceil(sizeHint / blockLimit));
     // The server wants ids of equal length. They contain the upload's id, so that no other upload has the same.
     const ids: string[] = [];
@@ -155,7 +155,7 @@ export class AzureStore extends RemoteStore {
     this.#connection = undefined;
   }
 
-  protected async read(operation: Operation, headers: Headers) {
+  protected async read(operation: StoreOperation, headers: Headers) {
     const { exchange } = this.#connected();
     const call = { method: 'GET', blob: this.nameOf(operation.key), headers } as const;
     const answer = await exchange.open(() => this.#request(call, operation.signal), operation.signal);
@@ -163,34 +163,34 @@ export class AzureStore extends RemoteStore {
     return exchange.readObject(answer, `"${operation.key}" in ${this.location}`);
   }
 
-  protected async readHead(operation: Operation): Promise<ObjectHead> {
+  protected async readHead(operation: StoreOperation): Promise<ObjectHead> {
     const { headers } = await this.#call(operation, { method: 'HEAD', blob: this.nameOf(operation.key) });
     const upload = headers[mark]?.toString();
     return { sizeBytes: Number(headers['content-length'] ?? 0), etag: headers.etag, upload };
   }
 
-  protected async remove(operation: Operation): Promise<void> {
+  protected async remove(operation: StoreOperation): Promise<void> {
     await this.#call(operation, { method: 'DELETE', blob: this.nameOf(operation.key) });
   }
 
-  protected async isHeld(operation: Operation): Promise<boolean> {
+  protected async isHeld(operation: StoreOperation): Promise<boolean> {
     const blob = this.nameOf(operation.key);
     const look = { method: 'HEAD', blob, headers: { 'x-ms-version': lockingVersion } } as const;
     const { headers } = await this.#call(operation, look);
     return headers['x-ms-immutability-policy-until-date'] !== undefined;
   }
 
-  protected async lookInto(operation: Operation, prefix: string): Promise<void> {
+  protected async lookInto(operation: StoreOperation, prefix: string): Promise<void> {
     await this.#page(operation, { prefix: `${this.root}${prefix}`, maxresults: '1' });
   }
 
   /** Commits a block that does not exist. The server refuses that, so an existing blob stays as it is. */
-  protected async beginNothing(operation: Operation): Promise<void> {
+  protected async beginNothing(operation: StoreOperation): Promise<void> {
     await this.#call(operation, commitBlocks(this.nameOf(operation.key), [Buffer.from('none').toString('base64')]));
   }
 
   /** Uses the mode "locked". In the mode "unlocked", clients with write access could shorten the time. */
-  async #createLocked(operation: Operation, create: Call, until: Date): Promise<Answer> {
+  async #createLocked(operation: StoreOperation, create: Call, until: Date): Promise<HttpAnswer> {
     const lock = {
       'x-ms-version': lockingVersion,
       'x-ms-immutability-policy-until-date': until.toUTCString(),
@@ -203,7 +203,7 @@ export class AzureStore extends RemoteStore {
     return answer;
   }
 
-  async #page(operation: Operation, query: Readonly<Record<string, string>>): Promise<string> {
+  async #page(operation: StoreOperation, query: Readonly<Record<string, string>>): Promise<string> {
     const asked = { restype: 'container', comp: 'list', include: 'metadata', maxresults: '1000', ...query };
     const answer = await this.#call(operation, { method: 'GET', query: asked });
     const xml = answer.body.toString('utf8');
@@ -211,7 +211,7 @@ export class AzureStore extends RemoteStore {
     return xml;
   }
 
-  #call(operation: Operation, call: Call): Promise<Answer> {
+  #call(operation: StoreOperation, call: Call): Promise<HttpAnswer> {
     return this.attempt(operation, async () => {
       const answer = await this.#connected().exchange.send(
         () => this.#request(call, operation.signal),
@@ -224,7 +224,7 @@ export class AzureStore extends RemoteStore {
     });
   }
 
-  #request({ blob, query = {}, headers, ...call }: Call, signal?: AbortSignal): Promise<Outgoing> {
+  #request({ blob, query = {}, headers, ...call }: Call, signal?: AbortSignal): Promise<StoreRequest> {
     const { access } = this.#connected();
     const path = [this.#spec.container, ...(blob?.split('/') ?? [])].map(encodeURIComponent).join('/');
     const url = new URL(`${access.endpoint}/${path}`);
@@ -232,7 +232,7 @@ export class AzureStore extends RemoteStore {
     return access.authorize({ ...call, url, headers: { 'x-ms-version': version, ...headers } }, { signal });
   }
 
-  #refusal(operation: Operation, answer: Answer): StoreError {
+  #refusal(operation: StoreOperation, answer: HttpAnswer): StoreError {
     if (azureCode(answer) === undefined && answer.status < 500)
       return this.#connected().exchange.stranger(kind, answer);
     return translateAzure(answer, { ...operation, location: this.location, spec: this.#spec });

@@ -1,7 +1,7 @@
 /** Turns the errors of Google Cloud Storage into messages that say what to do. */
 
 import type { GcsSpec } from '../../../api/store-gcs.ts';
-import type { Answer } from '../http-exchange.ts';
+import type { HttpAnswer } from '../http-exchange.ts';
 import { jsonOf } from '../parse-answers.ts';
 import type { StoreError, StoreErrorCode } from '../store.ts';
 import { type Attempt, operationError } from '../store-operation.ts';
@@ -14,7 +14,7 @@ interface GcsErrorAnswer {
 }
 
 /** Undefined if the answer is not Google's, but that of a login page or another service. */
-function parseErrorAnswer(answer: Answer): GcsErrorAnswer | undefined {
+function parseErrorAnswer(answer: HttpAnswer): GcsErrorAnswer | undefined {
   const { status, body, headers } = answer;
   const { error } = jsonOf(answer.body);
   if (typeof error === 'object' && error !== null) {
@@ -26,7 +26,7 @@ function parseErrorAnswer(answer: Answer): GcsErrorAnswer | undefined {
   return { status, message: body.toString('utf8').trim(), reason: '' };
 }
 
-export function translateGcs(answer: Answer, attempt: Attempt<GcsSpec>): StoreError | undefined {
+export function translateGcs(answer: HttpAnswer, attempt: Attempt<GcsSpec>): StoreError | undefined {
   const refusal = parseErrorAnswer(answer);
   if (refusal === undefined && answer.status < 500) return undefined;
   const { status, message = '', reason = '' } = refusal ?? { status: answer.status };

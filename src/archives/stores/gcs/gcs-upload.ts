@@ -1,10 +1,10 @@
 /** Sends one part of an upload to Google Cloud Storage. After an interruption, it continues where the server's data ends. */
-import { type Answer, isPassing } from '../http-exchange.ts';
+import { type HttpAnswer, isPassing } from '../http-exchange.ts';
 import { StoreError } from '../store.ts';
 import type { Part } from '../upload-parts.ts';
 
 /** Sends bytes of the upload, or asks what the server has of it. */
-export type Session = (range: string, body: readonly Uint8Array[], tries?: number) => Promise<Answer>;
+export type UploadSession = (range: string, body: readonly Uint8Array[], tries?: number) => Promise<HttpAnswer>;
 
 const tries = 3;
 
@@ -12,7 +12,11 @@ const tries = 3;
  * Returns the answer that ends the upload: its object, or an error. Undefined while the server waits for more. `asksFirst`: the server may
  * have some of the part already.
  */
-export async function sendToSession(session: Session, part: Part, asksFirst = false): Promise<Answer | undefined> {
+export async function sendToSession(
+  session: UploadSession,
+  part: Part,
+  asksFirst = false,
+): Promise<HttpAnswer | undefined> {
   const end = part.start + part.sizeBytes;
   const total = part.last ? end : '*';
   let from = part.start;

@@ -4,11 +4,11 @@ import { places } from '../../../api/store.ts';
 import type { GcsSpec } from '../../../api/store-gcs.ts';
 import { KeptToken, type TokenSource } from '../access-token.ts';
 import { checkPrefix } from '../archive-key.ts';
-import { type Answer, Exchange, type ExchangeOptions, type Outgoing } from '../http-exchange.ts';
+import { Exchange, type ExchangeOptions, type HttpAnswer, type StoreRequest } from '../http-exchange.ts';
 import { jsonOf, timeOf } from '../parse-answers.ts';
 import { type Headers, type ObjectHead, RemoteStore, type UploadOptions } from '../remote-store.ts';
 import { type Environment, type ListOptions, type StoredObject, StoreError } from '../store.ts';
-import { notLockableError, type Operation } from '../store-operation.ts';
+import { notLockableError, type StoreOperation } from '../store-operation.ts';
 import { sendInParts } from '../upload-parts.ts';
 import { googleTokens } from './gcs-credentials.ts';
 import { translateGcs } from './gcs-errors.ts';
@@ -19,7 +19,7 @@ const partSize = 8 * 1024 * 1024;
 const listedFields = 'kind,nextPageToken,items(name,size,etag,updated)';
 const kind = 'Google Cloud Storage';
 
-interface Call extends Omit<Outgoing, 'url'> {
+interface Call extends Omit<StoreRequest, 'url'> {
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
 }
@@ -86,7 +86,7 @@ export class GcsStore extends RemoteStore {
     source: AsyncIterable<Uint8Array>,
     { type, signal, lockUntil, isNew }: UploadOptions,
   ): Promise<StoredObject> {
-    const operation: Operation = { verb: 'write', key, signal, locks: lockUntil !== undefined };
+    const operation: StoreOperation = { verb: 'write', key, signal, locks: lockUntil !== undefined };
     const upload = await this.#begin(operation, type, { lockUntil, isNew }).catch((error: unknown) => {
       throw lockUntil && isWithoutLock(error)
         ? notLockableError(this.location, this.lockCure, { cause: error })
@@ -157,7 +157,7 @@ export class GcsStore extends RemoteStore {
     this.#exchange.close();
   }
 
-  protected async read(operation: Operation, headers: Headers) {
+  protected async read(operation: StoreOperation, headers: Headers) {
     // Asks for the bytes as they were stored. The service would otherwise unpack objects that are marked as compressed.
     const asked = { ...headers, 'accept-encoding': 'gzip' };
     const call = { method: 'GET', path: this.#pathOf(operation), query: { alt: 'media' }, headers: asked } as const;
@@ -166,35 +166,35 @@ export class GcsStore extends RemoteStore {
     return this.#exchange.readObject(answer, `"${operation.key}" in ${this.location}`);
   }
 
-  protected async readHead(operation: Operation): Promise<ObjectHead> {
+  protected async readHead(operation: StoreOperation): Promise<ObjectHead> {
     const answer = await this.#ofObject(operation, 'GET');
     const { size, etag }: Description = jsonOf(answer.body);
     if (size === undefined) throw this.#exchange.stranger(kind, answer);
     return { sizeBytes: Number(size), etag };
   }
 
-  protected async remove(operation: Operation): Promise<void> {
+  protected async remove(operation: StoreOperation): Promise<void> {
     const answer = await this.#ofObject(operation, 'DELETE');
     // A proxy's login page answers any request with status 200.
     if (answer.status !== 204 && answer.body.toString().trimStart().startsWith('<'))
       throw this.#exchange.stranger(kind, answer);
   }
 
-  protected async isHeld(operation: Operation): Promise<boolean> {
+  protected async isHeld(operation: StoreOperation): Promise<boolean> {
     const { retention }: Description = jsonOf((await this.#ofObject(operation, 'GET')).body);
     return retention?.retainUntilTime !== undefined;
   }
 
-  protected async lookInto(operation: Operation, prefix: string): Promise<void> {
+  protected async lookInto(operation: StoreOperation, prefix: string): Promise<void> {
     await this.#page(operation, { prefix: `${this.root}${prefix}`, maxResults: '1' });
   }
 
-  protected async beginNothing(operation: Operation): Promise<void> {
+  protected async beginNothing(operation: StoreOperation): Promise<void> {
     await this.#drop(await this.#begin(operation, 'application/octet-stream'), operation.signal);
   }
 
   async #begin(
-    operation: Operation,
+    operation: StoreOperation,
     contentType: string,
     { lockUntil, isNew }: Pick<UploadOptions, 'lockUntil' | 'isNew'> = {},
   ): Promise<Session> {
@@ -221,7 +221,7 @@ export class GcsStore extends RemoteStore {
     await this.#exchange.send(() => this.#request({ method: 'DELETE', ...upload }), signal, 1).catch(() => {});
   }
 
-  async #ofObject(operation: Operation, method: 'GET' | 'DELETE'): Promise<Answer> {
+  async #ofObject(operation: StoreOperation, method: 'GET' | 'DELETE'): Promise<HttpAnswer> {
     try {
       return await this.#call(operation, { method, path: this.#pathOf(operation) });
     } catch (error) {
@@ -229,7 +229,7 @@ export class GcsStore extends RemoteStore {
     }
   }
 
-  async #page(operation: Operation, query: Readonly<Record<string, string>>) {
+  async #page(operation: StoreOperation, query: Readonly<Record<string, string>>) {
     const path = `/storage/v1/b/${encodeURIComponent(this.#spec.bucket)}/o`;
     const answer = await this.#call(operation, { method: 'GET', path, query: { fields: listedFields, ...query } });
     const page: {
@@ -242,7 +242,7 @@ export class GcsStore extends RemoteStore {
     return page;
   }
 
-  #call(operation: Operation, call: Call): Promise<Answer> {
+  #call(operation: StoreOperation, call: Call): Promise<HttpAnswer> {
     return this.attempt(operation, async () => {
       const answer = await this.#exchange.send(() => this.#request(call, operation.signal), operation.signal);
       if (answer.status >= 300) throw this.#refusal(operation, answer);
@@ -250,17 +250,17 @@ export class GcsStore extends RemoteStore {
     });
   }
 
-  async #request({ path, query = {}, headers, ...call }: Call, signal?: AbortSignal): Promise<Outgoing> {
+  async #request({ path, query = {}, headers, ...call }: Call, signal?: AbortSignal): Promise<StoreRequest> {
     const url = new URL(`${this.#endpoint}${path}`);
     for (const [name, value] of Object.entries(query)) if (value !== '') url.searchParams.set(name, value);
     return { ...call, url, headers: { ...headers, authorization: `Bearer ${await this.#token.value({ signal })}` } };
   }
 
-  #pathOf({ key }: Operation): string {
+  #pathOf({ key }: StoreOperation): string {
     return `/storage/v1/b/${encodeURIComponent(this.#spec.bucket)}/o/${encodeURIComponent(this.nameOf(key))}`;
   }
 
-  #refusal(operation: Operation, answer: Answer): StoreError {
+  #refusal(operation: StoreOperation, answer: HttpAnswer): StoreError {
     return (
       translateGcs(answer, { ...operation, location: this.location, spec: this.#spec }) ??
       this.#exchange.stranger(kind, answer)

@@ -3,22 +3,22 @@ import { Agent as HttpAgent, type ProxyEnv } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import type { S3Client } from '@aws-sdk/client-s3';
 import type { S3Spec } from '../../../api/store.ts';
-import { makeSecureContext, readAuthorities, sourceOf } from '../authorities.ts';
+import { findAuthoritiesSource, makeSecureContext, readAuthorities } from '../authorities.ts';
 import type { S3Credentials } from '../store.ts';
 import { proxyFrom } from '../store-proxy.ts';
 import { attempts } from '../store-transfer.ts';
 import { serverOf } from './s3-errors.ts';
-import { guardExchanges, type Patience } from './s3-exchange.ts';
+import { guardExchanges, type SilenceLimits } from './s3-exchange.ts';
 
 const connectionTimeoutMs = 5_000;
 
 export type Sdk = typeof import('./s3-sdk.ts');
 
-export interface ClientOptions {
+export interface S3ClientOptions {
   readonly credentials?: S3Credentials;
   /** Reads the certificates that `spec.ca` names. Undefined if they do not exist. Without this option, only public CAs are trusted. */
   readonly authorities?: () => Promise<Uint8Array | undefined>;
-  readonly patience: Patience;
+  readonly patience: SilenceLimits;
 }
 
 /** Directory buckets belong to S3 Express One Zone. */
@@ -32,10 +32,10 @@ export function listable(bucket: string, prefix: string): string {
 /** The SDK is loaded here: it costs memory that a process without S3 should not pay. */
 export async function openClient(
   spec: S3Spec,
-  { credentials, authorities, patience }: ClientOptions,
+  { credentials, authorities, patience }: S3ClientOptions,
 ): Promise<{ sdk: Sdk; client: S3Client }> {
   const { bucket, endpoint, region, forcePathStyle, ca, proxy } = spec;
-  const trusted = ca && authorities && readAuthorities(await authorities(), sourceOf(ca));
+  const trusted = ca && authorities && readAuthorities(await authorities(), findAuthoritiesSource(ca));
   const sdk = await import('./s3-sdk.ts');
   const identity = credentials ?? (await import('./s3-identity.ts')).podIdentity();
   const client = new sdk.S3Client({

@@ -1,6 +1,6 @@
 import type { S3Spec } from '../../../api/store.ts';
 import { StoreError, type StoreErrorCode } from '../store.ts';
-import { type Attempt, type Operation, operationError } from '../store-operation.ts';
+import { type Attempt, operationError, type StoreOperation } from '../store-operation.ts';
 import { proxyName } from '../store-proxy.ts';
 import { isBusy, isLasting, parseRetryAfter, silence } from '../store-transfer.ts';
 import { busy, denied, held, type Meaning, meanings, policy } from './s3-answers.ts';
@@ -20,7 +20,7 @@ export interface S3Failure {
 }
 
 /** What AWS calls the right that each verb needs. */
-const rights: Readonly<Record<Operation['verb'], string>> = {
+const rights: Readonly<Record<StoreOperation['verb'], string>> = {
   reach: 's3:ListBucket, and s3:PutObject to take snapshots',
   list: 's3:ListBucket',
   'look up': 's3:GetObject',

@@ -1,19 +1,19 @@
 import { Readable } from 'node:stream';
 import type { S3Client } from '@aws-sdk/client-s3';
 import { isPage } from '../parse-answers.ts';
-import type { Waiting } from '../remote-store.ts';
+import type { RetryLimits } from '../remote-store.ts';
 import { StoreError } from '../store.ts';
 import { answerLimit, firstIdleMs, readAnswer, sliceSize, slices } from '../store-transfer.ts';
 
 /** How long a server may be silent, in milliseconds. */
-export interface Patience extends Waiting {
+export interface SilenceLimits extends RetryLimits {
   /** While bytes should move: a request on its way, an answer that is due. Doubles at each further try. */
   readonly idleMs: number;
   /** While it puts the parts of an upload together, which takes some servers minutes without a word. */
   readonly completionMs: number;
 }
 
-export const patience: Patience = { idleMs: firstIdleMs, completionMs: 600_000 };
+export const patience: SilenceLimits = { idleMs: firstIdleMs, completionMs: 600_000 };
 
 const tidying: ReadonlySet<unknown> = new Set(['AbortMultipartUploadCommand', 'ListMultipartUploadsCommand']);
 
@@ -43,7 +43,7 @@ interface Answer {
  * than S3 would send, because the SDK takes any answer into memory and parses it for seconds a megabyte. It refuses answers that S3 would
  * never give. `server` is the server's name for messages.
  */
-export function guardExchanges(client: S3Client, server: string, { idleMs, completionMs }: Patience): void {
+export function guardExchanges(client: S3Client, server: string, { idleMs, completionMs }: SilenceLimits): void {
   client.middlewareStack.add(
     (next, { commandName }) =>
       async (args) => {

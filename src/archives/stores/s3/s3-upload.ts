@@ -9,14 +9,14 @@ import { sendInParts } from '../upload-parts.ts';
 import { listable, type Sdk } from './s3-client.ts';
 import type { S3Failure } from './s3-errors.ts';
 
-export interface Connection {
+export interface S3Connection {
   readonly sdk: Sdk;
   readonly client: S3Client;
 }
 
 /** Sends a request, with several tries. Throws a StoreError. `now`: a server that is away is not waited for. */
 export type Ask = <T>(
-  ask: (connection: Connection, options: { readonly abortSignal: AbortSignal | undefined }) => Promise<T>,
+  ask: (connection: S3Connection, options: { readonly abortSignal: AbortSignal | undefined }) => Promise<T>,
   how?: { readonly signal?: AbortSignal | undefined; readonly now?: boolean },
 ) => Promise<T>;
 

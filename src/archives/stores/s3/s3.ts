@@ -6,20 +6,20 @@ import type { Probes } from '../credential-rights.ts';
 import { type Headers, type ObjectHead, RemoteStore, stoppedOr, type UploadOptions } from '../remote-store.ts';
 import { startIn } from '../resume-reading.ts';
 import { type ListOptions, type S3Credentials, type StoredObject, StoreError } from '../store.ts';
-import { type Attempt, notLockableError, type Operation, stoppedError } from '../store-operation.ts';
+import { type Attempt, notLockableError, type StoreOperation, stoppedError } from '../store-operation.ts';
 import { readArchive } from '../store-transfer.ts';
-import { type ClientOptions, isDirectory, listable, openClient } from './s3-client.ts';
+import { isDirectory, listable, openClient, type S3ClientOptions } from './s3-client.ts';
 import { isBroken, isLocked, serverOf, translateS3 } from './s3-errors.ts';
-import { type Patience, patience } from './s3-exchange.ts';
+import { patience, type SilenceLimits } from './s3-exchange.ts';
 import { endOfLock, isLeftOpen, isWithoutLock, lockFor } from './s3-lock.ts';
 import {
   type Ask,
   beginAndEnd,
-  type Connection,
   endUploads,
   expectField,
   findUploaded,
   mark,
+  type S3Connection,
   type S3Object,
   uploadParts,
 } from './s3-upload.ts';
@@ -35,8 +35,8 @@ export interface S3Options {
   readonly credentials?: S3Credentials;
   /** Only archives of this namespace are read. */
   readonly namespace?: string;
-  readonly authorities?: ClientOptions['authorities'];
-  readonly patience?: Patience;
+  readonly authorities?: S3ClientOptions['authorities'];
+  readonly patience?: SilenceLimits;
 }
 
 /**
@@ -48,8 +48,8 @@ export class S3Store extends RemoteStore {
   protected readonly lockCure = 'turn on Object Lock for the bucket, which needs versions, or create one with it';
   readonly #spec: S3Spec;
   readonly #options: S3Options;
-  readonly #patience: Patience;
-  #opened: Promise<Connection> | undefined;
+  readonly #patience: SilenceLimits;
+  #opened: Promise<S3Connection> | undefined;
 
   constructor(spec: AsWritten<S3Spec>, options: S3Options = {}) {
     const whole = fillDefaults(places.s3, spec) as S3Spec;
@@ -145,7 +145,7 @@ export class S3Store extends RemoteStore {
     opened?.then(({ client }) => client.destroy()).catch(() => {});
   }
 
-  protected async read(operation: Operation, headers: Headers) {
+  protected async read(operation: StoreOperation, headers: Headers) {
     const found = await this.#ask(operation, ({ sdk, client }, options) =>
       client.send(new sdk.GetObjectCommand({ ...this.#object(operation), Range: headers['range'] }), options),
     );
@@ -154,7 +154,11 @@ export class S3Store extends RemoteStore {
     return { sizeBytes, etag, start: startIn(ContentRange), chunks };
   }
 
-  async *#chunks(operation: Operation, stream: Readable, sizeBytes: number | undefined): AsyncGenerator<Uint8Array> {
+  async *#chunks(
+    operation: StoreOperation,
+    stream: Readable,
+    sizeBytes: number | undefined,
+  ): AsyncGenerator<Uint8Array> {
     const { key, signal } = operation;
     const abort = () => stream.destroy(stoppedError(key, signal?.reason));
     signal?.addEventListener('abort', abort, { once: true });
@@ -167,7 +171,7 @@ export class S3Store extends RemoteStore {
     }
   }
 
-  protected async readHead(operation: Operation): Promise<ObjectHead> {
+  protected async readHead(operation: StoreOperation): Promise<ObjectHead> {
     try {
       const {
         ContentLength: sizeBytes = 0,
@@ -183,7 +187,7 @@ export class S3Store extends RemoteStore {
     }
   }
 
-  protected async remove(operation: Operation): Promise<void> {
+  protected async remove(operation: StoreOperation): Promise<void> {
     const object = this.#object(operation);
     await this.#ask(operation, async ({ sdk, client }, options) => {
       try {
@@ -199,22 +203,22 @@ export class S3Store extends RemoteStore {
     await endUploads((action) => this.#ask({ ...operation, now: true }, action), object);
   }
 
-  protected async isHeld(operation: Operation): Promise<boolean> {
+  protected async isHeld(operation: StoreOperation): Promise<boolean> {
     return !(await isLeftOpen(await this.#open(), this.#object(operation), { abortSignal: operation.signal }));
   }
 
-  protected async lookInto(operation: Operation, prefix: string): Promise<void> {
+  protected async lookInto(operation: StoreOperation, prefix: string): Promise<void> {
     await this.#ask(operation, (connection, { abortSignal }) => this.#peek(connection, prefix, abortSignal));
   }
 
-  #peek({ sdk, client }: Connection, prefix: string, abortSignal: AbortSignal | undefined): Promise<unknown> {
+  #peek({ sdk, client }: S3Connection, prefix: string, abortSignal: AbortSignal | undefined): Promise<unknown> {
     const { bucket } = this.#spec;
     const asked = { Bucket: bucket, MaxKeys: 1, Prefix: listable(bucket, `${this.root}${prefix}`) || undefined };
     return client.send(new sdk.ListObjectsV2Command(asked), { abortSignal });
   }
 
   /** Sends a part for an upload that does not exist. S3 first checks the right to write, and then looks for the upload. */
-  protected async beginNothing(operation: Operation): Promise<void> {
+  protected async beginNothing(operation: StoreOperation): Promise<void> {
     const object = this.#object(operation);
     const part = { ...object, UploadId: 'none', PartNumber: 1, Body: Buffer.alloc(0) };
     const ask: Ask = (action) => this.#ask(operation, action);
@@ -231,17 +235,17 @@ export class S3Store extends RemoteStore {
     return { ServerSideEncryption: algorithm, SSEKMSKeyId: kmsKeyId, BucketKeyEnabled: bucketKey };
   }
 
-  #object({ key }: Pick<Operation, 'key'>): S3Object {
+  #object({ key }: Pick<StoreOperation, 'key'>): S3Object {
     return { Bucket: this.#spec.bucket, Key: this.nameOf(key) };
   }
 
-  #attemptAt(operation: Operation): Attempt<S3Spec> {
+  #attemptAt(operation: StoreOperation): Attempt<S3Spec> {
     return { ...operation, location: this.location, spec: this.#spec };
   }
 
   #ask<T>(
-    operation: Operation,
-    ask: (connection: Connection, options: { readonly abortSignal: AbortSignal | undefined }) => Promise<T>,
+    operation: StoreOperation,
+    ask: (connection: S3Connection, options: { readonly abortSignal: AbortSignal | undefined }) => Promise<T>,
   ): Promise<T> {
     return this.attempt(operation, async () => {
       const connection = await this.#open();
@@ -260,7 +264,7 @@ export class S3Store extends RemoteStore {
    * A server that refuses the credentials may close the connection while a part is being sent, and its answer is lost. A request without a
    * body gets that answer.
    */
-  async #refusal(connection: Connection, attempt: Attempt<S3Spec>): Promise<StoreError | undefined> {
+  async #refusal(connection: S3Connection, attempt: Attempt<S3Spec>): Promise<StoreError | undefined> {
     try {
       await this.#peek(connection, '', attempt.signal);
       return undefined;
@@ -270,7 +274,7 @@ export class S3Store extends RemoteStore {
     }
   }
 
-  #open(): Promise<Connection> {
+  #open(): Promise<S3Connection> {
     this.#opened ??= openClient(this.#spec, { ...this.#options, patience: this.#patience });
     return this.#opened;
   }

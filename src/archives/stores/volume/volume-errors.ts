@@ -1,7 +1,7 @@
 /** Turns the errors of a file system into messages that say what to do. */
 
 import { StoreError, type StoreErrorCode } from '../store.ts';
-import type { Operation } from '../store-operation.ts';
+import type { StoreOperation } from '../store-operation.ts';
 
 const codes: Readonly<Record<string, StoreErrorCode>> = {
   ENOENT: 'STORE_KEY_MISSING',
@@ -15,7 +15,7 @@ const codes: Readonly<Record<string, StoreErrorCode>> = {
 };
 
 export interface VolumeAttempt {
-  readonly verb: Operation['verb'];
+  readonly verb: StoreOperation['verb'];
   /** Empty if the operation concerns the whole store. */
   readonly key: string;
   readonly location: string;

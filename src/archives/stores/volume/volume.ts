@@ -14,7 +14,7 @@ import {
   type StoredObject,
   StoreError,
 } from '../store.ts';
-import { notLockableError, type Operation, stoppedError } from '../store-operation.ts';
+import { notLockableError, type StoreOperation, stoppedError } from '../store-operation.ts';
 import { translateVolume } from './volume-errors.ts';
 
 /** Prefix of files that are being written. No key has a name that begins with a dot, so they are never taken for objects. */
@@ -258,7 +258,7 @@ export class VolumeStore implements Store {
     throw new StoreError('STORE_KEY_INVALID', `"${key}" leads out of the store through a link`);
   }
 
-  async #attempt<T>(verb: Operation['verb'], key: string, action: () => Promise<T>): Promise<T> {
+  async #attempt<T>(verb: StoreOperation['verb'], key: string, action: () => Promise<T>): Promise<T> {
     try {
       return await action();
     } catch (error) {
@@ -266,7 +266,7 @@ export class VolumeStore implements Store {
     }
   }
 
-  #translate(verb: Operation['verb'], key: string, cause: unknown): StoreError {
+  #translate(verb: StoreOperation['verb'], key: string, cause: unknown): StoreError {
     return translateVolume(cause, { verb, key, location: this.location, volume: this.#volume });
   }
 }

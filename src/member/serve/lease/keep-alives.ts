@@ -12,7 +12,7 @@ export interface KeepAliveOptions {
 }
 
 /** How many requests may wait for their answers before no more are read. */
-const mostWaiting = 10_000;
+const MAX_WAITING = 10_000;
 
 interface Answer {
   readonly response: LeaseKeepAliveResponse;
@@ -29,7 +29,7 @@ export function keepAlive(
   let isFull = false;
   let isHeld = false;
   const hold = (): void => {
-    const isTooMuch = isFull || waiting.length >= mostWaiting;
+    const isTooMuch = isFull || waiting.length >= MAX_WAITING;
     if (isTooMuch === isHeld) return;
     isHeld = isTooMuch;
     if (isHeld) call.pause?.();

@@ -56,11 +56,11 @@ export class Ends {
     return this.#queue.minKey()?.at;
   }
 
-  /** At most `most` of the leases that have ended by `now`. They stay until they are deleted. */
-  due(now: number, most: number): LeaseId[] {
+  /** At most `max` of the leases that have ended by `now`. They stay until they are deleted. */
+  due(now: number, max: number): LeaseId[] {
     const found: LeaseId[] = [];
     let place = this.#queue.minKey();
-    while (place !== undefined && place.at <= now && found.length < most) {
+    while (place !== undefined && place.at <= now && found.length < max) {
       const following = this.#queue.nextHigherKey(place);
       const lasting = this.#byId.get(place.id)!;
       if (lasting.end <= now) found.push(place.id);

@@ -17,7 +17,7 @@ import { methods } from '../../../etcd/methods.ts';
 import { type Caller, type Route, type StreamingCall, stream, unary } from '../../../etcd/routes.ts';
 import { type Key, type LeaseId, noLease } from '../../mvcc/types.ts';
 import type { Channel } from '../../peers/peer-channel.ts';
-import type { Transport } from '../../peers/peer-transport.ts';
+import type { PeerTransport } from '../../peers/peer-transport.ts';
 import type { MemberDriver } from '../../run/member-driver.ts';
 import type { KeyValues } from '../../state/kv.ts';
 import { headersOf } from '../answer-headers.ts';
@@ -42,7 +42,7 @@ export interface LeaseServiceOptions {
   readonly membership: Pick<Membership, 'isLearner'>;
   readonly quota: Pick<Quota, 'admit'>;
   readonly access: Access;
-  readonly transport: Pick<Transport, 'openLeaseChannel'>;
+  readonly transport: Pick<PeerTransport, 'openLeaseChannel'>;
   readonly log: Log;
   readonly heartbeatMs: number;
   readonly electionMs: number;

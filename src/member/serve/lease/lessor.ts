@@ -43,9 +43,9 @@ interface Checkpoint {
 }
 
 /** The most leases, and keys, that one entry ends. So clients' writes have their turn in between. */
-const mostLeases = 100;
-const mostKeys = 1000;
-const mostCheckpoints = 1000;
+const MAX_LEASES = 100;
+const MAX_KEYS = 1000;
+const MAX_CHECKPOINTS = 1000;
 const retryMs = 500;
 /** Timers cannot wait for much longer than three weeks. */
 const longestWaitMs = 3_600_000;
@@ -265,11 +265,11 @@ export class Lessor {
   /** Undefined: no lease has ended. */
   #endSome(): Promise<boolean> | undefined {
     const { keyValues, clock, counters } = this.#options;
-    const due = this.#ends.due(clock.monotonic(), mostLeases);
+    const due = this.#ends.due(clock.monotonic(), MAX_LEASES);
     let keys = 0;
     const ids = due.filter((id, n) => {
       keys += keyValues.store.leases.get(id)?.keys.size ?? 0;
-      return n === 0 || keys <= mostKeys;
+      return n === 0 || keys <= MAX_KEYS;
     });
     if (ids.length === 0) return undefined;
     return this.#write('leaseExpire', { term: this.#term!, ids }).then((isWritten) => {
@@ -282,7 +282,7 @@ export class Lessor {
   #checkpointSome(): Promise<boolean> | undefined {
     const { keyValues, clock } = this.#options;
     const now = clock.monotonic();
-    const ids = this.#checkpoints.due(now, mostCheckpoints);
+    const ids = this.#checkpoints.due(now, MAX_CHECKPOINTS);
     if (ids.length === 0) return undefined;
     const left: Record<LeaseId, number> = {};
     for (const id of ids) {

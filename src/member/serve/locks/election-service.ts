@@ -18,7 +18,7 @@ import { deleteOp, putOp, rangeOp } from '../../../etcd/requests.ts';
 import { type Caller, type Route, type StreamingCall, stream, unary } from '../../../etcd/routes.ts';
 import type { LeaseId } from '../../mvcc/types.ts';
 import type { LocalClient } from './local-client.ts';
-import { asUnknown, goneSignal, type Place, Queue } from './lock-queue.ts';
+import { asUnknown, goneSignal, Queue, type QueuePlace } from './lock-queue.ts';
 
 async function campaign(client: LocalClient, request: CampaignRequest, caller: Caller): Promise<CampaignResponse> {
   const { name, value } = request;
@@ -43,13 +43,18 @@ async function campaign(client: LocalClient, request: CampaignRequest, caller: C
   return { header, leader: { name, key, rev: place.since, lease } };
 }
 
-async function say(queue: Queue, place: Place, value: Uint8Array, lease: LeaseId): Promise<ResponseHeader | undefined> {
+async function say(
+  queue: Queue,
+  place: QueuePlace,
+  value: Uint8Array,
+  lease: LeaseId,
+): Promise<ResponseHeader | undefined> {
   const { header, succeeded } = await queue.when(place, [putOp({ key: place.key, value, lease })]);
   if (!succeeded) throw etcdError('ETCD_NOT_ELECTED');
   return header;
 }
 
-function placeOf(leader: LeaderKey | undefined): LeaderKey & Place {
+function placeOf(leader: LeaderKey | undefined): LeaderKey & QueuePlace {
   if (leader === undefined) throw etcdError('ETCD_LEADER_KEY_MISSING');
   return { ...leader, since: leader.rev };
 }

@@ -5,7 +5,7 @@ import { methods } from '../../../etcd/methods.ts';
 import type { Caller, CallListener, Route, StreamRoute, UnaryRoute } from '../../../etcd/routes.ts';
 
 /** How many answers may wait before the watch is held back. */
-const mostWaiting = 16;
+const MAX_WAITING = 16;
 
 export class LocalClient {
   readonly #routes: ReadonlyMap<string, Route>;
@@ -45,7 +45,7 @@ export class LocalClient {
         send: (response, onSent) => {
           waiting.push({ response, onSent });
           wake();
-          return waiting.length < mostWaiting;
+          return waiting.length < MAX_WAITING;
         },
         end: over,
         listen: (given) => {

@@ -53,7 +53,7 @@ export async function asUnknown<T>(answer: Promise<T>): Promise<T> {
 }
 
 /** A place in the queue. */
-export interface Place {
+export interface QueuePlace {
   readonly key: Uint8Array;
   /** Revision at which the key was created. */
   readonly since: number;
@@ -83,7 +83,11 @@ export class Queue {
   }
 
   /** Performs `success` if the key was created at the revision `since` (0: it does not exist), otherwise `failure`. */
-  when({ key, since }: Place, success: readonly RequestOp[], failure: readonly RequestOp[] = []): Promise<TxnResponse> {
+  when(
+    { key, since }: QueuePlace,
+    success: readonly RequestOp[],
+    failure: readonly RequestOp[] = [],
+  ): Promise<TxnResponse> {
     const compare = withDefaults(Compare, {
       key,
       target: Compare_CompareTarget.CREATE,

@@ -11,7 +11,7 @@ import { status } from '../../../etcd/status.ts';
 import { whileShutMetadata } from '../../../etcd/while-shut.ts';
 import type { MemberDriver } from '../../run/member-driver.ts';
 import type { KeyValues } from '../../state/kv.ts';
-import { keyOf } from '../../state/kv-messages.ts';
+import { decodeKey } from '../../state/kv-messages.ts';
 import { type Permission, permissionKinds, type UsersChange } from '../../state/users/user-changes.ts';
 import { root, type UsersView } from '../../state/users/users.ts';
 import { headersOf } from '../answer-headers.ts';
@@ -138,7 +138,7 @@ export function authRoutes({ keyValues, driver, access, passwords, issue }: Auth
       change(caller, () => ({ type: 'grantPermission', role: name, permission: permissionIn(perm) })),
     ),
     unary(authMethods.roleRevokePermission, ({ role, key, rangeEnd }, caller) =>
-      change(caller, () => ({ type: 'revokePermission', role, key: keyOf(key), end: keyOf(rangeEnd) })),
+      change(caller, () => ({ type: 'revokePermission', role, key: decodeKey(key), end: decodeKey(rangeEnd) })),
     ),
   ];
 }
@@ -165,7 +165,7 @@ function permissionIn(message: PermissionMessage | undefined): Permission {
   if (message === undefined) throw etcdError('ETCD_PERMISSION_NOT_GIVEN');
   const kind = permissionKinds[message.permType];
   if (kind === undefined) throw etcdError('ETCD_AUTH_MANAGEMENT');
-  return { kind, key: keyOf(message.key), end: keyOf(message.rangeEnd) };
+  return { kind, key: decodeKey(message.key), end: decodeKey(message.rangeEnd) };
 }
 
 const messageOf = ({ kind, key, end }: Permission): PermissionMessage => ({

@@ -4,7 +4,7 @@ import { etcdError } from '../../../etcd/errors.ts';
 import type { Done, Task } from './bcrypt-thread.ts';
 
 /** With more than this many waiting, clients would give up before their turn. */
-const mostWaiting = 1_000;
+const MAX_WAITING = 1_000;
 const idleMs = 30_000;
 
 /** The thread's file is beside this one, or beside the bundle that holds this one. */
@@ -42,7 +42,7 @@ export class Passwords {
   }
 
   #ask(task: { password: string; cost: number } | { password: string; hash: string }): Promise<string | boolean> {
-    if (this.#waiting.size >= mostWaiting) return Promise.reject(etcdError('ETCD_TOO_MANY_REQUESTS'));
+    if (this.#waiting.size >= MAX_WAITING) return Promise.reject(etcdError('ETCD_TOO_MANY_REQUESTS'));
     clearTimeout(this.#idle);
     this.#thread ??= this.#start();
     const id = ++this.#lastId;

@@ -7,7 +7,7 @@ import { type Jwt, revisionIn } from '../../flags/jwt.ts';
 import type { TokenKind } from '../../flags/token-options.ts';
 import type { MemberDriver } from '../../run/member-driver.ts';
 import type { KeyValues } from '../../state/kv.ts';
-import { type Access, accessOf, bare, type Tokens } from '../user-access.ts';
+import { type Access, bare, createUserAccess, type Tokens } from '../user-access.ts';
 import { authRoutes } from './auth-service.ts';
 import { Passwords } from './passwords.ts';
 import { madeAt, SimpleTokens } from './simple-tokens.ts';
@@ -45,7 +45,7 @@ export class Auth {
     this.#passwords = new Passwords(options.bcryptCost);
     const tokens = issuerOf(keyValues, driver, options);
     this.#tokens = tokens;
-    this.access = accessOf({ keyValues, tokens, byCertificate: options.byCertificate });
+    this.access = createUserAccess({ keyValues, tokens, byCertificate: options.byCertificate });
     this.routes = authRoutes({
       keyValues,
       driver,

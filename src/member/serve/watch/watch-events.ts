@@ -8,7 +8,7 @@ import type { Change } from '../../mvcc/history.ts';
 import { noLease } from '../../mvcc/types.ts';
 
 /** Which events a watcher wants. */
-export interface Wanted {
+export interface WantedEvents {
   readonly puts: boolean;
   readonly deletes: boolean;
   /** Each key's state before the change, too. */
@@ -72,7 +72,7 @@ interface Planned {
   readonly eventSize: number;
 }
 
-function plan(change: Change, wanted: Wanted, compactRevision: number): Planned {
+function plan(change: Change, wanted: WantedEvents, compactRevision: number): Planned {
   const before = wanted.previous ? recordBefore(change, compactRevision) : undefined;
   const size = recordSize(change);
   const beforeSize = before === undefined ? 0 : recordSize(before);
@@ -80,7 +80,7 @@ function plan(change: Change, wanted: Wanted, compactRevision: number): Planned 
   return { change, size, before, beforeSize, eventSize };
 }
 
-export function encodeEvents(changes: readonly Change[], wanted: Wanted, compactRevision: number): Events {
+export function encodeEvents(changes: readonly Change[], wanted: WantedEvents, compactRevision: number): Events {
   const planned: Planned[] = [];
   let total = 0;
   for (const change of changes) {
@@ -112,7 +112,7 @@ export class RangeNews {
   }
 
   /** The events for a watcher that has been given everything before `next`. */
-  eventsFrom(next: number, wanted: Wanted): Events {
+  eventsFrom(next: number, wanted: WantedEvents): Events {
     if (next > this.changes[0]!.modRevision) {
       const rest = this.changes.filter(({ modRevision }) => modRevision >= next);
       return encodeEvents(rest, wanted, this.#compactRevision);

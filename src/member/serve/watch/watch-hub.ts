@@ -22,7 +22,7 @@ export interface WatchLimits {
   readonly pageChanges: number;
   readonly pageBytes: number;
   /** How many new changes are kept for watchers that are up to date. Further ones are read from the history. */
-  readonly mostNews: number;
+  readonly maxNews: number;
 }
 
 const usualLimits: WatchLimits = {
@@ -30,7 +30,7 @@ const usualLimits: WatchLimits = {
   checkEvery: 32,
   pageChanges: 1_024,
   pageBytes: 262_144,
-  mostNews: 16_384,
+  maxNews: 16_384,
 };
 
 interface News {
@@ -93,7 +93,7 @@ export class WatchHub {
     const { revision } = store;
     if (store === this.#store && revision === this.#revision) return;
     // New changes are taken at once if none is missing before them. They may have been compacted in the same turn, but are still there now.
-    const isHeard = store === this.#store && this.#heard === this.#revision && this.#newsCount < this.#limits.mostNews;
+    const isHeard = store === this.#store && this.#heard === this.#revision && this.#newsCount < this.#limits.maxNews;
     this.#store = store;
     this.#revision = revision;
     if (this.#current.size === 0 && this.#telling === undefined) this.#skipNews();

@@ -12,7 +12,7 @@ import { WatchHub } from './watch-hub.ts';
 import { type EventCounters, WatchStream } from './watch-stream.ts';
 
 /** The shortest interval, as in etcd. */
-const leastProgressMs = 100;
+const MIN_PROGRESS_MS = 100;
 
 export interface WatchesOptions {
   readonly keyValues: Pick<KeyValues, 'store'>;
@@ -76,7 +76,7 @@ export class Watches {
       hub: this.hub,
       call,
       header: this.#headers,
-      progressMs: Math.max(leastProgressMs, watchProgressMs),
+      progressMs: Math.max(MIN_PROGRESS_MS, watchProgressMs),
       counters: this.#events,
       maxBytes: maxMessageBytesOf(limits),
       expectRead: (range) => access.expectRead(access.identify(call.caller), range),

@@ -1,7 +1,7 @@
 /** One watch, with what its stream and the hub know about it. */
 import { WatchCreateRequest_FilterType as Filter, type WatchCreateRequest } from '../../../etcd/gen/rpc.ts';
 import type { KeyRange } from '../../mvcc/types.ts';
-import type { Events, Wanted } from './watch-events.ts';
+import type { Events, WantedEvents } from './watch-events.ts';
 
 /**
  * The states of a watch:
@@ -18,7 +18,7 @@ export class Watcher {
   /** In decimal, because clients may choose any 64 bits. */
   readonly id: string;
   readonly range: KeyRange;
-  readonly wanted: Wanted;
+  readonly wanted: WantedEvents;
   /** 0: from its creation on. */
   readonly startRevision: number;
   readonly isFragmented: boolean;

@@ -1,5 +1,5 @@
 /** A user as of one revision of the users. What was decided for an older revision must be decided again. */
-export interface Identity {
+export interface UserIdentity {
   readonly user: string;
   readonly revision: number;
 }

@@ -2,17 +2,17 @@
 import { etcdError } from '../../../etcd/errors.ts';
 import type { SnapshotMetadata } from '../../../etcd/maintenance-stream.ts';
 import type { Lease } from '../../mvcc/leases.ts';
-import { type Key, type KeyRange, type LeaseId, noLease, type Operation } from '../../mvcc/types.ts';
+import { type Key, type KeyRange, type KvOperation, type LeaseId, noLease } from '../../mvcc/types.ts';
 import { KeyRanges } from './key-ranges.ts';
 import { isPermission, type Permission, type SignIn, type UsersChange } from './user-changes.ts';
-import type { Identity } from './user-identity.ts';
+import type { UserIdentity } from './user-identity.ts';
 
 /** The name of the user and of the role that may do everything. */
 export const root = 'root';
 
 /** Names that fit into the head of a snapshot's stream: short, in ASCII, and not too many. */
 const isPlain = /^[\x20-\x7e]{1,64}$/;
-const mostNamed = 16;
+const MAX_NAMED = 16;
 
 interface User {
   /** Its bcrypt hash; undefined: the user is identified by certificates only. */
@@ -183,7 +183,7 @@ export class Users {
    * This and the following methods throw an `EtcdError` if the user has no permission. While authentication is disabled, every client may
    * do everything.
    */
-  expectUser(identity: Identity | undefined): void {
+  expectUser(identity: UserIdentity | undefined): void {
     if (this.#isEnabled && identity === undefined) throw etcdError('ETCD_USER_EMPTY');
   }
 
@@ -191,29 +191,29 @@ export class Users {
    * For requests about members, maintenance and users. As in etcd, only the name counts, not the revision: so root can send several of them
    * in a row.
    */
-  expectRoot(identity: Identity | undefined): void {
+  expectRoot(identity: UserIdentity | undefined): void {
     if (!this.#isEnabled) return;
     if (identity === undefined || identity.user === '') throw etcdError('ETCD_USER_EMPTY');
     if (!this.userOf(identity.user).roles.includes(root)) throw etcdError('ETCD_PERMISSION_DENIED');
   }
 
-  expectRead(identity: Identity | undefined, range: KeyRange): void {
+  expectRead(identity: UserIdentity | undefined, range: KeyRange): void {
     this.#expect(identity, 'read', range);
   }
 
-  expectWrite(identity: Identity | undefined, range: KeyRange): void {
+  expectWrite(identity: UserIdentity | undefined, range: KeyRange): void {
     this.#expect(identity, 'write', range);
   }
 
   /** For requests that concern every key of a lease. */
-  expectLease(identity: Identity | undefined, keys: Iterable<Key>, right: 'read' | 'write'): void {
+  expectLease(identity: UserIdentity | undefined, keys: Iterable<Key>, right: 'read' | 'write'): void {
     this.expectUser(identity);
     if (!this.#isEnabled || this.hasRole(identity!.user, root)) return;
     for (const key of keys) this.#expect(identity, right, { kind: 'one', key });
   }
 
   /** Checks everything that a request does or may do: for a transaction, both branches. */
-  expectOperation(identity: Identity | undefined, operation: Operation, leases: LeasesView): void {
+  expectOperation(identity: UserIdentity | undefined, operation: KvOperation, leases: LeasesView): void {
     if (!this.#isEnabled) return;
     switch (operation.kind) {
       case 'range':
@@ -244,7 +244,7 @@ export class Users {
     if (revision !== this.#revision) throw etcdError('ETCD_AUTH_OLD_REVISION');
   }
 
-  #expect(identity: Identity | undefined, right: 'read' | 'write', range: KeyRange): void {
+  #expect(identity: UserIdentity | undefined, right: 'read' | 'write', range: KeyRange): void {
     if (!this.#isEnabled) return;
     if (identity === undefined) throw etcdError('ETCD_USER_EMPTY');
     if (identity.revision !== this.#revision) throw etcdError('ETCD_AUTH_OLD_REVISION');
@@ -269,7 +269,7 @@ export class Users {
   get summary(): SnapshotMetadata['users'] {
     if (this.#users.size === 0) return undefined;
     const names = this.users.filter((name) => this.hasRole(name, root) && isPlain.test(name));
-    return { enabled: this.#isEnabled, root: names.slice(0, mostNamed) };
+    return { enabled: this.#isEnabled, root: names.slice(0, MAX_NAMED) };
   }
 
   /** For a snapshot; undefined if there has never been a user. */

@@ -16,7 +16,7 @@ import { MADE_AT } from '../../resources/outcome.ts';
 import { note } from '../../runtime/event-words.ts';
 import type { ControllerDefinition } from '../../runtime/runtime-types.ts';
 import { keptRun } from './kept-runs.ts';
-import { clusterObstacle, clusterWatch, policyController } from './policy-controller.ts';
+import { clusterWatch, findPolicyObstacle, policyController } from './policy-controller.ts';
 import { no } from './policy-status.ts';
 import type { PolicyAction, PolicyObserved, RunKind, Step } from './policy-types.ts';
 
@@ -25,7 +25,7 @@ export const COMPACTION_POLICY_CONTROLLER = 'compactionpolicy';
 /** A revision that was current keepSeconds ago is known to within a tenth of that. */
 const DIVISOR = 10;
 /** As many as the schema allows. */
-const MOST_SAMPLES = 16;
+const MAX_SAMPLES = 16;
 
 export const compactionRuns: RunKind<RaftCompactionPolicy, RaftCompaction> = {
   run: 'compaction',
@@ -98,7 +98,7 @@ function rememberRevisions(
   const last = samples.at(-1);
   if (!last) return {};
   const end = new Date(last.time);
-  return { clusterId, revisions: thin(since(samples, keepSeconds, end), end, DIVISOR).slice(-MOST_SAMPLES) };
+  return { clusterId, revisions: thin(since(samples, keepSeconds, end), end, DIVISOR).slice(-MAX_SAMPLES) };
 }
 
 export function compactionPolicyController(
@@ -119,7 +119,7 @@ export function compactionPolicyController(
       if (policy.metadata.unknownFields) return { obstacle: no('SpecNotKnown', policy.metadata.unknownFields) };
       const cluster = anyCluster(views, keyBeside(policy, policy.spec.clusterName));
       return {
-        obstacle: clusterObstacle(policy, cluster, 'compactions', cluster ? [] : allClusters(views)),
+        obstacle: findPolicyObstacle(policy, cluster, 'compactions', cluster ? [] : allClusters(views)),
         space: observeSpace(policy),
       };
     },

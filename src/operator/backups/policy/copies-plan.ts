@@ -13,7 +13,7 @@ import { nextTry } from '../../runtime/retry.ts';
 import { ageless, goesOf, judge, type Kept, type Retention, ScheduleError } from '../../schedule/index.ts';
 import { keptOf, rulesOf } from './kept-runs.ts';
 import { good, hasEnded } from './policy-failures.ts';
-import type { Trouble, Verdict } from './policy-status.ts';
+import type { PolicyTrouble, PolicyVerdict } from './policy-status.ts';
 import type { ObservedCopies, PolicyAction, PolicyObserved, Step } from './policy-types.ts';
 
 const COPIED = 'Copied';
@@ -25,7 +25,7 @@ interface StorePlan {
   readonly actions: readonly PolicyAction[];
   readonly waitMs?: number;
   /** Why a copy is missing, or could not be made. */
-  readonly trouble?: Trouble | undefined;
+  readonly trouble?: PolicyTrouble | undefined;
   /** Whether there is a good copy. */
   readonly isThere: boolean;
   /** The number of missing copies. */
@@ -157,9 +157,9 @@ function asCopied(first: Snapshot): Kept {
 /** Reasons of a copy that makes progress, or waits for something that comes by itself. */
 const goesOn = new Set(['Running', 'JobStarting', 'LookingForArchive', 'WaitingForSnapshot', 'SnapshotNotFound']);
 
-const reportFailure = (message: string): Trouble => ({ reason: 'CopiesFail', message });
+const reportFailure = (message: string): PolicyTrouble => ({ reason: 'CopiesFail', message });
 
-function troubleWith(copy: Snapshot | undefined): Trouble | undefined {
+function troubleWith(copy: Snapshot | undefined): PolicyTrouble | undefined {
   const complete = findCondition(copy?.status?.conditions, 'Complete');
   if (!copy || !complete || complete.status === 'True' || goesOn.has(complete.reason)) return undefined;
   return reportFailure(`RaftSnapshot "${copy.metadata.name}": ${complete.message}`);
@@ -183,7 +183,7 @@ function statusOf(
   // While a failed copy is tried again, the condition keeps its failure.
   if (troubles.length === 0 && missing > 0 && before?.reason === 'CopiesFail') return undefined;
   const [first] = troubles;
-  const verdict: Verdict = first
+  const verdict: PolicyVerdict = first
     ? { status: 'False', reason: first.reason, message: troubles.map(({ message }) => message).join('; ') }
     : soFar(spec.clusterName, entries, plans);
   const condition = { type: COPIED, ...verdict, observedGeneration: metadata.generation };
@@ -191,7 +191,7 @@ function statusOf(
 }
 
 /** The condition if nothing has gone wrong. */
-function soFar(clusterName: string, entries: readonly CopiesEntry[], plans: readonly StorePlan[]): Verdict {
+function soFar(clusterName: string, entries: readonly CopiesEntry[], plans: readonly StorePlan[]): PolicyVerdict {
   const stores = entries.map(({ storeName }) => `"${storeName}"`).join(', ');
   if (plans.some(({ missing }) => missing > 0))
     return {

@@ -12,7 +12,7 @@ import { troubleOf } from '../../resources/cluster-backups.ts';
 import { CLUSTER, FLEET, MANAGED_BY, PROOF, SKIP_SNAPSHOTS } from '../../resources/labels.ts';
 import { counted } from '../../resources/units.ts';
 import { same } from '../../runtime/manifests.ts';
-import { hasSlept, no, policyStatus, type Trouble, type Verdict, yes } from './policy-status.ts';
+import { hasSlept, no, type PolicyTrouble, type PolicyVerdict, policyStatus, yes } from './policy-status.ts';
 
 export interface FleetObserved {
   readonly policy: Live<FleetPolicy>;
@@ -31,7 +31,7 @@ export type FleetAction =
   | { readonly kind: 'status'; readonly status: RaftSnapshotPolicyStatus };
 
 /** As many as the schema allows. */
-const MOST_NAMED = 20;
+const MAX_NAMED = 20;
 const HASH_LENGTH = 10;
 
 export function planFleet({ policy, clusters, parts, isAsWanted }: FleetObserved, now: Date): readonly FleetAction[] {
@@ -118,7 +118,7 @@ function fleetStatus(
   const clusters = {
     matching,
     backedUp: parts.length - troubled.length,
-    troubled: troubled.slice(0, MOST_NAMED).map(({ name, reason }) => ({ name, reason })),
+    troubled: troubled.slice(0, MAX_NAMED).map(({ name, reason }) => ({ name, reason })),
   };
   return policyStatus({
     policy: { ...policy, status: sumUpChanges(policy, parts, now) } as never,
@@ -145,7 +145,7 @@ function fleetStatus(
   });
 }
 
-function verdictOf({ spec }: FleetPolicy, matching: number, parts: readonly Live<RaftSnapshotPolicy>[]): Verdict {
+function verdictOf({ spec }: FleetPolicy, matching: number, parts: readonly Live<RaftSnapshotPolicy>[]): PolicyVerdict {
   if (matching === 0)
     return no(
       'ClusterNotFound',
@@ -161,11 +161,13 @@ function verdictOf({ spec }: FleetPolicy, matching: number, parts: readonly Live
   return yes('Scheduled', `it takes snapshots of ${counted(matching, 'cluster')}`);
 }
 
-function troubleOfAll(failing: readonly { readonly name: string; readonly message: string }[]): Trouble | undefined {
+function troubleOfAll(
+  failing: readonly { readonly name: string; readonly message: string }[],
+): PolicyTrouble | undefined {
   const [first] = failing;
   if (!first) return undefined;
-  const names = failing.slice(0, MOST_NAMED).map(({ name }) => name);
-  const more = failing.length > MOST_NAMED ? ` and ${failing.length - MOST_NAMED} more` : '';
+  const names = failing.slice(0, MAX_NAMED).map(({ name }) => name);
+  const more = failing.length > MAX_NAMED ? ` and ${failing.length - MAX_NAMED} more` : '';
   return {
     reason: 'RunsFail',
     message: `snapshots of ${names.join(', ')}${more} fail. RaftCluster "${first.name}": ${first.message}`,

@@ -32,7 +32,7 @@ interface Place {
 
 /** The state of a queue at one moment. */
 export interface QueueState {
-  readonly most: number;
+  readonly max: number;
   /** The policies whose snapshots run. */
   readonly running: ReadonlySet<Key>;
   /** Whether a snapshot was created. */
@@ -57,7 +57,7 @@ export class FleetQueues {
     for (const [key, one] of all) if (isWaiting(key, one, state) && isBefore([key, one.due], [policy, due])) before++;
     const begins = before < free(all, state);
     all.set(policy, { due, askedAt: state.now, ...(begins ? { begins: snapshot } : {}) });
-    return begins ? undefined : Math.min(LAST_MS, FIRST_MS * (1 + Math.floor(before / state.most)));
+    return begins ? undefined : Math.min(LAST_MS, FIRST_MS * (1 + Math.floor(before / state.max)));
   }
 
   /** The policies that may begin now. */
@@ -83,8 +83,8 @@ function isBefore([a, dueA]: readonly [Key, number], [b, dueB]: readonly [Key, n
   return dueA < dueB || (dueA === dueB && a < b);
 }
 
-function free(all: ReadonlyMap<Key, Place>, { most, running, isMade, now }: QueueState): number {
-  let left = most - running.size;
+function free(all: ReadonlyMap<Key, Place>, { max, running, isMade, now }: QueueState): number {
+  let left = max - running.size;
   for (const [key, { begins, askedAt }] of all)
     if (begins !== undefined && !running.has(key) && now - askedAt < MADE_MS && !isMade(begins)) left--;
   return left;
@@ -98,15 +98,15 @@ function queueOf(
   fleet: Key | undefined,
   without?: Key,
 ): (QueueState & { readonly key: Key }) | undefined {
-  const most = fleet === undefined ? undefined : views.fleets.get(fleet)?.spec.maxConcurrent;
-  if (fleet === undefined || most === undefined) return undefined;
+  const max = fleet === undefined ? undefined : views.fleets.get(fleet)?.spec.maxConcurrent;
+  if (fleet === undefined || max === undefined) return undefined;
   const running = views.snapshots.cache.byIndex('runningOfFleet', fleet).filter((run) => {
     const isYoung = clock.now() - Date.parse(run.metadata.creationTimestamp) < STARTS_MS;
     return !run.metadata.deletionTimestamp && (run.status?.startTime !== undefined || isYoung);
   });
   return {
     key: fleet,
-    most,
+    max,
     running: new Set(running.flatMap(byLabel(POLICY)).filter((key) => key !== without)),
     isMade: (snapshot) => views.snapshots.cache.get(snapshot) !== undefined,
     now: clock.monotonic(),

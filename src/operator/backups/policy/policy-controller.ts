@@ -17,7 +17,7 @@ import { POLICY } from '../../resources/labels.ts';
 import { notFound } from '../../resources/not-found.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
 import type { Latest } from '../../runtime/latest.ts';
-import { isRefusal, Refusals } from '../../runtime/refusals.ts';
+import { isApiRefusal, Refusals } from '../../runtime/refusals.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,
@@ -27,7 +27,7 @@ import {
 } from '../../runtime/runtime-types.ts';
 import { deleteCascading, writeStatus } from '../../runtime/writes.ts';
 import { planPolicy } from './policy-plan.ts';
-import { hasSlept, no, type Verdict, yes } from './policy-status.ts';
+import { hasSlept, no, type PolicyVerdict, yes } from './policy-status.ts';
 import type { PolicyAction, PolicyObserved, PolicyPlan, RunKind } from './policy-types.ts';
 import { Steadiness } from './steadiness.ts';
 
@@ -58,12 +58,12 @@ export interface PolicyControllerOptions<P extends ScheduledPolicy, R extends Sc
 }
 
 /** Why no run of a policy can be created. `runs`: what they are called. `others`: existing objects, one of which may be meant. */
-export function clusterObstacle(
+export function findPolicyObstacle(
   policy: ScheduledPolicy,
   cluster: Live<AnyCluster> | undefined,
   runs: string,
   others?: readonly KubeObject[],
-): Verdict | undefined {
+): PolicyVerdict | undefined {
   const name = policy.spec.clusterName as string | undefined;
   // The policy has selected clusters by their labels, and CRDs of an older version have dropped the selector.
   if (name === undefined) return no('SpecNotKnown', policy.metadata.unknownFields ?? 'spec.clusterName is missing');
@@ -180,7 +180,7 @@ export function policyController<P extends ScheduledPolicy, R extends ScheduledR
           await act(key, policy, action, context);
         } catch (error) {
           const part = partOf(action);
-          if (part === undefined || !isRefusal(error)) throw error;
+          if (part === undefined || !isApiRefusal(error)) throw error;
           refused.set(action, error);
           if (part === 'run') throw new RunRefusedError();
         }

@@ -19,14 +19,14 @@ import {
 } from '../../schedule/index.ts';
 import { delayMsOf } from './delay.ts';
 import { type Failures, failuresOf, hasEnded } from './policy-failures.ts';
-import { hasSlept, no, policyStatus, type Trouble, type Verdict, yes } from './policy-status.ts';
+import { hasSlept, no, type PolicyTrouble, type PolicyVerdict, policyStatus, yes } from './policy-status.ts';
 import type { ExtraRun, PolicyAction, PolicyObserved, PolicyPlan, RunKind, Step } from './policy-types.ts';
 import { retire } from './retire-runs.ts';
 
 /** Only a reconcile notices that the clock was set back, and corrects the next time in the status. */
 const LOOK_AGAIN_MS = 600_000;
 /** People would not read more names. */
-const MOST_NAMED = 10;
+const MAX_NAMED = 10;
 
 interface PolicyView<P extends ScheduledPolicy, R extends ScheduledRun> {
   readonly kind: RunKind<P, R>;
@@ -138,7 +138,7 @@ function follow<P extends ScheduledPolicy, R extends ScheduledRun>(
   // While the cluster hibernates, no run starts at the next scheduled time.
   const sleeps = obstacle?.reason === 'ClusterHibernated';
   const nextOf = (next: Date | undefined) => (next && !sleeps ? { next } : {});
-  const inForce = (next: Date | undefined): Verdict => ({
+  const inForce = (next: Date | undefined): PolicyVerdict => ({
     status: 'True',
     reason: 'Scheduled',
     message: next
@@ -223,7 +223,7 @@ function clockAt(time: Date, zone: Zone): string {
 /** Completes the plan, once the verdict on the policy is known. */
 function completePlan<P extends ScheduledPolicy, R extends ScheduledRun>(
   { kind, observed, now, last, steps, extra }: PolicyView<P, R>,
-  verdict: Verdict,
+  verdict: PolicyVerdict,
   { next, ran }: Outlook = {},
   actions: readonly PolicyAction[] = [],
 ): PolicyPlan {
@@ -280,7 +280,7 @@ function runsFail(
   run: string,
   { status }: ScheduledPolicy,
   { inARow, last, lastTime }: Failures<ScheduledRun>,
-): Trouble {
+): PolicyTrouble {
   const reason = 'RunsFail';
   const which = inARow === 1 ? `the last ${run} was not good` : `the last ${inARow} ${run}s were not good`;
   if (last) {
@@ -293,7 +293,7 @@ function runsFail(
 }
 
 /** `refused`: why Kubernetes refuses to delete expired runs. */
-function retentionHeldUp(runs: readonly Live<ScheduledRun>[], refused: string | undefined): Trouble | undefined {
+function retentionHeldUp(runs: readonly Live<ScheduledRun>[], refused: string | undefined): PolicyTrouble | undefined {
   const reason = 'RetentionHeldUp';
   if (refused !== undefined) return { reason, message: `expired ones cannot be deleted: ${refused}` };
   const held = runs.flatMap(({ metadata, status }) => {
@@ -303,7 +303,7 @@ function retentionHeldUp(runs: readonly Live<ScheduledRun>[], refused: string | 
   const [first] = held;
   if (!first) return undefined;
   const names = held.map(({ name }) => name).sort();
-  const more = names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : '';
-  const message = `expired ones cannot be deleted: ${names.slice(0, MOST_NAMED).join(', ')}${more}. ${first.why}`;
+  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
+  const message = `expired ones cannot be deleted: ${names.slice(0, MAX_NAMED).join(', ')}${more}. ${first.why}`;
   return { reason, message };
 }

@@ -12,18 +12,18 @@ import { timestamp } from '../../../api/timestamp.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { type Failures, lastSuccess } from './policy-failures.ts';
 
-export interface Verdict {
+export interface PolicyVerdict {
   readonly status: ConditionStatus;
   readonly reason: string;
   readonly message: string;
 }
 
-export function no(reason: string, message: string): Verdict {
+export function no(reason: string, message: string): PolicyVerdict {
   return { status: 'False', reason, message };
 }
 
 /** The policy is as its spec says, even if that means that nothing runs. */
-export function yes(reason: string, message: string): Verdict {
+export function yes(reason: string, message: string): PolicyVerdict {
   return { status: 'True', reason, message };
 }
 
@@ -33,28 +33,28 @@ export function hasSlept({ status }: ScheduledPolicy): boolean {
 }
 
 /** A problem of a policy that is in force. */
-export interface Trouble {
+export interface PolicyTrouble {
   readonly reason: string;
   readonly message: string;
 }
 
 export interface PolicyFacts {
   readonly policy: Live<ScheduledPolicy>;
-  readonly verdict: Verdict;
+  readonly verdict: PolicyVerdict;
   readonly next?: Date;
   readonly ran?: { readonly scheduled: Date };
   readonly active: readonly string[];
   /** The runs of this policy. */
   readonly runs: readonly Live<ScheduledRun>[];
   readonly failures: Failures<ScheduledRun>;
-  readonly trouble: Trouble | undefined;
+  readonly trouble: PolicyTrouble | undefined;
   readonly now: Date;
   /** The fields that only this kind of policy has. */
   readonly more: Readonly<Record<string, unknown>>;
 }
 
 /** As many as the schema allows. */
-const MOST_ACTIVE = 64;
+const MAX_ACTIVE = 64;
 
 export function policyStatus(facts: PolicyFacts): ScheduledPolicyStatus {
   const { policy, verdict, next, ran, active, runs, failures, trouble, now, more } = facts;
@@ -78,13 +78,13 @@ export function policyStatus(facts: PolicyFacts): ScheduledPolicyStatus {
     lastSuccessfulTime: lastSuccess(old, runs, now),
     lastFailedTime: failures.lastTime,
     consecutiveFailures: failures.inARow,
-    active: active.length === 0 ? undefined : active.toSorted().slice(0, MOST_ACTIVE),
+    active: active.length === 0 ? undefined : active.toSorted().slice(0, MAX_ACTIVE),
     ...more,
   };
 }
 
 /** A schedule or a run that is refused stays so until a user changes it. Anything else that is missing may still come. */
-function classifyUnfinished({ status, reason, message }: Verdict): Unfinished | undefined {
+function classifyUnfinished({ status, reason, message }: PolicyVerdict): Unfinished | undefined {
   if (status === 'True') return undefined;
   const isRefused = reason === 'InvalidSchedule' || reason === 'Refused';
   return { type: isRefused ? 'Stalled' : 'Reconciling', reason, message };
@@ -93,7 +93,7 @@ function classifyUnfinished({ status, reason, message }: Verdict): Unfinished | 
 /** The condition is added when something goes wrong for the first time. A policy without problems does not have it. */
 function updateDegraded(
   conditions: readonly Condition[],
-  trouble: Trouble | undefined,
+  trouble: PolicyTrouble | undefined,
   observedGeneration: number | undefined,
   now: Date,
 ): readonly Condition[] {

@@ -5,7 +5,7 @@ import type { EventInput } from '../../../kube/contract.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import type { SpaceObserved } from '../../compaction/near-quota-plan.ts';
 import type { Kept, Retention } from '../../schedule/index.ts';
-import type { Trouble, Verdict } from './policy-status.ts';
+import type { PolicyTrouble, PolicyVerdict } from './policy-status.ts';
 
 /** What a policy makes, and how many of these runs it keeps: the difference between one kind of policy and another. */
 export interface RunKind<P extends ScheduledPolicy, R extends ScheduledRun> {
@@ -50,7 +50,7 @@ export interface Step {
   /** Fields of the status. */
   readonly status?: Readonly<Record<string, unknown>> | undefined;
   /** For the condition `Degraded`, unless runs fail. */
-  readonly trouble?: Trouble | undefined;
+  readonly trouble?: PolicyTrouble | undefined;
   /** When to look again even if nothing changes. */
   readonly again?: Date | undefined;
 }
@@ -67,7 +67,7 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   /** The runs that this policy made. */
   readonly runs: readonly Live<R>[];
   /** Why no run can be created at all. */
-  readonly obstacle?: Verdict | undefined;
+  readonly obstacle?: PolicyVerdict | undefined;
   /** How long the run that is due must let those of other policies go first, in milliseconds; undefined: it begins. */
   readonly waitOf?: ((run: Manifest, scheduled: Date) => number | undefined) | undefined;
   /** Why Kubernetes refused something at the last try. */
@@ -102,7 +102,7 @@ export interface ObservedCopies<R extends ScheduledRun> {
   /** All that were made for this policy. */
   readonly made: readonly Live<R>[];
   /** Why stores accept no copies at present, by the names of the stores. */
-  readonly obstacles: ReadonlyMap<string, Trouble>;
+  readonly obstacles: ReadonlyMap<string, PolicyTrouble>;
   /** Since when each store is ready, by its name. */
   readonly readySince: ReadonlyMap<string, string>;
 }

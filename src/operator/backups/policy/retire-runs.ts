@@ -20,11 +20,11 @@ import { delayMsOf } from './delay.ts';
 import type { PolicyAction, PolicyObserved, RunKind, ShownRetention, Step } from './policy-types.ts';
 
 /** People would not read more names, and the schema allows no more. */
-const MOST_NAMED = 20;
+const MAX_NAMED = 20;
 /** How soon to look again while the clock is in doubt. */
 const LOOK_AGAIN_MS = 600_000;
 /** How many future runs are considered to find out which run is deleted next. */
-const MOST_AHEAD = 64;
+const MAX_AHEAD = 64;
 
 interface Candidate<R extends ScheduledRun> extends Kept {
   readonly run: Live<R>;
@@ -60,7 +60,7 @@ export function retire<P extends ScheduledPolicy, R extends ScheduledRun>(
     sizeBytes: good.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0),
     next: next && { name: next.snapshot.name, time: timestamp(next.at) },
     wouldDelete: isDryRun
-      ? { snapshots: spared.length, names: spared.slice(0, MOST_NAMED).map(({ name }) => name) }
+      ? { snapshots: spared.length, names: spared.slice(0, MAX_NAMED).map(({ name }) => name) }
       : undefined,
   };
   return {
@@ -114,6 +114,6 @@ function marksOf<P extends ScheduledPolicy, R extends ScheduledRun>(
 function runsAfter(schedule: Schedule, now: Date, delayMs: number): readonly Date[] {
   const runs: Date[] = [];
   let due = nextAfter(schedule, new Date(now.getTime() - delayMs));
-  for (; due && runs.length < MOST_AHEAD; due = nextAfter(schedule, due)) runs.push(new Date(due.getTime() + delayMs));
+  for (; due && runs.length < MAX_AHEAD; due = nextAfter(schedule, due)) runs.push(new Date(due.getTime() + delayMs));
   return runs;
 }

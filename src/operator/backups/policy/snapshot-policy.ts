@@ -23,8 +23,8 @@ import { chooseArchive } from './choose-archive.ts';
 import { planCopies } from './copies-plan.ts';
 import { FleetQueues, waitOf, wokenBy } from './fleet-queue.ts';
 import { keptOf, rulesOf } from './kept-runs.ts';
-import { clusterObstacle, clusterWatch, policyController } from './policy-controller.ts';
-import { no, type Trouble, type Verdict } from './policy-status.ts';
+import { clusterWatch, findPolicyObstacle, policyController } from './policy-controller.ts';
+import { no, type PolicyTrouble, type PolicyVerdict } from './policy-status.ts';
 import type { ExtraRun, ObservedCopies, PolicyObserved, RunKind } from './policy-types.ts';
 
 export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
@@ -85,8 +85,8 @@ export function snapshotObstacle(
   cluster: Live<AnyCluster> | undefined,
   store: Live<RaftSnapshotStore> | undefined,
   others?: readonly KubeObject[],
-): Verdict | undefined {
-  const missing = clusterObstacle(policy, cluster, 'snapshots', others);
+): PolicyVerdict | undefined {
+  const missing = findPolicyObstacle(policy, cluster, 'snapshots', others);
   if (missing) return missing;
   const found = storeFor('write', store, { ...policy.metadata, name: policy.spec.storeName }, others);
   if (found.reason === 'StoreNotFound')
@@ -142,7 +142,7 @@ export function wantsRoom(
   { spec }: RaftSnapshotPolicy,
   store: Live<RaftSnapshotStore> | undefined,
   made: readonly Live<RaftSnapshot>[],
-  obstacle: Verdict | undefined,
+  obstacle: PolicyVerdict | undefined,
 ): boolean {
   if (spec.deletionPolicy !== 'Delete' || !store) return false;
   // With any other obstacle, no new snapshot comes that would replace an old one.
@@ -155,7 +155,7 @@ function copiesObstacle(
   name: string,
   store: Live<RaftSnapshotStore> | undefined,
   others: readonly KubeObject[],
-): Trouble | undefined {
+): PolicyTrouble | undefined {
   const found = storeFor('write', store, { ...metadata, name }, others);
   if (found.reason === 'StoreNotFound')
     return { reason: found.reason, message: `spec.copies: ${found.message}: copies continue once it exists` };

@@ -7,7 +7,7 @@ import { isOpenBao } from '../../../api/external.ts';
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { type Comparison, isArchiveResult } from '../../../archives/contract/job-result.ts';
+import { isArchiveResult, type ProductComparison } from '../../../archives/contract/job-result.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { PROVING } from '../../resources/dependencies.ts';
 import { cureOf, currentJob, remedy } from '../../resources/job-state.ts';
@@ -21,7 +21,7 @@ import { listDifferences, verdictOf } from './proof-outcome.ts';
 import type { Running } from './proof-status.ts';
 import type { ProofObserved, ProofPlan } from './proof-types.ts';
 
-export const RECHECK_MS = 1_000;
+export const PROOF_RECHECK_MS = 1_000;
 
 export function planReading(
   observed: ProofObserved,
@@ -50,7 +50,7 @@ export function planReading(
     case 'running':
       return { actions: planCondition(observed, running, PROVING, `${where} is being read and checked`, now) };
     case 'ending':
-      return { actions: [], requeueAfterMs: RECHECK_MS };
+      return { actions: [], requeueAfterMs: PROOF_RECHECK_MS };
     case 'lost':
       return again;
     case 'succeeded': {
@@ -96,7 +96,12 @@ export function planReading(
 }
 
 /** A server of Vault, Nomad or Consul has taken the archive. */
-function judgeProductRestore(observed: ProofObserved, where: string, comparison: Comparison, now: Date): ProofPlan {
+function judgeProductRestore(
+  observed: ProofObserved,
+  where: string,
+  comparison: ProductComparison,
+  now: Date,
+): ProofPlan {
   const { entries: all, missing, missingKinds, counts = [], isPartial } = comparison;
   const { engine, engineVersion } = observed.snapshot.status ?? {};
   const name = isOpenBao(observed.cluster?.status, observed.snapshot.status) ? 'OpenBao' : engine;
@@ -114,7 +119,7 @@ function judgeProductRestore(observed: ProofObserved, where: string, comparison:
   return isGood(observed, 'Restored', `${took}, and held ${held}${describeKeys(engine, comparison)}`, now);
 }
 
-function describeKeys(engine: string | undefined, { isUnsealed, keyring }: Comparison): string {
+function describeKeys(engine: string | undefined, { isUnsealed, keyring }: ProductComparison): string {
   if (engine === 'Vault')
     return isUnsealed
       ? ', and was unsealed with it'

@@ -11,7 +11,7 @@ import { PROVING } from '../../resources/dependencies.ts';
 import { PROOF } from '../../resources/labels.ts';
 import { readySince } from '../../resources/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
-import { MOST_MS, retryDelay } from '../../runtime/retry.ts';
+import { MAX_RETRY_MS, retryDelay } from '../../runtime/retry.ts';
 import { heldUp, isBad, isGood, lacksKeys, planCondition } from './proof-conditions.ts';
 import { notingJob, ownRestore, proofRestore, withoutJobs, withoutRestore } from './proof-jobs.ts';
 import { listDifferences, verdictOf } from './proof-outcome.ts';
@@ -73,7 +73,7 @@ function planStart(observed: ProofObserved, store: Live<RaftSnapshotStore>, runn
   if (next !== undefined && (readySince(store) ?? '') <= (running.tried ?? '')) {
     const waitMs = Date.parse(next) - now.getTime();
     // No wait is longer than this, unless the clock was set back.
-    if (waitMs > 0 && waitMs <= MOST_MS) return { actions: [], requeueAfterMs: waitMs };
+    if (waitMs > 0 && waitMs <= MAX_RETRY_MS) return { actions: [], requeueAfterMs: waitMs };
   }
   const held = heldUp(observed, store, running, now);
   if (held) return held;

@@ -194,14 +194,14 @@ function watchesOf({ namespace, views }: Dependencies): Watch[] {
 
 /** Limits how many archives are proven at the same time. A waiting proof is woken when a slot is free. */
 export class Places {
-  readonly #most: number;
+  readonly #max: number;
   readonly #isProving: (key: Key) => boolean;
   /** Snapshots whose proof has a slot, even if no watch has shown it yet. */
   readonly #taken = new Set<Key>();
   readonly #waiting = new Map<Key, string>();
 
-  constructor(most: number, isProving: (key: Key) => boolean) {
-    this.#most = most;
+  constructor(max: number, isProving: (key: Key) => boolean) {
+    this.#max = max;
     this.#isProving = isProving;
   }
 
@@ -226,6 +226,6 @@ export class Places {
 
   #hasRoom(): boolean {
     for (const one of this.#taken) if (!this.#isProving(one)) this.#taken.delete(one);
-    return this.#taken.size < this.#most;
+    return this.#taken.size < this.#max;
   }
 }

@@ -14,7 +14,7 @@ import { currentJob, remedy } from '../../resources/job-state.ts';
 import { proofName } from '../../resources/names.ts';
 import { counted } from '../../resources/units.ts';
 import { warning } from '../../runtime/event-words.ts';
-import { RECHECK_MS } from './proof-by-reading.ts';
+import { PROOF_RECHECK_MS } from './proof-by-reading.ts';
 import { heldUp, planCondition } from './proof-conditions.ts';
 import { ownRestore, rebuildingJob } from './proof-jobs.ts';
 import { type Running, underProof } from './proof-status.ts';
@@ -53,7 +53,7 @@ export function planChangesProof(
     case 'running':
       return { actions: planCondition(observed, running, PROVING, COMPARING, now) };
     case 'ending':
-      return { actions: [], requeueAfterMs: RECHECK_MS };
+      return { actions: [], requeueAfterMs: PROOF_RECHECK_MS };
     case 'lost':
       return again;
     case 'succeeded': {

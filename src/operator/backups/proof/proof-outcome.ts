@@ -3,7 +3,7 @@
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import type { Verification } from '../../../api/verification.ts';
 import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
-import type { Wanted } from '../../../engines/count-keys.ts';
+import type { KeyOrPrefix } from '../../../engines/count-keys.ts';
 import { counted } from '../../resources/units.ts';
 
 /**
@@ -58,7 +58,7 @@ export function listDifferences(recorded: Partial<Facts>, found: Partial<Facts>)
 
 type Expected = NonNullable<Verification['expect']>;
 
-export function wantedKeys(expected: Expected): readonly Wanted[] {
+export function wantedKeys(expected: Expected): readonly KeyOrPrefix[] {
   return expected.map(({ key, prefix = '' }) => (key === undefined ? { prefix } : { key }));
 }
 

@@ -16,10 +16,10 @@ import type { ProofObserved } from './proof-types.ts';
 
 const GIBIBYTE = 2 ** 30;
 /** The smallest disk, if there is no spec of a cluster that says how large it has to be. */
-const LEAST_GIBIBYTES = 10;
+const MIN_GIBIBYTES = 10;
 /** The fetched archive needs room beside the data that are made from it, and etcd's file grows. */
 const DISK_FACTOR = 3;
-const MOST_QUOTA = 2 ** 40;
+const MAX_QUOTA = 2 ** 40;
 
 /**
  * Pods of a proof run where those of the cluster may. They have none of the labels by which Services and users recognize
@@ -60,7 +60,7 @@ export function throwAwaySpec(observed: Seen): AsWritten<NewClusterSpec> {
 const ownSpec = (cluster: AnyCluster | undefined): NewClusterSpec | undefined =>
   cluster && !isExternal(cluster) ? cluster.spec : undefined;
 
-const roomFor = (bytes = 0): string => `${Math.max(LEAST_GIBIBYTES, Math.ceil((DISK_FACTOR * bytes) / GIBIBYTE))}Gi`;
+const roomFor = (bytes = 0): string => `${Math.max(MIN_GIBIBYTES, Math.ceil((DISK_FACTOR * bytes) / GIBIBYTE))}Gi`;
 
 /** The engine of the cluster, in the version that its members run, whatever the default is now. Users stay as the archive has them. */
 function engineOf({ cluster, snapshot }: Seen, { engine }: NewClusterSpec): AsWritten<NewClusterSpec['engine']> {
@@ -89,7 +89,7 @@ function engineOfArchive({ snapshot }: Seen, size: string | number): AsWritten<N
   const bytes = quantity(size);
   return {
     type: snapshot.status?.engine === 'Etcd' ? 'Etcd' : 'Embedded',
-    ...(bytes === undefined ? {} : { quotaBytes: Math.min(MOST_QUOTA, Math.floor(bytes)) }),
+    ...(bytes === undefined ? {} : { quotaBytes: Math.min(MAX_QUOTA, Math.floor(bytes)) }),
   };
 }
 

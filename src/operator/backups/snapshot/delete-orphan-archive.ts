@@ -12,7 +12,7 @@ import { type Job, jobs } from '../../../kube/kinds.ts';
 import { type Key, keyOf, type Live, ownedBy, refOf } from '../../../kube/objects.ts';
 import { anyCluster, type Dependencies } from '../../resources/dependencies.ts';
 import { isAtWork } from '../../resources/job-state.ts';
-import { isRefusal } from '../../runtime/refusals.ts';
+import { isApiRefusal } from '../../runtime/refusals.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { ReconcileResult } from '../../runtime/runtime-types.ts';
 import { ARCHIVE_FINALIZER, isHeldBack, owesDeletion } from '../store/archive-ownership.ts';
@@ -78,7 +78,7 @@ export class Departed {
     } catch (error) {
       // The Job of an earlier snapshot of this name still exists. It expires.
       if (isAlreadyExists(error)) return { requeueAfterMs: LOOK_AGAIN_MS };
-      if (!isRefusal(error)) throw error;
+      if (!isApiRefusal(error)) throw error;
       log.warn('an archive stays: Kubernetes refuses the Job that would delete it', {
         archive: snapshot.status?.key,
         error,

@@ -68,7 +68,7 @@ export function storeOf({ snapshot, store, others }: SnapshotObserved): StoreFou
 }
 
 /** Why the cluster's members cannot be asked for a snapshot now. */
-export function clusterObstacle({ snapshot, cluster, others }: SnapshotObserved): Missing | undefined {
+export function findSnapshotObstacle({ snapshot, cluster, others }: SnapshotObserved): Missing | undefined {
   const { clusterName } = snapshot.spec;
   if (!cluster || cluster.metadata.deletionTimestamp !== undefined)
     return {

@@ -1,7 +1,7 @@
 /** The conditions of a snapshot that waits or runs, and the ways in which it can end. Pure. */
 import { findCondition } from '../../../api/conditions.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import type { ArchiveResult, Progress } from '../../../archives/contract/job-result.ts';
+import type { ArchiveResult, JobProgress } from '../../../archives/contract/job-result.ts';
 import { expiries } from '../../resources/job-state.ts';
 import { counted, entries } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
@@ -17,7 +17,7 @@ const again = 'To try again, create another RaftSnapshot';
 export interface Saying {
   /** Carried out after the status is written: a snapshot is recorded as started before its Job is created. */
   readonly actions?: readonly SnapshotAction[];
-  readonly progress?: Progress;
+  readonly progress?: JobProgress;
   readonly started?: boolean;
 }
 

@@ -10,7 +10,7 @@ import type { Live, Manifest } from '../../../kube/objects.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../resources/job-state.ts';
 import { TAKEN_AT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
-import { type Past, pastOf } from '../../resources/outcome.ts';
+import { pastOf, type RunPast } from '../../resources/outcome.ts';
 import { readySince } from '../../resources/store-readiness.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { nextTry } from '../../runtime/retry.ts';
@@ -18,7 +18,7 @@ import { ARCHIVE_FINALIZER, FOUND_BY, isHeldBack, keyOfArchive } from '../store/
 import { planEarlier } from './recovery-record.ts';
 import { planDeletion } from './snapshot-deletion.ts';
 import { copyJob, givenUpIn, noteJob, readAgainJob, saveJob } from './snapshot-jobs.ts';
-import { clusterObstacle, copySource, type Missing, storeOf } from './snapshot-obstacles.ts';
+import { copySource, findSnapshotObstacle, type Missing, storeOf } from './snapshot-obstacles.ts';
 import { fail, planCondition, reject, succeed, succeedUnread } from './snapshot-outcome.ts';
 import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
 
@@ -96,7 +96,7 @@ function endOfSaving({ snapshot, jobs }: SnapshotObserved, job: Live<Job>, now: 
 }
 
 /** The snapshot was taken by this object, or by an earlier one of its name. The status is completed, and nothing is taken. */
-function over(observed: SnapshotObserved, past: Past<RaftSnapshotStatus>, now: Date): SnapshotPlan {
+function over(observed: SnapshotObserved, past: RunPast<RaftSnapshotStatus>, now: Date): SnapshotPlan {
   const { snapshot, settings } = observed;
   const jobs = observed.jobs.filter(({ metadata }) => metadata.name !== jobNames.note(snapshot.metadata.name));
   const actions: SnapshotAction[] = past.write ? [{ kind: 'status', status: past.write }] : [];
@@ -186,7 +186,9 @@ function workOf(observed: SnapshotObserved, now: Date): Work {
 function prepareSave(observed: SnapshotObserved): Work {
   const found = storeOf(observed);
   return (
-    lockFault(observed) ?? clusterObstacle(observed) ?? (found.reason ? found : { job: saveJob(observed, found.store) })
+    lockFault(observed) ??
+    findSnapshotObstacle(observed) ??
+    (found.reason ? found : { job: saveJob(observed, found.store) })
   );
 }
 

@@ -2,14 +2,14 @@
 import { type ConditionStatus, findCondition, setRun } from '../../../api/conditions.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import type { ArchiveResult, Progress } from '../../../archives/contract/job-result.ts';
+import type { ArchiveResult, JobProgress } from '../../../archives/contract/job-result.ts';
 import type { Live } from '../../../kube/objects.ts';
 
 export interface SnapshotFacts {
   readonly startedAt?: Date;
   readonly completedAt?: Date;
   readonly key?: string;
-  readonly progress?: Progress;
+  readonly progress?: JobProgress;
   /** Undefined: the archive is not locked, or not known to be. */
   readonly lockedUntil?: Date | undefined;
   readonly result?: ArchiveResult;
@@ -49,7 +49,7 @@ export function snapshotStatus(
 
 /** Percent never goes back, although a Job that is run again starts over. */
 function progressStatus(
-  { bytes, totalBytes, percent }: Progress,
+  { bytes, totalBytes, percent }: JobProgress,
   before?: RaftSnapshotStatus['progress'],
 ): NonNullable<RaftSnapshotStatus['progress']> {
   const known = Math.min(100, Math.max(percent ?? 0, before?.percent ?? 0));

@@ -3,7 +3,7 @@ import type { AnyCluster } from '../../../api/cluster.ts';
 import type { RevisionSample } from '../../../api/compaction.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import type { Progress } from '../../../archives/contract/job-result.ts';
+import type { JobProgress } from '../../../archives/contract/job-result.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { JobsObserved } from '../../resources/job-state.ts';
 import type { OwnerAction } from '../../resources/owned-jobs.ts';
@@ -25,7 +25,7 @@ export interface SnapshotObserved extends JobsObserved {
   /** Names of snapshots that are being copied from it. */
   readonly copiedBy?: readonly string[];
   /** The running Job's last answer. */
-  readonly progress?: Progress;
+  readonly progress?: JobProgress;
 }
 
 export type SnapshotAction =

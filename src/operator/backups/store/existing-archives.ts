@@ -7,11 +7,11 @@ import { setRun } from '../../../api/conditions.ts';
 import { raftSnapshot } from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
-import { MOST_EARLIER_CHANGES, type RaftSnapshotStore } from '../../../api/store.ts';
+import { MAX_EARLIER_CHANGES, type RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { ArchiveFacts } from '../../../archives/stores/archive-facts.ts';
 import type { Earlier } from '../../../archives/stores/namespace-contents.ts';
-import { dueAt, type Known } from '../../../archives/stores/survey-archives.ts';
+import { dueAt, type KnownArchive } from '../../../archives/stores/survey-archives.ts';
 import type { Log } from '../../../base/log.ts';
 import { isAlreadyExists, isInvalid } from '../../../kube/errors.ts';
 import type { Live } from '../../../kube/objects.ts';
@@ -41,7 +41,7 @@ export function listEarlierChanges(earlier: readonly Earlier[]) {
       const { revision, safeUntil } = changes;
       return [{ clusterName, revision, ...(safeUntil > 0 && { safeUntil: timestamp(new Date(safeUntil)) }) }];
     })
-    .slice(-MOST_EARLIER_CHANGES);
+    .slice(-MAX_EARLIER_CHANGES);
 }
 
 const atOnce = 8;
@@ -50,7 +50,7 @@ const atOnce = 8;
 export async function returnRecords(
   { client, views, settings }: Dependencies,
   store: Live<RaftSnapshotStore>,
-  earlier: readonly Known[],
+  earlier: readonly KnownArchive[],
   log: Log,
 ): Promise<number> {
   const { namespace = '' } = store.metadata;
@@ -64,7 +64,7 @@ export async function returnRecords(
   while (left.length > 0)
     await Promise.all(
       left.splice(0, atOnce).map(async (known) => {
-        const record = recordOf(store, known, policies);
+        const record = buildSnapshotRecord(store, known, policies);
         const { metadata } = record;
         const held = isHeldBack(record, settings) ? { ...metadata, finalizers: [ARCHIVE_FINALIZER] } : metadata;
         try {
@@ -82,9 +82,9 @@ export async function returnRecords(
 }
 
 /** `policies`: the names of the existing ones. A long name is cut in the names of its snapshots. */
-export function recordOf(
+export function buildSnapshotRecord(
   store: Live<RaftSnapshotStore>,
-  { held, facts }: Known,
+  { held, facts }: KnownArchive,
   policies: readonly string[],
 ): Live<RaftSnapshot> {
   const { cluster, snapshot: name, takenAt } = held;
@@ -117,7 +117,7 @@ export function recordOf(
 
   function statusOf(
     { metadata }: Live<RaftSnapshotStore>,
-    { key, sizeBytes }: Known['held'],
+    { key, sizeBytes }: KnownArchive['held'],
     noted: ArchiveFacts | undefined,
   ): RaftSnapshotStatus {
     // Earlier proofs are not taken over: a user who wants one gets a proof of this very archive.

@@ -65,7 +65,7 @@ function heldNow({ sums, own: before }: Counted, own: OwnArchives): Sums {
   };
 }
 
-export class Held {
+export class HeldByStores {
   readonly #views: Views;
   /** What each store held at the last look, and the count that this is based on. */
   readonly #last = new Map<Key, Counted & { readonly from?: Counted | undefined }>();

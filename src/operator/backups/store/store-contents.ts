@@ -6,27 +6,27 @@ import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts';
 import { type Contents, contentsOf } from '../../../archives/stores/namespace-contents.ts';
 import type { Store } from '../../../archives/stores/store.ts';
-import { type Held as HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
+import { type HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
 import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { Polls } from '../../runtime/polls.ts';
 import { keyOfArchive } from './archive-ownership.ts';
 import { awaitedSince } from './existing-archives.ts';
-import type { Counted, Held, OwnArchives } from './own-archives.ts';
+import type { Counted, HeldByStores, OwnArchives } from './own-archives.ts';
 import type { StoreSecrets } from './store-credentials.ts';
 import { openBucket } from './store-look.ts';
 
 /** How many buckets are counted at the same time. */
 const CONCURRENCY = 4;
 const TIMEOUT_MS = 600_000;
-const LEAST_MS = 300_000;
+const MIN_MS = 300_000;
 /** For each page of a thousand: no store is asked for more than 2,400 pages a day. */
 const PER_PAGE_MS = 36_000;
 const RETRY_MS = 1_200_000;
 
 /** How far a store is searched for other namespaces: one page of a list, and no more names than people read. */
-const MOST_SEEN = 1000;
-const MOST_NAMED = 5;
+const MAX_SEEN = 1000;
+const MAX_NAMED = 5;
 
 export interface Count extends Counted {
   readonly contents: Contents & { readonly elsewhere?: readonly string[] };
@@ -35,17 +35,17 @@ export interface Count extends Counted {
 export class ContentsPolls {
   readonly #deps: Dependencies;
   readonly #secrets: StoreSecrets;
-  readonly #held: Held;
+  readonly #held: HeldByStores;
   readonly #polls: Polls<Count | undefined>;
 
-  constructor(deps: Dependencies, secrets: StoreSecrets, held: Held, wake: (key: Key) => void) {
+  constructor(deps: Dependencies, secrets: StoreSecrets, held: HeldByStores, wake: (key: Key) => void) {
     this.#deps = deps;
     this.#secrets = secrets;
     this.#held = held;
     this.#polls = new Polls({
       clock: deps.clock,
       everyMs: ({ value, failures }) =>
-        failures > 0 ? RETRY_MS : Math.max(LEAST_MS, (value?.contents.pages ?? 0) * PER_PAGE_MS),
+        failures > 0 ? RETRY_MS : Math.max(MIN_MS, (value?.contents.pages ?? 0) * PER_PAGE_MS),
       timeoutMs: TIMEOUT_MS,
       concurrency: CONCURRENCY,
       wake,
@@ -118,7 +118,7 @@ async function otherNamespaces(
       const held = heldAs(object);
       if (held) found.add(held.namespace);
       seen += 1;
-      if (seen === MOST_SEEN || found.size === MOST_NAMED) break;
+      if (seen === MAX_SEEN || found.size === MAX_NAMED) break;
     }
   } catch {
     // The store's credentials may only be allowed to list the archives of their own namespace.

@@ -7,7 +7,7 @@ import { secretOf } from '../../../archives/stores/store-secret.ts';
 import { jobs } from '../../../kube/kinds.ts';
 import { type Key, type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
 import { type Dependencies, selections } from '../../resources/dependencies.ts';
-import { accessOf, trustOf } from '../../resources/store-access.ts';
+import { describeStoreAccess, trustOf } from '../../resources/store-access.ts';
 import { isUsable } from '../../resources/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
 import { messageOf, note } from '../../runtime/event-words.ts';
@@ -23,7 +23,7 @@ import {
 import { writeStatus } from '../../runtime/writes.ts';
 import { keysReferences } from './encryption-keys.ts';
 import { awaitedSince, listEarlierChanges, returnRecords } from './existing-archives.ts';
-import { type Counted, Held } from './own-archives.ts';
+import { type Counted, HeldByStores } from './own-archives.ts';
 import { type Reference, References } from './secret-references.ts';
 import { checkedStore } from './store-check.ts';
 import { ContentsPolls } from './store-contents.ts';
@@ -68,7 +68,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     wake,
   });
   const awaited = new Awaited(views);
-  const held = new Held(views);
+  const held = new HeldByStores(views);
   const contents = new ContentsPolls(deps, secrets, held, wake);
   const byJob = new LooksByJob(deps, STORE_CONTROLLER, awaited, reportJob);
   /** The version of each store, and of the objects that it names, at the last check. After a change, earlier results do not count. */
@@ -258,7 +258,7 @@ function trustReferences({ metadata: { namespace = '' }, spec }: Live<RaftSnapsh
 /** The object with the store's credentials or volume. A store without one relies on the identity of its pods. */
 function referenceOf({ metadata, spec }: Live<RaftSnapshotStore>): Reference | undefined {
   const namespace = metadata.namespace ?? '';
-  const { claim } = accessOf(spec);
+  const { claim } = describeStoreAccess(spec);
   const secret = secretOf(spec);
   if (claim !== undefined) return { kind: 'PersistentVolumeClaim', namespace, name: claim };
   return secret && { kind: 'Secret', namespace, name: secret.name };

@@ -9,7 +9,7 @@ import { cureOf, readJob, remedy } from '../../resources/job-state.ts';
 import { actForOwner } from '../../resources/owned-jobs.ts';
 import { PodRefusals, withoutPods } from '../../resources/refused-pods.ts';
 import { messageOf } from '../../runtime/event-words.ts';
-import { isRefusal } from '../../runtime/refusals.ts';
+import { isApiRefusal } from '../../runtime/refusals.ts';
 import type { ReconcileContext, ReconcileResult } from '../../runtime/runtime-types.ts';
 import { createOnce, deleteCascading } from '../../runtime/writes.ts';
 import { checkJob, checkName, readCheck } from './store-check.ts';
@@ -101,7 +101,7 @@ export class LooksByJob {
       try {
         await createOnce(client, jobs, views.jobs, store, checkJob(store, of, settings));
       } catch (error) {
-        if (!isRefusal(error)) throw error;
+        if (!isApiRefusal(error)) throw error;
         const message = `Kubernetes refuses the Job that would check ${locationOf(store)}: ${messageOf(error)}${cureOf(store.metadata.name)}`;
         return conclude({ kind: 'unseen', message });
       }

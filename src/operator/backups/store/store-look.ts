@@ -9,7 +9,7 @@ import { configMaps, persistentVolumeClaims, secrets } from '../../../kube/kinds
 import { keyOf, type Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { CLUSTER } from '../../resources/labels.ts';
-import { accessOf, trustOf } from '../../resources/store-access.ts';
+import { describeStoreAccess, trustOf } from '../../resources/store-access.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { lackingKey } from './encryption-keys.ts';
 import { judgeSecret, labelLine, type StoreSecrets } from './store-credentials.ts';
@@ -35,7 +35,7 @@ export async function lookAt(
 ): Promise<StoreFinding> {
   const lacking = await lackingKey(deps.client, store, signal);
   if (lacking) return lacking;
-  const { claim } = accessOf(store.spec);
+  const { claim } = describeStoreAccess(store.spec);
   return claim === undefined
     ? lookAtSecret(deps, store, allowed, signal, last)
     : lookAtClaim(deps, store, claim, signal);

@@ -54,7 +54,7 @@ export type StoreAction =
   | { readonly kind: 'event'; readonly event: EventInput };
 
 /** How often a store is checked, in milliseconds. A store that does not work is checked less and less often, down to `slowest`. */
-export interface Pace {
+export interface CheckPace {
   readonly working: number;
   readonly first: number;
   readonly slowest: number;
@@ -63,12 +63,12 @@ export interface Pace {
 }
 
 /** For checks by the operator itself. */
-export const ownPace: Pace = { working: 300_000, first: 1_000, slowest: 1_200_000, awaited: 120_000 };
+export const ownPace: CheckPace = { working: 300_000, first: 1_000, slowest: 1_200_000, awaited: 120_000 };
 /** For checks by a Job, each of which needs a pod. */
-export const jobPace: Pace = { working: 21_600_000, first: 60_000, slowest: 3_600_000, awaited: 600_000 };
+export const jobPace: CheckPace = { working: 21_600_000, first: 60_000, slowest: 3_600_000, awaited: 600_000 };
 
 /** When to check again. `failures`: how many checks in a row found the store faulty, this one included. */
-export function nextLookMs(pace: Pace, failures: number, awaited: boolean): number {
+export function nextLookMs(pace: CheckPace, failures: number, awaited: boolean): number {
   if (failures === 0) return pace.working;
   return backoffMs(pace.first, awaited ? pace.awaited : pace.slowest, failures - 1);
 }

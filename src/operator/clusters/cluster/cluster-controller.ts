@@ -34,7 +34,7 @@ import { PodRefusals, shortOfPods } from '../../resources/refused-pods.ts';
 import { carryOut } from '../../runtime/carry-out.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
-import { isRefusal, Refusals } from '../../runtime/refusals.ts';
+import { isApiRefusal, Refusals } from '../../runtime/refusals.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import {
   type ControllerDefinition,
@@ -46,7 +46,7 @@ import {
 import { WakeUps } from '../../runtime/wake-ups.ts';
 import { writeStatus } from '../../runtime/writes.ts';
 import type { ClusterObserved, Part } from './cluster-observe.ts';
-import { ClusterMemory, observe, partsOf } from './cluster-observe.ts';
+import { ClusterMemory, observeCluster, partsOf } from './cluster-observe.ts';
 import { type ClusterAction, planCluster } from './cluster-plan.ts';
 import { MemberPolls, type Postponed } from './members/ask-members.ts';
 import { statusesIn, unreachableIn } from './members/cluster-members.ts';
@@ -89,7 +89,7 @@ export function clusterController(deps: Dependencies): ClusterController {
     }
     const memory = memories.get(key) ?? new ClusterMemory();
     memories.set(key, memory);
-    const seen = await observe(deps, polls, memory, cluster, context.signal);
+    const seen = await observeCluster(deps, polls, memory, cluster, context.signal);
     if (seen === undefined) return {};
     const observed = {
       ...seen,
@@ -272,7 +272,7 @@ export async function act(
           await writeStatus(client, raftCluster, views.clusters, cluster, action.status);
         } catch (error) {
           // Refusals are reported in the status. If the API server refuses the status itself, only the log can say so, as for other errors.
-          throw isRefusal(error) ? new Error(`the status is refused: ${messageOf(error)}`, { cause: error }) : error;
+          throw isApiRefusal(error) ? new Error(`the status is refused: ${messageOf(error)}`, { cause: error }) : error;
         }
         memory.revisionWrittenAt = now;
         return;

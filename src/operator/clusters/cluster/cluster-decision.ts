@@ -10,7 +10,7 @@ import type { UsersReport } from '../../resources/users-state.ts';
 import { type ClusterFacts, objectsInput } from './cluster-facts.ts';
 import { recordIn, withoutOldMarks } from './cluster-lineage.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
-import type { Blocked, Work } from './cluster-step.ts';
+import type { Blocked, ClusterWork } from './cluster-step.ts';
 import type { MemberObserved } from './members/cluster-members.ts';
 import { listMembers } from './members/listed-members.ts';
 import { type MembershipPlan, newcomersOf, planMembership } from './members/membership.ts';
@@ -24,7 +24,7 @@ import { planUpdate, type UpdatePlan } from './updates/cluster-update.ts';
 import { templateAnnotations } from './updates/template-revision.ts';
 
 /** How often to look again at something that no watch reports. */
-export const RECHECK_MS = 10_000;
+export const CLUSTER_RECHECK_MS = 10_000;
 
 export interface Decision {
   readonly membership: MembershipPlan;
@@ -35,7 +35,7 @@ export interface Decision {
   /** Whether objects are applied and steps taken: the cluster is neither blocked nor paused by spec. */
   readonly acts: boolean;
   /** The operation that is underway, its next step, or what it waits for. */
-  readonly work: Work;
+  readonly work: ClusterWork;
   /** A majority does not answer. */
   readonly loss?: QuorumLoss | undefined;
 }
@@ -132,7 +132,7 @@ function workOf(
   facts: ClusterFacts,
   { membership, newDisks, update }: Pick<Decision, 'membership' | 'newDisks' | 'update'>,
   now: Date,
-): Work {
+): ClusterWork {
   const { cluster, children, disks, foreignDisks, mayGrow = new Map(), users } = observed;
   const { members, size, formed } = facts;
   const sight = planSight(cluster, members, users);
@@ -154,13 +154,16 @@ function workOf(
     : before;
   const ofMembers = presentAsOne(observed, newDisks, onOwnDisks(membership, foreignDisks), now);
   // A wait that calls for no action must not hide one that does.
-  const rests = ({ waiting }: Work) => Number(RESTING.has(waiting?.reason ?? ''));
+  const rests = ({ waiting }: ClusterWork) => Number(RESTING.has(waiting?.reason ?? ''));
   const others = [update, ofDisks, growth, planLeader(cluster, facts, now)].sort((a, b) => rests(a) - rests(b));
   return firstWork(observed, members, ofMembers, others);
 }
 
 /** A restore or recovery has ended while no majority could let clients in. The lock keeps the next one from shutting them out meanwhile. */
-function planReopening({ cluster, holderEnded }: ClusterObserved, { members, formed }: ClusterFacts): Work | undefined {
+function planReopening(
+  { cluster, holderEnded }: ClusterObserved,
+  { members, formed }: ClusterFacts,
+): ClusterWork | undefined {
   const isShut = members.some(
     ({ status }) => knowsLeader(status) && status!.alarms.some(({ type }) => type === 'Shut'),
   );
@@ -170,7 +173,11 @@ function planReopening({ cluster, holderEnded }: ClusterObserved, { members, for
 }
 
 /** Hands the lead to the member that a user has named. While a member is away, an election that fails could cost the majority. */
-function planLeader(cluster: ClusterObserved['cluster'], { members, leader, formed }: ClusterFacts, now: Date): Work {
+function planLeader(
+  cluster: ClusterObserved['cluster'],
+  { members, leader, formed }: ClusterFacts,
+  now: Date,
+): ClusterWork {
   const wanted = members.find(({ name }) => name === cluster.metadata.annotations?.[LEADER]);
   if (wanted?.status === undefined || leader === undefined || wanted.name === leader) return {};
   if (members.some((member) => unfit(member, { cluster, members, leader, formed, now }))) return {};
@@ -178,7 +185,7 @@ function planLeader(cluster: ClusterObserved['cluster'], { members, leader, form
 }
 
 /** Adds no member whose disk exists already and is not this cluster's: the member would start on that disk. */
-export function onOwnDisks(membership: Work, foreignDisks: readonly string[] = []): Work {
+export function onOwnDisks(membership: ClusterWork, foreignDisks: readonly string[] = []): ClusterWork {
   const { step } = membership;
   const isForeign = (member: string) => foreignDisks.includes(diskOf(member));
   if (!newcomersOf(step).some(isForeign)) return membership;
@@ -187,7 +194,7 @@ export function onOwnDisks(membership: Work, foreignDisks: readonly string[] = [
       const { next: _, ...alone } = step;
       if (!isForeign(step.member)) return { ...membership, step: alone };
       const { step: __, operation: ___, ...rest } = membership;
-      return { ...rest, waiting: foreignDisk([diskOf(step.member)]), recheckMs: RECHECK_MS };
+      return { ...rest, waiting: foreignDisk([diskOf(step.member)]), recheckMs: CLUSTER_RECHECK_MS };
     }
     case 'promoteMember': {
       const { next: _, ...alone } = step;
@@ -206,15 +213,15 @@ export function onOwnDisks(membership: Work, foreignDisks: readonly string[] = [
 export function firstWork(
   { cluster, holderEnded }: Pick<ClusterObserved, 'cluster' | 'holderEnded'>,
   members: readonly Pick<MemberObserved, 'name' | 'ready'>[],
-  membership: Work,
-  others: readonly Work[],
-): Work {
+  membership: ClusterWork,
+  others: readonly ClusterWork[],
+): ClusterWork {
   const all = [membership, ...others];
   const underway = all.find(({ operation, step }) => operation ?? step);
   const away = (pod: string) => members.some(({ name, ready }) => name === pod && !ready);
   const mended = others.find(({ step }) => step?.kind === 'replaceMember' && away(step.pod));
   const onlyWaits = membership.step === undefined || membership.step.kind === 'wakeLearner';
-  const first: Work =
+  const first: ClusterWork =
     underway === membership && onlyWaits && mended?.step !== undefined
       ? { ...membership, step: mended.step }
       : (underway ?? all.find(({ waiting }) => waiting) ?? {});
@@ -233,7 +240,7 @@ const UNSEEN_AFTER_MS = 60_000;
  * Detects that the operator cannot see a cluster's members although they run. It then leaves them alone, and says what would let it see them
  * again.
  */
-function planSight(cluster: RaftCluster, members: readonly MemberObserved[], users?: UsersReport): Work {
+function planSight(cluster: RaftCluster, members: readonly MemberObserved[], users?: UsersReport): ClusterWork {
   const named = (some: readonly MemberObserved[]) => some.map(({ name }) => name).join(', ');
   const refusing = members.filter(({ refusal }) => refusal !== undefined);
   const [first] = refusing;
@@ -261,6 +268,6 @@ function planSight(cluster: RaftCluster, members: readonly MemberObserved[], use
   );
 }
 
-function waiting(reason: string, message: string): Work {
+function waiting(reason: string, message: string): ClusterWork {
   return { waiting: { reason, message } };
 }

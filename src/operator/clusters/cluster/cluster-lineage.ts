@@ -1,5 +1,5 @@
 import { type Lineage, lineageFrom, lineageVariable } from '../../../base/lineage.ts';
-import type { Json } from '../../../engines/profile.ts';
+import type { ManifestPart } from '../../../engines/profile.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kinds.ts';
 import type { KubeObject, Live } from '../../../kube/objects.ts';
@@ -26,9 +26,9 @@ const wantedBy = (replacement: WantedData | undefined) =>
 
 /** The record that the members' template gives them. */
 export function recordIn({ spec }: Live<StatefulSet>): Lineage | undefined {
-  const { spec: pod = {} } = (spec['template'] ?? {}) as { readonly spec?: Json };
-  const containers = [pod['initContainers'], pod['containers']].flat() as readonly (Json | undefined)[];
-  const variables = containers.flatMap((one) => (one?.['env'] ?? []) as readonly Json[]);
+  const { spec: pod = {} } = (spec['template'] ?? {}) as { readonly spec?: ManifestPart };
+  const containers = [pod['initContainers'], pod['containers']].flat() as readonly (ManifestPart | undefined)[];
+  const variables = containers.flatMap((one) => (one?.['env'] ?? []) as readonly ManifestPart[]);
   const record = variables.find(({ name }) => name === lineageVariable)?.['value'];
   return typeof record === 'string' ? lineageFrom(record) : undefined;
 }
@@ -55,7 +55,7 @@ export function withoutOldMarks(
 }
 
 /** Whether the StatefulSet makes pods of this lineage from now on. */
-export function makes({ metadata, spec, status }: Live<StatefulSet>, { number }: Lineage): boolean {
+export function createsPodsOfLineage({ metadata, spec, status }: Live<StatefulSet>, { number }: Lineage): boolean {
   const { metadata: pod = {} } = (spec['template'] ?? {}) as { readonly metadata?: Partial<KubeObject['metadata']> };
   const isSeen = (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
   return isSeen && lineageOn(pod) >= number;

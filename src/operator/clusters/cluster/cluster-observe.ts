@@ -37,13 +37,13 @@ import type { TlsState } from '../../resources/tls-state.ts';
 import type { UsersReport } from '../../resources/users-state.ts';
 import type { Latest } from '../../runtime/latest.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
-import { isRefusal } from '../../runtime/refusals.ts';
+import { isApiRefusal } from '../../runtime/refusals.ts';
 import type { LastHeard, MemberPolls, Postponed } from './members/ask-members.ts';
 import { type MemberView, type MemberViews, statusesIn } from './members/cluster-members.ts';
 import { STEP_RETRY_MS } from './members/membership.ts';
 import type { ClusterObjects } from './objects/cluster-objects.ts';
 import { bornWith, classesToGrow, getsNewDisks, isUnbound } from './objects/disks.ts';
-import type { Pace } from './updates/operator-update.ts';
+import type { UpdatePace } from './updates/operator-update.ts';
 
 export type Part = keyof ClusterObjects;
 
@@ -85,7 +85,7 @@ export interface ClusterObserved {
   /** The state of the members' users, if there is something to report. */
   readonly users?: UsersReport;
   /** How far other clusters are with an update of the operator; absent if there are none. A function, because few plans need it. */
-  readonly pace?: () => Pace;
+  readonly pace?: () => UpdatePace;
   /** What is known of members that may not answer any more. A function, because it is needed only without a majority. */
   readonly lastHeard?: () => ReadonlyMap<string, LastHeard>;
   /** The other object that holds `status.operation` is gone or has ended. */
@@ -129,7 +129,7 @@ export class ClusterMemory {
 }
 
 /** Undefined while it is too early: certificates are unknown, or members have not been asked yet. The controller is woken later. */
-export async function observe(
+export async function observeCluster(
   deps: Dependencies,
   polls: Pick<MemberPolls, 'ask'>,
   memory: ClusterMemory,
@@ -286,7 +286,7 @@ async function classesOf(
       if (type === undefined) missingClasses.add(name);
       else mayGrow.set(name, type.allowVolumeExpansion === true);
     } catch (error) {
-      if (!isRefusal(error)) throw error;
+      if (!isApiRefusal(error)) throw error;
     }
   });
   await Promise.all(lookups);

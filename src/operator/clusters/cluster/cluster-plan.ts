@@ -1,10 +1,10 @@
 /** Plans what to do for a RaftCluster, from what was observed. Pure: no request, no clock. */
 
-import type { Operation, RaftCluster, RaftClusterStatus } from '../../../api/cluster.ts';
+import type { ClusterOperation, RaftCluster, RaftClusterStatus } from '../../../api/cluster.ts';
 import { findCondition, upTo } from '../../../api/conditions.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { Lineage } from '../../../base/lineage.ts';
-import type { Json } from '../../../engines/profile.ts';
+import type { ManifestPart } from '../../../engines/profile.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../../kube/kinds.ts';
@@ -17,13 +17,13 @@ import { DISK, diskNames, ordinalOf } from '../../resources/names.ts';
 import { podEnded } from '../../resources/pods.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 import { note, warning } from '../../runtime/event-words.ts';
-import { type Decision, decide, RECHECK_MS } from './cluster-decision.ts';
+import { CLUSTER_RECHECK_MS, type Decision, decide } from './cluster-decision.ts';
 import { type ClusterFacts, factsOf, objectsInput, type Start } from './cluster-facts.ts';
-import { makes, superseded } from './cluster-lineage.ts';
+import { createsPodsOfLineage, superseded } from './cluster-lineage.ts';
 import { type ClusterObserved, PARTS, type Part } from './cluster-observe.ts';
 import type { StatusInput } from './cluster-status.ts';
 import { clusterStatus, REOPENS_MS } from './cluster-status.ts';
-import type { ClusterStep, Work } from './cluster-step.ts';
+import type { ClusterStep, ClusterWork } from './cluster-step.ts';
 import { heldOn, mayGo } from './members/listed-members.ts';
 import { newcomersOf } from './members/membership.ts';
 import { WAKES_MS } from './members/quorum.ts';
@@ -125,7 +125,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
     operatorUpdate: acts ? decision.update.operatorUpdate : undefined,
     healthChangesAt: changesAt,
     requeueAfterMs: soonest(
-      blocked?.recheck ? RECHECK_MS : undefined,
+      blocked?.recheck ? CLUSTER_RECHECK_MS : undefined,
       waitMs,
       work.recheckMs,
       nextExpiryMs(remembered.keptAside, now),
@@ -227,9 +227,9 @@ function statusOf(
  */
 function operationOf(
   { cluster, holderEnded, waitsFor }: ClusterObserved,
-  work: Work,
+  work: ClusterWork,
   now: Date,
-): Operation | undefined {
+): ClusterOperation | undefined {
   const old = cluster.status?.operation;
   const foreign = foreignLock(cluster, holderEnded);
   if (foreign) return foreign;
@@ -274,7 +274,7 @@ function objectsOf(
     names: names && [...names, ...comes],
     joining: [...membership.joining, ...comes],
     isMet: isKnown && facts.members.some(({ pod }) => pod !== undefined) && update.outdated.length === 0,
-    keptTemplate: update.keepsTemplate || !isKnown ? (statefulSet?.spec['template'] as Json) : undefined,
+    keptTemplate: update.keepsTemplate || !isKnown ? (statefulSet?.spec['template'] as ManifestPart) : undefined,
   });
 }
 
@@ -447,7 +447,9 @@ function ending(all: readonly Live<Pod>[], graceSeconds: number, apartMs = 0): E
  * they need not wait for each other.
  */
 function replaced({ children, pods }: ClusterObserved, lineage: Lineage | undefined): readonly Live<Pod>[] {
-  return lineage && children.statefulSet && makes(children.statefulSet, lineage) ? superseded(pods, lineage) : [];
+  return lineage && children.statefulSet && createsPodsOfLineage(children.statefulSet, lineage)
+    ? superseded(pods, lineage)
+    : [];
 }
 
 /**

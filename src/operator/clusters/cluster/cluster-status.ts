@@ -1,5 +1,11 @@
 /** What a RaftCluster's status says, and which events a change of it is worth. Pure. */
-import type { MemberState, MemberStatus, Operation, QuorumLoss, RaftClusterStatus } from '../../../api/cluster.ts';
+import type {
+  ClusterOperation,
+  MemberState,
+  MemberStatus,
+  QuorumLoss,
+  RaftClusterStatus,
+} from '../../../api/cluster.ts';
 import {
   type Condition,
   type Observation,
@@ -18,7 +24,7 @@ import { lineageOn, memberSelector, RESTORE_REVISION } from '../../resources/lab
 import { podReady } from '../../resources/pods.ts';
 import type { CertificatesReport } from '../../resources/tls-state.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
-import type { Blocked, Waiting } from './cluster-step.ts';
+import type { Blocked, StepWait } from './cluster-step.ts';
 import { isPrepared, type MemberObserved } from './members/cluster-members.ts';
 import { strangerWords } from './members/listed-members.ts';
 import { isBeingReplaced, isHopeless, isStuck, proofOfQuorum } from './members/quorum.ts';
@@ -50,8 +56,8 @@ export interface StatusInput {
   readonly outdated: readonly string[];
   readonly blocked?: Blocked;
   /** Why the next step waits. */
-  readonly waiting?: Waiting;
-  readonly operation?: Operation;
+  readonly waiting?: StepWait;
+  readonly operation?: ClusterOperation;
   /** An extra member stands in for each one that gets a new disk. */
   readonly hasExtra?: boolean;
   readonly operatorUpdate?: OperatorUpdate;
@@ -453,7 +459,7 @@ const STALLED: ReadonlySet<string> = new Set([
  */
 function unfinished(
   { status, reason, message }: Omit<Observation, 'type'>,
-  operation: Operation | undefined,
+  operation: ClusterOperation | undefined,
   stopping: readonly string[],
 ): Unfinished | undefined {
   if (stopping.length > 0)

@@ -2,7 +2,7 @@
  * The steps that change a cluster, one at a time. A plan names at most one. perform-step.ts reads the facts again before it takes the step, so
  * that a plan from an outdated view does no harm.
  */
-import type { Operation } from '../../../api/cluster.ts';
+import type { ClusterOperation } from '../../../api/cluster.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Manifest } from '../../../kube/objects.ts';
 
@@ -65,7 +65,7 @@ export type ClusterStep =
   | { readonly kind: 'renewStatefulSet'; readonly uid: string };
 
 /** Why the next step waits, for `Progressing`. */
-export interface Waiting {
+export interface StepWait {
   readonly reason: string;
   readonly message: string;
 }
@@ -79,11 +79,11 @@ export interface Blocked {
 }
 
 /** What goes on with members, an update or disks, or why it must wait. */
-export interface Work {
+export interface ClusterWork {
   readonly step?: ClusterStep;
   /** The operation that is underway, even while it only waits for something. */
-  readonly operation?: Pick<Operation, 'type' | 'member' | 'message'>;
-  readonly waiting?: Waiting;
+  readonly operation?: Pick<ClusterOperation, 'type' | 'member' | 'message'>;
+  readonly waiting?: StepWait;
   /** Events that are recorded once the step is taken, besides the step's own. */
   readonly events?: readonly EventInput[];
   /** When to look again at something that no watch or poll reports. */

@@ -29,7 +29,7 @@ import {
   type Postponed,
 } from './members/ask-members.ts';
 import { leadsAlone } from './members/cluster-members.ts';
-import { type Held, heldOn, markFor, strangersIn, strangerWords } from './members/listed-members.ts';
+import { type HeldMember, heldOn, markFor, strangersIn, strangerWords } from './members/listed-members.ts';
 import { isDueToGo, isExtraDisk, RENEWAL_MESSAGE } from './objects/disks.ts';
 
 /** `already`: there was nothing left to do. */
@@ -360,7 +360,7 @@ async function markDisk(
   { client }: Dependencies,
   { status }: Live<RaftCluster>,
   { metadata: { namespace, name, uid } }: Live<PersistentVolumeClaim>,
-  held: Held,
+  held: HeldMember,
   signal: AbortSignal,
 ): Promise<void> {
   const lineage = status?.lineage === undefined ? {} : { [LINEAGE]: String(status.lineage) };

@@ -71,8 +71,8 @@ const LAST_HOUR_MS = 3_600_000;
 const GENERATION = 'raftsman.dev/ca-generation';
 const SINCE = 'raftsman.dev/ca-since';
 
-export function lifetimeOf(days: number, now: number, most = Number.POSITIVE_INFINITY): Lifetime {
-  return { notBefore: now - SKEW_MS, notAfter: Math.min(now + days * DAY_MS, most) };
+export function lifetimeOf(days: number, now: number, max = Number.POSITIVE_INFINITY): Lifetime {
+  return { notBefore: now - SKEW_MS, notAfter: Math.min(now + days * DAY_MS, max) };
 }
 
 /** `unproven`: members that have not proven yet that they have what the last step gave them. */
@@ -117,7 +117,7 @@ function lastEndOf(authorities: Authorities): number {
 }
 
 /** From when on all of the CAs are valid. */
-export function startOf(authorities: Authorities): number {
+export function findValidFrom(authorities: Authorities): number {
   return Math.max(...certificatesIn(authorities).map(({ validFromDate }) => validFromDate.getTime()));
 }
 

@@ -32,7 +32,7 @@ const x509 = () => import('./x509.ts');
 export type OwnSecrets = { readonly [S in Role | 'authority']?: Live<Secret> };
 
 /** One round for a CA, one for its certificates, one to see that nothing is left. More mean that another client undoes the changes. */
-const MOST_ROUNDS = 6;
+const MAX_ROUNDS = 6;
 
 interface Issued {
   readonly plan: ManagedPlan;
@@ -83,7 +83,7 @@ export function issuer(deps: Dependencies, proofs: ProofPolls): Issuer {
         now,
       });
       const done = plan.kind === 'fault' || (plan.kind === 'leaves' && plan.writes.length === 0);
-      if (done || cluster.spec.paused || round === MOST_ROUNDS) return { plan, secrets: own };
+      if (done || cluster.spec.paused || round === MAX_ROUNDS) return { plan, secrets: own };
       if (plan.kind === 'authority') await takeStep(cluster, plan.state, plan.step, own.authority, now);
       else await writeLeaves(cluster, plan.writes, own, signal);
     }

@@ -13,12 +13,12 @@ import {
   type AuthorityStep,
   bundleOf,
   endOf,
+  findValidFrom,
   lifetimeOf,
   planAuthority,
   type Realm,
   readAuthority,
   realmOf,
-  startOf,
 } from './authority.ts';
 import { leafOf, type MoreNames, plainName } from './certificate-names.ts';
 import { certificatesOf, inspect, textAt } from './inspect-secret.ts';
@@ -86,7 +86,7 @@ export function planManaged(input: ManagedInput): ManagedPlan {
     return fault((error as Error).message);
   }
   // No program accepts yet what this CA issues: the clock of the operator that created it was ahead, or this operator's clock is behind.
-  const from = startOf(state.current);
+  const from = findValidFrom(state.current);
   if (now < from)
     return fault(
       `client-ca.crt or peer-ca.crt is valid only from ${timestamp(new Date(from))} on, and the operator's clock is behind that`,

@@ -5,7 +5,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 
 /** Enough for a few clusters that are reconciled side by side. */
-const mostKept = 64;
+const MAX_KEPT = 64;
 
 /** Throws when the text is no certificate. */
 export const certificateOf = lately((pem) => new X509Certificate(pem));
@@ -26,7 +26,7 @@ function lately<T>(parse: (text: string) => T): (text: string) => T {
     // The one that has not been used for longest goes first.
     kept.delete(text);
     kept.set(text, known);
-    if (kept.size > mostKept) kept.delete(kept.keys().next().value!);
+    if (kept.size > MAX_KEPT) kept.delete(kept.keys().next().value!);
     return known;
   };
 }

@@ -17,8 +17,8 @@ import {
 } from '../../runtime/runtime-types.ts';
 import { proofPolls } from './certificate-proofs.ts';
 import { issuer, type OwnSecrets } from './issue-certificates.ts';
-import { FollowedSecrets, observe, type TlsMemory } from './tls-observe.ts';
-import { CALM_MS, type On, recordedState, recordOf, stateOf } from './tls-report.ts';
+import { FollowedSecrets, observeTls, type TlsMemory } from './tls-observe.ts';
+import { buildTlsRecord, CALM_MS, type On, recordedState, stateOf } from './tls-report.ts';
 
 const TLS_CONTROLLER = 'tls';
 
@@ -61,10 +61,10 @@ export function tlsController(deps: Dependencies, wake: (key: Key) => void): Tls
       wake(key);
       return { requeueAfterMs: rest.begin(cluster, facts, now, Date.parse(recorded.checked.until)) };
     }
-    const { found, recheckMs, calm } = await observe(deps, memory, cluster, now, context.signal);
+    const { found, recheckMs, calm } = await observeTls(deps, memory, cluster, now, context.signal);
     const { state, waitMs } = delay.current(key, before, stateOf(found, before, now), deps.clock.monotonic());
     const isCalm = calm !== undefined && state.report.reason === 'Valid' && waitMs === Number.POSITIVE_INFINITY;
-    const checked = isCalm ? recordOf(cluster, calm, state, clusterDomain, now) : undefined;
+    const checked = isCalm ? buildTlsRecord(cluster, calm, state, clusterDomain, now) : undefined;
     if (deps.certificates.set(cluster, { ...state, checked })) wake(key);
     // Whatever has changed since causes a reconcile of its own.
     if (isCalm && rest.factsOf(cluster) === facts)

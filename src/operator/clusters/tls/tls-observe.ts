@@ -8,7 +8,7 @@ import { type Role, roles, secretNames, secretsOf } from '../../resources/certif
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { memberHost, memberNames } from '../../resources/names.ts';
 import { messageOf } from '../../runtime/event-words.ts';
-import { isRefusal } from '../../runtime/refusals.ts';
+import { isApiRefusal } from '../../runtime/refusals.ts';
 import type { Cache } from '../../runtime/runtime-types.ts';
 import { NameTakenError } from '../../runtime/writes.ts';
 import { certificateOf, certificates, whyNotIssued } from './cert-manager.ts';
@@ -23,7 +23,7 @@ const SYNC_MS = 1_000;
 const noCertManager =
   'spec.tls.mode is CertManager, but Kubernetes does not know the kind Certificate of cert-manager.io/v1: install cert-manager';
 
-export interface Outcome {
+export interface TlsOutcome {
   readonly found: CertificateFindings;
   readonly recheckMs: number;
   /** Set if all that the operator's own CA has issued is in place. `dueAt`: when it has to do something next, in milliseconds since 1970. */
@@ -47,13 +47,13 @@ export interface TlsMemory {
   readonly followed: FollowedSecrets;
 }
 
-export async function observe(
+export async function observeTls(
   deps: Dependencies,
   memory: TlsMemory,
   cluster: Live<RaftCluster>,
   now: Date,
   signal: AbortSignal,
-): Promise<Outcome> {
+): Promise<TlsOutcome> {
   switch (cluster.spec.tls.mode) {
     case 'Disabled':
     case 'Managed':
@@ -71,9 +71,9 @@ async function fromOwnAuthority(
   cluster: Live<RaftCluster>,
   now: Date,
   signal: AbortSignal,
-): Promise<Outcome> {
+): Promise<TlsOutcome> {
   const names = secretsOf(cluster);
-  const failed = async (reason: string, message: string): Promise<Outcome> => {
+  const failed = async (reason: string, message: string): Promise<TlsOutcome> => {
     const held = await heldSecrets(deps, cluster, signal);
     return { found: { names, secrets: findings(cluster, held, now), fault: { reason, message } }, recheckMs: FAULT_MS };
   };
@@ -99,7 +99,7 @@ async function fromOwnAuthority(
     };
   } catch (error) {
     if (error instanceof NameTakenError) return failed('NameTaken', messageOf(error));
-    if (isRefusal(error))
+    if (isApiRefusal(error))
       return failed('Refused', `Kubernetes refuses a Secret, and the operator tries again: ${messageOf(error)}`);
     throw error;
   }
@@ -126,7 +126,7 @@ async function fromCertManager(
   cluster: Live<RaftCluster>,
   now: Date,
   signal: AbortSignal,
-): Promise<Outcome> {
+): Promise<TlsOutcome> {
   const { clock } = deps;
   const key = keyOf(cluster);
   const { uid, generation } = cluster.metadata;
@@ -175,7 +175,7 @@ async function applyCertificates(
   } catch (error) {
     if (error instanceof NameTakenError) return failed('NameTaken', messageOf(error));
     if (isNotFound(error)) return failed('CertManagerNotFound', noCertManager);
-    if (isRefusal(error)) return failed('Refused', `Kubernetes refuses a Certificate: ${messageOf(error)}`);
+    if (isApiRefusal(error)) return failed('Refused', `Kubernetes refuses a Certificate: ${messageOf(error)}`);
     throw error;
   }
   return pending === undefined ? { holdsMs: CALM_MS } : failed('CertificatePending', pending);
@@ -187,7 +187,7 @@ async function fromOthers(
   cluster: Live<RaftCluster>,
   now: Date,
   signal: AbortSignal,
-): Promise<Outcome> {
+): Promise<TlsOutcome> {
   const { namespace = '' } = cluster.metadata;
   const names = secretsOf(cluster);
   const read = roles.map(async (role) => {

@@ -55,7 +55,7 @@ function isCurrent({ since, until }: Checked, now: Date): boolean {
 }
 
 /** What the status keeps of certificates in which nothing is left to do until `dueAt`. */
-export function recordOf(
+export function buildTlsRecord(
   cluster: Live<RaftCluster>,
   { secrets, dueAt }: { readonly secrets: OwnSecrets; readonly dueAt: number },
   { trust = '' }: On,

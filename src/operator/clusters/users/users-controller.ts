@@ -15,7 +15,7 @@ import { replacementOf } from '../../resources/lock.ts';
 import { lineageOfStatus, notSeenYet, type UsersReport, wantsUsers } from '../../resources/users-state.ts';
 import { type Turn, turnOf } from '../../resources/users-turn.ts';
 import { warning } from '../../runtime/event-words.ts';
-import { MOST_REFUSED_MS, retryDelay } from '../../runtime/retry.ts';
+import { MAX_REFUSED_MS, retryDelay } from '../../runtime/retry.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,
@@ -41,7 +41,7 @@ import {
 import {
   AWAITING_SECRET,
   asTheyAre,
-  describeChanges,
+  describeUserChanges,
   nameless,
   type Roster,
   rootSecretRequired,
@@ -60,7 +60,7 @@ const SURE_MS = 300_000;
 const TIMEOUT_MS = 5_000;
 /** Clients wait, or are about to. */
 const HURRY_MS = 250;
-const MOST_PASSWORDS = 3;
+const MAX_PASSWORDS = 3;
 
 /** What the controller remembers of one lineage of one cluster. */
 interface Memory {
@@ -144,7 +144,7 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
     if (turn === 'arriving') return soon;
     if (report?.status === 'False') {
       const since = shown?.status === 'False' ? Date.parse(shown.lastTransitionTime) : now;
-      return { requeueAfterMs: retryDelay(now - since, MOST_REFUSED_MS) };
+      return { requeueAfterMs: retryDelay(now - since, MAX_REFUSED_MS) };
     }
     const isDone = wantsUsers(cluster) === undefined || memory.sure !== undefined;
     return { requeueAfterMs: isDone ? Math.max(CALM_MS, memories.size * EACH_MS) : SOON_MS };
@@ -182,7 +182,7 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
       return saidBefore(cluster) ? notSeenYet : undefined;
     };
     const used = deps.certificates.rootOf(cluster)?.password;
-    if (used !== undefined) memory.passwords = [...new Set([used, ...memory.passwords])].slice(0, MOST_PASSWORDS);
+    if (used !== undefined) memory.passwords = [...new Set([used, ...memory.passwords])].slice(0, MAX_PASSWORDS);
     try {
       return await lookAsUser(given);
     } catch (error) {
@@ -223,7 +223,7 @@ export function usersController(deps: Dependencies, wake: (key: Key) => void): C
     const untouched = saidBefore(cluster) ? asTheyAre : undefined;
     const report = wanted === undefined ? untouched : await turnAsWanted(signedIn(asked), memory, name);
     const before = memory.inherited?.roster;
-    if (before) state.set(cluster, { changes: describeChanges(before, await readRoster(signedIn(asked))) });
+    if (before) state.set(cluster, { changes: describeUserChanges(before, await readRoster(signedIn(asked))) });
     memory.inherited = memory.roster = undefined;
     return report;
   }

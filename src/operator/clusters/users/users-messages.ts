@@ -74,10 +74,10 @@ export interface Roster {
 }
 
 /** A message names at most this many users, each with at most this many characters. */
-const [MOST_NAMED, LONGEST_NAME] = [10, 64];
+const [MAX_NAMED, LONGEST_NAME] = [10, 64];
 
 /** What a restore has done to the users, as phrases in which "it" is the restore. */
-export function describeChanges(before: Roster, after: Roster): string[] {
+export function describeUserChanges(before: Roster, after: Roster): string[] {
   const [had, has] = [new Set(before.names), new Set(after.names)];
   const [back, gone] = [after.names.filter((name) => !had.has(name)), before.names.filter((name) => !has.has(name))];
   return [
@@ -88,7 +88,7 @@ export function describeChanges(before: Roster, after: Roster): string[] {
 }
 
 function nameUsers(names: readonly string[]): string {
-  const named = names.toSorted().slice(0, MOST_NAMED);
+  const named = names.toSorted().slice(0, MAX_NAMED);
   const rest = names.length > named.length ? ` and ${names.length - named.length} more` : '';
   const quoted = named.map((name) => JSON.stringify(upTo(LONGEST_NAME, name)));
   return `${names.length === 1 ? 'user' : 'users'} ${quoted.join(', ')}${rest}`;

@@ -2,7 +2,7 @@
 import { html, nothing, svg } from 'lit-html';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../base/time-units.ts';
 import { formatMissing, isOverLimit } from '../../overview/changes-words.ts';
-import type { History, Sample } from '../../overview/page-answers.ts';
+import type { Sample, SampleHistory } from '../../overview/page-answers.ts';
 import type { ChangesRow, SnapshotRow } from '../../overview/shown.ts';
 import { formatUtc, fromNow, spanWords } from '../../overview/time-words.ts';
 import { counted, inUnits } from '../../resources/units.ts';
@@ -22,7 +22,7 @@ interface Stretch extends Sample {
   readonly right: number;
 }
 
-export function historyCharts({ from, to, samples, source, problem }: History): Shown {
+export function historyCharts({ from, to, samples, source, problem }: SampleHistory): Shown {
   const first = samples.find(({ sizeBytes, leader }) => (sizeBytes ?? leader) !== undefined)?.time ?? to;
   // An operator that has just started knows only some minutes.
   const begin = Math.max(from, Math.min(first, to - 10 * MINUTE_MS));
@@ -50,11 +50,11 @@ function curve(
   read: (sample: Sample) => number | undefined,
   words: (value: number) => string,
   axis: Shown,
-  leastHeight: number,
+  minHeight: number,
 ): Shown {
   const values = stretches.map(read);
-  const most = Math.max(0, ...values.filter((value) => value !== undefined));
-  const y = (value: number) => (HEIGHT - 2 - (value / Math.max(most, leastHeight)) * (HEIGHT - 16)).toFixed(1);
+  const max = Math.max(0, ...values.filter((value) => value !== undefined));
+  const y = (value: number) => (HEIGHT - 2 - (value / Math.max(max, minHeight)) * (HEIGHT - 16)).toFixed(1);
   let [line, area] = ['', ''];
   for (const [at, { left, right }] of stretches.entries()) {
     const value = values[at];
@@ -65,9 +65,9 @@ function curve(
     area += `${isFirst ? `M${begin} ${HEIGHT}` : ''}V${y(value)}H${end}${values[at + 1] === undefined ? `V${HEIGHT}Z` : ''}`;
   }
   const now = values.at(-1);
-  const summary = line === '' ? 'unknown' : `peak: ${words(most)}`;
+  const summary = line === '' ? 'unknown' : `peak: ${words(max)}`;
   return html`<figure>
-    <figcaption>${title}<strong>${now === undefined ? '–' : words(now)}</strong><span class="faint">${now !== undefined && most - now < leastHeight ? '' : summary}</span></figcaption>
+    <figcaption>${title}<strong>${now === undefined ? '–' : words(now)}</strong><span class="faint">${now !== undefined && max - now < minHeight ? '' : summary}</span></figcaption>
     <svg viewBox="0 0 ${WIDTH} ${HEIGHT}" preserveAspectRatio="none" role="img" aria-label="${title}, ${summary}">
       <path class="area" d=${area} /><path class="line" d=${line} />
     </svg>

@@ -2,7 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import { explainRisk, formatMissing, formatSnapshotRisk } from '../../overview/changes-words.ts';
-import type { Events, History } from '../../overview/page-answers.ts';
+import type { Events, SampleHistory } from '../../overview/page-answers.ts';
 import {
   type ChangesRow,
   type ClusterDetails,
@@ -11,8 +11,8 @@ import {
   type KeptAsideRow,
   type MemberRow,
   type RunRow,
+  type ShownTrouble,
   type SnapshotRow,
-  type Trouble,
 } from '../../overview/shown.ts';
 import { describeTimeLeft, formatUtc, fromNow } from '../../overview/time-words.ts';
 import { counted, inUnits } from '../../resources/units.ts';
@@ -45,13 +45,13 @@ const FIRST_SNAPSHOTS = 8;
 
 export function clusterView(
   cluster: ClusterDetails,
-  history: History | undefined,
+  history: SampleHistory | undefined,
   events: Events | undefined,
   now: number,
 ): Shown {
   const { name, namespace, state, summary, troubles, notes, memberRows, upcoming, policies, stores } = cluster;
   const next = upcoming.map(({ time, what }) => html`<li>${what} <span class="faint">${when(time, now)}</span></li>`);
-  const isAbout = ({ about }: Trouble, run: RunRow) => about === `${run.kind}/${run.name}`;
+  const isAbout = ({ about }: ShownTrouble, run: RunRow) => about === `${run.kind}/${run.name}`;
   const others = cluster.runs.filter((run) => !troubles.some((trouble) => isAbout(trouble, run)));
   const runs = others.filter(({ problem }) => problem === undefined);
   const wrong = [
@@ -118,7 +118,7 @@ function facts(cluster: ClusterDetails, now: number): Shown {
   </dl>`;
 }
 
-function troubleCard({ isOutage, title, message, command: line }: Trouble, run: RunRow | undefined): Shown {
+function troubleCard({ isOutage, title, message, command: line }: ShownTrouble, run: RunRow | undefined): Shown {
   return html`<article class="notice ${isOutage ? 'bad' : 'warn'}"><h3>${title}</h3>${sourceLine(run)}${planOrMessage(run, message)}${command(line)}</article>`;
 }
 

@@ -1,5 +1,5 @@
 /** Keeps one answer of the operator up to date, by asking again and again while the tab is seen. */
-import { type Answer, type ErrorBody, TOKEN_HEADER } from '../../overview/page-answers.ts';
+import { type ErrorBody, type PageAnswer, TOKEN_HEADER } from '../../overview/page-answers.ts';
 
 const RETRY_MS = 2_000;
 const TIMEOUT_MS = 20_000;
@@ -12,15 +12,15 @@ export const token = {
   forget: () => sessionStorage.removeItem(TOKEN),
 };
 
-export interface Failure extends ErrorBody {
+export interface FeedFailure extends ErrorBody {
   /** 0: there was no answer. */
   readonly status: number;
 }
 
 export class Feed<T> {
   /** The last good one. It stays while the operator is away, so that people can go on reading. */
-  answer: Answer<T> | undefined;
-  failure: Failure | undefined;
+  answer: PageAnswer<T> | undefined;
+  failure: FeedFailure | undefined;
   readonly #path: string;
   readonly #everyMs: number;
   readonly #changed: () => void;
@@ -57,7 +57,7 @@ export class Feed<T> {
     this.#changed();
   }
 
-  async #fetch(): Promise<Answer<T> | Failure> {
+  async #fetch(): Promise<PageAnswer<T> | FeedFailure> {
     const given = token.get();
     try {
       const response = await fetch(`api/${this.#path}`, {

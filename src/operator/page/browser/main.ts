@@ -1,10 +1,10 @@
 /** The page in the browser: shows the view that the address names, and keeps it up to date. It only reads. */
 import { html, nothing, render } from 'lit-html';
 import { keyed } from 'lit-html/directives/keyed.js';
-import type { Backups, Clusters, Events, History, Hit, Listed } from '../../overview/page-answers.ts';
+import type { Backups, Clusters, Events, Hit, Listed, SampleHistory } from '../../overview/page-answers.ts';
 import type { ClusterDetails, RunRow } from '../../overview/shown.ts';
 import { clusterView } from './cluster-view.ts';
-import { type Failure, Feed, token } from './feed.ts';
+import { Feed, type FeedFailure, token } from './feed.ts';
 import { backupsView, clustersView, type Frame, restoresView, searchView } from './list-views.ts';
 import { command, empty, type Shown, setContext } from './parts.ts';
 
@@ -51,7 +51,7 @@ function viewAt(address: string): View {
     case 'cluster': {
       const key = [namespace, name].map(encodeURIComponent).join('/');
       const cluster = new Feed<ClusterDetails>(`cluster/${key}`, LIST_MS, draw);
-      const history = new Feed<History>(`history/${key}`, HISTORY_MS, draw);
+      const history = new Feed<SampleHistory>(`history/${key}`, HISTORY_MS, draw);
       const events = new Feed<Events>(`events/${key}`, HISTORY_MS, draw);
       const body = () =>
         clusterView(cluster.answer!.data, history.answer?.data, events.answer?.data, cluster.answer!.now);
@@ -147,7 +147,7 @@ function reader(name: string): Shown {
   return html`You see what ${name} may list. ${token.get() === null ? nothing : html`<button type="button" @click=${leave}>Sign out</button>`}`;
 }
 
-function signIn({ message }: Failure): Shown {
+function signIn({ message }: FeedFailure): Shown {
   const enter = (event: SubmitEvent) => {
     event.preventDefault();
     // As it is copied out of a terminal or a header. A header cannot hold other characters.

@@ -7,8 +7,8 @@ import {
   type ChangesRow,
   describeState,
   type Named,
-  type Outcome,
   type PolicyRow,
+  type RunOutcome,
   type RunRow,
   type State,
   type StoreRow,
@@ -29,7 +29,7 @@ export function when(time: string | undefined, now: number): Shown {
   return html`<time datetime=${time} title=${new Date(time).toLocaleString()}>${fromNow(time, now)}</time>`;
 }
 
-const tones: Readonly<Record<State | Outcome, string>> = {
+const tones: Readonly<Record<State | RunOutcome, string>> = {
   Down: 'bad',
   Failed: 'bad',
   Warning: 'warn',
@@ -41,7 +41,8 @@ const tones: Readonly<Record<State | Outcome, string>> = {
 };
 
 /** Each tone has a shape as well as a colour. */
-export const badge = (as: State | Outcome, text: string = as) => html`<span class="badge ${tones[as]}">${text}</span>`;
+export const badge = (as: State | RunOutcome, text: string = as) =>
+  html`<span class="badge ${tones[as]}">${text}</span>`;
 
 export const stateBadge = (state: State) => badge(state, describeState(state));
 
@@ -76,7 +77,7 @@ export function command(given: string): Shown {
   return html`<div class="command"><code>${line}</code><button type="button" @click=${copy}>Copy</button></div>`;
 }
 
-export interface Column<T> {
+export interface TableColumn<T> {
   readonly title: string;
   readonly cell: (row: T) => Shown;
   /** `wide`: left out on a phone. `figure`: aligned to the right. `prose`: may have several lines. */
@@ -86,7 +87,7 @@ export interface Column<T> {
 type Row = { readonly name: string; readonly namespace?: string; readonly kind?: string };
 
 /** A row keeps its elements when the order changes, and with them the keyboard's focus. */
-export function table<T extends Row>(label: string, rows: readonly T[], columns: readonly Column<T>[]): Shown {
+export function table<T extends Row>(label: string, rows: readonly T[], columns: readonly TableColumn<T>[]): Shown {
   const line = (row: T) =>
     html`<tr>${columns.map(({ cell, is = '' }) => html`<td class=${is}>${cell(row)}</td>`)}</tr>`;
   return html`<table aria-label=${label}>

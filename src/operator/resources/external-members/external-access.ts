@@ -15,7 +15,7 @@ import {
   identitiesIn,
   productKeys,
 } from '../../../engines/connection-credentials.ts';
-import type { Identity } from '../../../engines/products/product.ts';
+import type { ProductIdentity } from '../../../engines/products/product.ts';
 import type { Secret } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 
@@ -26,7 +26,7 @@ export interface Obstacle {
 }
 
 export type AccessFound =
-  | { readonly access: Access; readonly identities?: readonly Identity[] }
+  | { readonly access: Access; readonly identities?: readonly ProductIdentity[] }
   | { readonly obstacle: Obstacle };
 
 const no = (reason: string, message: string): AccessFound => ({
@@ -34,7 +34,7 @@ const no = (reason: string, message: string): AccessFound => ({
 });
 
 /** `secrets`: those of the named Secrets that exist. */
-export function accessOf({ metadata, spec }: ExternalCluster, secrets: readonly Live<Secret>[]): AccessFound {
+export function findExternalAccess({ metadata, spec }: ExternalCluster, secrets: readonly Live<Secret>[]): AccessFound {
   const { secretNames: names = [], serverName, engine, login } = spec.external;
   const keys = isProduct(engine) ? productKeys : credentialKeys;
   const files = isProduct(engine) ? '--from-file=token' : '--from-file=ca.crt --from-file=tls.crt --from-file=tls.key';

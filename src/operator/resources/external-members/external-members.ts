@@ -6,12 +6,12 @@ import type { Member, MemberStatus } from '../../../engines/engine.ts';
 import { whoIsRefused } from '../../../engines/missing-rights.ts';
 import { leadsNowhere } from '../../../engines/unreachable.ts';
 import { messageOf } from '../../runtime/event-words.ts';
-import { type Answer, SILENT_AFTER } from '../../runtime/polls.ts';
+import { type PollAnswer, SILENT_AFTER } from '../../runtime/polls.ts';
 import type { Obstacle } from './external-access.ts';
 import { isBehind } from './external-answers.ts';
 
 /** The answers by the address that was asked. */
-export type Answers = ReadonlyMap<string, Answer<MemberStatus>>;
+export type Answers = ReadonlyMap<string, PollAnswer<MemberStatus>>;
 
 export interface ExternalMember {
   /** The name that the members use, or the ID if the member has no name of its own. */
@@ -44,7 +44,7 @@ export type Seen =
       readonly led?: Pick<RaftClusterStatus, 'leader' | 'term' | 'index' | 'version'>;
     };
 
-const answered = ({ value, failures }: Answer<MemberStatus>) => (failures < SILENT_AFTER ? value : undefined);
+const answered = ({ value, failures }: PollAnswer<MemberStatus>) => (failures < SILENT_AFTER ? value : undefined);
 
 /** One way to write an address, with its port. */
 function plain(url: string): string {

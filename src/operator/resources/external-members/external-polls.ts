@@ -10,10 +10,10 @@ import type { Secret } from '../../../kube/kinds.ts';
 import { type Key, keyOf, type Live, type ObjectRef } from '../../../kube/objects.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import { Polls } from '../../runtime/polls.ts';
-import { type AccessFound, accessOf } from './external-access.ts';
+import { type AccessFound, findExternalAccess } from './external-access.ts';
 import { type Heard, withAnswer } from './external-answers.ts';
 import { type Answers, addressesOf, type ExternalMember, type Seen, seenIn } from './external-members.ts';
-import { type Known, mayAll, type Rights, rightsIn, whoAreWe } from './external-rights.ts';
+import { type KnownRights, mayAll, type Rights, rightsIn, whoAreWe } from './external-rights.ts';
 import { ProductPolls } from './product-polls.ts';
 import { QuotaReader } from './quota-reader.ts';
 
@@ -49,7 +49,7 @@ export class ExternalPolls {
   readonly #looking: Looking;
   readonly #access: Polls<AccessFound>;
   readonly #members: Polls<MemberStatus>;
-  readonly #rights: Polls<Known>;
+  readonly #rights: Polls<KnownRights>;
   readonly #products: ProductPolls;
   /** The members that have answered at each address. There may be several behind one address. */
   readonly #met = new Map<Key, Map<string, Set<string>>>();
@@ -78,7 +78,7 @@ export class ExternalPolls {
       },
       wake,
     });
-    this.#rights = new Polls<Known>({
+    this.#rights = new Polls<KnownRights>({
       clock,
       timeoutMs: RIGHTS_TIMEOUT_MS + AFTER_MS,
       concurrency: 8,
@@ -218,7 +218,7 @@ export class ExternalPolls {
 
   #accessOf(cluster: Live<ExternalCluster>): AccessFound | undefined {
     const { secretNames: names = [] } = cluster.spec.external;
-    if (names.length === 0) return accessOf(cluster, []);
+    if (names.length === 0) return findExternalAccess(cluster, []);
     const key = keyOf(cluster);
     const { namespace, uid } = cluster.metadata;
     let before: { readonly secrets: readonly unknown[]; readonly found: AccessFound } | undefined;
@@ -226,7 +226,7 @@ export class ExternalPolls {
       const secrets = await Promise.all(names.map((name) => this.#looking.secret({ namespace, name }, signal)));
       // A cache returns the same objects until one changes. If the objects are the same, so is the result.
       if (before?.secrets.every((secret, at) => secret !== undefined && secret === secrets[at])) return before.found;
-      const found = accessOf(
+      const found = findExternalAccess(
         cluster,
         secrets.flatMap((secret) => secret ?? []),
       );

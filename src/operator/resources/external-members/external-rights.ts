@@ -4,17 +4,17 @@ import { EngineError, NotAllowedError } from '../../../base/engine-error.ts';
 import type { Access } from '../../../engines/connection-credentials.ts';
 import type { KnownUser } from '../../../engines/engine.ts';
 import { grantingRoot, whoIsRefused } from '../../../engines/missing-rights.ts';
-import type { Answer } from '../../runtime/polls.ts';
+import type { PollAnswer } from '../../runtime/polls.ts';
 import type { Obstacle } from './external-access.ts';
 
 /** `user`: absent if the members require none. `node`: the error if it is no etcd that answered, but a node of Raftsman. */
-export interface Known {
+export interface KnownRights {
   readonly user?: KnownUser | undefined;
   readonly node?: string;
 }
 
 /** Only etcd knows this question. A node of Raftsman is recognized by its error. */
-export async function whoAreWe(asked: Promise<KnownUser | undefined>): Promise<Known> {
+export async function whoAreWe(asked: Promise<KnownUser | undefined>): Promise<KnownRights> {
   try {
     return { user: await asked };
   } catch (error) {
@@ -33,7 +33,7 @@ export type Rights =
 const needed = 'root';
 export const mayAll = ({ roles }: KnownUser): boolean => roles.includes(needed);
 
-export function rightsIn({ value, error }: Answer<Known>, engine: EngineType, access?: Access): Rights {
+export function rightsIn({ value, error }: PollAnswer<KnownRights>, engine: EngineType, access?: Access): Rights {
   const wrong = (message: string): Rights => ({ obstacle: { reason: 'WrongEngine', message } });
   if (engine === 'Embedded')
     return value && value.node === undefined

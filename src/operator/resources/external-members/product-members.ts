@@ -22,7 +22,7 @@ export interface ServerAnswers {
 }
 
 /** How many members the status can list. */
-const MOST_MEMBERS = 32;
+const MAX_MEMBERS = 32;
 
 /** `jobsLogIn`: Jobs get a token by their ServiceAccount, whatever is wrong with that of the operator. */
 export function seenOfServers(servers: ServerAnswers, jobsLogIn: boolean): Seen {
@@ -43,7 +43,7 @@ export function seenOfServers(servers: ServerAnswers, jobsLogIn: boolean): Seen 
   if (refusal !== undefined && !jobsLogIn) return no('AuthenticationRequired', refusal);
   const piloted = autopilot?.servers.find(({ isLeader }) => isLeader);
   const all = piloted ? autopilot!.servers.map((server) => pilotedMember(server, answers)) : unpiloted(first, answers);
-  const members = [...new Map(all.map((one) => [one.name, one])).values()].slice(0, MOST_MEMBERS);
+  const members = [...new Map(all.map((one) => [one.name, one])).values()].slice(0, MAX_MEMBERS);
   const versions = piloted
     ? autopilot!.servers.map(({ version }) => version)
     : serving.map(({ state }) => state?.version);

@@ -4,7 +4,7 @@ import { isOpenBao, type Product } from '../../../api/external.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { NotAllowedError } from '../../../base/engine-error.ts';
 import type { EndpointTls } from '../../../engines/engine.ts';
-import { type Identity, inSpec } from '../../../engines/products/product.ts';
+import { inSpec, type ProductIdentity } from '../../../engines/products/product.ts';
 import { type Answered, Servers, serves } from '../../../engines/products/servers.ts';
 import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
 import { messageOf } from '../../runtime/event-words.ts';
@@ -24,7 +24,7 @@ const RIGHTS_MS = 600_000;
 
 export interface ProductAccess {
   readonly tls?: EndpointTls | undefined;
-  readonly identities: readonly Identity[];
+  readonly identities: readonly ProductIdentity[];
 }
 
 interface Known {

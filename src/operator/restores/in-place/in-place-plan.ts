@@ -18,7 +18,7 @@ import { planSafetySnapshot } from '../source/safety-snapshot.ts';
 import { planSource } from '../source/verifying-archive.ts';
 import { goalOf } from './goal.ts';
 import { findMomentInMembers } from './moment-in-members.ts';
-import { clusterObstacle, goalObstacle } from './obstacles.ts';
+import { findInPlaceObstacle, goalObstacle } from './obstacles.ts';
 import { outdatedOrder, questionOf, withoutCluster } from './order.ts';
 import { planReplacement } from './replacing-data.ts';
 
@@ -41,7 +41,7 @@ export function planInPlace(observed: ExistingObserved, now: Date): RestorePlan 
   const seen = { ...observed, target };
   if (status?.replacement) return planReplacement(seen, now);
   if (status?.orderedFor === undefined) return recordOrder(seen, now);
-  const early = outdatedOrder(seen, now) ?? clusterObstacle(seen, now) ?? questionOf(seen);
+  const early = outdatedOrder(seen, now) ?? findInPlaceObstacle(seen, now) ?? questionOf(seen);
   if (early) return stop(observed, early, now);
   const goal = goalOf(seen);
   if (goal === undefined) return readSource(seen, now);

@@ -15,7 +15,7 @@ import { counted } from '../../resources/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { cureOfFull, isFull } from '../replacement/replaced-members.ts';
-import { describeChanges, planEnd, planProgress, restoreStatus } from '../restore-status.ts';
+import { describeAppliedChanges, planEnd, planProgress, restoreStatus } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { originJob } from '../source/source-jobs.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
@@ -159,7 +159,7 @@ function succeed(underway: Underway, uninformed: readonly string[]): RestorePlan
   const message = [
     `${who} of RaftCluster "${name}" ${hold} ${what} of revision ${restored}, which is revision ${revision} now, and ${take} writes`,
     ...(compared === size ? [] : ['The others join them']),
-    ...describeChanges(restore.status?.archive),
+    ...describeAppliedChanges(restore.status?.archive),
     ...(userChanges.length === 0 ? [] : [`As to users, ${userChanges.join(', and ')}`]),
     ...doubts,
     describeUndo(underway, undoUntil),

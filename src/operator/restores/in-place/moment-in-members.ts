@@ -1,6 +1,6 @@
 /** Finds a moment in the history that the members of a cluster still have. Pure. */
 
-import type { Moment } from '../../../api/restore.ts';
+import type { MomentSpec } from '../../../api/restore.ts';
 import { targetName } from '../../../api/restore.ts';
 import type { MomentResult } from '../../../archives/contract/job-result.ts';
 import type { KubeObject } from '../../../kube/objects.ts';
@@ -25,7 +25,7 @@ const numberOn = ({ metadata }: KubeObject): number => Number(metadata.labels?.[
  * A Job asks the members for their history, and finds the moment in it. They keep it since the last compaction or restore. If it is not there,
  * a second Job reads the data that one member keeps aside. After that, the restore turns to the store with the archived changes.
  */
-export function findMomentInMembers(observed: ExistingObserved, moment: Moment, now: Date): RestorePlan {
+export function findMomentInMembers(observed: ExistingObserved, moment: MomentSpec, now: Date): RestorePlan {
   const { restore, target, settings, revisions, refused } = observed;
   const { name } = restore.metadata;
   if (moment.clusterName !== targetName(restore)) {

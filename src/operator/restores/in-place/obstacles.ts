@@ -29,7 +29,7 @@ const CANNOT_ACT: ReadonlySet<string> = new Set([
 ]);
 
 /** Why the cluster's data cannot be replaced now, whatever they are replaced by. */
-export function clusterObstacle(observed: WithCluster, now: Date): Obstacle | undefined {
+export function findInPlaceObstacle(observed: WithCluster, now: Date): Obstacle | undefined {
   const { restore, target, isTemplateUntried } = observed;
   const cluster = `RaftCluster "${targetName(restore)}"`;
   if (isExternal(target))

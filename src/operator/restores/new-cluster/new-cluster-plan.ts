@@ -16,7 +16,7 @@ import { counted, listedMember } from '../../resources/units.ts';
 import { note } from '../../runtime/event-words.ts';
 import {
   allBytesOf,
-  describeChanges,
+  describeAppliedChanges,
   planEnd,
   planProgress,
   planWait,
@@ -26,7 +26,7 @@ import {
 } from '../restore-status.ts';
 import type { Archive, RestoreObserved, RestorePlan, TargetPhrases } from '../restore-types.ts';
 import { archivedVersion, restoredSpec } from '../source/archive-fits.ts';
-import { planWithoutArchive, sourceOf, toOrigin } from '../source/named-archive.ts';
+import { lookUpSource, planWithoutArchive, toOrigin } from '../source/named-archive.ts';
 import { planVerification } from '../source/verifying-archive.ts';
 import { isOfRestore, takenTarget } from './cluster-name.ts';
 import type { MemberFingerprint, NewClusterObserved } from './new-cluster-types.ts';
@@ -46,7 +46,7 @@ export const phrasesOfNew: TargetPhrases = {
 export function planNewCluster(observed: NewClusterObserved, now: Date): RestorePlan {
   const { restore } = observed;
   const target = { ...newClusterOf(restore), phrases: phrasesOfNew };
-  const source = sourceOf(observed);
+  const source = lookUpSource(observed);
   if (source.kind !== 'archive') return planWithoutArchive(observed, source, now);
   if (isTrue(restore.status?.conditions, 'Verified')) return planCluster(observed, source.archive, now);
   const problem = orderProblem(target.spec);
@@ -209,7 +209,7 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
       : `all ${replicas} members of RaftCluster "${name}" hold`;
   const holds = `${hold} the ${counted(keys, 'key')} of revision ${archived}${moved}, hash ${hash}`;
   if (write?.taken) {
-    const message = [`${holds}, and it takes writes`, ...describeChanges(archive)].join('. ');
+    const message = [`${holds}, and it takes writes`, ...describeAppliedChanges(archive)].join('. ');
     const status = restoreStatus(restore, [{ type: 'Complete', status: 'True', reason: 'Succeeded', message }], now, {
       ...facts,
       completed: true,
@@ -238,7 +238,7 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
   return { ...planWait(observed, 'WritesRefused', message, now, going), requeueAfterMs: LOOK_AGAIN_MS };
 }
 
-export type Comparison =
+export type MemberComparison =
   | { readonly kind: 'equal' }
   /** `members`: one phrase for each, in words. */
   | { readonly kind: 'differs' | 'unprovable' | 'forbidden' | 'open'; readonly members: readonly string[] };
@@ -248,8 +248,8 @@ export function compare(
   archive: Archive,
   members: readonly string[],
   fingerprints: ReadonlyMap<string, MemberFingerprint>,
-): Comparison {
-  const findings: Record<Exclude<Comparison['kind'], 'equal'>, string[]> = {
+): MemberComparison {
+  const findings: Record<Exclude<MemberComparison['kind'], 'equal'>, string[]> = {
     differs: [],
     unprovable: [],
     forbidden: [],

@@ -13,14 +13,14 @@ import type { Key, Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { memberNames } from '../../resources/names.ts';
 import { podReady } from '../../resources/pods.ts';
-import { type Answer, Polls, type Question } from '../../runtime/polls.ts';
+import { type PollAnswer, Polls, type Question } from '../../runtime/polls.ts';
 import { readCallFailure, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
 import { compare, isServing } from './new-cluster-plan.ts';
 import type { MemberAnswers, MemberFingerprint } from './new-cluster-types.ts';
 
 const CALL_TIMEOUT_MS = 5_000;
 const LOOK_MS = 2_000;
-const RETRY_MS = { first: 1_000, most: 30_000 } as const;
+const RETRY_MS = { first: 1_000, max: 30_000 } as const;
 
 const NOTHING: MemberAnswers = { inherited: [], fingerprints: new Map() };
 
@@ -173,9 +173,9 @@ async function readFingerprint(
 }
 
 function retryMs(failures: number): number {
-  return backoffMs(RETRY_MS.first, RETRY_MS.most, failures - 1);
+  return backoffMs(RETRY_MS.first, RETRY_MS.max, failures - 1);
 }
 
-function toMemberFingerprint(answer: Answer<Fingerprint>): MemberFingerprint {
+function toMemberFingerprint(answer: PollAnswer<Fingerprint>): MemberFingerprint {
   return answer.value ? { fingerprint: answer.value } : readCallFailure(answer);
 }

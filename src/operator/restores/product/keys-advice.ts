@@ -1,5 +1,5 @@
 /** What a user has to do so that servers can decrypt an archive that other keys have sealed. Pure. */
-import type { ArchiveResult, Comparison } from '../../../archives/contract/job-result.ts';
+import type { ArchiveResult, ProductComparison } from '../../../archives/contract/job-result.ts';
 
 type Seal = NonNullable<ArchiveResult['seal']>;
 
@@ -30,7 +30,7 @@ const formatCounts = ({ shares, threshold }: Seal): string =>
   threshold === undefined ? 'the' : `${threshold} of the ${shares}`;
 
 /** Before a restore into Nomad. Undefined if nothing suggests that the servers lack a key. */
-export function describeKeyringNeeds({ keyring }: Comparison): string | undefined {
+export function describeKeyringNeeds({ keyring }: ProductComparison): string | undefined {
   if (keyring?.lackedKms)
     return `A KMS wraps the keys of the archive, and these servers wrap none with it. Before you agree, give each server ${keyring.lackedKms} of the day of the snapshot, and restart it. Otherwise Nomad can read no variable afterwards`;
   return keyring?.lacksKeystore
@@ -39,7 +39,7 @@ export function describeKeyringNeeds({ keyring }: Comparison): string | undefine
 }
 
 /** After a restore into a Nomad that cannot use the keys. */
-export function describeUnusableKeyring({ keyring }: Comparison): string {
+export function describeUnusableKeyring({ keyring }: ProductComparison): string {
   const cure = keyring?.kms
     ? `Give each server ${keyring.kms} of the day of the snapshot, with access to that KMS, and restart it`
     : keyring?.isInKeystore

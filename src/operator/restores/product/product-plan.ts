@@ -9,7 +9,7 @@ import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { isOpenBao, type Product } from '../../../api/external.ts';
 import { type Sending, targetName } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { type ArchiveResult, type Comparison, NOT_SENT } from '../../../archives/contract/job-result.ts';
+import { type ArchiveResult, NOT_SENT, type ProductComparison } from '../../../archives/contract/job-result.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../resources/job-state.ts';
 import { TEMPLATE } from '../../resources/labels.ts';
@@ -32,7 +32,7 @@ import { serversJob } from './servers-job.ts';
 
 const RECHECK_MS = 1_000;
 /** A user who has just unsealed Vault, or fixed a policy, waits for the next try. */
-const MOST_WAIT_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 /** Until it has a leader of its own, a restored Vault turns to the leader that the archive names, and believes that one's list of members. */
 const KEEP_APART =
   'If the servers that wrote it still run, first block the way from these servers to their cluster port (8201). Otherwise Vault can mark these servers as removed, and then no key unseals them';
@@ -144,7 +144,7 @@ function runComparison(
   nameOf: (restore: string) => string,
   args: readonly string[],
   now: Date,
-  then: (result: ArchiveResult & { readonly comparison: Comparison }) => RestorePlan | string,
+  then: (result: ArchiveResult & { readonly comparison: ProductComparison }) => RestorePlan | string,
 ): RestorePlan {
   const { restore, cluster, productName } = into;
   const { sending, startTime } = restore.status ?? {};
@@ -175,10 +175,9 @@ function runComparison(
   const outcome = result?.comparison ? then({ ...result, comparison: result.comparison }) : failure;
   if (typeof outcome !== 'string') return outcome;
   const tried = Date.parse(job.metadata.creationTimestamp);
-  const waitMs =
-    tried + retryDelay(tried - Date.parse(sending?.since ?? startTime ?? ''), MOST_WAIT_MS) - now.getTime();
+  const waitMs = tried + retryDelay(tried - Date.parse(sending?.since ?? startTime ?? ''), MAX_WAIT_MS) - now.getTime();
   const isOutdated = wanted.metadata.annotations?.[TEMPLATE] !== job.metadata.annotations?.[TEMPLATE];
-  if (isOutdated || !(waitMs > 0 && waitMs <= MOST_WAIT_MS))
+  if (isOutdated || !(waitMs > 0 && waitMs <= MAX_WAIT_MS))
     return { actions: [{ kind: 'deleteJob', name, uid: job.metadata.uid }], requeueAfterMs: RECHECK_MS };
   return {
     ...planStop('NeedsYou', `${outcome}. The operator tries again`, result ? '' : after),
@@ -209,7 +208,11 @@ function startJob(into: Into, job: Manifest, plan: RestorePlan, now: Date): Rest
   return { actions: [...planWait(into, 'JobRefused', message, now).actions, create] };
 }
 
-function ask(into: Into, result: ArchiveResult & { readonly comparison: Comparison }, now: Date): RestorePlan | string {
+function ask(
+  into: Into,
+  result: ArchiveResult & { readonly comparison: ProductComparison },
+  now: Date,
+): RestorePlan | string {
   const { restore, productName, cluster } = into;
   const { comparison, seal } = result;
   const { missing, newer, version, isOfAnother, hasOtherKeys, needsForce = false, lack } = comparison;

@@ -18,16 +18,16 @@ import {
   VERIFIED_PERCENT,
 } from '../restore-status.ts';
 import { type Archive, phrasesOfExisting, type RestorePlan } from '../restore-types.ts';
-import { planWithoutArchive, sourceOf, withSource } from '../source/named-archive.ts';
-import { findReadableStore, isRefusal, planSource, readCopy } from '../source/verifying-archive.ts';
+import { lookUpSource, planWithoutArchive, withSource } from '../source/named-archive.ts';
+import { findReadableStore, isArchiveRefusal, planSource, readCopy } from '../source/verifying-archive.ts';
 import { findNextPlace } from './older-data.ts';
 import { nameJob, putBackJob } from './put-back-job.ts';
 import { findClusterObstacle } from './put-back-obstacles.ts';
-import { afterJobs, giveUp, MOST_LOST, RECHECK_MS, stopFor } from './put-back-status.ts';
-import type { Putting } from './put-back-types.ts';
+import { afterJobs, giveUp, MAX_LOST, PUT_BACK_RECHECK_MS, stopFor } from './put-back-status.ts';
+import type { PutBackContext } from './put-back-types.ts';
 import { describeDifference, describeLeftOut, describePlan } from './put-back-words.ts';
 
-export function makePreview(putting: Putting, putBack: PutBack, now: Date): RestorePlan {
+export function makePreview(putting: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
   const { restore, cluster, target, refused } = putting;
   if (restore.spec.source.newest && !isTrue(restore.status?.conditions, 'Verified'))
     return planSource(
@@ -35,7 +35,7 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
       { name: cluster.metadata.name, spec: target!.spec, takesPart: true, phrases: phrasesOfExisting },
       now,
     );
-  const named = readsStore(putting) ? sourceOf(putting) : undefined;
+  const named = readsStore(putting) ? lookUpSource(putting) : undefined;
   if (named && named.kind !== 'archive') return planWithoutArchive(putting, named, now);
   const archive = named?.archive;
   const name = nameJob(restore, putBack);
@@ -76,7 +76,7 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
     case 'running':
       return report(comparing);
     case 'ending':
-      return { actions: [], requeueAfterMs: RECHECK_MS };
+      return { actions: [], requeueAfterMs: PUT_BACK_RECHECK_MS };
     case 'succeeded':
       return isPutBackResult(state.result)
         ? ask(putting, { ...putBack, job: name }, state.result, now)
@@ -90,8 +90,8 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
       const copied = archive && /^(ARCHIVE|STORE)_/.test(code ?? '') && readCopy(putting, archive, message, now);
       if (copied) return copied;
       const lost = (putBack.lost ?? 0) + 1;
-      if (!permanent && lost < MOST_LOST) return tryAgain(`${message}. Another Job tries again`, { lost });
-      const isFinal = code !== undefined && (isRefusal(code) || code.startsWith('PUT_BACK_'));
+      if (!permanent && lost < MAX_LOST) return tryAgain(`${message}. Another Job tries again`, { lost });
+      const isFinal = code !== undefined && (isArchiveRefusal(code) || code.startsWith('PUT_BACK_'));
       return giveUp(
         putting,
         isFinal ? 'Rejected' : 'Failed',
@@ -104,19 +104,19 @@ export function makePreview(putting: Putting, putBack: PutBack, now: Date): Rest
 }
 
 /** Otherwise the source is the history of the members. */
-export function readsStore({ restore: { spec, status } }: Putting): boolean {
+export function readsStore({ restore: { spec, status } }: PutBackContext): boolean {
   return (storeNameOf(status?.archive) ?? storeNameIn(spec.source) ?? spec.source.snapshotName) !== undefined;
 }
 
 /** The value stands for this restore, these data and this plan, so that no manifest has it in advance. */
-const valueFor = ({ restore: { metadata, status } }: Putting, { plan }: PutBack): string =>
+const valueFor = ({ restore: { metadata, status } }: PutBackContext, { plan }: PutBack): string =>
   `put-back-${hashOf([metadata.uid, status?.orderedFor, plan]).slice(0, 8)}`;
 
-export const isAcknowledged = (putting: Putting, putBack: PutBack): boolean =>
+export const isAcknowledged = (putting: PutBackContext, putBack: PutBack): boolean =>
   putting.restore.spec.acknowledge === valueFor(putting, putBack);
 
 /** Records the plan that a Job has made, and asks. A plan that writes nothing ends the restore. */
-export function ask(putting: Putting, before: PutBack, result: PutBackResult, now: Date): RestorePlan {
+export function ask(putting: PutBackContext, before: PutBack, result: PutBackResult, now: Date): RestorePlan {
   const { restore, jobs } = putting;
   const {
     revision,
@@ -179,7 +179,7 @@ export function ask(putting: Putting, before: PutBack, result: PutBackResult, no
   return afterJobs(putting, { actions: [...actions, ...expiries(done, now)] }, now);
 }
 
-export function askAgain(putting: Putting, putBack: PutBack, now: Date): RestorePlan {
+export function askAgain(putting: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
   const { restore } = putting;
   const complete = findCondition(restore.status?.conditions, 'Complete');
   // While the restore waited for something else, its message said that instead.

@@ -1,13 +1,13 @@
 /** Where a restore of keys or objects looks next, after a source has lacked what it asks for. Pure. */
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
-import type { Moment } from '../../../api/restore.ts';
+import type { MomentSpec } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { isLasting, TAKEN_AT } from '../../resources/labels.ts';
 import type { RestoreFacts } from '../restore-status.ts';
 import { nextSource } from '../source/named-archive.ts';
-import type { Putting } from './put-back-types.ts';
+import type { PutBackContext } from './put-back-types.ts';
 
 /** Each takes a Job that reads a whole archive. */
 const MAX_SNAPSHOTS = 7;
@@ -23,7 +23,7 @@ export interface NextPlace {
 
 /** The order: the members, what they keep aside, the store, and for objects the snapshots from before the moment. */
 export function findNextPlace(
-  putting: Putting,
+  putting: PutBackContext,
   { readsAside, olderSnapshot }: PutBack,
   {
     code = '',
@@ -66,7 +66,7 @@ type Dated = { readonly name: string; readonly time: string };
 const newestFirst = (a: Dated, b: Dated) => Date.parse(b.time) - Date.parse(a.time) || b.name.localeCompare(a.name);
 
 /** The newest first. A copy counts only in place of its original. */
-function listGood(all: readonly RaftSnapshot[], { storeName, clusterId }: Moment) {
+function listGood(all: readonly RaftSnapshot[], { storeName, clusterId }: MomentSpec) {
   const good = all
     .filter(isLasting)
     .filter(

@@ -16,7 +16,7 @@ import type { Archive } from '../restore-types.ts';
 import { asideToRead } from '../source/named-archive.ts';
 import { historyFlags, momentFlag, prefixFlag } from '../source/source-jobs.ts';
 import { isWriting } from './put-back-status.ts';
-import type { Putting } from './put-back-types.ts';
+import type { PutBackContext } from './put-back-types.ts';
 
 /** Each copy of an archive that is tried has a Job of its own, too. */
 export const nameJob = ({ metadata, status }: RaftRestore, { round = 0 }: PutBack): string =>
@@ -28,7 +28,7 @@ export interface StoredSource {
 }
 
 /** `source`: undefined for the history of the members. */
-export function putBackJob(putting: Putting, putBack: PutBack, source: StoredSource | undefined): Manifest {
+export function putBackJob(putting: PutBackContext, putBack: PutBack, source: StoredSource | undefined): Manifest {
   const { restore, cluster, settings } = putting;
   const { plan, base, undoBase, readsAside, period } = putBack;
   const endpoints = isExternal(cluster) ? cluster.spec.external.endpoints : clientUrls(cluster);
@@ -72,7 +72,7 @@ function formatSelection({ spec: { target } }: RaftRestore, { period }: PutBack)
 }
 
 /** Once a Job has found the archive and the revision, all later ones read exactly these. */
-function sourceFlags(putting: Putting, archive: Archive | undefined): string[] {
+function sourceFlags(putting: PutBackContext, archive: Archive | undefined): string[] {
   const { restore, cluster, revisions } = putting;
   const { moment } = restore.spec.source;
   const found = restore.status?.moment;
@@ -89,7 +89,7 @@ function sourceFlags(putting: Putting, archive: Archive | undefined): string[] {
 }
 
 /** Without it, an undo still works while the members have the history. */
-function findSafetyArchive({ undoneSafety }: Putting): StoredSource | undefined {
+function findSafetyArchive({ undoneSafety }: PutBackContext): StoredSource | undefined {
   const { safety, safetyStore: store } = undoneSafety ?? {};
   const isUsable = isTrue(safety?.status?.conditions, 'Complete') && !safety?.metadata.deletionTimestamp;
   return isUsable && store && isReadable(store) ? { archive: { key: safety!.status!.key! }, store } : undefined;

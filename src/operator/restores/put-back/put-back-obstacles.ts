@@ -10,7 +10,7 @@ import { notFound } from '../../resources/not-found.ts';
 import { same } from '../../runtime/manifests.ts';
 import type { Obstacle } from '../existing-cluster/existing-cluster.ts';
 import { suspensionOf } from '../existing-cluster/existing-cluster.ts';
-import type { Putting } from './put-back-types.ts';
+import type { PutBackContext } from './put-back-types.ts';
 
 const refuse = (message: string): Obstacle => ({ reason: 'Rejected', message, isFinal: true });
 
@@ -25,7 +25,7 @@ export function withoutCluster(restore: Live<RaftRestore>): Obstacle {
 }
 
 /** What is wrong with the order itself, or with its cluster as the target of this order. */
-export function findOrderObstacle({ restore, cluster }: Putting): Obstacle | undefined {
+export function findOrderObstacle({ restore, cluster }: PutBackContext): Obstacle | undefined {
   const { source, target } = restore.spec;
   const { orderedFor, putBack } = restore.status ?? {};
   const { lineage = 1, clusterId } = cluster.status ?? {};
@@ -60,7 +60,7 @@ export function findOrderObstacle({ restore, cluster }: Putting): Obstacle | und
 }
 
 /** Why no Job can work with the members now. */
-export function findClusterObstacle({ cluster, target }: Putting): Obstacle | undefined {
+export function findClusterObstacle({ cluster, target }: PutBackContext): Obstacle | undefined {
   const name = `RaftCluster "${cluster.metadata.name}"`;
   const { operation, conditions } = cluster.status ?? {};
   const suspended = suspensionOf(target!);
@@ -83,7 +83,7 @@ interface Undone extends Pick<RaftRestoreStatus, 'archive' | 'moment'> {
 }
 
 /** What the restore in `source.undoOf` has read, and at which revision of the cluster it began. */
-export function findUndone({ restore, cluster, undone }: Putting): Undone | Obstacle {
+export function findUndone({ restore, cluster, undone }: PutBackContext): Undone | Obstacle {
   const { undoOf = '' } = restore.spec.source;
   const name = `RaftRestore "${undoOf}"`;
   if (!undone)

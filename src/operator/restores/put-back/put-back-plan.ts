@@ -14,10 +14,10 @@ import { planSafetySnapshot } from '../source/safety-snapshot.ts';
 import { askAgain, isAcknowledged, makePreview } from './asking.ts';
 import { findClusterObstacle, findOrderObstacle, findUndone, withoutCluster } from './put-back-obstacles.ts';
 import { isWriting, stopFor } from './put-back-status.ts';
-import type { PutBackObserved, Putting } from './put-back-types.ts';
+import type { PutBackContext, PutBackObserved } from './put-back-types.ts';
 import { writePlan } from './writing.ts';
 
-export function planPutBack(observed: PutBackObserved, now: Date): RestorePlan {
+export function planPutBackRestore(observed: PutBackObserved, now: Date): RestorePlan {
   const { restore, target } = observed;
   const cluster = target as Live<AnyCluster> | undefined;
   if (!target || !cluster || !isOrderedFor(restore, target)) return stopFor(observed, withoutCluster(restore), now);
@@ -46,7 +46,7 @@ export function planPutBack(observed: PutBackObserved, now: Date): RestorePlan {
 }
 
 /** The plan is made for the data that the cluster has from now on. An undo reads the source of the restore that it takes back. */
-function recordOrder(putting: Putting, now: Date): RestorePlan {
+function recordOrder(putting: PutBackContext, now: Date): RestorePlan {
   const { restore, cluster } = putting;
   const undone = restore.spec.source.undoOf === undefined ? undefined : findUndone(putting);
   if (undone && isObstacle(undone)) return stopFor(putting, undone, now);

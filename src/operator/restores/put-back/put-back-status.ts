@@ -8,11 +8,11 @@ import type { Obstacle } from '../existing-cluster/existing-cluster.ts';
 import { planEnd, planWait, type RestoreFacts } from '../restore-status.ts';
 import type { RestoreObserved, RestorePlan } from '../restore-types.ts';
 
-export const RECHECK_MS = 1_000;
+export const PUT_BACK_RECHECK_MS = 1_000;
 /** No watch reports that an operation of the cluster is overdue. */
 const OVERDUE_RECHECK_MS = 30_000;
 /** So many Jobs in a row may end without a result. */
-export const MOST_LOST = 3;
+export const MAX_LOST = 3;
 
 /** The log of the Job is the only list of the objects that came back. An undo needs it. */
 const KEEP_NAMES_SECONDS = 24 * 3600;
@@ -39,7 +39,7 @@ export function afterJobs(observed: RestoreObserved, plan: RestorePlan, now: Dat
     return { ...plan, actions: [...releaseLock(target, restore), ...plan.actions] };
   return {
     actions: unfinished.map(({ metadata: { name, uid } }) => ({ kind: 'deleteJob', name, uid })),
-    requeueAfterMs: RECHECK_MS,
+    requeueAfterMs: PUT_BACK_RECHECK_MS,
   };
 }
 

@@ -19,4 +19,4 @@ export interface PutBackFacts {
 
 export type PutBackObserved = ExistingObserved & PutBackFacts;
 
-export type Putting = PutBackObserved & { readonly cluster: Live<AnyCluster> };
+export type PutBackContext = PutBackObserved & { readonly cluster: Live<AnyCluster> };

@@ -9,17 +9,17 @@ import type { RaftRestoreStatus } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { counted } from '../../resources/units.ts';
 import { safetyNameOf } from '../source/safety-snapshot.ts';
-import type { Putting } from './put-back-types.ts';
+import type { PutBackContext } from './put-back-types.ts';
 
 /** More kinds than these are only in `status.putBack`. */
-const MOST_KINDS = 12;
+const MAX_KINDS = 12;
 
 const sum = (rows: readonly { readonly count: number }[]): number => rows.reduce((all, { count }) => all + count, 0);
-const nounOf = ({ restore }: Putting): string => (restore.spec.target.keys ? 'key' : 'object');
+const nounOf = ({ restore }: PutBackContext): string => (restore.spec.target.keys ? 'key' : 'object');
 
 /** The facts of the question, as whole sentences. */
 export function describePlan(
-  putting: Putting,
+  putting: PutBackContext,
   putBack: PutBack,
   { revision, time }: NonNullable<RaftRestoreStatus['moment']>,
   now: Date,
@@ -27,14 +27,14 @@ export function describePlan(
   const { restore, cluster } = putting;
   const { comesBack = [], warnings = [], isAtomic, mayHaveWritten, job, period, olderSnapshot, difference } = putBack;
   const { undoOf } = restore.spec.source;
-  const kinds = comesBack.slice(0, MOST_KINDS).map(({ kind, count }) => `${kind} ${count}`);
+  const kinds = comesBack.slice(0, MAX_KINDS).map(({ kind, count }) => `${kind} ${count}`);
   const what = `${counted(sum(comesBack), nounOf(putting))} of RaftCluster "${cluster.metadata.name}"`;
   const moment = `revision ${revision}${time === undefined ? '' : ` (${time})`}`;
   const from = period ? `right before their deletions, between ${moment} and revision ${period.until}` : moment;
   const lead =
     undoOf === undefined ? `this takes ${what} back to ${from}` : `this undoes RaftRestore "${undoOf}" for ${what}`;
   const sentences = [
-    `${lead}: ${[...kinds, ...(comesBack.length > MOST_KINDS ? ['and others'] : [])].join(', ')}`,
+    `${lead}: ${[...kinds, ...(comesBack.length > MAX_KINDS ? ['and others'] : [])].join(', ')}`,
     olderSnapshot &&
       `No archive has the requested moment, so these are the objects of RaftSnapshot "${olderSnapshot.name}" (${olderSnapshot.time}). Later changes to them are lost, and objects that were deleted on purpose since then come back too`,
     difference && `Compared with the last plan: ${difference}`,
@@ -69,7 +69,7 @@ export function describeLeftOut({ leftOut = [] }: PutBack): string | undefined {
   return reasons.length === 0 ? undefined : `Left out: ${reasons.join(', ')}`;
 }
 
-export function describeResult(putting: Putting, { written, job, warnings }: PutBack, now: Date): string {
+export function describeResult(putting: PutBackContext, { written, job, warnings }: PutBack, now: Date): string {
   const { count, alreadyThere, keptNewer, goneAgain, changedByOthers } = written!;
   const { restore, cluster } = putting;
   const sentences = [
@@ -87,7 +87,7 @@ export function describeResult(putting: Putting, { written, job, warnings }: Put
 }
 
 /** For how long an undo is possible. */
-function describeUndo(putting: Putting, now: Date): string {
+function describeUndo(putting: PutBackContext, now: Date): string {
   const { keys } = putting.restore.spec.target;
   if (!keys) return 'To undo it, delete the objects with kubectl';
   if (putting.restore.spec.source.undoOf !== undefined) return 'To take the undo back, put the keys back again';
@@ -99,7 +99,7 @@ function describeUndo(putting: Putting, now: Date): string {
 }
 
 /** When the present revision can be compacted at the earliest. */
-function describeCompaction({ cluster, compactionPolicies = [] }: Putting, now: Date): string {
+function describeCompaction({ cluster, compactionPolicies = [] }: PutBackContext, now: Date): string {
   const retention = isExternal(cluster) ? undefined : cluster.spec.engine.flags?.['auto-compaction-retention'];
   if (isExternal(cluster)) return ', which an external cluster may do at any time';
   if (retention !== undefined && retention !== '0')

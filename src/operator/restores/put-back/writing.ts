@@ -26,19 +26,19 @@ import { findReadableStore } from '../source/verifying-archive.ts';
 import { ask, readsStore } from './asking.ts';
 import { nameJob, putBackJob } from './put-back-job.ts';
 import { findClusterObstacle, findOrderObstacle } from './put-back-obstacles.ts';
-import { afterJobs, expireJobs, giveUp, MOST_LOST, RECHECK_MS, stopFor } from './put-back-status.ts';
-import type { Putting } from './put-back-types.ts';
+import { afterJobs, expireJobs, giveUp, MAX_LOST, PUT_BACK_RECHECK_MS, stopFor } from './put-back-status.ts';
+import type { PutBackContext } from './put-back-types.ts';
 import { describeResult } from './put-back-words.ts';
 
 /** After a Job without a result, the lock is free for this long. */
 const PAUSE_MS = 30_000;
 
-export function writePlan(putting: Putting, putBack: PutBack, now: Date): RestorePlan {
+export function writePlan(putting: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
   const { restore, cluster, progress } = putting;
   const [job, state] = currentJob(putting, [nameJob(restore, putBack)], now);
   if (state?.kind === 'succeeded' && isPutBackResult(state.result))
     return (state.result.putBack.written ? complete : ask)(putting, putBack, state.result, now);
-  if (state?.kind === 'ending') return { actions: [], requeueAfterMs: RECHECK_MS };
+  if (state?.kind === 'ending') return { actions: [], requeueAfterMs: PUT_BACK_RECHECK_MS };
   const isDeleted = restore.metadata.deletionTimestamp !== undefined;
   // Half of a namespace is worse than all of it, so a Job that is at work may finish.
   if (isDeleted && state?.kind !== 'running') return giveUp(putting, 'Rejected', 'this RaftRestore was deleted', now);
@@ -60,7 +60,8 @@ export function writePlan(putting: Putting, putBack: PutBack, now: Date): Restor
   if (state.kind !== 'starting' && state.kind !== 'running')
     return tryAgain(putting, putBack, 'the Job left no result', now);
   // A recovery has taken the lock, and released it again.
-  if (!holdsLock(cluster, restore)) return afterJobs(putting, { actions: [], requeueAfterMs: RECHECK_MS }, now);
+  if (!holdsLock(cluster, restore))
+    return afterJobs(putting, { actions: [], requeueAfterMs: PUT_BACK_RECHECK_MS }, now);
   if (state.kind === 'starting') {
     const leftMs =
       Date.parse(job.metadata.creationTimestamp) + PUT_BACK_START_MS - now.getTime() + (putting.clockAheadMs ?? 0);
@@ -81,7 +82,7 @@ export function writePlan(putting: Putting, putBack: PutBack, now: Date): Restor
 
 const WRITING = 'a Job writes the plan, while the cluster goes on serving';
 
-function findLockObstacle({ restore, cluster }: Putting, now: Date): Obstacle | undefined {
+function findLockObstacle({ restore, cluster }: PutBackContext, now: Date): Obstacle | undefined {
   const operation = lockedAgainst(cluster, restore, now);
   const holder = operation?.holder ?? `RaftCluster "${cluster.metadata.name}"`;
   return (
@@ -92,7 +93,7 @@ function findLockObstacle({ restore, cluster }: Putting, now: Date): Obstacle | 
   );
 }
 
-function startJob(putting: Putting, putBack: PutBack, now: Date): RestorePlan {
+function startJob(putting: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
   const { restore, cluster, refused } = putting;
   const archive = restore.status!.archive!;
   const pauseMs = putBack.lost ? Date.parse(putBack.since) + PAUSE_MS - now.getTime() : 0;
@@ -128,16 +129,27 @@ function startJob(putting: Putting, putBack: PutBack, now: Date): RestorePlan {
 }
 
 /** The failure is recorded first. The pause of the next round then stops this Job, and releases the lock. */
-function tryAgain(putting: Putting, putBack: PutBack, why: string, now: Date, failureCode?: string): RestorePlan {
+function tryAgain(
+  putting: PutBackContext,
+  putBack: PutBack,
+  why: string,
+  now: Date,
+  failureCode?: string,
+): RestorePlan {
   const lost = (putBack.lost ?? 0) + 1;
   const next: PutBack = { ...putBack, step: 'Writing', since: timestamp(now), round: (putBack.round ?? 0) + 1, lost };
   const plan = planProgress(putting, 'Writing', `${why}. Another Job goes on with the plan`, now, { putBack: next });
-  return lost > MOST_LOST
+  return lost > MAX_LOST
     ? giveUp(putting, 'Failed', why, now, { failureCode })
     : { ...plan, requeueAfterMs: REQUEUE_NOW };
 }
 
-function complete(putting: Putting, before: PutBack, { putBack: result }: PutBackResult, now: Date): RestorePlan {
+function complete(
+  putting: PutBackContext,
+  before: PutBack,
+  { putBack: result }: PutBackResult,
+  now: Date,
+): RestorePlan {
   const { restore, jobs } = putting;
   const { lost: _, ...kept } = before;
   // The base is a newer one if the acknowledged one was compacted. The Job may have found more to warn of while it wrote.

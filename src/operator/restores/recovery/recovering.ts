@@ -13,7 +13,7 @@ import { type LastWords, parseLastWords, raisedAbove } from '../../../base/linea
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { recoveryDeadlinesMs } from '../../resources/deadlines.ts';
+import { extendDeadline, recoveryDeadlinesMs } from '../../resources/deadlines.ts';
 import { isOfRecovery, lastLineageOf } from '../../resources/kept-aside.ts';
 import { lineageOn } from '../../resources/labels.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources/lock.ts';
@@ -31,7 +31,7 @@ import { acknowledgementFor, bestOf, type Left, lossOf } from './what-is-left.ts
 /** After this time the choice is made without survivors that have not said where their logs end. */
 const SPEAK_MS = 60_000;
 /** A recovery fails when this number of chosen members have not started. */
-const MOST_ATTEMPTS = 2;
+const MAX_ATTEMPTS = 2;
 /** The member that the recovery goes on with. */
 export const findChosen = ({ replacement }: RaftRecoveryStatus): string | undefined =>
   replacement?.step === 'Choosing' ? undefined : replacement?.lineage?.members?.[0];
@@ -58,7 +58,12 @@ export function questionsOf({ status }: Live<RaftRecovery>): Questions | undefin
 }
 
 /** The user has accepted the loss, and this recovery holds the lock. */
-export function begin(observed: RecoveryObserved, cluster: Live<RaftCluster>, left: Left, now: Date): RecoveryPlan {
+export function beginRecovery(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  left: Left,
+  now: Date,
+): RecoveryPlan {
   const { survivors, others, lostAt } = left;
   const { member = '' } = bestOf(survivors) ?? {};
   const { lineage = 1, revision: seen = 0 } = cluster.status ?? {};
@@ -207,9 +212,10 @@ export function planNextStep(observed: RecoveryObserved, cluster: Live<RaftClust
 }
 
 /** After a time without an operator, members first get the time to answer. */
-function isOverdue({ replaced }: RecoveryObserved, replacement: RecoveryStep, now: Date): boolean {
+function isOverdue({ replaced, cluster }: RecoveryObserved, replacement: RecoveryStep, now: Date): boolean {
   const isHeard = replacement.step === 'Choosing' || (replaced?.askedMs ?? 0) >= SPEAK_MS;
-  return isHeard && ageMs(replacement, now) >= recoveryDeadlinesMs[replacement.step];
+  const moreMs = extendDeadline(replacement.step, cluster?.status?.sizeBytes);
+  return isHeard && ageMs(replacement, now) >= recoveryDeadlinesMs[replacement.step] + moreMs;
 }
 
 /** The members start with their folders as they left them. So the cluster serves again by itself if a majority of them comes back. */
@@ -391,7 +397,7 @@ function awaitInTime(observed: RecoveryObserved, cluster: Live<RaftCluster>, mes
   if (!isOverdue(observed, replacement, now)) return planWait(observed, message, now);
   const attempts = (replacement.attempts ?? 0) + 1;
   const failure =
-    attempts < MOST_ATTEMPTS ? {} : { failure: upTo(2048, `no chosen member has started. Last: ${message}`) };
+    attempts < MAX_ATTEMPTS ? {} : { failure: upTo(2048, `no chosen member has started. Last: ${message}`) };
   const why = `${findChosen(status)} has not started for ten minutes. So `;
   return askForLogEnds(observed, cluster, replacement.before, now, {}, why, { attempts, ...failure });
 }

@@ -15,7 +15,7 @@ import { mayHaveRun, pastOf } from '../../resources/outcome.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
-import { begin, planNextStep, unrecoveredLineage } from './recovering.ts';
+import { beginRecovery, planNextStep, unrecoveredLineage } from './recovering.ts';
 import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
 import { planGrowth } from './regrowing.ts';
@@ -229,5 +229,5 @@ function beginIfAcknowledged(
   if (asked.some(({ status }) => status?.hasLeader))
     return withRelease(observed, keepLooking(observed, cluster, left, now));
   const hasAnswered = observed.replaced !== undefined && asked.every(({ status }) => status !== undefined);
-  return hasAnswered ? begin(observed, cluster, left, now) : { actions: [], requeueAfterMs: LOOK_AGAIN_MS };
+  return hasAnswered ? beginRecovery(observed, cluster, left, now) : { actions: [], requeueAfterMs: LOOK_AGAIN_MS };
 }

@@ -18,7 +18,7 @@ import { inUnits } from '../../resources/units.ts';
 import type { RestoreTarget } from '../restore-types.ts';
 
 /** What an archive holds, as its verification found it. Older Jobs did not look for all of these fields. */
-export interface Holdings {
+export interface ArchiveHoldings {
   readonly engine?: string;
   readonly engineVersion?: string;
   readonly stateBytes?: number;
@@ -34,16 +34,16 @@ export interface Holdings {
  */
 const FRAME_BYTES = 1024 * 1024;
 /** Why members could not serve with what is in the archive, and what to request instead. */
-export function misfit(target: RestoreTarget, held: Holdings): string | undefined {
+export function misfit(target: RestoreTarget, held: ArchiveHoldings): string | undefined {
   return versionMisfit(target.spec, held) ?? quotaMisfit(target, held) ?? diskMisfit(target, held);
 }
 
 /** Undefined if the new cluster has another engine: the version of the old one then says nothing. */
-export function archivedVersion(spec: NewClusterSpec, { engine, engineVersion }: Holdings): string | undefined {
+export function archivedVersion(spec: NewClusterSpec, { engine, engineVersion }: ArchiveHoldings): string | undefined {
   return engine === undefined || engine === spec.engine.type ? engineVersion : undefined;
 }
 
-function versionMisfit(spec: NewClusterSpec, held: Holdings): string | undefined {
+function versionMisfit(spec: NewClusterSpec, held: ArchiveHoldings): string | undefined {
   const archived = archivedVersion(spec, held);
   if (archived === undefined) return undefined;
   const profile = profileOf(spec.engine.type);
@@ -60,11 +60,11 @@ export function restoredSpec(spec: NewClusterSpec, archived: string | undefined)
 }
 
 /** How many bytes of the data count towards the quota; undefined if an older Job did not look for them. */
-function boundedBytes({ engine }: NewClusterSpec, { stateBytes, dbSizeInUse }: Holdings): number | undefined {
+function boundedBytes({ engine }: NewClusterSpec, { stateBytes, dbSizeInUse }: ArchiveHoldings): number | undefined {
   return profileOf(engine.type).quotaBounds === 'sizeBytes' ? stateBytes : stateBytes && (dbSizeInUse ?? stateBytes);
 }
 
-function quotaMisfit({ spec, phrases }: RestoreTarget, held: Holdings): string | undefined {
+function quotaMisfit({ spec, phrases }: RestoreTarget, held: ArchiveHoldings): string | undefined {
   const bounded = boundedBytes(spec, held);
   const quota = quotaOf({ spec });
   if (bounded === undefined || bounded - FRAME_BYTES < quota) return undefined;
@@ -72,7 +72,7 @@ function quotaMisfit({ spec, phrases }: RestoreTarget, held: Holdings): string |
   return `${phrases.specField}.engine.quotaBytes ${verb} ${quota} (${inUnits(quota)}), and the data in the archive take ${bounded} bytes (${inUnits(bounded)}): every write would be refused. Set it to ${roomFor(bounded)} or more`;
 }
 
-function diskMisfit({ spec, phrases }: RestoreTarget, { stateBytes }: Holdings): string | undefined {
+function diskMisfit({ spec, phrases }: RestoreTarget, { stateBytes }: ArchiveHoldings): string | undefined {
   const size = quantity(spec.storage.size);
   if (stateBytes === undefined || size === undefined || stateBytes <= size) return undefined;
   return `${phrases.specField}.storage.size is ${spec.storage.size}, and the data in the archive take ${stateBytes} bytes (${inUnits(stateBytes)}): no member could hold them. Set it to ${inMebibytes(DISK_FACTOR * stateBytes)} or more`;
@@ -85,7 +85,7 @@ function diskMisfit({ spec, phrases }: RestoreTarget, { stateBytes }: Holdings):
 const DISK_FACTOR = 3;
 
 /** What may go wrong, for users to know while there is time. `isRestoreTest`: no client will ever write to this cluster. */
-export function listDoubts(target: RestoreTarget, held: Holdings, isRestoreTest = false): string[] {
+export function listDoubts(target: RestoreTarget, held: ArchiveHoldings, isRestoreTest = false): string[] {
   return [
     isRestoreTest ? undefined : quotaDoubt(target, held),
     diskDoubt(target, held),
@@ -97,7 +97,7 @@ export function listDoubts(target: RestoreTarget, held: Holdings, isRestoreTest 
 /** From this share of its quota on, a cluster that has just been restored counts as nearly full. */
 const NEARLY_FULL = 0.9;
 
-function quotaDoubt({ name: cluster, spec, phrases }: RestoreTarget, held: Holdings): string | undefined {
+function quotaDoubt({ name: cluster, spec, phrases }: RestoreTarget, held: ArchiveHoldings): string | undefined {
   const bounded = boundedBytes(spec, held) ?? 0;
   const quota = quotaOf({ spec });
   if (bounded < NEARLY_FULL * quota) return undefined;
@@ -105,7 +105,7 @@ function quotaDoubt({ name: cluster, spec, phrases }: RestoreTarget, held: Holdi
 }
 
 /** No reason to refuse: a volume may be larger than requested. */
-function diskDoubt({ spec, phrases }: RestoreTarget, { stateBytes = 0 }: Holdings): string | undefined {
+function diskDoubt({ spec, phrases }: RestoreTarget, { stateBytes = 0 }: ArchiveHoldings): string | undefined {
   const size = quantity(spec.storage.size);
   if (size === undefined || 2 * stateBytes <= size) return undefined;
   return `the data take ${inUnits(stateBytes)} and members need room for them twice, while ${phrases.specField}.storage.size is ${spec.storage.size}: if members run out of space, raise spec.storage.size of the RaftCluster, and they continue`;
@@ -114,7 +114,10 @@ function diskDoubt({ spec, phrases }: RestoreTarget, { stateBytes = 0 }: Holding
 /**
  * No reason to refuse: if this archive is all that is left, the operator can only be given access in the restored cluster.
  */
-function usersDoubt({ name: cluster, spec: { tls }, phrases }: RestoreTarget, { users }: Holdings): string | undefined {
+function usersDoubt(
+  { name: cluster, spec: { tls }, phrases }: RestoreTarget,
+  { users }: ArchiveHoldings,
+): string | undefined {
   // With certificates that users provide, the operator has the name in its certificate, which may well be a user of the cluster.
   if (!users?.enabled || tls.mode === 'Secrets') return undefined;
   if (tls.mode === 'Disabled')
@@ -128,7 +131,7 @@ function usersDoubt({ name: cluster, spec: { tls }, phrases }: RestoreTarget, { 
 /** Changes do not carry users, so they may have keys that were written only after authentication was turned on. */
 function authenticationDoubt(
   { name, spec, takesPart }: RestoreTarget,
-  { users, changes }: Holdings,
+  { users, changes }: ArchiveHoldings,
 ): string | undefined {
   const settings = spec.engine.type === 'Etcd' ? 'etcd' : 'embedded';
   const isDecided = spec.engine[settings]?.users?.enabled !== undefined;

@@ -14,13 +14,13 @@ import { podReady } from '../../resources/pods.ts';
 import { planEnd, planWait, type RestoreFacts } from '../restore-status.ts';
 import type { Archive, RestoreObserved, RestorePlan } from '../restore-types.ts';
 
-export type Source =
+export type SourceLookup =
   | { readonly kind: 'waits'; readonly reason: string; readonly message: string }
   | { readonly kind: 'rejected'; readonly message: string }
   | { readonly kind: 'archive'; readonly archive: Archive };
 
 /** Once the archive is in the status it stays, whatever happens to the snapshot that named it. */
-export function sourceOf({ restore, snapshot, copies = [], others }: RestoreObserved): Source {
+export function lookUpSource({ restore, snapshot, copies = [], others }: RestoreObserved): SourceLookup {
   const known = restore.status?.archive;
   if (known && storeNameOf(known) !== undefined && baseKeyOf(known) !== undefined)
     return { kind: 'archive', archive: known };
@@ -66,7 +66,7 @@ export function sourceOf({ restore, snapshot, copies = [], others }: RestoreObse
 
 export function planWithoutArchive(
   observed: RestoreObserved,
-  source: Exclude<Source, { kind: 'archive' }>,
+  source: Exclude<SourceLookup, { kind: 'archive' }>,
   now: Date,
 ): RestorePlan {
   return source.kind === 'waits'

@@ -2,7 +2,7 @@
 
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { RevisionSample } from '../../../api/compaction.ts';
-import { type Moment, type RaftRestore, storeNameOf } from '../../../api/restore.ts';
+import { type MomentSpec, type RaftRestore, storeNameOf } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { formatOrigin } from '../../../archives/stores/history-origins.ts';
 import { formatRestores, restoresFlag, restoresOf } from '../../../base/given-up.ts';
@@ -50,7 +50,7 @@ export function verifyJob(input: VerifyInput): Manifest {
 
 export interface MembersInput extends Omit<VerifyInput, 'receiver' | 'store' | 'key' | 'checksum'> {
   readonly cluster: Live<RaftCluster>;
-  readonly moment: Moment;
+  readonly moment: MomentSpec;
   readonly aside?: JobInput['aside'];
   /** When revisions were reached, as far as the operator knows. */
   readonly revisions?: readonly RevisionSample[];
@@ -111,7 +111,7 @@ export const prefixFlag = ({ metadata }: RaftRestore, clusterName: string): stri
   `--prefix=${metadata.namespace ?? 'default'}/${clusterName}/`;
 
 /** For the Job that finds a moment. */
-export function momentFlag({ revision, time, before }: Moment): string {
+export function momentFlag({ revision, time, before }: MomentSpec): string {
   if (revision !== undefined) return `--revision=${revision}`;
   if (time !== undefined) return `--time=${time}`;
   return before === undefined ? '--last' : literal(`--before-deletion-of=${before.deletionOf}`);

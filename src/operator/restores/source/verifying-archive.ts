@@ -4,15 +4,15 @@
  */
 
 import { findCondition } from '../../../api/conditions.ts';
-import { type Moment, type RaftRestoreStatus, storeNameOf } from '../../../api/restore.ts';
+import { type MomentSpec, type RaftRestoreStatus, storeNameOf } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { type ArchiveResult, isArchiveResult, type Progress } from '../../../archives/contract/job-result.ts';
+import { type ArchiveResult, isArchiveResult, type JobProgress } from '../../../archives/contract/job-result.ts';
 import { type Live, type Manifest, ownedBy } from '../../../kube/objects.ts';
 import { archiveFacts } from '../../backups/snapshot/snapshot-status.ts';
 import { cureOf, currentJob, expiries, remedy } from '../../resources/job-state.ts';
 import { PROOF } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
-import { accessOf, whyUnreadable } from '../../resources/store-access.ts';
+import { describeStoreAccess, whyUnreadable } from '../../resources/store-access.ts';
 import { storeFor } from '../../resources/store-readiness.ts';
 import { counted, heldWords } from '../../resources/units.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
@@ -36,20 +36,20 @@ import type {
   TargetPhrases,
 } from '../restore-types.ts';
 import { describeReach, isOfEarlierCluster, listDoubts, misfit } from './archive-fits.ts';
-import { planWithoutArchive, sourceOf, withSource } from './named-archive.ts';
+import { lookUpSource, planWithoutArchive, withSource } from './named-archive.ts';
 import { verifyJob } from './source-jobs.ts';
 
 const RECHECK_MS = 1_000;
 /** Failures that are about the archive or the request, not about the moment: a later try would end in the same way. */
-export const isRefusal = (code: string): boolean =>
+export const isArchiveRefusal = (code: string): boolean =>
   /^(ARCHIVE_(?!READ_FAILED)|STORE_KEY_|ENGINE_UNKNOWN|JOB_USAGE)/.test(code);
 
 /** How many copies are tried at most: there are as many names for the Jobs that read them. */
-const MOST_COPIES = 3;
+const MAX_COPIES = 3;
 
 /** Verifies the archive that the source names. */
 export function planSource(observed: RestoreObserved, receiver: RestoreTarget, now: Date): RestorePlan {
-  const source = sourceOf(observed);
+  const source = lookUpSource(observed);
   return source.kind === 'archive'
     ? planVerification(observed, receiver, source.archive, now)
     : planWithoutArchive(observed, source, now);
@@ -98,7 +98,7 @@ export function planVerification(
       const why = `${state.message} (${state.code})${elsewhere(state.code, observed.store)}${describeMembersRefusal(observed)}. ${nothingDone(observed)}`;
       const copied = readCopy(observed, archive, `${where}: ${state.message}`, now);
       if (copied) return copied;
-      return isRefusal(state.code)
+      return isArchiveRefusal(state.code)
         ? refuseArchive(observed, 'Rejected', `${where} is refused: ${why}`, now, state.code)
         : refuseArchive(
             observed,
@@ -142,7 +142,7 @@ export function readCopy(
   const next = copies.find(
     ({ storeName, key }) => !tried.some((one) => one.storeName === storeName && one.key === key),
   );
-  if (!next || passedOver.length >= MOST_COPIES) return undefined;
+  if (!next || passedOver.length >= MAX_COPIES) return undefined;
   const { storeName = '', key = '' } = archive;
   const message = inShort(`its copy in RaftSnapshotStore "${next.storeName}" is read instead: ${why}`);
   const status: RaftRestoreStatus = {
@@ -189,7 +189,7 @@ function describeWanted(
   return `${proven}archive of cluster "${newest.clusterName}" in RaftSnapshotStore "${storeName}"${until}`;
 }
 
-function describeMoment({ clusterName, revision, time, before }: Moment): string {
+function describeMoment({ clusterName, revision, time, before }: MomentSpec): string {
   const cluster = `cluster "${clusterName}"`;
   if (revision !== undefined) return `revision ${revision} of ${cluster}`;
   if (time !== undefined) return `${cluster} as it was at ${time}`;
@@ -197,7 +197,7 @@ function describeMoment({ clusterName, revision, time, before }: Moment): string
   return `the newest state of ${cluster}`;
 }
 
-function readSoFar(progress: Progress | undefined) {
+function readSoFar(progress: JobProgress | undefined) {
   if (!progress) return {};
   const { percent = 0, bytes, totalBytes } = progress;
   return {
@@ -392,7 +392,7 @@ function sealOf({ sealed }: ArchiveResult): string {
 
 /** Where a missing key may be after all. */
 function elsewhere(code: string, store: RestoreObserved['store']): string {
-  const prefix = code === 'STORE_KEY_MISSING' && store ? accessOf(store.spec).prefix : undefined;
+  const prefix = code === 'STORE_KEY_MISSING' && store ? describeStoreAccess(store.spec).prefix : undefined;
   return prefix === undefined
     ? ''
     : `. RaftSnapshotStore ${store?.metadata.name} reads only what is below ${prefix}/. For anything else there, create a store without this prefix`;

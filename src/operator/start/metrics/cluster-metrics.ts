@@ -13,7 +13,7 @@ import type { MemberStatus } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { findQuota } from '../../resources/space.ts';
-import { between, holds, type Measure, secondsOf } from './measures.ts';
+import { between, type Measure, readCondition, secondsOf } from './measures.ts';
 
 export interface MeasuredCluster {
   readonly cluster: Live<AnyCluster>;
@@ -35,12 +35,13 @@ export const clusterMeasures: readonly Measure<MeasuredCluster>[] = [
   {
     name: 'raftsman_cluster_available',
     help: '1 while a majority of the members serves, 0 once it does not. Absent before the cluster has first served, while it hibernates, and while its members cannot be asked.',
-    of: ({ cluster }) => (hibernates(cluster) || !cluster.status?.formed ? undefined : holds(cluster, 'Available')),
+    of: ({ cluster }) =>
+      hibernates(cluster) || !cluster.status?.formed ? undefined : readCondition(cluster, 'Available'),
   },
   {
     name: 'raftsman_cluster_ready',
     help: '1 while all members that spec asks for serve. Absent while the cluster hibernates.',
-    of: ({ cluster }) => (hibernates(cluster) ? undefined : holds(cluster, 'Ready')),
+    of: ({ cluster }) => (hibernates(cluster) ? undefined : readCondition(cluster, 'Ready')),
   },
   {
     name: 'raftsman_cluster_needs_you',
@@ -90,7 +91,7 @@ export const clusterMeasures: readonly Measure<MeasuredCluster>[] = [
   {
     name: 'raftsman_cluster_certificates_ready',
     help: '0 while certificates are missing, wrong or not renewed in time.',
-    of: ({ cluster }) => holds(cluster, 'CertificatesReady'),
+    of: ({ cluster }) => readCondition(cluster, 'CertificatesReady'),
   },
   {
     name: 'raftsman_cluster_certificate_expiration_timestamp_seconds',

@@ -48,7 +48,7 @@ export function between(from: string | undefined, to: string | undefined): numbe
 }
 
 /** What a condition of an object says. Undefined: the object does not have it, or it is Unknown. */
-export function holds({ status }: Observed, type: string): boolean | undefined {
+export function readCondition({ status }: Observed, type: string): boolean | undefined {
   const actual = findCondition(status?.conditions, type)?.status;
   return actual === 'True' ? true : actual === 'False' ? false : undefined;
 }

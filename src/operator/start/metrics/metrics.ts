@@ -11,7 +11,7 @@ import { isPutBack, type RaftRestore, targetName } from '../../../api/restore.ts
 import type { ScheduledPolicy, ScheduledRun } from '../../../api/scheduled.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { Clock } from '../../../base/clock.ts';
-import { type MemberStatus, mostLag } from '../../../engines/engine.ts';
+import { findLargestLag, type MemberStatus } from '../../../engines/engine.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { good } from '../../backups/policy/policy-failures.ts';
 import { findQuotaPolicy } from '../../compaction/near-quota-observe.ts';
@@ -31,7 +31,7 @@ import {
   memberInfo,
   memberMeasures,
 } from './cluster-metrics.ts';
-import { holds, type Labels, type Measure, register, type Subject, secondsOf } from './measures.ts';
+import { type Labels, type Measure, readCondition, register, type Subject, secondsOf } from './measures.ts';
 import {
   type MeasuredPolicy,
   type MeasuredProofs,
@@ -87,7 +87,7 @@ function registerClusters(registry: Registry, source: MetricsSource): void {
       const name = cluster.status?.lastSnapshot?.name;
       const key = name === undefined ? undefined : keyBeside(cluster, name);
       const lastSnapshot = key === undefined ? undefined : snapshots.cache.get(key);
-      const lag = mostLag(source.members(keyOf(cluster)));
+      const lag = findLargestLag(source.members(keyOf(cluster)));
       const hasQuotaPolicy = deletesHistory(findQuotaPolicy(source.views, keyOf(cluster))?.spec ?? {});
       return [
         labelsOf(cluster),
@@ -237,7 +237,11 @@ class LeaderChanges {
 }
 
 const storeMeasures: readonly Measure<RaftSnapshotStore>[] = [
-  { name: 'raftsman_store_ready', help: '1 while the store can be used.', of: (store) => holds(store, 'Ready') },
+  {
+    name: 'raftsman_store_ready',
+    help: '1 while the store can be used.',
+    of: (store) => readCondition(store, 'Ready'),
+  },
 ];
 
 const restoreMeasures: readonly Measure<RaftRestore>[] = [

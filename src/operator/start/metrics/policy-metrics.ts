@@ -10,7 +10,7 @@ import { dueByNumber } from '../../backups/policy/choose-archive.ts';
 import { delayMsOf } from '../../backups/policy/delay.ts';
 import { hasArchive } from '../../backups/proof/proof-status.ts';
 import { nextAfter, parseSchedule, readSchedule, ScheduleError } from '../../schedule/index.ts';
-import { between, holds, type Measure, secondsOf } from './measures.ts';
+import { between, type Measure, readCondition, secondsOf } from './measures.ts';
 
 export interface MeasuredPolicy<R extends ScheduledRun = ScheduledRun> {
   readonly policy: Live<ScheduledPolicy>;
@@ -25,7 +25,7 @@ export function policyMeasures(run: 'snapshot' | 'compaction'): readonly Measure
     {
       name: `${name}_ready`,
       help: `1 while the policy is in force; 0 while no ${run} can start, as when the schedule is wrong or something is missing.`,
-      of: ({ policy }) => holds(policy, 'Ready'),
+      of: ({ policy }) => readCondition(policy, 'Ready'),
     },
     {
       name: `${name}_suspended`,
@@ -74,7 +74,7 @@ export const snapshotPolicyMeasures: readonly Measure<MeasuredPolicy<RaftSnapsho
   {
     name: 'raftsman_snapshot_policy_copied',
     help: '1 while the snapshots are in the stores of spec.copies too; 0 while copies fail. Absent: none are wanted, or the last is on its way.',
-    of: ({ policy }) => holds(policy, 'Copied'),
+    of: ({ policy }) => readCondition(policy, 'Copied'),
   },
 ];
 

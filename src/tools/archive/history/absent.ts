@@ -2,12 +2,17 @@
 import { findObject } from '../../../archives/kubernetes/find-object.ts';
 import { findDeletions } from '../../../archives/moments/key-deletions.ts';
 import type { IsWanted } from '../../../archives/state/records-at.ts';
-import type { Past } from './open-source.ts';
+import type { HistoryAtMoment } from './open-source.ts';
 import { narrowTo, type Selected } from './selection.ts';
 import { formatText } from './shown-value.ts';
 
 /** Throws for the first named key or object that is not among those that were found. */
-export async function expectNamed(past: Past, selected: Selected, found: readonly string[], signal: AbortSignal) {
+export async function expectNamed(
+  past: HistoryAtMoment,
+  selected: Selected,
+  found: readonly string[],
+  signal: AbortSignal,
+) {
   const name = selected.names.find((one) => !found.some(narrowTo(selected, one)));
   if (name === undefined) return;
   const isWanted = narrowTo(selected, name);
@@ -21,7 +26,11 @@ export async function expectNamed(past: Past, selected: Selected, found: readonl
   throw new Error(`${absent}, but at another one. Use --at`);
 }
 
-export async function describeEmpty(past: Past, { of, isWanted }: Selected, signal: AbortSignal): Promise<string> {
+export async function describeEmpty(
+  past: HistoryAtMoment,
+  { of, isWanted }: Selected,
+  signal: AbortSignal,
+): Promise<string> {
   const empty = `no such ${of} at revision ${past.revision}`;
   const deletions = await findEarlierDeletions(past, isWanted, signal);
   if (deletions.length === 0) return empty;
@@ -31,7 +40,7 @@ export async function describeEmpty(past: Past, { of, isWanted }: Selected, sign
 }
 
 /** For each key that was deleted by then, the revision at which its last deletion began. Sorted. */
-async function findEarlierDeletions({ decrypted, revision }: Past, isWanted: IsWanted, signal: AbortSignal) {
+async function findEarlierDeletions({ decrypted, revision }: HistoryAtMoment, isWanted: IsWanted, signal: AbortSignal) {
   const deletions = await findDeletions(decrypted, 0, isWanted, signal);
   return [...deletions.values()]
     .flatMap((all) => all.findLast(({ ended }) => ended !== undefined && ended <= revision)?.began ?? [])

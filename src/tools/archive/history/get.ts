@@ -14,7 +14,7 @@ import type { GetCommand } from '../history-flags.ts';
 import type { Terminal } from '../terminal.ts';
 import { describeEmpty, expectNamed } from './absent.ts';
 import { type Looking, withLooking } from './looking.ts';
-import type { Past } from './open-source.ts';
+import type { HistoryAtMoment } from './open-source.ts';
 import { printData, printTable, printValue } from './output.ts';
 import type { Selected, SelectedObjects } from './selection.ts';
 import {
@@ -60,7 +60,12 @@ export const get = (command: GetCommand, io: Terminal, signal: AbortSignal): Pro
     printData(io, data, output);
   });
 
-async function checkFound(looking: Looking, past: Past, selected: Selected, found: ReadonlyMap<string, unknown>) {
+async function checkFound(
+  looking: Looking,
+  past: HistoryAtMoment,
+  selected: Selected,
+  found: ReadonlyMap<string, unknown>,
+) {
   await expectNamed(past, selected, [...found.keys()], looking.signal);
   if (found.size === 0) looking.note(await describeEmpty(past, selected, looking.signal));
 }
@@ -80,7 +85,7 @@ function listKeys(io: Terminal, listed: ReadonlyMap<string, ListedKey>): void {
 /** Decodes only the last value of each key, and keeps none. */
 async function listObjects(
   { io, decode, signal }: Looking,
-  { history, revision }: Past,
+  { history, revision }: HistoryAtMoment,
   { kubernetes }: SelectedObjects,
   listed: ReadonlyMap<string, ListedKey>,
 ): Promise<void> {
@@ -99,7 +104,12 @@ async function listObjects(
   );
 }
 
-function toKeyData({ decode, note }: Looking, { revision }: Past, { names }: Selected, keys: readonly StoredKey[]) {
+function toKeyData(
+  { decode, note }: Looking,
+  { revision }: HistoryAtMoment,
+  { names }: Selected,
+  keys: readonly StoredKey[],
+) {
   const entries = keys.map((one) => {
     const { key, value, ...facts } = one;
     const stored = decode(one);

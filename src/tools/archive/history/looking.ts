@@ -9,13 +9,13 @@ import { timeText } from '../change-lines.ts';
 import type { SelectingCommand, When } from '../history-flags.ts';
 import { noteTo } from '../target.ts';
 import type { Terminal } from '../terminal.ts';
-import { type Past, withSource } from './open-source.ts';
-import { type Selected, Selection } from './selection.ts';
+import { type HistoryAtMoment, withSource } from './open-source.ts';
+import { HistorySelection, type Selected } from './selection.ts';
 
 type Decode = (stored: Pick<StoredKey, 'key' | 'value'> & { readonly modRevision?: number }) => StoredObject;
 
 export interface View {
-  readonly past: Past;
+  readonly past: HistoryAtMoment;
   readonly selected: Selected;
 }
 
@@ -41,7 +41,7 @@ export async function withLooking<T>(
   } = command;
   const decryption = file === undefined ? undefined : await readEncryptionConfig(file);
   const decode: Decode = ({ key, value, modRevision }) => decodeObject(value, { key, modRevision, decryption });
-  const selection = new Selection(command.selection, signal);
+  const selection = new HistorySelection(command.selection, signal);
   const note = noteTo(io);
   return withSource({ ...command, decryption }, io, signal, (source) => {
     const open = async (when: When, until?: Span['until']) => {
@@ -55,7 +55,7 @@ export async function withLooking<T>(
   });
 }
 
-export function describePast({ revision, times, key, baseKey }: Past): string {
+export function describePast({ revision, times, key, baseKey }: HistoryAtMoment): string {
   const reached = firstSeen(times, revision);
   const time = reached && timeText({ by: reached.time, after: reached.time });
   const origin = baseKey ? `${baseKey} and the changes behind it` : key;

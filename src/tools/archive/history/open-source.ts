@@ -21,7 +21,7 @@ import type { Store } from '../../../archives/stores/store.ts';
 import { type RevisionTimes, resolveTime } from '../../../base/revision-times.ts';
 import type { HistoryCommand, When } from '../history-flags.ts';
 import { openNamedKeys } from '../named-keys.ts';
-import type { Source } from '../source-flags.ts';
+import type { HistorySource } from '../source-flags.ts';
 import { noteTo, openStoreAt, refuseFolder } from '../target.ts';
 import type { Terminal } from '../terminal.ts';
 
@@ -41,7 +41,7 @@ interface Opened extends Partial<Pick<OpenedHistory, 'file' | 'summary'>> {
 }
 
 /** A history, and the revision of a moment in it. */
-export interface Past extends Omit<Opened, 'close'> {
+export interface HistoryAtMoment extends Omit<Opened, 'close'> {
   readonly revision: number;
 }
 
@@ -50,7 +50,7 @@ export type FindKey = (history: ChangeHistory) => Promise<string>;
 
 /** The histories of a source. The archives of a cluster have several, and each moment may be in another one. */
 export class OpenedSource {
-  readonly #source: Source;
+  readonly #source: HistorySource;
   readonly #io: Terminal;
   readonly #signal: AbortSignal;
   readonly #store: Store | undefined;
@@ -60,7 +60,7 @@ export class OpenedSource {
   readonly #opened = new Map<string, Opened>();
 
   constructor(
-    source: Source,
+    source: HistorySource,
     io: Terminal,
     signal: AbortSignal,
     access: { store?: Store; keys?: Keys; decryption?: Decryption },
@@ -77,13 +77,13 @@ export class OpenedSource {
    * The newest history. Among the archives of a cluster, `span` chooses one that ends at its `until` and goes back to its `since`, as far as the
    * archived changes are unbroken. Tells the user of a gap.
    */
-  async newest(span: Span = {}): Promise<Past> {
+  async newest(span: Span = {}): Promise<HistoryAtMoment> {
     const opened = await this.#openNewest(span);
     return { ...opened, revision: opened.history.newest };
   }
 
   /** Tells the user what is in doubt about the moment. Throws `ARCHIVE_MOMENT_MISSING` if the source does not have it. */
-  async at(when: When, findKey: FindKey = async () => ''): Promise<Past> {
+  async at(when: When, findKey: FindKey = async () => ''): Promise<HistoryAtMoment> {
     if (when === undefined) return this.newest();
     const [source, signal] = [this.#source, this.#signal];
     const moment = toMoment(when);
@@ -111,7 +111,7 @@ export class OpenedSource {
   }
 
   /** Replaces a history by one without the archived changes after its moment, which have granted and ended leases. */
-  async withoutLaterChanges(past: Past): Promise<Past> {
+  async withoutLaterChanges(past: HistoryAtMoment): Promise<HistoryAtMoment> {
     const { plan, revision, history, times } = past;
     if (plan?.changes === undefined || revision === history.newest) return past;
     await this.#closePlan(plan);
@@ -120,7 +120,7 @@ export class OpenedSource {
   }
 
   /** Replaces a history by one with the archived changes up to `until`, as far as a cluster has them. */
-  async withLaterChanges(past: Past, until: NonNullable<Span['until']>): Promise<Past> {
+  async withLaterChanges(past: HistoryAtMoment, until: NonNullable<Span['until']>): Promise<HistoryAtMoment> {
     const { plan, revision } = past;
     if (plan === undefined || this.#source.kind !== 'cluster') return past;
     const options = { keys: this.#keys, signal: this.#signal };
@@ -145,7 +145,7 @@ export class OpenedSource {
     for (const opened of this.#opened.values()) await opened.close();
   }
 
-  async #findIn(opened: Opened, moment: Moment, findKey: FindKey): Promise<Past> {
+  async #findIn(opened: Opened, moment: Moment, findKey: FindKey): Promise<HistoryAtMoment> {
     const { decrypted: history, times } = opened;
     if (moment.kind === 'time' && resolveTime(times, moment.time).revision === undefined)
       throw momentMissing(

@@ -12,7 +12,7 @@ const blockLines = 1000;
 
 /** The cells are harmless already. A column that only the head fills is left out. */
 export function printTable(io: Terminal, head: readonly string[], rows: readonly (readonly string[])[]): void {
-  const widths = head.map((_, at) => rows.reduce((most, row) => Math.max(most, row[at]!.length), 0));
+  const widths = head.map((_, at) => rows.reduce((max, row) => Math.max(max, row[at]!.length), 0));
   const columns = head.flatMap((title, at) =>
     widths[at] === 0 ? [] : [{ at, width: Math.min(widestCell, Math.max(title.length, widths[at]!)) }],
   );

@@ -6,7 +6,7 @@ import { countDone, countPreview } from '../../put-back/preview-counts.ts';
 import { describePreview, describeWritten, formatRows } from '../../put-back/preview-lines.ts';
 import { type Planned, planPutBack, writePutBack } from '../../put-back/put-back.ts';
 import { type Named, PutBackError, type PutBackWay } from '../../put-back/put-back-way.ts';
-import type { Selection } from '../../put-back/selection.ts';
+import type { PutBackSelection } from '../../put-back/selection.ts';
 import { askMembers } from '../ask-members.ts';
 import { UsageError } from '../flag-table.ts';
 import type { PutBackCommand } from '../history-flags.ts';
@@ -26,7 +26,7 @@ export const putBack = (command: PutBackCommand, io: Terminal, signal: AbortSign
     );
   });
 
-function toSelection({ mode, undo, until }: PutBackCommand, selected: Selected): Selection {
+function toSelection({ mode, undo, until }: PutBackCommand, selected: Selected): PutBackSelection {
   if (selected.of === 'keys') {
     if (until !== undefined) throw new UsageError('--until is for objects of Kubernetes: leave it out');
     const { names, prefix } = selected;

@@ -35,7 +35,7 @@ export type Selected = SelectedKeys | SelectedObjects;
 const toLatin1 = (text: string): string => Buffer.from(text).toString('latin1');
 
 /** What one command selects. A command may read several histories, and looks at each only once for this. */
-export class Selection {
+export class HistorySelection {
   readonly #typed: TypedSelection;
   readonly #signal: AbortSignal;
   readonly #found = new WeakMap<ChangeHistory, Selected>();

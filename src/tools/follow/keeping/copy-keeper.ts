@@ -5,7 +5,7 @@ import { formatOrigin, readOrigins, writeOrigin } from '../../../archives/stores
 import type { Clock } from '../../../base/clock.ts';
 import { HOUR_MS } from '../../../base/time-units.ts';
 import type { KeptStore } from './kept-store.ts';
-import { planCopies, type Trouble } from './plan-keeping.ts';
+import { planCopies, type UnreadableReason } from './plan-keeping.ts';
 import { Rounds } from './rounds.ts';
 import { type KeeperOptions, StoreKeeper } from './store-keeper.ts';
 
@@ -13,9 +13,9 @@ import { type KeeperOptions, StoreKeeper } from './store-keeper.ts';
 export type CopyStore = KeptStore & { readonly number: number };
 
 /** If more objects wait, the lists of both stores tell which. */
-const MOST_WAITING = 100;
+const MAX_WAITING = 100;
 
-const codes: Readonly<Record<Trouble, string>> = {
+const codes: Readonly<Record<UnreadableReason, string>> = {
   damaged: 'ARCHIVE_CHANGES_INVALID',
   sealed: 'ARCHIVE_KEY_MISSING',
   newer: 'ARCHIVE_VERSION_UNSUPPORTED',
@@ -55,7 +55,7 @@ export class CopyKeeper {
   }
 
   noteStored(object: StoredChanges): void {
-    if (this.#waiting.push(object) > MOST_WAITING) this.#forgetWaiting();
+    if (this.#waiting.push(object) > MAX_WAITING) this.#forgetWaiting();
     this.#copying.wake();
   }
 

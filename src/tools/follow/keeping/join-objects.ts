@@ -13,9 +13,9 @@ import { ArchiveError, type Packing } from '../../../archives/format/types.ts';
 import { joinTimes, type RevisionTime } from '../../../base/revision-times.ts';
 
 /** An object takes no further ones from this size on, unpacked. It has to fit on the disks of this pod and of restores. */
-const MOST_BYTES = 128 * 1024 * 1024;
+const MAX_BYTES = 128 * 1024 * 1024;
 /** The same for samples of time, which are in memory. */
-const MOST_TIMES = 200_000;
+const MAX_TIMES = 200_000;
 
 export interface Joined extends ChangesHead {
   readonly chunks: AsyncIterable<Uint8Array>;
@@ -29,7 +29,7 @@ export interface JoinOptions<T> {
   readonly packing: Packing;
   /** Its chunks are valid until it resolves. */
   write(joined: Joined): Promise<T>;
-  readonly mostBytes?: number | undefined;
+  readonly maxBytes?: number | undefined;
 }
 
 /**
@@ -38,7 +38,7 @@ export interface JoinOptions<T> {
  */
 export async function joinObjects<T>(
   objects: readonly StoredChanges[],
-  { open, packing, write, mostBytes = MOST_BYTES }: JoinOptions<T>,
+  { open, packing, write, maxBytes = MAX_BYTES }: JoinOptions<T>,
 ): Promise<T | undefined> {
   const spool = new Spool();
   const leases = new Map<bigint, number>();
@@ -47,7 +47,7 @@ export async function joinObjects<T>(
   let writer: EntryWriter | undefined;
   try {
     for (const object of objects) {
-      if (head && (object.first > head.last + 1 || spool.sizeBytes >= mostBytes || times.length >= MOST_TIMES)) break;
+      if (head && (object.first > head.last + 1 || spool.sizeBytes >= maxBytes || times.length >= MAX_TIMES)) break;
       const opened = await open(object);
       if (opened === undefined) continue;
       try {

@@ -1,5 +1,5 @@
 /** Looks after the stored changes of one cluster, beside its follower, and tells which moments they can restore. */
-import { MOST_GAPS } from '../../../api/changes.ts';
+import { MAX_GAPS } from '../../../api/changes.ts';
 import type { Link } from '../../../archives/changes/change-chain.ts';
 import { isMarker, parseChangeKey, parseFolder } from '../../../archives/changes/change-keys.ts';
 import type { StoredChanges } from '../../../archives/changes/list-changes.ts';
@@ -15,7 +15,7 @@ import { assessNotes } from './assess-notes.ts';
 import { CopyKeeper, type CopyStore } from './copy-keeper.ts';
 import type { KeptStore } from './kept-store.ts';
 import type { Base } from './list-bases.ts';
-import type { Holdings } from './plan-keeping.ts';
+import type { ClusterHoldings } from './plan-keeping.ts';
 import { Rounds } from './rounds.ts';
 import { StoreKeeper } from './store-keeper.ts';
 
@@ -41,7 +41,7 @@ export type KeepingReport = Pick<
 /** How often the store is listed while the cluster's data change. At rest, it is once an hour. */
 const BUSY_MS = 15 * MINUTE_MS;
 /** How often a snapshot is looked for while one is needed: a quarter of the time that it has been needed, within these limits. */
-const BASE_POLL = { leastMs: 2_000, mostMs: 5 * MINUTE_MS } as const;
+const BASE_POLL = { minMs: 2_000, maxMs: 5 * MINUTE_MS } as const;
 
 export type KeyChange = 'added' | 'lost' | 'unknown';
 
@@ -136,7 +136,7 @@ export class Keeping {
       }),
       ...(anyMomentSince !== undefined && { anyMomentSince: format(anyMomentSince) }),
       gapCount: gaps.length,
-      gaps: gaps.slice(-MOST_GAPS).map((gap) => ({ ...gap, from: format(gap.from), until: format(gap.until) })),
+      gaps: gaps.slice(-MAX_GAPS).map((gap) => ({ ...gap, from: format(gap.from), until: format(gap.until) })),
       ...(needsSnapshotAfter !== undefined && needsSnapshotAfter === this.#need?.revision && { needsSnapshotAfter }),
       ...(this.#copies.length > 0 && { copies: this.#copies.map((copy) => copy.report(this.#folder)) }),
     };
@@ -188,7 +188,7 @@ export class Keeping {
   }
 
   /** Unless a key is known to be lost, a few objects stand for all: the newest, and the first after each snapshot. */
-  async #findSealed({ objects, troubles }: Holdings, isKeyLost: boolean, signal: AbortSignal): Promise<void> {
+  async #findSealed({ objects, troubles }: ClusterHoldings, isKeyLost: boolean, signal: AbortSignal): Promise<void> {
     const opened = this.#bases.filter(({ opens }) => opens !== undefined);
     if (this.#options.home.keys === undefined && opened.every(({ opens }) => opens)) return;
     const changes = objects.filter((one) => !isMarker(one)).sort((a, b) => a.safeUntil - b.safeUntil);
@@ -201,7 +201,7 @@ export class Keeping {
   }
 
   /** Adds where the folder began and ended, so that the loss of its first or last objects shows as a gap too. */
-  #takeList(holdings: Holdings): void {
+  #takeList(holdings: ClusterHoldings): void {
     const { objects, troubles } = holdings;
     const whole = objects.filter((one) => !isUnreadable(holdings, one));
     // Without an old key, the moments only begin later.
@@ -259,7 +259,7 @@ export class Keeping {
     const now = this.#clock.now();
     if (revision !== this.#need?.revision) this.#need = revision === undefined ? undefined : { revision, since: now };
     if (this.#need === undefined) return Number.POSITIVE_INFINITY;
-    return Math.min(Math.max((now - this.#need.since) / 4, BASE_POLL.leastMs), BASE_POLL.mostMs);
+    return Math.min(Math.max((now - this.#need.since) / 4, BASE_POLL.minMs), BASE_POLL.maxMs);
   }
 
   #findKeptSince(): number {
@@ -271,9 +271,9 @@ const markEnd = ({ last, safeUntil }: Link): Link => ({ first: last + 1, last, s
 
 /** The first one stands for all that have no room. */
 const shorten = (all: readonly Stretch[]): Stretch[] =>
-  all.slice(-MOST_GAPS).map((one, at) => (at === 0 ? { ...one, from: all[0]!.from } : one));
+  all.slice(-MAX_GAPS).map((one, at) => (at === 0 ? { ...one, from: all[0]!.from } : one));
 
-const isUnreadable = ({ troubles }: Holdings, { key }: StoredChanges): boolean =>
+const isUnreadable = ({ troubles }: ClusterHoldings, { key }: StoredChanges): boolean =>
   troubles.get(key) === 'damaged' || troubles.get(key) === 'sealed';
 
 const isFurther = (folder: string): boolean => parseFolder(folder)?.beginning !== 1;

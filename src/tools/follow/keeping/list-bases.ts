@@ -6,7 +6,7 @@ import { isBadArchive } from '../../../archives/moments/newest-first.ts';
 import { readFacts } from '../../../archives/stores/archive-facts.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { type Store, StoreError } from '../../../archives/stores/store.ts';
-import { type Held, survey } from '../../../archives/stores/survey-archives.ts';
+import { type HeldArchive, survey } from '../../../archives/stores/survey-archives.ts';
 import type { Stretch } from '../history-notes.ts';
 import { findDated } from './assess-notes.ts';
 import { isSealed } from './join-objects.ts';
@@ -49,7 +49,7 @@ export class BaseList {
 
   /** The facts beside an archive are not encrypted. So the archives that `isNeeded` selects are also opened, once. */
   async list(signal: AbortSignal, isNeeded: (base: Base) => boolean = () => false): Promise<Base[]> {
-    const { newest } = await survey(this.#store, { prefix: this.#prefix, most: Number.MAX_SAFE_INTEGER, signal });
+    const { newest } = await survey(this.#store, { prefix: this.#prefix, max: Number.MAX_SAFE_INTEGER, signal });
     const found = new Map<string, Base | undefined>();
     for (const held of newest) {
       const id = `${held.key} ${held.sizeBytes}`;
@@ -62,7 +62,7 @@ export class BaseList {
     return [...found.values()].filter((base) => base !== undefined);
   }
 
-  async #read(held: Held, signal: AbortSignal): Promise<Base | undefined> {
+  async #read(held: HeldArchive, signal: AbortSignal): Promise<Base | undefined> {
     const noted = await readFacts(this.#store, held, { signal });
     const facts = noted?.revision === undefined ? await this.#readOwnFacts(held.key, signal) : noted;
     const { clusterId, revision, compactedRevision, createdAt } = facts ?? {};
@@ -80,7 +80,7 @@ export class BaseList {
     return facts && isTaken(facts) ? facts : undefined;
   }
 
-  async #open({ key }: Held, signal: AbortSignal): Promise<Pick<Base, 'opens' | 'dated'>> {
+  async #open({ key }: HeldArchive, signal: AbortSignal): Promise<Pick<Base, 'opens' | 'dated'>> {
     try {
       const meta = await this.#readMeta(key, signal);
       return { opens: meta !== undefined, dated: findDated(meta?.times ?? []) };

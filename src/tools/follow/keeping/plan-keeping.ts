@@ -13,13 +13,13 @@ import type { Base } from './list-bases.ts';
 import { isMerged, LAST_GENERATION, readGeneration } from './merged-names.ts';
 
 /** Why an object cannot be read. `sealed`: its encryption key is missing. `newer`: a later release has written it. */
-export type Trouble = 'damaged' | 'sealed' | 'newer';
+export type UnreadableReason = 'damaged' | 'sealed' | 'newer';
 
 /** What a store has of one cluster. */
-export interface Holdings {
+export interface ClusterHoldings {
   readonly objects: readonly StoredChanges[];
   /** By keys, as far as it is known. */
-  readonly troubles: ReadonlyMap<string, Trouble>;
+  readonly troubles: ReadonlyMap<string, UnreadableReason>;
 }
 
 export interface ExpiryRules extends KeepingRules {
@@ -48,7 +48,7 @@ const MERGE_AFTER_MS = 5 * MINUTE_MS;
 const REPLACE_AFTER_MS = 30 * MINUTE_MS;
 
 /** The oldest first. A single object is merged too: that verifies it, and gives it the longer lock. */
-export function planMerges({ objects, troubles }: Holdings, rules: KeepingRules, now: number): Merge[] {
+export function planMerges({ objects, troubles }: ClusterHoldings, rules: KeepingRules, now: number): Merge[] {
   const open = objects.filter((one) => !isEarlier(one, rules) && (findHour(one) + 1) * HOUR_MS + MERGE_AFTER_MS <= now);
   return groupByHour(open).flatMap((hour) => {
     const readable = hour.filter(({ key }) => !troubles.has(key));
@@ -62,7 +62,11 @@ export function planMerges({ objects, troubles }: Holdings, rules: KeepingRules,
 }
 
 /** The newest first: a store that refuses to delete old objects may still delete these. */
-export function planReplacements({ objects, troubles }: Holdings, rules: KeepingRules, now: number): Replacement[] {
+export function planReplacements(
+  { objects, troubles }: ClusterHoldings,
+  rules: KeepingRules,
+  now: number,
+): Replacement[] {
   const isFree = (one: StoredChanges) => troubles.get(one.key) !== 'newer' && mayDelete(one, rules, now);
   return groupByHour(objects)
     .flatMap((hour) => {
@@ -78,7 +82,7 @@ export function planReplacements({ objects, troubles }: Holdings, rules: Keeping
 
 /** The objects that no moment within `keepDays` needs, the oldest first. `bases`: the snapshots in the same store. */
 export function planExpiry(
-  { objects, troubles }: Holdings,
+  { objects, troubles }: ClusterHoldings,
   bases: readonly Base[],
   rules: ExpiryRules,
   now: number,
@@ -116,11 +120,11 @@ function findCut(folder: string, bases: readonly Base[], horizon: number): numbe
 
 /** The objects of `home` that a store for copies lacks, the oldest first. `bases` and `keepDays` are those of that store. */
 export function planCopies(
-  home: Holdings,
-  copy: Holdings & { readonly bases: readonly Base[]; readonly keepDays: number },
+  home: ClusterHoldings,
+  copy: ClusterHoldings & { readonly bases: readonly Base[]; readonly keepDays: number },
   now: number,
 ): StoredChanges[] {
-  const isWhole = ({ troubles }: Holdings, { key }: StoredChanges) => troubles.get(key) !== 'damaged';
+  const isWhole = ({ troubles }: ClusterHoldings, { key }: StoredChanges) => troubles.get(key) !== 'damaged';
   const copied = copy.objects.filter((one) => isWhole(copy, one));
   const copiedKeys = new Set(copied.map(({ key }) => key));
   const copiedMerged = Map.groupBy(copied.filter(isMerged), nameHour);

@@ -3,7 +3,7 @@
 import { type Clock, pause } from '../../../base/clock.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
 
-const RETRY = { firstMs: 5_000, mostMs: 15 * MINUTE_MS } as const;
+const RETRY = { firstMs: 5_000, maxMs: 15 * MINUTE_MS } as const;
 
 export class Rounds {
   readonly #clock: Clock;
@@ -31,7 +31,7 @@ export class Rounds {
       } catch (error) {
         if (!signal.aborted) onError(error);
         await pause(this.#clock, retryMs, signal);
-        retryMs = Math.min(2 * retryMs, RETRY.mostMs);
+        retryMs = Math.min(2 * retryMs, RETRY.maxMs);
       }
     }
     signal.removeEventListener('abort', stop);

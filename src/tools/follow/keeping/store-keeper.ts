@@ -13,13 +13,13 @@ import { type KeptStore, lockMergedUntil, lockSmallUntil } from './kept-store.ts
 import { type Base, BaseList } from './list-bases.ts';
 import { drawMergedRandom, isMerged } from './merged-names.ts';
 import {
-  type Holdings,
+  type ClusterHoldings,
   type Merge,
   planExpiry,
   planMerges,
   planReplacements,
   type Replacement,
-  type Trouble,
+  type UnreadableReason,
 } from './plan-keeping.ts';
 
 export interface KeeperOptions {
@@ -29,11 +29,11 @@ export interface KeeperOptions {
   readonly log: Log;
   now(): number;
   /** As for `joinObjects`. */
-  readonly mostBytes?: number | undefined;
+  readonly maxBytes?: number | undefined;
 }
 
 /** A store that has refused this many deletions is asked for no more until the next round. */
-const MOST_REFUSALS = 3;
+const MAX_REFUSALS = 3;
 
 /** The clusters of a pod take turns at merging in a store, which limits the pod's memory and disk. */
 const turns = new WeakMap<Store, Promise<unknown>>();
@@ -42,7 +42,7 @@ const isAway = (error: unknown): boolean => error instanceof StoreError && error
 
 export class StoreKeeper {
   readonly bases: BaseList;
-  readonly troubles = new Map<string, Trouble>();
+  readonly troubles = new Map<string, UnreadableReason>();
   readonly #kept: KeptStore;
   readonly #options: KeeperOptions;
   readonly #log: Log;
@@ -56,7 +56,7 @@ export class StoreKeeper {
     this.bases = new BaseList(kept.store, toArchivesPrefix(options.prefix), kept.keys);
   }
 
-  async list(signal: AbortSignal): Promise<Holdings> {
+  async list(signal: AbortSignal): Promise<ClusterHoldings> {
     const objects = await listChanges(this.#kept.store, this.#options.prefix, { signal });
     const keys = new Set(objects.map(({ key }) => key));
     for (const key of this.#merged) if (!keys.has(key)) this.#merged.delete(key);
@@ -139,7 +139,7 @@ export class StoreKeeper {
     const refusals: unknown[] = [];
     for (const object of planExpiry(this.#hold(objects), bases, rules, this.#options.now())) {
       if (!(await this.#isNewer(object, signal))) await this.#delete(objects, object, refusals, signal);
-      if (refusals.length === MOST_REFUSALS) break;
+      if (refusals.length === MAX_REFUSALS) break;
     }
     if (refusals.length > 0) throw refusals[0];
   }
@@ -161,7 +161,7 @@ export class StoreKeeper {
       for (const object of replaced) {
         const isRead = this.#merged.has(merged.key) && !isMerged(object);
         if (isRead || !(await this.#isNewer(object, signal))) await this.#delete(objects, object, refusals, signal);
-        if (refusals.length === MOST_REFUSALS) return refusals;
+        if (refusals.length === MAX_REFUSALS) return refusals;
       }
     }
     return refusals;
@@ -189,7 +189,7 @@ export class StoreKeeper {
         return opened;
       },
       packing: await this.#kept.packing(),
-      mostBytes: this.#options.mostBytes,
+      maxBytes: this.#options.maxBytes,
       write: (joined) => {
         const { first, last, safeUntil } = joined;
         const name = { folder, first, last, safeUntil, random: drawMergedRandom(merge.generation) };
@@ -248,7 +248,7 @@ export class StoreKeeper {
     return this.troubles.get(object.key) === 'newer';
   }
 
-  #hold(objects: ReadonlySet<StoredChanges>): Holdings {
+  #hold(objects: ReadonlySet<StoredChanges>): ClusterHoldings {
     return { objects: [...objects], troubles: this.troubles };
   }
 

@@ -6,10 +6,13 @@ import { expectPast } from '../../../archives/moments/find-moment.ts';
 import type { ClusterArchives } from '../../../archives/moments/try-plans.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { parseRestores } from '../../../base/given-up.ts';
-import type { Flags } from '../job-flags.ts';
+import type { JobFlags } from '../job-flags.ts';
 
 /** The flags have been checked: there is exactly one of them. Throws `ARCHIVE_MOMENT_MISSING` for a time in the future. */
-export function parseMoment({ revision, time: timeText, 'before-deletion-of': key }: Flags, now = Date.now()): Moment {
+export function parseMoment(
+  { revision, time: timeText, 'before-deletion-of': key }: JobFlags,
+  now = Date.now(),
+): Moment {
   if (revision !== undefined) return { kind: 'revision', revision: Number(revision) };
   if (timeText === undefined) return key === undefined ? { kind: 'last' } : { kind: 'beforeDeletion', key };
   const time = timeOf(timeText)!.getTime();
@@ -17,7 +20,7 @@ export function parseMoment({ revision, time: timeText, 'before-deletion-of': ke
   return { kind: 'time', time };
 }
 
-export function parseHints(given: Flags): HistoryHints & Pick<ClusterArchives, 'safe'> {
+export function parseHints(given: JobFlags): HistoryHints & Pick<ClusterArchives, 'safe'> {
   const [folder, revision, time] = given.safe?.split(',') ?? [];
   return {
     clusterId: given['cluster-id'],

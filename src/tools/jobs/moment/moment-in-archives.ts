@@ -9,10 +9,10 @@ import { changeFor } from '../../../archives/state/convert-state.ts';
 import { type MomentPlan, type OpenedHistory, openHistory } from '../../../archives/state/open-history.ts';
 import { toArchiveResult } from '../archive-result.ts';
 import { HeldState } from '../held-state.ts';
-import type { Work } from '../job.ts';
+import type { ArchiveWork } from '../job.ts';
 import { findApplied } from './applied-changes.ts';
 
-export interface MomentWork extends Omit<Work, 'key'>, Omit<ClusterArchives, keyof Work> {
+export interface MomentWork extends Omit<ArchiveWork, 'key'>, Omit<ClusterArchives, keyof ArchiveWork> {
   /** The engine that the data are restored to. */
   readonly engine: string;
 }

@@ -20,7 +20,7 @@ import {
 } from '../../../etcd/gen/stored.ts';
 import { change, encodeMessage, entry, record } from './log-records.ts';
 
-export interface Place {
+export interface LogPlace {
   readonly file: string;
   /** In bytes from the beginning of the file. */
   readonly at: number;
@@ -29,9 +29,9 @@ export interface Place {
 /** No etcd can start with this log, or it would start without entries that were acknowledged. */
 export class DamagedLog extends Error {
   override readonly name = 'DamagedLog';
-  readonly place: Place;
+  readonly place: LogPlace;
 
-  constructor(place: Place, why: string) {
+  constructor(place: LogPlace, why: string) {
     super(why);
     this.place = place;
   }
@@ -66,7 +66,7 @@ export interface EtcdLog {
   /** Over all records. The next file begins with it. */
   readonly checksum: number;
   /** Where the last record ends. */
-  readonly end: Place & { readonly isTorn: boolean };
+  readonly end: LogPlace & { readonly isTorn: boolean };
 }
 
 /** Raises the alarm that keeps clients out of the cluster. */
@@ -112,7 +112,7 @@ export class LogReader {
   #writes: number[] = [];
   #snapshots: (Position & Pick<EtcdLog, 'members'>)[] = [];
   /** The last entry before one that does not follow the entry before it. */
-  #missing: (Place & { readonly index: number }) | undefined;
+  #missing: (LogPlace & { readonly index: number }) | undefined;
   #isShut = false;
   #checksum = 0;
   #end: EtcdLog['end'] | undefined;
@@ -176,7 +176,7 @@ export class LogReader {
     return found;
   }
 
-  #take({ kind, data }: LogRecord, place: Place): void {
+  #take({ kind, data }: LogRecord, place: LogPlace): void {
     try {
       switch (kind) {
         case record.checksum:
@@ -213,7 +213,7 @@ export class LogReader {
     if (index > this.#last.index) this.#last = { index, term };
   }
 
-  #takeEntry(data: Uint8Array, { file, at }: Place): void {
+  #takeEntry(data: Uint8Array, { file, at }: LogPlace): void {
     const { kind, term, index, content } = LogEntry.decode(data);
     if (index < 1) throw new Error('an entry has no index');
     if (index > this.#last.index + 1) this.#missing = { file, at, index: index - 1 };

@@ -2,7 +2,7 @@
 import { constants, copyFile, type FileHandle, open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { historyIn } from '../../../archives/format/etcd/backend-facts.ts';
-import { Bolt, CorruptBoltError, mostLeasePages, type ReadAt } from '../../../archives/format/etcd/bolt.ts';
+import { Bolt, CorruptBoltError, MAX_LEASE_PAGES, type ReadAt } from '../../../archives/format/etcd/bolt.ts';
 import { readRecords, revisionBytes, type StoredRecord } from '../../../archives/format/etcd/records.ts';
 import { readAt } from '../../../archives/format/file.ts';
 import { restoredRevision } from '../../../archives/format/restored-revision.ts';
@@ -89,7 +89,7 @@ export async function readUsers(dataFolder: string): Promise<Omit<BegunWith, 'li
   const bolt = await Bolt.open((position, length) => readAt(file, position, length));
   let rest = 0;
   for (const name of ['cluster', 'lease'])
-    for await (const [key, value] of (await bolt.bucket(name))?.entries(mostLeasePages) ?? [])
+    for await (const [key, value] of (await bolt.bucket(name))?.entries(MAX_LEASE_PAGES) ?? [])
       rest = crc32(value, crc32(key, rest));
   const auth = await bolt.bucket('auth');
   const revision = await auth?.get('authRevision');

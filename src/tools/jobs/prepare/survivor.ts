@@ -13,13 +13,13 @@ import { databaseIn, findDatabaseFault, withFile } from './etcd-damage.ts';
 import { DamagedLog, type EtcdLog, othersIn, readLog, shutRequest } from './etcd-log.ts';
 import { change, changeOf, encodeMessage, entry, entryOf, LogRecords, record } from './log-records.ts';
 
-export interface Survivor {
+export interface EtcdSurvivor {
   readonly log: EtcdLog;
   readonly database: BackendFacts;
 }
 
 /** Reads all that the member has. Throws `DamagedLog`. */
-export async function readSurvivor(dataFolder: string): Promise<Survivor> {
+export async function readSurvivor(dataFolder: string): Promise<EtcdSurvivor> {
   const database = await readDatabase(dataFolder);
   const log = await readLog(join(dataFolder, 'member', 'wal'), database.index);
   // etcd would end as soon as it has applied that.
@@ -44,7 +44,7 @@ async function readDatabase(dataFolder: string): Promise<BackendFacts> {
 }
 
 /** Repeating it after an interruption changes nothing. No byte that is there changes, but for a torn end, which is cut off. */
-export async function continueAlone({ log, database }: Survivor): Promise<void> {
+export async function continueAlone({ log, database }: EtcdSurvivor): Promise<void> {
   const { end, last, state } = log;
   if (log.isShut && state.commit === last.index) return;
   const folder = dirname(end.file);
@@ -67,7 +67,7 @@ export async function continueAlone({ log, database }: Survivor): Promise<void> 
 }
 
 /** A learner cannot lead, so it has to vote before the others leave. */
-function isLearner({ log, database }: Survivor): boolean {
+function isLearner({ log, database }: EtcdSurvivor): boolean {
   const own = ownChange(log);
   if (own !== undefined) return own === change.addLearner;
   return database.servers.some(({ id, suffrage }) => BigInt(`0x${id}`) === log.member && suffrage === 'nonvoter');

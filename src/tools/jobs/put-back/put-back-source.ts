@@ -19,26 +19,26 @@ import { environmentOf, type StorePart } from '../../../archives/stores/source-a
 import type { RevisionTimes } from '../../../base/revision-times.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { PutBackError } from '../../put-back/put-back-way.ts';
-import { findDeletionsEnd, type Selection } from '../../put-back/selection.ts';
-import { type Job, type Work, withStore } from '../job.ts';
+import { findDeletionsEnd, type PutBackSelection } from '../../put-back/selection.ts';
+import { type ArchiveWork, type Job, withStore } from '../job.ts';
 import { parseTimes } from '../job-flags.ts';
 import { findApplied } from '../moment/applied-changes.ts';
 import { parseHints, parseMoment } from '../moment/moment-flags.ts';
 import { type OpenedMoment, openMomentInMembers } from '../moment/moment-of-members.ts';
 import { withNearKeys } from './suggest-keys.ts';
 
-export interface Source extends OpenedMoment {
+export interface PutBackSource extends OpenedMoment {
   /** Absent for the members' history. */
   readonly archive?: { readonly key: string; readonly checksum: string; readonly changes?: AppliedChanges };
 }
 
 export interface SourceRequest {
   readonly job: Job;
-  readonly selection: Selection;
+  readonly selection: PutBackSelection;
   readonly live: LiveKeys;
 }
 
-export async function openSource(request: SourceRequest): Promise<Source> {
+export async function openSource(request: SourceRequest): Promise<PutBackSource> {
   const { job } = request;
   const { key, changes: folder, revision, until = revision, prefix, before } = job.given;
   const changes = folder === undefined ? undefined : { folder, until: Number(until) };
@@ -63,11 +63,11 @@ export const openSafetySnapshot = (job: Job, key: string): Promise<OpenedHistory
   inStore(job, 'target', (work) => readArchive(work, { objects: [key] }));
 
 /** With only one store, both parts are that one. */
-const inStore = <T>(job: Job, part: StorePart, use: (work: Work) => Promise<T>): Promise<T> =>
+const inStore = <T>(job: Job, part: StorePart, use: (work: ArchiveWork) => Promise<T>): Promise<T> =>
   withStore({ ...job, env: environmentOf(job.env, part) }, use);
 
 function readArchive(
-  { store, keys, signal, tracker }: Work,
+  { store, keys, signal, tracker }: ArchiveWork,
   plan: MomentPlan,
   timesFor?: Moment,
   seen?: RevisionTimes,
@@ -76,7 +76,7 @@ function readArchive(
   return openHistory(store, plan, { keys, signal, checksumOnly: true, onProgress, timesFor, seen });
 }
 
-async function openNamed(request: SourceRequest, work: Work, plan: MomentPlan): Promise<Source> {
+async function openNamed(request: SourceRequest, work: ArchiveWork, plan: MomentPlan): Promise<PutBackSource> {
   const [key] = plan.objects;
   const moment = parseMoment(request.job.given);
   const source = await openPlan(request, work, plan, moment).catch(async (error: unknown) => {
@@ -86,7 +86,7 @@ async function openNamed(request: SourceRequest, work: Work, plan: MomentPlan): 
   return source;
 }
 
-async function openAmongArchives(request: SourceRequest, work: Work, prefix: string): Promise<Source> {
+async function openAmongArchives(request: SourceRequest, work: ArchiveWork, prefix: string): Promise<PutBackSource> {
   const { given } = request.job;
   const archives = { ...work, prefix, ...parseHints(given) };
   const { found, refusals } = await tryPlans(archives, parseMoment(given), async (plan, moment) => {
@@ -115,16 +115,16 @@ async function openAmongArchives(request: SourceRequest, work: Work, prefix: str
 /** Throws if this archive lacks the moment. Returns the error instead if no older archive can have it either. */
 async function openPlan(
   request: SourceRequest,
-  work: Work,
+  work: ArchiveWork,
   plan: MomentPlan,
   typed: Moment,
   timesFor = typed,
-): Promise<Source | ArchiveError> {
+): Promise<PutBackSource | ArchiveError> {
   const { job, live } = request;
   const { given, signal } = job;
   const [key] = plan.objects;
   const { history, summary, close, times, ...opened } = await readArchive(work, plan, timesFor, parseTimes(given));
-  let source: Source | undefined;
+  let source: PutBackSource | undefined;
   try {
     expectArchive(summary, { checksum: given.checksum });
     const moment = await resolveName(typed, history, request);

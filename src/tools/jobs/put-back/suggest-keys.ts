@@ -4,7 +4,7 @@ import { isKeyOfFacts } from '../../../archives/stores/archive-facts.ts';
 import { type Store, StoreError } from '../../../archives/stores/store.ts';
 
 /** How many keys are looked at. */
-const most = 1000;
+const MAX_LISTED = 1000;
 /** How many are named: the last ones, since most names contain a time. */
 const named = 4;
 
@@ -32,7 +32,8 @@ export async function withNearKeys(error: unknown, store: Store, key: string, si
       // Credentials that may read are not always allowed to list.
       const near = await keysFrom(store, reading, signal).catch(() => []);
       if (near.length === 0) continue;
-      const more = near.length > named ? ` (${near.length === most ? 'at least ' : ''}${near.length} in all)` : '';
+      const more =
+        near.length > named ? ` (${near.length === MAX_LISTED ? 'at least ' : ''}${near.length} in all)` : '';
       return withAdvice(`${label} is ${near.slice(-named).join(', ')}${more}`);
     }
   }
@@ -64,7 +65,7 @@ async function keysFrom(store: Store, beginning: string, signal: AbortSignal): P
   for await (const { key } of store.list(beginning, { signal })) {
     if (isKeyOfFacts(key)) continue;
     keys.push(key);
-    if (keys.length === most) break;
+    if (keys.length === MAX_LISTED) break;
   }
   return keys.sort();
 }

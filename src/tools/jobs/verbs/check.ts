@@ -6,7 +6,7 @@ import { packContents } from '../../../archives/stores/packed-archives.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { StoreError } from '../../../archives/stores/store.ts';
 import type { Log } from '../../../base/log.ts';
-import { type RunVerb, type Work, withStore } from '../job.ts';
+import { type ArchiveWork, type RunVerb, withStore } from '../job.ts';
 import { packingFrom } from '../store-from-env.ts';
 
 export const run: RunVerb = (job) =>
@@ -20,7 +20,7 @@ export const run: RunVerb = (job) =>
 
 /** `notes`: what will not work. `contents`: what the store holds. */
 async function check(
-  work: Omit<Work, 'key'> & { readonly prefix: string; readonly before?: Date | undefined; readonly log: Log },
+  work: Omit<ArchiveWork, 'key'> & { readonly prefix: string; readonly before?: Date | undefined; readonly log: Log },
 ): Promise<DeleteResult> {
   const { store, prefix, tracker, signal, before, log } = work;
   tracker.at('Checking', 0);

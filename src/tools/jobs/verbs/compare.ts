@@ -1,6 +1,6 @@
 /** `raftsman job compare`: compares an archive with the data that the servers of Vault, Nomad or Consul have. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ArchiveResult, Comparison, KeyringComparison } from '../../../archives/contract/job-result.ts';
+import type { ArchiveResult, KeyringComparison, ProductComparison } from '../../../archives/contract/job-result.ts';
 import { EntrySet } from '../../../archives/format/products/entry-set.ts';
 import { weighEvidence } from '../../../archives/format/products/restore-evidence.ts';
 import type { ArchiveSummary, Keyring } from '../../../archives/format/types.ts';
@@ -12,8 +12,8 @@ import { askAboutKeyring, describeKms } from '../../../engines/products/nomad-ke
 import { archiveOfServers } from '../../../engines/products/sent-archive.ts';
 import { type Servers, serves } from '../../../engines/products/servers.ts';
 import { toArchiveResult } from '../archive-result.ts';
-import type { RunVerb, Work } from '../job.ts';
-import type { Flags } from '../job-flags.ts';
+import type { ArchiveWork, RunVerb } from '../job.ts';
+import type { JobFlags } from '../job-flags.ts';
 import {
   compareEntries,
   lacksSeal,
@@ -37,7 +37,7 @@ const APPLY_MS = 40_000;
 const LOOK_MS = 3_000;
 
 /** `before`: the archive of what the cluster held before this one was sent to it. */
-function compare(work: ProductWork, given: Flags, before?: Pick<Work, 'store' | 'key' | 'keys'>) {
+function compare(work: ProductWork, given: JobFlags, before?: Pick<ArchiveWork, 'store' | 'key' | 'keys'>) {
   const { key, signal, log, expected } = work;
   const { engine } = expected;
   return withServers(engine, given, async (servers): Promise<ArchiveResult> => {
@@ -55,7 +55,7 @@ function compare(work: ProductWork, given: Flags, before?: Pick<Work, 'store' | 
         for await (const _ of sent.chunks);
         return { ...sent.summary(), version: sent.version };
       });
-      const comparison: Comparison = {
+      const comparison: ProductComparison = {
         ...compareEntries(wanted, held, [archive, now, earlier ?? now]),
         version: now.version,
         ...findDifferences(archive, now),
@@ -86,7 +86,7 @@ function compareKeyrings({ kms, keyIds, isInKeystore }: Keyring, present: Keyrin
   };
 }
 
-async function askServers(given: Flags, url: string | undefined, keyring: Keyring, signal: AbortSignal) {
+async function askServers(given: JobFlags, url: string | undefined, keyring: Keyring, signal: AbortSignal) {
   if (url === undefined) throw new EngineError('ENGINE_UNAVAILABLE', 'Nomad has lost its leader meanwhile');
   const connections = new Connections(accessIn(await givenIn(given['credentials-dir']), given['server-name']).tls);
   return askAboutKeyring(connections, url, keyring, signal).finally(() => connections.close());
@@ -95,7 +95,7 @@ async function askServers(given: Flags, url: string | undefined, keyring: Keyrin
 function findDifferences(
   archive: ArchiveSummary,
   now: ArchiveSummary,
-): Pick<Comparison, 'isOfAnother' | 'hasOtherKeys' | 'needsForce' | 'presentSeal'> {
+): Pick<ProductComparison, 'isOfAnother' | 'hasOtherKeys' | 'needsForce' | 'presentSeal'> {
   const [then, today] = [archive.contents, now.contents];
   const idsOf = ({ meta }: ArchiveSummary) => meta.configuration.servers.map(({ id }) => id);
   const hasOtherKeys = then?.product === 'Vault' && then.seal?.rootKey !== today?.seal?.rootKey;

@@ -8,13 +8,13 @@ import { ArchiveError, type ArchiveKey, type Keys } from '../../../archives/form
 import { environmentOf } from '../../../archives/stores/source-and-target.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import { expectStored } from '../expect-stored.ts';
-import { type RunVerb, type Work, withStore } from '../job.ts';
+import { type ArchiveWork, type RunVerb, withStore } from '../job.ts';
 import { noteFacts, withNoted } from '../note-facts.ts';
 import { packingFrom } from '../store-from-env.ts';
 import { verifyStored } from '../verify-stored.ts';
 import { writeOnce } from '../write-once.ts';
 
-export interface CopyWork extends Work {
+export interface CopyWork extends ArchiveWork {
   readonly source: Store;
   /** Its key in the source. */
   readonly from: string;

@@ -11,7 +11,7 @@ import { writeAll } from '../../../base/durable-files.ts';
 import { realDisk } from '../../../member/storage/disk.ts';
 import { toArchiveResult } from '../archive-result.ts';
 import { extractState } from '../extract-state.ts';
-import { type Job, parseEngine, type RunVerb, type Work, withStore } from '../job.ts';
+import { type ArchiveWork, type Job, parseEngine, type RunVerb, withStore } from '../job.ts';
 import { fetchIfDue } from '../prepare/prepare-fetch.ts';
 import { type Rebuilding, rebuildState } from '../rebuild-state.ts';
 
@@ -41,7 +41,7 @@ function fetchAsGiven(job: Job): Promise<ArchiveResult | DeleteResult> {
 
 /** Writes the archive, or only its state, to `output`. The file is there whole and verified, or not at all. */
 async function fetch(
-  work: Work & {
+  work: ArchiveWork & {
     readonly output: string;
     readonly expected: Expectation;
     readonly extract?: boolean;

@@ -5,7 +5,7 @@ import type { Expectation } from '../../../archives/format/check.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { findOnlyNamed } from '../archives-by-name.ts';
-import { parseEngine, type RunVerb, type Work, withStore } from '../job.ts';
+import { type ArchiveWork, parseEngine, type RunVerb, withStore } from '../job.ts';
 import { parseHints } from '../moment/moment-flags.ts';
 import { findNewest } from '../newest-archive.ts';
 import { withNoted } from '../note-facts.ts';
@@ -26,7 +26,7 @@ export const run: RunVerb = (job) => {
 
 /** The one archive that was taken for an object of this name, verified. The key is empty if there is none. */
 async function findByName(
-  work: Omit<Work, 'key'> & { readonly prefix: string; readonly expected: Expectation },
+  work: Omit<ArchiveWork, 'key'> & { readonly prefix: string; readonly expected: Expectation },
 ): Promise<ArchiveResult | DeleteResult> {
   const key = await findOnlyNamed(work.store, work.prefix, work.signal);
   if (key === undefined) return { key: '' };

@@ -4,14 +4,14 @@ import type { DeleteResult } from '../../../archives/contract/job-result.ts';
 import { type ArchiveFacts, parseFacts, readFacts, writeFacts } from '../../../archives/stores/archive-facts.ts';
 import { parseOrigin, writeOrigin } from '../../../archives/stores/history-origins.ts';
 import { StoreError } from '../../../archives/stores/store.ts';
-import { type RunVerb, type Work, withStore } from '../job.ts';
+import { type ArchiveWork, type RunVerb, withStore } from '../job.ts';
 
 export const run: RunVerb = (job) => {
   const { facts = '', prefix = '', origin } = job.given;
   return withStore(job, (work) => (origin === undefined ? note(work, facts) : noteOrigin(work, prefix, origin)));
 };
 
-async function noteOrigin({ store, signal }: Work, prefix: string, json: string): Promise<DeleteResult> {
+async function noteOrigin({ store, signal }: ArchiveWork, prefix: string, json: string): Promise<DeleteResult> {
   const origin = parseOrigin(json);
   if (origin === undefined)
     throw new StoreError('STORE_SPEC_INVALID', '--origin takes JSON, with version 1, id, time and revision');
@@ -20,7 +20,7 @@ async function noteOrigin({ store, signal }: Work, prefix: string, json: string)
 }
 
 /** An empty `givenUpBy` takes that fact back. The key is empty if the archive no longer exists. */
-async function note({ store, key, signal, tracker }: Work, json: string): Promise<DeleteResult> {
+async function note({ store, key, signal, tracker }: ArchiveWork, json: string): Promise<DeleteResult> {
   const facts = parseFacts(json);
   if (facts === undefined)
     throw new StoreError(

@@ -16,8 +16,8 @@ import { toArchiveResult } from '../archive-result.ts';
 import { refuseOthers } from '../archives-by-name.ts';
 import type { Env } from '../command-io.ts';
 import { expectStored } from '../expect-stored.ts';
-import { parseEngine, type RunVerb, type Work, withStore } from '../job.ts';
-import type { Flags } from '../job-flags.ts';
+import { type ArchiveWork, parseEngine, type RunVerb, withStore } from '../job.ts';
+import type { JobFlags } from '../job-flags.ts';
 import { parseTimes } from '../job-flags.ts';
 import { noteFacts, withNoted } from '../note-facts.ts';
 import { packingFrom } from '../store-from-env.ts';
@@ -30,8 +30,8 @@ export const run: RunVerb = (job) => {
 };
 
 async function save(
-  work: Work & { readonly expected: Expectation & { readonly engine: string }; readonly log: Log },
-  given: Flags,
+  work: ArchiveWork & { readonly expected: Expectation & { readonly engine: string }; readonly log: Log },
+  given: JobFlags,
   env: Env,
 ): Promise<ArchiveResult> {
   const { store, key, signal, log, expected } = work;
@@ -64,7 +64,7 @@ async function save(
 }
 
 async function saveOfMembers(
-  work: Work & {
+  work: ArchiveWork & {
     readonly packing?: Packing;
     readonly engine: Engine;
     readonly endpoints: readonly Endpoint[];

@@ -2,12 +2,12 @@
 import { type ArchiveResult, NOT_SENT } from '../../../archives/contract/job-result.ts';
 import { toArchiveResult } from '../archive-result.ts';
 import type { RunVerb } from '../job.ts';
-import type { Flags } from '../job-flags.ts';
+import type { JobFlags } from '../job-flags.ts';
 import { lacksSeal, type ProductWork, withPlain, withProductStores, withServers } from '../product-work.ts';
 
 export const run: RunVerb = (job) => withProductStores(job, (work) => send(work, job.given));
 
-async function send(work: ProductWork, given: Flags): Promise<ArchiveResult> {
+async function send(work: ProductWork, given: JobFlags): Promise<ArchiveResult> {
   let isSent = false;
   try {
     return await withPlain(work, undefined, async (archive, summary) => {

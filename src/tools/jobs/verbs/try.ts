@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import type { Product } from '../../../api/external.ts';
 import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import { EntrySet } from '../../../archives/format/products/entry-set.ts';
-import { ArchiveError, type Contents, type Entry } from '../../../archives/format/types.ts';
+import { ArchiveError, type Contents, type ProductEntry } from '../../../archives/format/types.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { describeKms } from '../../../engines/products/nomad-keyring.ts';
 import { NotDecryptedError, type Trial, tryArchive } from '../../../engines/products/throw-away.ts';
 import { toArchiveResult } from '../archive-result.ts';
 import type { Env } from '../command-io.ts';
 import type { RunVerb } from '../job.ts';
-import type { Flags } from '../job-flags.ts';
+import type { JobFlags } from '../job-flags.ts';
 import { noteFacts, withNoted } from '../note-facts.ts';
 import { compareEntries, type ProductWork, withPlain, withProductStores } from '../product-work.ts';
 
@@ -33,7 +33,7 @@ interface Wanted {
 /** Variables with the credentials of the store. A Vault would take them for those of its auto-unseal. */
 const ofStore = /^(RAFTSMAN_|AWS_(ACCESS|SECRET|SESSION)_|AZURE_STORAGE_|GOOGLE_CREDENTIALS$)/;
 
-async function runRestoreTest(work: ProductWork, given: Flags, env: Env): Promise<ArchiveResult> {
+async function runRestoreTest(work: ProductWork, given: JobFlags, env: Env): Promise<ArchiveResult> {
   const { key, tracker, signal, expected } = work;
   const wanted = new EntrySet();
   const names = JSON.parse(given.count ?? '[]') as readonly Wanted[];
@@ -41,7 +41,7 @@ async function runRestoreTest(work: ProductWork, given: Flags, env: Env): Promis
   let [held, counts] = [new EntrySet(), [] as number[]];
   const reading = () => {
     [held, counts] = [new EntrySet(), names.map(() => 0)];
-    return (entry: Entry) => {
+    return (entry: ProductEntry) => {
       held.add(entry);
       const name = names.length === 0 ? undefined : entry.name();
       for (const [at, { key: whole, prefix = '' }] of names.entries())

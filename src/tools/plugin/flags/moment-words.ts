@@ -28,7 +28,7 @@ export type PastMoment =
   | { readonly newest: { readonly notAfter?: number; readonly zone?: Zone } };
 
 /** `of`: the RaftRestore to undo. Default: the last one. */
-export type Moment = PastMoment | { readonly undo: true; readonly of?: string };
+export type MomentOrUndo = PastMoment | { readonly undo: true; readonly of?: string };
 
 /** Exact to the second: `2 hours 30 minutes`. */
 export function formatDuration(seconds: number): string {
@@ -54,7 +54,7 @@ interface Surroundings {
 }
 
 /** `words`: as the shell has split them. Throws UsageError. */
-export function momentIn(words: readonly string[], now: number, around: Surroundings = {}): Moment {
+export function momentIn(words: readonly string[], now: number, around: Surroundings = {}): MomentOrUndo {
   const { zone = machineZone(), snapshots = [] } = around;
   const typed = words.join(' ').replace(/^\s*(to +)?/i, '');
   // A key is taken as it is, with its spaces and capitals.

@@ -59,7 +59,7 @@ export const flags = {
 } as const satisfies Record<string, Flag>;
 
 export type FlagName = keyof typeof flags;
-export type Flags = {
+export type PluginFlags = {
   readonly [Name in Exclude<FlagName, 'output'>]?: (typeof flags)[Name] extends { multiple: true }
     ? readonly string[]
     : (typeof flags)[Name] extends { value: string }
@@ -234,7 +234,7 @@ export interface PluginCommand {
   readonly words: readonly string[];
   /** What follows `--`. */
   readonly rest: readonly string[];
-  readonly flags: Flags;
+  readonly flags: PluginFlags;
 }
 
 const options = Object.fromEntries(
@@ -245,9 +245,12 @@ const options = Object.fromEntries(
 );
 
 /** Takes whatever is there, for a line that is still being typed. */
-export function parseLoosely(args: readonly string[]): { readonly flags: Flags; readonly words: readonly string[] } {
+export function parseLoosely(args: readonly string[]): {
+  readonly flags: PluginFlags;
+  readonly words: readonly string[];
+} {
   const { values, positionals } = parseArgs({ args, options, strict: false });
-  return { flags: values as Flags, words: positionals };
+  return { flags: values as PluginFlags, words: positionals };
 }
 
 /** `others`: the program's further commands, for a suggestion. Throws UsageError. */
@@ -269,7 +272,7 @@ export function parsePluginCommand(argv: readonly string[], others: readonly str
   }
   if (first === 'help') return { verb, words: [], rest: [], flags: { help: true } };
   const { values, positionals } = parseStrictly(args, verb);
-  const command = { verb, words: positionals.slice(1), rest: argv.slice(end + 1), flags: values as Flags };
+  const command = { verb, words: positionals.slice(1), rest: argv.slice(end + 1), flags: values as PluginFlags };
   if (command.flags.help) return command;
   const words = parseWords(verb, command.words);
   const { takes, words: counts } = verbs[verb];
@@ -300,8 +303,8 @@ const namedKinds = { member: podKind, store: raftSnapshotStore, into: raftCluste
 
 function parseValues(
   verb: VerbName,
-  { output, ...given }: Omit<Flags, 'output'> & { readonly output?: string },
-): Flags {
+  { output, ...given }: Omit<PluginFlags, 'output'> & { readonly output?: string },
+): PluginFlags {
   for (const [flag, kind] of Object.entries(namedKinds) as [keyof typeof namedKinds, Spelled][])
     if (given[flag] !== undefined) Object.assign(given, { [flag]: parseObjectName(given[flag], kind) });
   parseClusterId(given['cluster-id']);
@@ -323,16 +326,16 @@ function parseStrictly(args: readonly string[], verb: VerbName) {
 }
 
 /** For the end of an advised command, so that it reads the same history. */
-export const formatHistoryFlags = ({ store, 'cluster-id': id }: Flags): string =>
+export const formatHistoryFlags = ({ store, 'cluster-id': id }: PluginFlags): string =>
   id === undefined ? '' : `${store === undefined ? '' : ` --store ${store}`} --cluster-id ${id}`;
 
 /** `what` names its data by itself. */
-export function refuseClusterId(given: Flags, what: string): void {
+export function refuseClusterId(given: PluginFlags, what: string): void {
   if (given['cluster-id'] !== undefined) throw new UsageError(`${what} needs no --cluster-id: leave it out`);
 }
 
-export function wholeNumber(flag: FlagName, text: string, most = Number.MAX_SAFE_INTEGER): number {
-  if (!/^\d+$/.test(text) || Number(text) > most) throw new UsageError(`--${flag} is "${text}": use a whole number`);
+export function wholeNumber(flag: FlagName, text: string, max = Number.MAX_SAFE_INTEGER): number {
+  if (!/^\d+$/.test(text) || Number(text) > max) throw new UsageError(`--${flag} is "${text}": use a whole number`);
   return Number(text);
 }
 

@@ -5,7 +5,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { matchesKind, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import { UsageError } from './flag.ts';
 import { momentIn, type PastMoment, parseBound } from './moment-words.ts';
-import type { Flags } from './plugin-flags.ts';
+import type { PluginFlags } from './plugin-flags.ts';
 
 type Selection = Omit<ObjectsTarget, 'clusterName'>;
 
@@ -19,7 +19,7 @@ const isNamespace = (kind: string) => matchesKind(kind, { resource: namespaceRes
 /** Undefined if nothing is selected, so that the user gets a list. `snapshots`: the names of the RaftSnapshots. Throws UsageError. */
 export function parseUndeletion(
   words: readonly string[],
-  flags: Flags,
+  flags: PluginFlags,
   now: number,
   snapshots: readonly string[] = [],
 ): Undeletion | undefined {
@@ -84,7 +84,7 @@ function checkNamespace(name: string): string {
   throw new UsageError(`"${name}" is not the name of a namespace: use lower-case letters, digits and "-"`);
 }
 
-function parseMoment({ since, at = '' }: Flags, now: number, snapshots: readonly string[]): PastMoment {
+function parseMoment({ since, at = '' }: PluginFlags, now: number, snapshots: readonly string[]): PastMoment {
   const bound = parseBound('since', since, now);
   // As for `changes`, the revision itself is the first change that counts.
   if (bound) return 'revision' in bound ? { revision: Math.max(1, bound.revision - 1) } : bound;

@@ -10,7 +10,7 @@ import {
   timeText,
 } from '../../archive/change-lines.ts';
 import { formatData } from '../data-formats.ts';
-import type { Flags } from '../flags/plugin-flags.ts';
+import type { PluginFlags } from '../flags/plugin-flags.ts';
 import { formatObject } from './object-words.ts';
 
 interface Revisions {
@@ -20,7 +20,7 @@ interface Revisions {
 
 /** `room`: the columns of a terminal. A key is never cut or broken, so that it can be copied. */
 export function chooseLayout(
-  { output, wide }: Flags,
+  { output, wide }: PluginFlags,
   history: Revisions,
   longestKey: number,
   room: number,

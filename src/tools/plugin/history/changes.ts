@@ -5,7 +5,7 @@ import { quoteWord } from '../../../operator/overview/context-flag.ts';
 import { listChanges, spanOf, type WantedChanges, type WayBack } from '../../archive/history/list-changes.ts';
 import { UsageError } from '../flags/flag.ts';
 import { parseBound } from '../flags/moment-words.ts';
-import { type Flags, formatHistoryFlags, type PluginCommand } from '../flags/plugin-flags.ts';
+import { formatHistoryFlags, type PluginCommand, type PluginFlags } from '../flags/plugin-flags.ts';
 import type { Session } from '../session.ts';
 import { chooseLayout } from './change-layouts.ts';
 import { formatUndelete } from './object-words.ts';
@@ -101,7 +101,7 @@ function adviseWayBack(
   screen.tell(words, restore());
 }
 
-function parseWanted({ prefix = '', since, until, what = 'put,delete' }: Flags, now: number): WantedChanges {
+function parseWanted({ prefix = '', since, until, what = 'put,delete' }: PluginFlags, now: number): WantedChanges {
   const kinds = what.toLowerCase().split(',');
   if (kinds.some((kind) => kind !== 'put' && kind !== 'delete'))
     throw new UsageError(`--what is "${what}": use put, delete or put,delete`);

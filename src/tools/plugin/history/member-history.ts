@@ -18,7 +18,7 @@ import { configMaps, secrets } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { rootSecretName, secretsOf } from '../../../operator/resources/certificates.ts';
-import { accessOf } from '../../../operator/resources/external-members/external-access.ts';
+import { findExternalAccess } from '../../../operator/resources/external-members/external-access.ts';
 import { schemeOf } from '../../../operator/resources/names.ts';
 import { decodeRecord, recordRefOf } from '../../../operator/resources/revision-record.ts';
 import { UsageError } from '../flags/flag.ts';
@@ -74,7 +74,7 @@ async function fetchExternalState(session: Session, cluster: ExternalCluster, ve
       throw refuse(`to connect to ${name}, you need the right to read the Secret ${secretNames.join(' and ')}`);
     },
   );
-  const found = accessOf(
+  const found = findExternalAccess(
     cluster,
     given.flatMap((one) => one ?? []),
   );

@@ -18,11 +18,11 @@ import { inUnits } from '../../../operator/resources/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { explained, plain, type Screen, type Tone, tabled, wrapped } from '../screen.ts';
 
-const MOST_SNAPSHOTS = 3;
-const MOST_GAPS = 2;
+const MAX_SNAPSHOTS = 3;
+const MAX_GAPS = 2;
 const EARLIEST = 'Earliest moment';
 /** Of one message. `-o json` has all of it. */
-const MOST_LINES = 6;
+const MAX_LINES = 6;
 /** The height of a usual terminal, without the prompt. */
 const SCREEN_LINES = 22;
 
@@ -53,7 +53,7 @@ export function clusterLines(
     lines.length === 0 ? [] : ['', screen.toned('bold', title), ...lines];
   const text = (words: string) => {
     const lines = wrapped(words, columns, '  ');
-    return lines.length > MOST_LINES ? [...lines.slice(0, MOST_LINES - 1), '  … (-o json has the rest)'] : lines;
+    return lines.length > MAX_LINES ? [...lines.slice(0, MAX_LINES - 1), '  … (-o json has the rest)'] : lines;
   };
   const toType = (line: string | undefined) =>
     line === undefined ? [] : [`  ${screen.toned('cyan', screen.formatCommand(line))}`];
@@ -66,7 +66,7 @@ export function clusterLines(
     ...describeTimeLeft(cluster.fullTime, now),
     ...(revision === undefined ? [] : [`revision ${revision}`]),
   ];
-  const shown = snapshots.slice(0, MOST_SNAPSHOTS);
+  const shown = snapshots.slice(0, MAX_SNAPSHOTS);
   const { troubles } = cluster;
   // While the cluster is down, all that waits for it quotes its status.
   const isDown = state === 'Down';
@@ -178,7 +178,7 @@ function changesLines(changes: ChangesRow, now: number, screen: Pick<Screen, 'co
       '  ',
     );
   const risk = lines(['At risk', [formatRisk(changes), explainRisk(changes, now)].filter(Boolean).join(', ')]);
-  const shown = gaps.slice(0, MOST_GAPS);
+  const shown = gaps.slice(0, MAX_GAPS);
   return [
     ...(isOverLimit(changes) ? risk.map((line) => screen.toned('yellow', line)) : risk),
     ...lines(

@@ -1,5 +1,5 @@
 /** What the lists of clusters and of snapshots share: which objects they have, and their table. */
-import type { Selection } from '../../../kube/contract.ts';
+import type { ListSelection } from '../../../kube/contract.ts';
 import { ApiError } from '../../../kube/errors.ts';
 import type { Named } from '../../../operator/overview/shown.ts';
 import { UsageError } from '../flags/flag.ts';
@@ -9,7 +9,7 @@ import type { Session } from '../session.ts';
 /** Lists by `--all-namespaces` and `--selector`. */
 export async function listSelected<T>(
   { flags, namespace }: Session,
-  list: (where: Selection) => Promise<T>,
+  list: (where: ListSelection) => Promise<T>,
 ): Promise<T> {
   const { selector } = flags;
   try {
@@ -22,7 +22,7 @@ export async function listSelected<T>(
   }
 }
 
-export interface Column<Row> {
+export interface ListColumn<Row> {
   readonly head: string;
   /** Only `-o wide` shows it. */
   readonly isWide?: boolean;
@@ -33,9 +33,9 @@ export interface Column<Row> {
 export function formatList<Row extends Named>(
   { screen, flags }: Session,
   rows: readonly Row[],
-  all: readonly Column<Row>[],
+  all: readonly ListColumn<Row>[],
 ): string[] {
-  const name: Column<Row> = {
+  const name: ListColumn<Row> = {
     head: 'NAME',
     cell: (row) => `${flags['all-namespaces'] ? `${row.namespace}/` : ''}${row.name}`,
   };

@@ -129,18 +129,18 @@ export async function* linesOf(
   }
 }
 
-/** The last lines of a log, `most` of them at most. If it breaks off: those that were read, and why. */
+/** The last lines of a log, `max` of them at most. If it breaks off: those that were read, and why. */
 export async function lastLines(
   session: Session,
   log: ContainerLog,
-  most: number,
+  max: number,
   sinceSeconds?: number,
 ): Promise<{ readonly lines: readonly LogLine[]; readonly error?: Error }> {
   const lines: LogLine[] = [];
   // The operator's last lines may all be about other clusters.
-  const query = { sinceSeconds, tailLines: log.only ? undefined : most };
+  const query = { sinceSeconds, tailLines: log.only ? undefined : max };
   try {
-    for await (const line of linesOf(session, log, query)) if (lines.push(line) > most) lines.shift();
+    for await (const line of linesOf(session, log, query)) if (lines.push(line) > max) lines.shift();
     return { lines };
   } catch (error) {
     return { lines, error: error as Error };

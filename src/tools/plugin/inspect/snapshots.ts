@@ -16,7 +16,7 @@ import { findArchivedChanges } from '../changes-policy.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
 import type { Session } from '../session.ts';
 import { describeOutcome } from './cluster-lines.ts';
-import { type Column, describeEmptyList, formatList, listSelected } from './lists.ts';
+import { describeEmptyList, formatList, type ListColumn, listSelected } from './lists.ts';
 
 type Row = SnapshotRow & { readonly cluster: string };
 
@@ -62,7 +62,7 @@ function listRows(all: readonly RaftSnapshot[]): Row[] {
     .sort((a, b) => Date.parse(b.time) - Date.parse(a.time));
 }
 
-function chooseColumns(now: number, namesCluster: boolean): Column<Row>[] {
+function chooseColumns(now: number, namesCluster: boolean): ListColumn<Row>[] {
   return [
     { head: 'STATE', cell: describeOutcome },
     { head: 'WHEN', cell: ({ time }) => fromNow(time, now) },

@@ -23,7 +23,7 @@ import type { PluginCommand } from '../flags/plugin-flags.ts';
 import { wrapped } from '../screen.ts';
 import type { Session } from '../session.ts';
 import { clusterLines, lastSnapshotWords } from './cluster-lines.ts';
-import { type Column, describeEmptyList, formatList, listSelected } from './lists.ts';
+import { describeEmptyList, formatList, type ListColumn, listSelected } from './lists.ts';
 
 const AGAIN_MS = 1_000;
 
@@ -104,7 +104,7 @@ async function listed(session: Session): Promise<Row[]> {
 
 function formatRows(session: Session, rows: readonly Row[]): string[] {
   const { now } = session;
-  const ofChanges: Column<Row>[] = [
+  const ofChanges: ListColumn<Row>[] = [
     { head: 'AT RISK', cell: (row) => (row.changes ? formatRisk(row.changes) : formatSnapshotRisk(row)) },
     { head: 'ANY MOMENT SINCE', cell: ({ changes }) => changes?.anyMomentSince, isWide: true },
     { head: 'GAPS', cell: ({ changes }) => changes?.gapCount, isWide: true },

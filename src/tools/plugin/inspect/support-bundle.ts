@@ -23,7 +23,7 @@ import { Failure, patiently, type Session } from '../session.ts';
 import { withoutPasswords, withoutSecrets } from './bundle-secrets.ts';
 import { byTime, concerned, type LogLine, lastLines } from './log-sources.ts';
 
-const MOST_LINES = 10_000;
+const MAX_LINES = 10_000;
 
 const LEFT_OUT =
   'It has no Secret, no value of a key, no value of an environment variable, and no password or token in an address or a flag. It does have names, addresses, labels, annotations and flags, and logs may name keys. Read it before you send it.';
@@ -83,7 +83,7 @@ export async function supportBundle(session: Session, { words: [name = ''], flag
   const missing: string[] = [];
   for (const [at, log] of found.logs.entries()) {
     screen.progress('Reading logs', '', Math.floor((100 * at) / found.logs.length));
-    const { lines, error } = await lastLines(session, log, MOST_LINES);
+    const { lines, error } = await lastLines(session, log, MAX_LINES);
     session.signal.throwIfAborted();
     if (error) missing.push(`the log of ${log.source} (${withoutPasswords(error.message)})`);
     const file = `logs/${log.source.replace('/', '.')}${log.isPrevious ? '.previous' : ''}.txt`;

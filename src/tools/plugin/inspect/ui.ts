@@ -10,7 +10,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { systemClock } from '../../../base/clock.ts';
-import { type Call, createTransport } from '../../../kube/api-transport.ts';
+import { type ApiCall, createTransport } from '../../../kube/api-transport.ts';
 import { pathOf } from '../../../kube/client.ts';
 import { ApiError, isNotFound, TransportError } from '../../../kube/errors.ts';
 import { pods, services } from '../../../kube/kinds.ts';
@@ -58,7 +58,7 @@ export async function ui(session: Session, { flags }: PluginCommand): Promise<vo
 }
 
 /** Sends a request to the operator's page. */
-type Relay = (call: Call) => Promise<IncomingMessage>;
+type Relay = (call: ApiCall) => Promise<IncomingMessage>;
 
 /** Undefined if the API server cannot reach the operator. */
 async function tryProxy({ transport, signal }: Session, operator: Named): Promise<Relay | undefined> {

@@ -9,19 +9,19 @@ import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { counted } from '../../../operator/resources/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { describeTime } from '../consent.ts';
-import type { Moment } from '../flags/moment-words.ts';
+import type { MomentOrUndo } from '../flags/moment-words.ts';
 import { fetchHistory } from '../history/member-history.ts';
 import { readRevisionRecord } from '../revision-lookup.ts';
 import { Failure, type Session } from '../session.ts';
-import type { Source } from './restore-source.ts';
+import type { DescribedSource } from './restore-source.ts';
 
 /** The revision of a time, or the time of a revision, as far as the operator's samples tell. */
 export async function lookUpMoment(
   session: Session,
   cluster: Live<AnyCluster>,
-  moment: Moment,
-  { source, mayUseChanges }: Source,
-): Promise<Partial<Source>> {
+  moment: MomentOrUndo,
+  { source, mayUseChanges }: DescribedSource,
+): Promise<Partial<DescribedSource>> {
   const isOfMembers = source.moment !== undefined && source.moment.storeName === undefined;
   const isAsked = !session.flags.yes && session.screen.canAsk;
   if ('deletionOf' in moment && isOfMembers && isAsked) return lookUpDeletion(session, cluster, moment.deletionOf);
@@ -50,7 +50,11 @@ export async function lookUpMoment(
 }
 
 /** Reads a snapshot of a member. The restore then names the revision that the user has seen. */
-async function lookUpDeletion(session: Session, cluster: Live<AnyCluster>, key: string): Promise<Partial<Source>> {
+async function lookUpDeletion(
+  session: Session,
+  cluster: Live<AnyCluster>,
+  key: string,
+): Promise<Partial<DescribedSource>> {
   const { signal, screen } = session;
   // A user may order a restore without the right to read the keys.
   const fetched = await fetchHistory(session, cluster, 'restore').catch(() => signal.throwIfAborted());

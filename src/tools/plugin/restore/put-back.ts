@@ -51,7 +51,7 @@ export async function findWritableCluster(session: Session, name: string): Promi
 const asks = (run: RaftRestore) => awaitedValue(run) !== undefined;
 
 /** Resolves when the RaftRestore asks, or has ended. It has written nothing by then. */
-export async function planPutBack(session: Session, manifest: RaftRestore): Promise<Live<RaftRestore>> {
+export async function requestPreview(session: Session, manifest: RaftRestore): Promise<Live<RaftRestore>> {
   return followPutBack(session, await session.client.create(raftRestore, manifest));
 }
 

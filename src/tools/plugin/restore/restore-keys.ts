@@ -8,21 +8,21 @@ import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { outcomeOf } from '../../../operator/overview/rows.ts';
 import { UsageError } from '../flags/flag.ts';
 import type { PastMoment } from '../flags/moment-words.ts';
-import type { Flags } from '../flags/plugin-flags.ts';
+import type { PluginFlags } from '../flags/plugin-flags.ts';
 import { manifestOf, printManifest } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
-import { findWritableCluster, finishPutBack, planPutBack } from './put-back.ts';
-import { findSource, type Source } from './restore-source.ts';
+import { findWritableCluster, finishPutBack, requestPreview } from './put-back.ts';
+import { type DescribedSource, findSource } from './restore-source.ts';
 
 type Keys = Pick<KeysTarget, 'prefix' | 'names' | 'mode'>;
 
 export const modes = ['Missing', 'Overwrite', 'Exact'] as const satisfies KeysTarget['mode'][];
 
 /** The most that `spec.target.keys.names` takes. */
-const MOST_KEYS = 64;
+const MAX_KEYS = 64;
 
 /** Undefined if no keys are selected, so that all data are meant. Throws UsageError. */
-export function parseKeys({ prefix, key, mode: typed, into, size, engine }: Flags): Keys | undefined {
+export function parseKeys({ prefix, key, mode: typed, into, size, engine }: PluginFlags): Keys | undefined {
   if (prefix === undefined && key === undefined) {
     if (typed === undefined) return undefined;
     throw new UsageError('--mode is for some keys: add --prefix or --key');
@@ -34,8 +34,8 @@ export function parseKeys({ prefix, key, mode: typed, into, size, engine }: Flag
   if (prefix === '' || key?.includes(''))
     throw new UsageError(`--${key ? 'key' : 'prefix'} is empty: name the keys to put back`);
   const names = key && [...new Set(key)];
-  if (names && names.length > MOST_KEYS)
-    throw new UsageError(`--key is given more than ${MOST_KEYS} times: use --prefix`);
+  if (names && names.length > MAX_KEYS)
+    throw new UsageError(`--key is given more than ${MAX_KEYS} times: use --prefix`);
   const mode = modes.find((one) => one.toLowerCase() === typed?.toLowerCase());
   if (typed !== undefined && mode === undefined)
     throw new UsageError(`--mode is "${typed}": use Missing, Overwrite or Exact`);
@@ -59,10 +59,10 @@ export async function undoKeys(session: Session, undone: RaftRestore): Promise<v
   await putKeysBack(session, source, undone.spec.target.keys!);
 }
 
-async function putKeysBack(session: Session, { source, data }: Source, keys: KeysTarget): Promise<void> {
+async function putKeysBack(session: Session, { source, data }: DescribedSource, keys: KeysTarget): Promise<void> {
   const manifest = manifestOf(session, raftRestore, keys.clusterName, { source, target: { keys } });
   if (session.flags['dry-run']) return printManifest(session, manifest);
-  await finishPutBack(session, await planPutBack(session, withStandIn(manifest)), { data });
+  await finishPutBack(session, await requestPreview(session, withStandIn(manifest)), { data });
 }
 
 /**

@@ -18,7 +18,7 @@ import { Failure, type Session } from '../session.ts';
 const FOUND_LATER = 'not known yet: the operator looks it up';
 
 /** Where the data come from, and what the user is told about them. */
-export interface Source {
+export interface DescribedSource {
   readonly source: RaftRestoreSpec['source'];
   readonly data: string;
   readonly time?: string | undefined;
@@ -41,7 +41,7 @@ export async function findSource(
   clusterName: string,
   moment: PastMoment,
   cluster: AnyCluster | undefined,
-): Promise<Source> {
+): Promise<DescribedSource> {
   if ('snapshot' in moment) return snapshotNamed(session, moment.snapshot, clusterName);
   const changes = await findArchivedChanges(session, clusterName);
   if ('newest' in moment) return findNewestArchive(session, clusterName, moment.newest, changes);
@@ -70,7 +70,7 @@ function describeMoment(
   clusterName: string,
   moment: Exclude<PastMoment, { snapshot: unknown } | { newest: unknown }>,
   storeName?: string,
-): Source {
+): DescribedSource {
   const { 'cluster-id': clusterId } = session.flags;
   const found = (what: object, when: string) => ({
     source: { moment: { clusterName, ...(storeName && { storeName }), ...(clusterId && { clusterId }), ...what } },
@@ -98,7 +98,7 @@ async function findNewestArchive(
   clusterName: string,
   { notAfter, zone }: Extract<PastMoment, { newest: unknown }>['newest'],
   changes: ChangesRow | undefined,
-): Promise<Source> {
+): Promise<DescribedSource> {
   const storeName = await storeFor(session, clusterName);
   const { 'cluster-id': clusterId } = session.flags;
   const newest = {
@@ -119,7 +119,7 @@ async function findNewestArchive(
   };
 }
 
-async function snapshotNamed(session: Session, name: string, clusterName: string): Promise<Source> {
+async function snapshotNamed(session: Session, name: string, clusterName: string): Promise<DescribedSource> {
   refuseClusterId(session.flags, 'a named snapshot');
   const snapshot = await session.client.find(raftSnapshot, session.ref(name));
   if (!snapshot) throw new Failure(notFound('RaftSnapshot', session.ref(name), await session.visible(raftSnapshot)));

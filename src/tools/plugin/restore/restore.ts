@@ -23,15 +23,15 @@ import { counted } from '../../../operator/resources/units.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { askToGoOn, describeTime, type Fact, tellFacts } from '../consent.ts';
 import { UsageError } from '../flags/flag.ts';
-import { type Moment, momentIn, type PastMoment } from '../flags/moment-words.ts';
-import { type Flags, formatHistoryFlags, type PluginCommand, refuseClusterId } from '../flags/plugin-flags.ts';
+import { type MomentOrUndo, momentIn, type PastMoment } from '../flags/moment-words.ts';
+import { formatHistoryFlags, type PluginCommand, type PluginFlags, refuseClusterId } from '../flags/plugin-flags.ts';
 import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
 import { copySpec } from './copy-spec.ts';
 import { lookUpMoment } from './moment-preview.ts';
 import { resumePutBack } from './put-back.ts';
 import { findKeysToUndo, parseKeys, restoreKeys, undoKeys } from './restore-keys.ts';
-import { findSource, type Source } from './restore-source.ts';
+import { type DescribedSource, findSource } from './restore-source.ts';
 
 export async function restore(
   session: Session,
@@ -111,7 +111,7 @@ function adviseGentleWay(
   );
 }
 
-function describeSource({ data, time, revision, revisionText }: Source): Fact[] {
+function describeSource({ data, time, revision, revisionText }: DescribedSource): Fact[] {
   return [
     ['Data', data],
     ['Time', time],
@@ -121,7 +121,7 @@ function describeSource({ data, time, revision, revisionText }: Source): Fact[] 
 
 function describeEffects(
   { status }: AnyCluster,
-  { revision, laterWrites, mayUseChanges }: Source,
+  { revision, laterWrites, mayUseChanges }: DescribedSource,
   isOwnHistory: boolean,
 ): Fact[] {
   const present = status?.revision;
@@ -167,7 +167,7 @@ async function passOnConsent(
 }
 
 /** The API server would refuse these with the path of a field that the user has not written. */
-function checkNewCluster({ into, size, engine }: Flags): EngineType | undefined {
+function checkNewCluster({ into, size, engine }: PluginFlags): EngineType | undefined {
   if (into !== undefined && !new RegExp(clusterNamePattern).test(into))
     throw new UsageError(
       `--into is "${into}": use at most ${maxClusterName} lower-case letters, digits and "-", and begin with a letter`,
@@ -181,7 +181,7 @@ function checkNewCluster({ into, size, engine }: Flags): EngineType | undefined 
 }
 
 /** Like the old one, as far as that is known. */
-async function planNewCluster(session: Session, name: string, cluster: AnyCluster | undefined, moment: Moment) {
+async function planNewCluster(session: Session, name: string, cluster: AnyCluster | undefined, moment: MomentOrUndo) {
   const { into = name, size } = session.flags;
   const engine = checkNewCluster(session.flags);
   if (cluster && !isExternal(cluster)) {
@@ -207,7 +207,11 @@ async function planNewCluster(session: Session, name: string, cluster: AnyCluste
   return { spec: { ...(type === undefined ? {} : { engine: { type } }), storage: { size } }, leftOut: [] };
 }
 
-async function undoOf(session: Session, cluster: AnyCluster | undefined, named: string | undefined): Promise<Source> {
+async function undoOf(
+  session: Session,
+  cluster: AnyCluster | undefined,
+  named: string | undefined,
+): Promise<DescribedSource> {
   if (!cluster) throw new UsageError('undo is for the existing cluster whose data were replaced');
   const { metadata, status } = cluster;
   const remembered = status?.pastRestores?.findLast(({ name }) => name === (named ?? name));

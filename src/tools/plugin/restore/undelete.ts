@@ -9,7 +9,7 @@ import { parseUndeletion } from '../flags/undelete-words.ts';
 import { listDeleted } from '../history/deleted-list.ts';
 import { manifestOf, printManifest } from '../runs.ts';
 import type { Session } from '../session.ts';
-import { findWritableCluster, finishPutBack, planPutBack, resumePutBack } from './put-back.ts';
+import { findWritableCluster, finishPutBack, requestPreview, resumePutBack } from './put-back.ts';
 import { findSource } from './restore-source.ts';
 import { printUndo } from './undo-objects.ts';
 
@@ -34,5 +34,5 @@ export async function undelete(
   const { source, data } = await findSource(session, name, wanted.moment, cluster);
   const manifest = manifestOf(session, raftRestore, name, { source, target });
   if (flags['dry-run']) return printManifest(session, manifest);
-  await finishPutBack(session, await planPutBack(session, withStandIn(manifest)), { data });
+  await finishPutBack(session, await requestPreview(session, withStandIn(manifest)), { data });
 }

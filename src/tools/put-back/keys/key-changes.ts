@@ -6,14 +6,14 @@ import { expectFew, type KeyFacts } from './key-state.ts';
 export type Mode = NonNullable<KeySelection['mode']>;
 
 /** Undefined: the key does not exist. */
-export interface Change {
+export interface PlannedChange {
   readonly key: string;
   readonly from: KeyFacts | undefined;
   readonly to: KeyFacts | undefined;
 }
 
 export interface Changes {
-  readonly changes: readonly Change[];
+  readonly changes: readonly PlannedChange[];
   readonly leftOut: readonly { readonly key: string; readonly reason: LeftOutReason }[];
 }
 
@@ -21,11 +21,11 @@ type Listed = AsyncIterable<KeyFacts> | Iterable<KeyFacts>;
 
 /** Counts what it keeps, so that too large a selection is refused before memory ends. */
 class ChangeList implements Changes {
-  readonly changes: Change[] = [];
+  readonly changes: PlannedChange[] = [];
   readonly leftOut: { key: string; reason: LeftOutReason }[] = [];
   #nameBytes = 0;
 
-  add(change: Change, reason?: LeftOutReason): void {
+  add(change: PlannedChange, reason?: LeftOutReason): void {
     const { key } = change;
     if (reason === undefined) this.changes.push(change);
     else this.leftOut.push({ key, reason });
@@ -45,7 +45,8 @@ export async function findChanges(
   const selected = wanted.size;
   const list = new ChangeList();
   // A put would make a key with a lease permanent, and a lease that has ended would fail the whole transaction.
-  const add = (change: Change) => list.add(change, change.from?.hasLease || change.to?.hasLease ? 'Leased' : undefined);
+  const add = (change: PlannedChange) =>
+    list.add(change, change.from?.hasLease || change.to?.hasLease ? 'Leased' : undefined);
   for await (const from of atBase) {
     const { key } = from;
     const to = wanted.get(key);
@@ -59,10 +60,14 @@ export async function findChanges(
 }
 
 /** `made`: the changes that a put-back planned at the revision `madeAt`. Each key that still has their value gets the one of before. */
-export async function findUndoChanges(made: readonly Change[], madeAt: number, atBase: Listed): Promise<Changes> {
+export async function findUndoChanges(
+  made: readonly PlannedChange[],
+  madeAt: number,
+  atBase: Listed,
+): Promise<Changes> {
   const open = new Map(made.map((change) => [change.key, change]));
   const list = new ChangeList();
-  const consider = ({ key, from: before, to: ours }: Change, now: KeyFacts | undefined) => {
+  const consider = ({ key, from: before, to: ours }: PlannedChange, now: KeyFacts | undefined) => {
     open.delete(key);
     if (now?.digest === before?.digest || (now !== undefined && now.modRevision <= madeAt)) return;
     const isOurs = now?.digest === ours?.digest;

@@ -94,12 +94,12 @@ export function stateOfHistory(
 }
 
 /** A plan of this size needs less than the 512 MiB that a Job has by default. Values do not count. */
-export const most = { keys: 250_000, nameBytes: 32 * 1024 * 1024 };
+export const selectionLimits = { keys: 250_000, nameBytes: 32 * 1024 * 1024 };
 
 export function expectFew(keys: number, nameBytes: number): void {
-  if (keys > most.keys || nameBytes > most.nameBytes)
+  if (keys > selectionLimits.keys || nameBytes > selectionLimits.nameBytes)
     throw new PutBackError(
       'PUT_BACK_TOO_LARGE',
-      `one put-back takes at most ${most.keys} keys, whose names have at most ${most.nameBytes / 2 ** 20} MiB together, and the selection has more. Put back longer prefixes one after another, or restore the whole cluster`,
+      `one put-back takes at most ${selectionLimits.keys} keys, whose names have at most ${selectionLimits.nameBytes / 2 ** 20} MiB together, and the selection has more. Put back longer prefixes one after another, or restore the whole cluster`,
     );
 }

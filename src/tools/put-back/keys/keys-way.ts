@@ -6,14 +6,14 @@ import type { KeyRange, LiveKeys } from '../../../engines/live-keys.ts';
 import {
   type Checked,
   type Named,
-  type Past,
   type Plan,
   PutBackError,
   type PutBackWay,
+  type SourceAtMoment,
   type Written,
 } from '../put-back-way.ts';
 import { invalidSelection, type KeySelection } from '../selection.ts';
-import { type Change, type Changes, findChanges, findUndoChanges } from './key-changes.ts';
+import { type Changes, findChanges, findUndoChanges, type PlannedChange } from './key-changes.ts';
 import { type KeyState, stateOfCluster, stateOfHistory, toRanges } from './key-state.ts';
 import { expectNoKubernetes } from './running-kubernetes.ts';
 import { expectRoomFor, fitsOneTransaction, writeChanges } from './write-changes.ts';
@@ -26,7 +26,7 @@ export interface Undo {
 }
 
 interface KeysPlan extends Plan {
-  readonly changes: readonly Change[];
+  readonly changes: readonly PlannedChange[];
   /** Has the values that the changes write. */
   readonly source: KeyState;
 }
@@ -52,7 +52,7 @@ export class KeysWay implements PutBackWay<KeysPlan, KeysWritten> {
     this.#undo = undo;
   }
 
-  async plan({ history, revision }: Past, live: LiveKeys, base: number): Promise<KeysPlan> {
+  async plan({ history, revision }: SourceAtMoment, live: LiveKeys, base: number): Promise<KeysPlan> {
     const past = stateOfHistory(history, this.#ranges, revision, this.#signal);
     const atBase = stateOfCluster(live, this.#ranges, base);
     const compare = async (other: KeyState): Promise<Changes> => {
@@ -100,9 +100,9 @@ export class KeysWay implements PutBackWay<KeysPlan, KeysWritten> {
   }
 
   async check({ changes }: KeysPlan, live: LiveKeys, { keptKeys }: KeysWritten): Promise<Checked> {
-    const unseen = new Map<string, Change>();
+    const unseen = new Map<string, PlannedChange>();
     for (const change of changes) if (!keptKeys.has(change.key)) unseen.set(change.key, change);
-    const changed: Change[] = [];
+    const changed: PlannedChange[] = [];
     for await (const { key, digest } of stateOfCluster(live, this.#ranges).list()) {
       const change = unseen.get(key);
       unseen.delete(key);
@@ -151,7 +151,7 @@ const sortByKey = <T extends { readonly key: string }>(all: readonly T[]): T[] =
 /** Most keys are ASCII, and need no second copy in memory. */
 const toText = (key: string): string => (/[\x80-\xff]/.test(key) ? Buffer.from(key, 'latin1').toString() : key);
 
-const nameChanges = (changes: readonly Change[]): Named[] =>
+const nameChanges = (changes: readonly PlannedChange[]): Named[] =>
   sortByKey(changes).map(({ key, from, to }) => ({
     kind: from === undefined ? 'Created' : to === undefined ? 'Deleted' : 'Overwritten',
     name: toText(key),

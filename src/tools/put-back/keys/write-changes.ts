@@ -3,7 +3,7 @@ import { formatMebibytes, type UnknownQuota } from '../../../api/put-back-reason
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Found, KeyChange, LiveKeys } from '../../../engines/live-keys.ts';
 import { PutBackError } from '../put-back-way.ts';
-import type { Change } from './key-changes.ts';
+import type { PlannedChange } from './key-changes.ts';
 import type { KeyState } from './key-state.ts';
 
 /** Members take 127 nested transactions and 1.5 MiB by default. */
@@ -14,17 +14,17 @@ const underWay = 3;
 const roomEveryBytes = 4 * batch.bytes;
 
 /** A request has each key three times: in its condition, its write and its read. */
-const measureRequest = ({ key, to }: Change): number => 3 * key.length + (to?.bytes ?? 0);
+const measureRequest = ({ key, to }: PlannedChange): number => 3 * key.length + (to?.bytes ?? 0);
 /** With what the pages of a database leave unused. */
-const measureStored = ({ key, to }: Change): number => 1.5 * (key.length + (to?.bytes ?? 0) + 64);
+const measureStored = ({ key, to }: PlannedChange): number => 1.5 * (key.length + (to?.bytes ?? 0) + 64);
 
-const total = (changes: readonly Change[], measure: (change: Change) => number): number =>
+const total = (changes: readonly PlannedChange[], measure: (change: PlannedChange) => number): number =>
   changes.reduce((sum, change) => sum + measure(change), 0);
 
-export const fitsOneTransaction = (changes: readonly Change[]): boolean =>
+export const fitsOneTransaction = (changes: readonly PlannedChange[]): boolean =>
   changes.length <= 1 || (changes.length <= batch.keys && total(changes, measureRequest) <= batch.bytes);
 
-export const expectRoomFor = (changes: readonly Change[], live: LiveKeys): Promise<UnknownQuota | undefined> =>
+export const expectRoomFor = (changes: readonly PlannedChange[], live: LiveKeys): Promise<UnknownQuota | undefined> =>
   expectRoom(total(changes, measureStored), live);
 
 /** A write beyond the quota raises an alarm, and then the members refuse the writes of all clients. */
@@ -44,20 +44,20 @@ export interface Tally {
   alreadyThere: number;
   lastRevision: number;
   /** A client has changed these keys since the plan. */
-  readonly kept: Change[];
+  readonly kept: PlannedChange[];
 }
 
-type Pending = KeyChange & { readonly planned: Change };
+type Pending = KeyChange & { readonly planned: PlannedChange };
 
 /** `source` has the values that the changes name. */
 export async function writeChanges(
-  changes: readonly Change[],
+  changes: readonly PlannedChange[],
   source: KeyState,
   live: LiveKeys,
   onProgress: (done: number, total: number) => void,
 ): Promise<Tally> {
   const tally: Tally = { count: 0, alreadyThere: 0, lastRevision: 0, kept: [] };
-  const oversized: Change[] = [];
+  const oversized: PlannedChange[] = [];
   const isAtomic = fitsOneTransaction(changes);
 
   async function send(part: readonly Pending[]): Promise<void> {
@@ -95,14 +95,14 @@ function note(tally: Tally, { value, planned }: Pending, found: Found): void {
 }
 
 /** Deletions come last, so that an interrupted run has removed nothing before it brought something back. */
-async function* withValues(changes: readonly Change[], source: KeyState): AsyncGenerator<Pending> {
-  const toPending = (planned: Change, value?: Buffer): Pending => ({
+async function* withValues(changes: readonly PlannedChange[], source: KeyState): AsyncGenerator<Pending> {
+  const toPending = (planned: PlannedChange, value?: Buffer): Pending => ({
     key: planned.key,
     value,
     ifModRevision: planned.from?.modRevision ?? 0,
     planned,
   });
-  const puts = new Map<string, Change>();
+  const puts = new Map<string, PlannedChange>();
   for (const change of changes) if (change.to !== undefined) puts.set(change.key, change);
   if (puts.size > 0) {
     const isWanted = (key: string, modRevision: number) => puts.get(key)?.to?.modRevision === modRevision;
@@ -151,7 +151,7 @@ function notAtomicError(count: number, cause: EngineError): PutBackError {
 }
 
 /** Names no key, since the message gets into a status. */
-function oversizedError(oversized: readonly Change[]): PutBackError {
+function oversizedError(oversized: readonly PlannedChange[]): PutBackError {
   const largest = oversized.reduce((one, other) => (measureRequest(other) > measureRequest(one) ? other : one));
   const which = oversized.length === 1 ? '1 key does' : `${oversized.length} keys do`;
   return new PutBackError(

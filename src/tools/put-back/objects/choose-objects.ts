@@ -3,7 +3,7 @@ import type { LeftOutReason } from '../../../api/put-back-reasons.ts';
 import { crdResource, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import { findDeletions } from '../../../archives/moments/key-deletions.ts';
 import { reachedAt } from '../../../base/revision-times.ts';
-import type { Past, Plan, Warning } from '../put-back-way.ts';
+import type { Plan, SourceAtMoment, Warning } from '../put-back-way.ts';
 import type { DeletionsEnd, ObjectSelection } from '../selection.ts';
 import { endAt, type ObjectHistory, readDeletedPast, readObjectsAt, readObjectsBy } from './deleted-past.ts';
 import { findLastingReason } from './leave-out.ts';
@@ -14,7 +14,7 @@ import { addRelated, findMatches, type Selected } from './select-objects.ts';
 
 export interface Choosing extends ObjectHistory {
   readonly selection: ObjectSelection;
-  readonly source: Past;
+  readonly source: SourceAtMoment;
   readonly cluster: LiveObjects;
   readonly base: number;
   /** Refuses the objects of another Kubernetes. */
@@ -142,7 +142,7 @@ export async function chooseDeleted(choosing: Choosing, end: DeletionsEnd): Prom
 }
 
 /** The last revision that may be part of the period, and the last one that certainly is. */
-function resolveEnd({ times }: Past, end: DeletionsEnd) {
+function resolveEnd({ times }: SourceAtMoment, end: DeletionsEnd) {
   if ('revision' in end) return { last: end.revision, certain: end.revision };
   const sample = times.find(({ time }) => time >= end.time);
   const near = sample && sample.time - end.time <= NEAR_SAMPLE_MS ? sample : reachedAt(times, end.time);

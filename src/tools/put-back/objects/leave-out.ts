@@ -36,7 +36,7 @@ export interface Present {
   readonly hasRestarted: boolean;
 }
 
-export interface Verdict {
+export interface LeaveOutVerdict {
   /** In the order of `selected`. */
   readonly comesBack: ReadonlySet<ObjectFacts>;
   readonly leftOut: ReadonlyMap<ObjectFacts, LeftOutReason>;
@@ -84,7 +84,7 @@ export function judgeObjects(
   selected: readonly ObjectFacts[],
   present: Present,
   isPlanned = false,
-): Verdict {
+): LeaveOutVerdict {
   const doomed = findDoomed(past, selected, present);
   const leftOut = new Map<ObjectFacts, LeftOutReason>();
   for (const one of selected) {

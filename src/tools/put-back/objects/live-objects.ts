@@ -28,7 +28,7 @@ export const formatServerLeases = (prefix: string): string =>
   formatObjectKey(prefix, { resource: 'leases', namespace: 'kube-system', name: 'apiserver-' });
 
 /** From this number of keys of one kind and namespace, one range is cheaper than a call for each. */
-const leastForRange = 32;
+const MIN_FOR_RANGE = 32;
 
 export class LiveObjects {
   readonly #live: LiveKeys;
@@ -47,7 +47,7 @@ export class LiveObjects {
     const keys = new Set([...objects].map(({ key }) => key));
     const folders = Map.groupBy(keys, (key) => key.slice(0, key.lastIndexOf('/') + 1));
     const ranges = [...folders].flatMap(([prefix, some]): KeyRange[] =>
-      some.length < leastForRange ? some.map((key) => ({ key })) : [{ prefix }],
+      some.length < MIN_FOR_RANGE ? some.map((key) => ({ key })) : [{ prefix }],
     );
     const found = new Map<string, ObjectFacts>();
     await runSideBySide(ranges, async (range) => {

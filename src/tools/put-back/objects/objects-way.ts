@@ -4,22 +4,22 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { UnknownQuota } from '../../../api/put-back-reasons.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { expectRoomFor } from '../keys/write-changes.ts';
-import type { Checked, Named, Past, PutBackWay } from '../put-back-way.ts';
+import type { Checked, Named, PutBackWay, SourceAtMoment } from '../put-back-way.ts';
 import { findDeletionsEnd, invalidSelection, type ObjectSelection } from '../selection.ts';
 import { LiveObjects } from './live-objects.ts';
 import { toNamed } from './object-facts.ts';
 import { type ObjectsPlan, planObjects } from './plan-objects.ts';
-import { ObjectsWriter, type ObjectsWritten, type Pace } from './write-objects.ts';
+import { ObjectsWriter, type ObjectsWritten, type WritePace } from './write-objects.ts';
 
 export class ObjectsWay implements PutBackWay<ObjectsPlan, ObjectsWritten> {
   readonly #selection: ObjectSelection;
   readonly #signal: AbortSignal;
-  readonly #pause: Pace['pause'];
+  readonly #pause: WritePace['pause'];
 
   constructor(
     selection: ObjectSelection,
     signal: AbortSignal,
-    pause: Pace['pause'] = (milliseconds) => sleep(milliseconds, undefined, { signal }),
+    pause: WritePace['pause'] = (milliseconds) => sleep(milliseconds, undefined, { signal }),
   ) {
     const { namespaces, kinds, names, deletedUntil } = selection;
     if (!findDeletionsEnd(selection) && ![namespaces, kinds, names].some((list) => list?.length))
@@ -33,7 +33,7 @@ export class ObjectsWay implements PutBackWay<ObjectsPlan, ObjectsWritten> {
     this.#pause = pause;
   }
 
-  plan(past: Past, live: LiveKeys, base: number): Promise<ObjectsPlan> {
+  plan(past: SourceAtMoment, live: LiveKeys, base: number): Promise<ObjectsPlan> {
     return planObjects(this.#selection, past, live, base, this.#signal);
   }
 
@@ -42,7 +42,7 @@ export class ObjectsWay implements PutBackWay<ObjectsPlan, ObjectsWritten> {
     return expectRoomFor(changes, live);
   }
 
-  write(plan: ObjectsPlan, live: LiveKeys, onProgress: Pace['onProgress']): Promise<ObjectsWritten> {
+  write(plan: ObjectsPlan, live: LiveKeys, onProgress: WritePace['onProgress']): Promise<ObjectsWritten> {
     return new ObjectsWriter(plan, live, { signal: this.#signal, pause: this.#pause, onProgress }).write();
   }
 

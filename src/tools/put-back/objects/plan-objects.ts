@@ -5,7 +5,7 @@ import { ArchiveError } from '../../../archives/format/types.ts';
 import { findKubernetes } from '../../../archives/kubernetes/find-object.ts';
 import { namespaceResource, parseObjectKey } from '../../../archives/kubernetes/object-keys.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
-import { type Past, type Plan, PutBackError, type Warning } from '../put-back-way.ts';
+import { type Plan, PutBackError, type SourceAtMoment, type Warning } from '../put-back-way.ts';
 import { findDeletionsEnd, type ObjectSelection } from '../selection.ts';
 import { chooseAtMoment, chooseDeleted, isExpired } from './choose-objects.ts';
 import { findWarnings } from './find-warnings.ts';
@@ -17,7 +17,7 @@ import { findPerhapsOwned } from './select-objects.ts';
 import { findStoredElsewhere } from './stored-elsewhere.ts';
 
 export interface ObjectsPlan extends Plan {
-  readonly source: Past;
+  readonly source: SourceAtMoment;
   readonly kubernetes: Kubernetes;
   readonly past: PastObjects;
   readonly base: number;
@@ -28,7 +28,7 @@ export interface ObjectsPlan extends Plan {
 
 export async function planObjects(
   selection: ObjectSelection,
-  source: Past,
+  source: SourceAtMoment,
   live: LiveKeys,
   base: number,
   signal: AbortSignal,

@@ -21,7 +21,7 @@ export interface ObjectsWritten extends Written {
   readonly back: ReadonlyMap<ObjectFacts, number>;
 }
 
-export interface Pace {
+export interface WritePace {
   readonly signal: AbortSignal;
   readonly pause: (milliseconds: number) => Promise<void>;
   readonly onProgress: (done: number, total: number) => void;
@@ -35,7 +35,7 @@ const backendSeconds = 60;
 export class ObjectsWriter {
   readonly #plan: ObjectsPlan;
   readonly #live: LiveKeys;
-  readonly #pace: Pace;
+  readonly #pace: WritePace;
   readonly #cluster: LiveObjects;
   readonly #back = new Map<ObjectFacts, number>();
   readonly #kept = new Map<ObjectFacts, LeftOutReason>();
@@ -45,7 +45,7 @@ export class ObjectsWriter {
   /** The revision at which the first attempt began to write, as far as it can be known. */
   #began = 0;
 
-  constructor(plan: ObjectsPlan, live: LiveKeys, pace: Pace) {
+  constructor(plan: ObjectsPlan, live: LiveKeys, pace: WritePace) {
     this.#plan = plan;
     this.#live = live;
     this.#pace = pace;

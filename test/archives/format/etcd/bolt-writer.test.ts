@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { Bolt, type Page } from '../../../../src/archives/format/etcd/bolt.ts';
+import { Bolt, type BoltPage } from '../../../../src/archives/format/etcd/bolt.ts';
 import { BoltWriter } from '../../../../src/archives/format/etcd/bolt-writer.ts';
 import { openNameless, readAt } from '../../../../src/archives/format/file.ts';
 
@@ -108,7 +108,7 @@ test.each([0, 1, 3, 4, 360, 361, 1_800])(
 /** The depth of each leaf of a bucket, and the number of children of each branch. */
 async function shapeOf(bolt: Bolt, name: string) {
   const [depths, children] = [new Set<number>(), [] as number[]];
-  async function walk(page: Page, depth: number): Promise<void> {
+  async function walk(page: BoltPage, depth: number): Promise<void> {
     if (page.kind === 'leaf') {
       depths.add(depth);
       return;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { ContentsReader, entriesIn, mostKinds } from '../../../../src/archives/format/products/contents.ts';
+import { ContentsReader, entriesIn, MAX_KINDS } from '../../../../src/archives/format/products/contents.ts';
 import { EntrySet } from '../../../../src/archives/format/products/entry-set.ts';
 import { endOfValue } from '../../../../src/archives/format/products/message-pack.ts';
 import { weighEvidence } from '../../../../src/archives/format/products/restore-evidence.ts';
@@ -78,7 +78,7 @@ describe('the contents of a state', () => {
       'other 1',
     ]);
     const many = read(consulState(Array.from({ length: 200 }, (_, type): Typed => [type, null]))).contents!.kinds!;
-    expect([many.length, entriesIn(many)]).toEqual([mostKinds, 200]);
+    expect([many.length, entriesIn(many)]).toEqual([MAX_KINDS, 200]);
   });
 
   test('say which version wrote them, what unseals them, and of which cluster they are', () => {

@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import type { Source } from '../../../../src/archives/format/sources/source.ts';
+import type { ForeignSource } from '../../../../src/archives/format/sources/source.ts';
 import { collect } from '../samples.ts';
 
 /**
@@ -84,4 +84,4 @@ export async function storeSnapshot(
   return folder;
 }
 
-export const stateOf = (source: Source): Promise<Buffer> => collect(source.state());
+export const stateOf = (source: ForeignSource): Promise<Buffer> => collect(source.state());

@@ -42,10 +42,10 @@ const keys = fc.array(fc.record({ key, length: fc.nat(3) }), { maxLength: 400 })
 test.each([
   ['in memory', 10_000],
   ['in pieces of 30 keys', 30],
-])('keys come in the order of their bytes, each with its last place: %s', async (_, most) => {
+])('keys come in the order of their bytes, each with its last place: %s', async (_, max) => {
   await fc.assert(
     fc.asyncProperty(keys, async (added) => {
-      expect(await ordered(added, new KeySort(1 << 16, most))).toEqual(expected(added));
+      expect(await ordered(added, new KeySort(1 << 16, max))).toEqual(expected(added));
     }),
     { seed: 20261221, numRuns: 150 },
   );

@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { type Session, sendToSession } from '../../../../src/archives/stores/gcs/gcs-upload.ts';
-import type { Answer } from '../../../../src/archives/stores/http-exchange.ts';
+import { sendToSession, type UploadSession } from '../../../../src/archives/stores/gcs/gcs-upload.ts';
+import type { HttpAnswer } from '../../../../src/archives/stores/http-exchange.ts';
 import { StoreError } from '../../../../src/archives/stores/store.ts';
 
-const answer = (status: number, held?: number): Answer => ({
+const answer = (status: number, held?: number): HttpAnswer => ({
   status,
   headers: held === undefined ? {} : { range: `bytes=0-${held - 1}` },
   body: Buffer.from('{}'),
@@ -11,9 +11,9 @@ const answer = (status: number, held?: number): Answer => ({
 const broken = new StoreError('STORE_UNREACHABLE', 'it broke');
 
 /** A server that gives these answers in order. `sent` has the requests. */
-function serverOf(...says: (Answer | StoreError)[]): { session: Session; sent: string[] } {
+function serverOf(...says: (HttpAnswer | StoreError)[]): { session: UploadSession; sent: string[] } {
   const sent: string[] = [];
-  const session: Session = async (range, body) => {
+  const session: UploadSession = async (range, body) => {
     sent.push(`${range} ${Buffer.concat(body)}`.trim());
     const next = says.shift();
     if (next === undefined) throw new Error('nothing more was expected');

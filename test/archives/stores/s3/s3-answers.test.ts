@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { afterEach, describe, expect, test } from '@jest/globals';
-import type { Patience } from '../../../../src/archives/stores/s3/s3-exchange.ts';
+import type { SilenceLimits } from '../../../../src/archives/stores/s3/s3-exchange.ts';
 import { sampleState, stream } from '../../format/samples.ts';
 import { type Answer, closeStandIns, listing, open, refuses, says, serve } from './s3-stand-in.ts';
 
@@ -130,7 +130,7 @@ describe('a server in place of S3', () => {
 });
 
 describe('a server that falls silent', () => {
-  const short: Patience = { idleMs: 50, completionMs: 60_000 };
+  const short: SilenceLimits = { idleMs: 50, completionMs: 60_000 };
 
   test('after it has received an archive is given up after three tries', async () => {
     let puts = 0;

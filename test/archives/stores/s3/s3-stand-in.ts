@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { S3Spec } from '../../../../src/api/store.ts';
 import { S3Store } from '../../../../src/archives/stores/s3/s3.ts';
-import { type Patience, patience as usual } from '../../../../src/archives/stores/s3/s3-exchange.ts';
+import { type SilenceLimits, patience as usual } from '../../../../src/archives/stores/s3/s3-exchange.ts';
 
 /** Answers that a real S3 server does not give: those of similar servers, of proxies, and of servers that do not work properly. */
 
@@ -28,7 +28,7 @@ export async function serve(answer: Answer): Promise<string> {
   return `http://127.0.0.1:${(server.address() as { port: number }).port}`;
 }
 
-export function open(endpoint: string, patience?: Partial<Patience>, change: Partial<S3Spec> = {}): S3Store {
+export function open(endpoint: string, patience?: Partial<SilenceLimits>, change: Partial<S3Spec> = {}): S3Store {
   const spec = { bucket: 'snaps', endpoint, region: 'us-east-1', forcePathStyle: true, ...change };
   const credentials = { accessKeyId: 'in-tests', secretAccessKey: 'in-tests' };
   const store = new S3Store(spec, { credentials, patience: { ...usual, awayMs: 0, ...patience } });

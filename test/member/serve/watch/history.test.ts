@@ -4,7 +4,7 @@ import { type WatchRequest, WatchResponse } from '../../../../src/etcd/gen/rpc.t
 import { encodeWatchAnswer } from '../../../../src/etcd/watch-response.ts';
 import { restoreStore } from '../../../../src/member/mvcc/restore.ts';
 import { MvccStore } from '../../../../src/member/mvcc/store.ts';
-import type { KeyRange, Operation } from '../../../../src/member/mvcc/types.ts';
+import type { KeyRange, KvOperation } from '../../../../src/member/mvcc/types.ts';
 import { WatchHub } from '../../../../src/member/serve/watch/watch-hub.ts';
 import { WatchStream } from '../../../../src/member/serve/watch/watch-stream.ts';
 import { anyKey, anyRange, del, put, txn } from '../../mvcc/operations.ts';
@@ -131,7 +131,7 @@ class World {
     checkEvery: 1,
     pageChanges: 3,
     pageBytes: 20,
-    mostNews: 5,
+    maxNews: 5,
   });
   readonly clients = [new Client(this), new Client(this)];
 
@@ -168,7 +168,7 @@ const anyWrite = fc
     step(`write ${JSON.stringify(parts)}`, (world) => {
       const revision = world.store.revision + 1;
       const done = new Set<string>();
-      const operations = parts.flatMap((part): Operation[] => {
+      const operations = parts.flatMap((part): KvOperation[] => {
         if ('kind' in part) {
           // A transaction must not change a key twice.
           if (done.size > 0) return [];

@@ -5,7 +5,7 @@ import { LeaseGrantRequest, LeaseRevokeRequest, PutRequest } from '../../../../s
 import { withDefaults } from '../../../../src/etcd/requests.ts';
 import { KeyValues } from '../../../../src/member/state/kv.ts';
 import type { UsersChange } from '../../../../src/member/state/users/user-changes.ts';
-import type { Identity } from '../../../../src/member/state/users/user-identity.ts';
+import type { UserIdentity } from '../../../../src/member/state/users/user-identity.ts';
 
 const setUp: readonly UsersChange[] = [
   { type: 'addUser', name: 'root', password: 'h' },
@@ -29,20 +29,20 @@ class Member {
     for (const change of changes) await this.keyValues.changeUsers(this.#driver, change, by);
   }
 
-  async put(key: string, identity?: Identity, lease = '0'): Promise<string> {
+  async put(key: string, identity?: UserIdentity, lease = '0'): Promise<string> {
     const request = withDefaults(PutRequest, { key: Buffer.from(key), lease });
     return this.#code(
       this.keyValues.propose(this.#driver, 'put', request, PutRequest.encode(request).finish(), identity),
     );
   }
 
-  async grant(ID: string, identity?: Identity): Promise<string> {
+  async grant(ID: string, identity?: UserIdentity): Promise<string> {
     const request = withDefaults(LeaseGrantRequest, { ID, TTL: 60 });
     const bytes = LeaseGrantRequest.encode(request).finish();
     return this.#code(this.keyValues.propose(this.#driver, 'leaseGrant', request, bytes, identity));
   }
 
-  async revoke(ID: string, identity?: Identity): Promise<string> {
+  async revoke(ID: string, identity?: UserIdentity): Promise<string> {
     const request = withDefaults(LeaseRevokeRequest, { ID });
     const bytes = LeaseRevokeRequest.encode(request).finish();
     return this.#code(this.keyValues.propose(this.#driver, 'leaseRevoke', request, bytes, identity));

@@ -26,7 +26,7 @@ afterAll(async () => {
 });
 
 const clusters = Array.from({ length: 20 }, (_, at) => `c${String(at).padStart(2, '0')}`);
-const MOST = 8;
+const MAX_CONCURRENT = 8;
 
 test('twenty clusters have their snapshots, eight at a time, and the policy summarizes them', async () => {
   const { client } = server;
@@ -76,7 +76,7 @@ test('twenty clusters have their snapshots, eight at a time, and the policy summ
       clusterSelector: { matchLabels: labels },
       storeName: 'archives',
       schedule: '0 0 1 1 *',
-      maxConcurrent: MOST,
+      maxConcurrent: MAX_CONCURRENT,
     });
     const policyOf = async () => client.get(kinds.policy, { namespace, name: 'nightly' });
     const parts = async () =>
@@ -91,7 +91,7 @@ test('twenty clusters have their snapshots, eight at a time, and the policy summ
       const { items } = await client.listAll(kinds.snapshot, { namespace });
       for (const one of items) all.set(one.metadata.name, one);
       const running = items.filter(({ status }) => status?.completionTime === undefined);
-      expect(running.length).toBeLessThanOrEqual(MOST);
+      expect(running.length).toBeLessThanOrEqual(MAX_CONCURRENT);
       // Their Jobs end at once. That of one cluster fails.
       await Promise.all(
         running.map((one) => {

@@ -148,7 +148,7 @@ describe('the queue', () => {
     const begun: string[] = [];
     let running = new Set<string>();
     const ask = (who: string, at: number) =>
-      queues.ask('f', who, `${who}-1`, waiting.get(who)!, { running, most: 3, isMade: () => false, now: at });
+      queues.ask('f', who, `${who}-1`, waiting.get(who)!, { running, max: 3, isMade: () => false, now: at });
     // The policies ask in the wrong order, again and again. Each run takes half a minute.
     for (let at = 0; waiting.size > begun.length && at < 3_600_000; at += 5_000) {
       for (const who of [...waiting.keys()].reverse())
@@ -166,7 +166,7 @@ describe('the queue', () => {
   test('a policy that does not ask again loses its place, and the first in the queue asks soonest', () => {
     const queues = new FleetQueues();
     const ask = (who: string, due: number, now: number, running: readonly string[] = []) =>
-      queues.ask('f', who, `${who}-1`, due, { running: new Set(running), most: 1, isMade: () => false, now });
+      queues.ask('f', who, `${who}-1`, due, { running: new Set(running), max: 1, isMade: () => false, now });
     expect(ask('gone', 1, 0, ['x'])).toBe(5_000);
     expect(ask('next', 2, 0, ['x'])).toBe(10_000);
     expect(ask('next', 2, 60_000)).toBe(10_000);

@@ -6,7 +6,7 @@ import { pack, unpack } from '../../../../src/archives/stores/packed-archives.ts
 import { heldAs } from '../../../../src/archives/stores/survey-archives.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { ownsArchive } from '../../../../src/operator/backups/store/archive-ownership.ts';
-import { recordOf } from '../../../../src/operator/backups/store/existing-archives.ts';
+import { buildSnapshotRecord } from '../../../../src/operator/backups/store/existing-archives.ts';
 import { POLICY } from '../../../../src/operator/resources/labels.ts';
 import { pastOf } from '../../../../src/operator/resources/outcome.ts';
 import { runName } from '../../../../src/operator/schedule/index.ts';
@@ -29,20 +29,22 @@ describe('the RaftSnapshot of an earlier archive', () => {
   test('has run, with the facts beside the archive, and belongs to the policy in its name', () => {
     const long = `nightly-${'of-a-long-name'.repeat(3)}`;
     for (const policy of ['nightly', long]) {
-      const record = recordOf(store, known(runName(policy, due), { sizeBytes: 9, revision: 41, keys: 7 }), [long]);
+      const record = buildSnapshotRecord(store, known(runName(policy, due), { sizeBytes: 9, revision: 41, keys: 7 }), [
+        long,
+      ]);
       expect(record.metadata.labels).toEqual({ [POLICY]: policy });
       expect(pastOf(record)).toMatchObject({
         kind: 'returned',
         write: { revision: 41, keys: 7, sizeBytes: 9, completionTime: '2026-11-20T02:00:00Z' },
       });
     }
-    expect(recordOf(store, known('by-hand'), []).metadata.labels).toBeUndefined();
+    expect(buildSnapshotRecord(store, known('by-hand'), []).metadata.labels).toBeUndefined();
   });
 
   test('has run, whatever the file beside the archive contains', () => {
     fc.assert(
       fc.property(fc.string({ maxLength: 200 }), fc.string({ maxLength: 200 }), (hash, engine) => {
-        const record = recordOf(store, known('by-hand', { sizeBytes: 9, hash, engine }), []);
+        const record = buildSnapshotRecord(store, known('by-hand', { sizeBytes: 9, hash, engine }), []);
         expect(pastOf(record)).toMatchObject({ kind: 'returned', write: { key: 'default/c/by-hand-0badcafe.snap' } });
       }),
       { seed: 20261221, numRuns: 200 },
@@ -50,7 +52,7 @@ describe('the RaftSnapshot of an earlier archive', () => {
   });
 
   test('deletes the archive only when the store’s owner says that it belongs to no other Kubernetes', () => {
-    const record = recordOf(store, known('by-hand'), []);
+    const record = buildSnapshotRecord(store, known('by-hand'), []);
     const past = pastOf(record);
     const snapshot = { ...record, status: past?.write, metadata: { ...record.metadata, uid: 'another' } };
     expect(ownsArchive(snapshot, saying('Owned'))).toBe(true);

@@ -1,27 +1,27 @@
 /** One thing at a time: which of the possible steps is taken. */
 import { describe, expect, test } from '@jest/globals';
 import { firstWork, onOwnDisks } from '../../../../src/operator/clusters/cluster/cluster-decision.ts';
-import type { Work } from '../../../../src/operator/clusters/cluster/cluster-step.ts';
+import type { ClusterWork } from '../../../../src/operator/clusters/cluster/cluster-step.ts';
 import { LEADER } from '../../../../src/operator/resources/labels.ts';
 import { clusterOf, formedStatus, viewsOf } from '../../resources/objects.ts';
 import { actionsOf, type Look, running } from './scene.ts';
 
 const cluster = clusterOf('c', {}, formedStatus);
 const members = [0, 1, 2].map((ordinal) => ({ name: `c-${ordinal}`, ready: ordinal !== 2 }));
-const idle: Work = {};
-const waits: Work = { waiting: { reason: 'MemberDown', message: 'c-2 is down' } };
-const joins: Work = { operation: { type: 'ScaleUp', member: 'c-3', message: 'c-3 joins' } };
-const replaces = (pod: string): Work => ({
+const idle: ClusterWork = {};
+const waits: ClusterWork = { waiting: { reason: 'MemberDown', message: 'c-2 is down' } };
+const joins: ClusterWork = { operation: { type: 'ScaleUp', member: 'c-3', message: 'c-3 joins' } };
+const replaces = (pod: string): ClusterWork => ({
   operation: { type: 'Update', member: pod },
   step: { kind: 'replaceMember', pod, uid: 'u', mayLead: false },
 });
-const grows: Work = {
+const grows: ClusterWork = {
   operation: { type: 'GrowDisk', member: 'c-0' },
   step: { kind: 'growDisk', disk: 'data-c-0', uid: 'u', resourceVersion: '1', size: '2Gi' },
 };
 
 describe('the first work that has begun goes on', () => {
-  test.each<[string, Work, readonly Work[], Work]>([
+  test.each<[string, ClusterWork, readonly ClusterWork[], ClusterWork]>([
     ['and later work waits', idle, [replaces('c-1'), grows], replaces('c-1')],
     ['although earlier work must wait', waits, [idle, grows], grows],
     [
@@ -65,7 +65,7 @@ describe('the first work that has begun goes on', () => {
 
 describe('a foreign disk in the place of a new member', () => {
   const newcomer = (ordinal: number) => ({ member: `c-${ordinal}`, peerUrl: `http://c-${ordinal}:2380` });
-  const adds: Work = { ...joins, step: { kind: 'addMember', ...newcomer(3), next: newcomer(4) } };
+  const adds: ClusterWork = { ...joins, step: { kind: 'addMember', ...newcomer(3), next: newcomer(4) } };
 
   test('blocks the first one, and leaves out the second', () => {
     expect(onOwnDisks(adds)).toEqual(adds);
@@ -75,7 +75,7 @@ describe('a foreign disk in the place of a new member', () => {
   });
 
   test('does not keep a learner from its vote', () => {
-    const promotes: Work = { step: { kind: 'promoteMember', member: 'c-3', id: '3a', next: newcomer(4) } };
+    const promotes: ClusterWork = { step: { kind: 'promoteMember', member: 'c-3', id: '3a', next: newcomer(4) } };
     expect(onOwnDisks(promotes, ['data-c-4'])).toEqual({ step: { kind: 'promoteMember', member: 'c-3', id: '3a' } });
   });
 });

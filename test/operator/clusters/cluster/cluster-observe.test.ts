@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import type { KubeObject, Live, ObjectRef, ResourceType } from '../../../../src/kube/objects.ts';
-import { ClusterMemory, observe } from '../../../../src/operator/clusters/cluster/cluster-observe.ts';
+import { ClusterMemory, observeCluster } from '../../../../src/operator/clusters/cluster/cluster-observe.ts';
 import type { MemberViews } from '../../../../src/operator/clusters/cluster/members/cluster-members.ts';
 import { fakeDependencies, type Given } from '../../resources/fake-dependencies.ts';
 import { clusterOf, diskOf, formedStatus, meta, view, viewsOf } from '../../resources/objects.ts';
@@ -21,7 +21,7 @@ function look(
     there.find((object) => object.kind === kind && object.metadata.name === name);
   const deps = fakeDependencies({ client: { find }, ...more });
   const cluster = clusterOf('c', {}, status);
-  return observe(deps, { ask: () => answers }, memory, cluster, new AbortController().signal);
+  return observeCluster(deps, { ask: () => answers }, memory, cluster, new AbortController().signal);
 }
 
 describe('a cluster is observed', () => {

@@ -61,10 +61,10 @@ export class ControllerWorld {
     return this.cluster.status?.members?.find(({ name }) => name === member)?.state;
   }
 
-  /** Lets time pass. The controller reconciles when there are new answers. Returns the milliseconds until `holds`, or `atMostMs`. */
-  async until(holds: () => boolean, atMostMs: number): Promise<number> {
+  /** Lets time pass. The controller reconciles when there are new answers. Returns the milliseconds until `holds`, or `maxMs`. */
+  async until(holds: () => boolean, maxMs: number): Promise<number> {
     let passed = 0;
-    while (!holds() && passed < atMostMs) {
+    while (!holds() && passed < maxMs) {
       await this.clock.advance(STEP_MS);
       passed += STEP_MS;
       if (this.#woken) await this.#reconcile();

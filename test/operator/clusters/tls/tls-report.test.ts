@@ -6,12 +6,12 @@ import type { Live } from '../../../../src/kube/objects.ts';
 import { type Finding, inspect } from '../../../../src/operator/clusters/tls/inspect-secret.ts';
 import type { OwnSecrets } from '../../../../src/operator/clusters/tls/issue-certificates.ts';
 import {
+  buildTlsRecord,
   CALM_MS,
   type CertificateFindings,
   FAULT_MS,
   recheckMsOf,
   recordedState,
-  recordOf,
   stateOf,
 } from '../../../../src/operator/clusters/tls/tls-report.ts';
 import { newAuthority } from '../../../../src/operator/clusters/tls/x509.ts';
@@ -149,14 +149,14 @@ describe('certificates that an earlier operator has checked', () => {
   const secrets = Object.fromEntries(roles.map((role) => [role, leafSecretOf(role)])) as OwnSecrets;
   const state = stateOf(found(secrets), undefined, now);
   const dueAt = now.getTime() + 10 * DAY;
-  const checked = recordOf(cluster, { secrets, dueAt }, state, undefined, now);
+  const checked = buildTlsRecord(cluster, { secrets, dueAt }, state, undefined, now);
   const status = { certificatesChecked: checked, certificatesExpire: state.report.expires };
   const recorded = { ...cluster, status } as Live<RaftCluster>;
   const later = (days: number) => new Date(now.getTime() + days * DAY);
 
   test('have the same state as when they were checked', () => {
     expect(recordedState(recorded, secrets, undefined, later(1))).toEqual({ ...state, checked });
-    expect(recordOf(recorded, { secrets, dueAt: dueAt + DAY }, state, undefined, later(1))).toBe(checked);
+    expect(buildTlsRecord(recorded, { secrets, dueAt: dueAt + DAY }, state, undefined, later(1))).toBe(checked);
   });
 
   const changed = (change: object) => ({ ...recorded, ...change }) as Live<RaftCluster>;

@@ -7,7 +7,7 @@ import { versions } from '../../../../hack/kubernetes/parts.ts';
 import { EmbeddedEngine } from '../../../../src/engines/embedded/embedded-engine.ts';
 import { OPERATOR_USER } from '../../../../src/engines/engine.ts';
 import { textAt } from '../../../../src/operator/clusters/tls/inspect-secret.ts';
-import { describeChanges } from '../../../../src/operator/clusters/users/users-messages.ts';
+import { describeUserChanges } from '../../../../src/operator/clusters/users/users-messages.ts';
 import { SecuredEtcd } from '../../../engines/etcd/secured.ts';
 import { etcdctl } from '../../../etcd/etcdctl.ts';
 import { TestCluster } from '../../../member/members.ts';
@@ -205,7 +205,7 @@ describe.each([
 
 test('a message names at most ten users', () => {
   const names = Array.from({ length: 12 }, (_, at) => String.fromCharCode(97 + at));
-  expect(describeChanges({ areOn: true, names }, { areOn: true, names: [] })).toEqual([
+  expect(describeUserChanges({ areOn: true, names }, { areOn: true, names: [] })).toEqual([
     'it takes away users "a", "b", "c", "d", "e", "f", "g", "h", "i", "j" and 2 more',
   ]);
 });

@@ -7,7 +7,7 @@ import { encode } from '../../../../src/operator/clusters/tls/authority.ts';
 import { usersController } from '../../../../src/operator/clusters/users/users-controller.ts';
 import type { Dependencies } from '../../../../src/operator/resources/dependencies.ts';
 import { LINEAGE } from '../../../../src/operator/resources/labels.ts';
-import { Certificates } from '../../../../src/operator/resources/tls-state.ts';
+import { TlsStates } from '../../../../src/operator/resources/tls-state.ts';
 import { UsersState } from '../../../../src/operator/resources/users-state.ts';
 import { type ManualClock, manualClock } from '../../../base/manual-clock.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
@@ -24,7 +24,7 @@ export interface Secured {
 export class UsersWorld {
   readonly clock: ManualClock = manualClock();
   users = new UsersState();
-  certificates = new Certificates();
+  certificates = new TlsStates();
   readonly secrets = new Map<string, Live<Secret>>();
   readonly events: string[] = [];
   /** The user in the operator's certificate. */
@@ -53,7 +53,7 @@ export class UsersWorld {
   /** Another operator takes over, which knows only what Kubernetes has. */
   restart(): void {
     this.users = new UsersState();
-    this.certificates = new Certificates();
+    this.certificates = new TlsStates();
     this.controller = usersController(this.#dependencies(), () => {});
   }
 
@@ -108,7 +108,7 @@ export class UsersWorld {
   }
 
   /** The pod has no address of its own, and the operator's certificate changes with `name`. */
-  #reachingMembers(): Certificates {
+  #reachingMembers(): TlsStates {
     const { certificates } = this;
     const endpoint = () => ({ ...this.members.as(this.name)[0]!, user: certificates.rootOf(this.cluster) });
     if (this.cluster.spec.tls.mode === 'Disabled') return Object.assign(certificates, { endpoint });

@@ -4,7 +4,10 @@ import type { ExternalCluster } from '../../../../src/api/cluster.ts';
 import { CLUSTER_CREDENTIALS } from '../../../../src/api/external.ts';
 import type { Secret } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
-import { accessOf, type Obstacle } from '../../../../src/operator/resources/external-members/external-access.ts';
+import {
+  findExternalAccess,
+  type Obstacle,
+} from '../../../../src/operator/resources/external-members/external-access.ts';
 import { meta } from '../objects.ts';
 
 const pem = '-----BEGIN CERTIFICATE-----\nMII\n-----END CERTIFICATE-----\n';
@@ -23,7 +26,7 @@ const two = (a: Record<string, string>, b: Record<string, string>) => [secret(b,
 const both = cluster({ secretNames: ['a', 'b'] });
 
 test('certificates and a user are read, without the line end that editors add', () => {
-  const found = accessOf(cluster({ serverName: 'etcd' }), [
+  const found = findExternalAccess(cluster({ serverName: 'etcd' }), [
     secret({ 'ca.crt': pem, 'tls.crt': pem, 'tls.key': 'k', username: '\ufeffu\n', password: '\ufeffp\r\n' }),
   ]);
   expect(found).toMatchObject({
@@ -32,7 +35,7 @@ test('certificates and a user are read, without the line end that editors add', 
 });
 
 test('without a Secret only the server name is set', () => {
-  expect(accessOf(cluster({ secretNames: undefined }), [])).toEqual({ access: {} });
+  expect(findExternalAccess(cluster({ secretNames: undefined }), [])).toEqual({ access: {} });
 });
 
 describe('with several Secrets the first one with a key counts, and a pair never comes from two', () => {
@@ -54,7 +57,7 @@ describe('with several Secrets the first one with a key counts, and a pair never
       { tls: { cert: Buffer.from(other), key: Buffer.from('k') } },
     ],
   ])('%s', (_, given, access) => {
-    expect(accessOf(both, given)).toEqual({ access });
+    expect(findExternalAccess(both, given)).toEqual({ access });
   });
 });
 
@@ -84,12 +87,12 @@ describe('an obstacle names the Secret and the next step', () => {
       /ca\.crt in Secret "s" is not a certificate in PEM form/,
     ],
   ])('%s', (_, given, words) => {
-    expect(accessOf(cluster(), given)).toMatchObject({ obstacle: { message: expect.stringMatching(words) } });
+    expect(findExternalAccess(cluster(), given)).toMatchObject({ obstacle: { message: expect.stringMatching(words) } });
   });
 
   test('the second of two Secrets that is missing, and a pair that is divided between two', () => {
     const words = (given: readonly Live<Secret>[]) =>
-      (accessOf(both, given) as { obstacle: Obstacle }).obstacle.message;
+      (findExternalAccess(both, given) as { obstacle: Obstacle }).obstacle.message;
     expect(words([secret({ 'ca.crt': pem }, 'a')])).toMatch(/Secret "b" does not exist/);
     expect(words(two({ 'tls.key': 'k' }, { 'tls.crt': pem }))).toMatch(
       /Secret "b" has tls\.crt, but not tls\.key: put both into one Secret/,

@@ -8,7 +8,7 @@ import {
   type Given,
   seenIn,
 } from '../../../../src/operator/resources/external-members/external-members.ts';
-import type { Answer } from '../../../../src/operator/runtime/polls.ts';
+import type { PollAnswer } from '../../../../src/operator/runtime/polls.ts';
 
 const list = ['a', 'b', 'c'].map((id) => ({
   id,
@@ -17,7 +17,7 @@ const list = ['a', 'b', 'c'].map((id) => ({
   clientUrls: [`http://${id}:2379`],
   isLearner: false,
 }));
-const said = (memberId: string, more: Partial<MemberStatus> = {}): Answer<MemberStatus> => ({
+const said = (memberId: string, more: Partial<MemberStatus> = {}): PollAnswer<MemberStatus> => ({
   value: {
     memberId,
     clusterId: 'c1',
@@ -39,11 +39,11 @@ const said = (memberId: string, more: Partial<MemberStatus> = {}): Answer<Member
   at: 1,
   failures: 0,
 });
-const silent = (words: string): Answer<MemberStatus> => ({ failures: 3, error: new Error(words) });
+const silent = (words: string): PollAnswer<MemberStatus> => ({ failures: 3, error: new Error(words) });
 /** By default the user has given every address that answers. */
 const look = (all: Answers, before?: string, given: readonly string[] = [...all.keys()]) =>
   seenIn({ endpoints: given, before }, all);
-const answers = (all: Record<string, Answer<MemberStatus>>): Answers => new Map(Object.entries(all));
+const answers = (all: Record<string, PollAnswer<MemberStatus>>): Answers => new Map(Object.entries(all));
 
 test('one address leads to the others, except to unusable ones', () => {
   const members = [...list, { ...list[0]!, id: 'd', clientUrls: ['http://127.0.0.1:2379', 'http://[::]:2379'] }];
@@ -157,7 +157,7 @@ test('a server that accepts connections without an answer is not reported as unr
 
 test('a member without an address of its own is dead when an address that the user gave for it does not answer', () => {
   const members = list.map((one) => ({ ...one, clientUrls: ['http://0.0.0.0:2379'] }));
-  const of = (last: Answer<MemberStatus>) => {
+  const of = (last: PollAnswer<MemberStatus>) => {
     const seen = look(
       answers({
         'http://x:2379': said('a', { members }),
@@ -251,7 +251,7 @@ describe('members with an address of their own', () => {
   test('a member that is down counts if it answered before, and otherwise its address is reported', () => {
     const who = at({});
     const down = (value?: MemberStatus) => ({ ...silent('refused'), value });
-    const of = (last: Answer<MemberStatus>) =>
+    const of = (last: PollAnswer<MemberStatus>) =>
       elusive(
         { endpoints: ['http://a:2379'] },
         answers({ 'http://a:2379': who('a'), 'http://b:2379': who('b'), 'http://c:2379': last }),

@@ -4,14 +4,21 @@ import { issue, newAuthority } from '../../../../hack/kubernetes/certificates.ts
 import type { EngineType } from '../../../../src/api/engine.ts';
 import { EngineError } from '../../../../src/base/engine-error.ts';
 import { certificateSaid } from '../../../../src/operator/clusters/external/external-status.ts';
-import { type Known, rightsIn, whoAreWe } from '../../../../src/operator/resources/external-members/external-rights.ts';
-import type { Answer } from '../../../../src/operator/runtime/polls.ts';
+import {
+  type KnownRights,
+  rightsIn,
+  whoAreWe,
+} from '../../../../src/operator/resources/external-members/external-rights.ts';
+import type { PollAnswer } from '../../../../src/operator/runtime/polls.ts';
 
-const user = (...roles: string[]): Answer<Known> => ({ value: { user: { name: 'backup', roles } }, failures: 0 });
+const user = (...roles: string[]): PollAnswer<KnownRights> => ({
+  value: { user: { name: 'backup', roles } },
+  failures: 0,
+});
 const refused = new EngineError('ENGINE_FORBIDDEN', 'no');
 
 describe('rights', () => {
-  test.each<[string, Answer<Known>, unknown]>([
+  test.each<[string, PollAnswer<KnownRights>, unknown]>([
     ['no user is needed', { value: {}, failures: 0 }, 'enough'],
     ['root', user('reads', 'root'), 'enough'],
     [
@@ -40,7 +47,7 @@ describe('members of another kind than spec.external.engine says', () => {
   const wrong = (message: string) => ({
     obstacle: { reason: 'WrongEngine', message: expect.stringContaining(message) },
   });
-  test.each<[string, EngineType, Answer<Known>, unknown]>([
+  test.each<[string, EngineType, PollAnswer<KnownRights>, unknown]>([
     ['a node declared as etcd', 'Etcd', node, wrong('http://e is a node of Raftsman')],
     [
       'an etcd declared as a node',

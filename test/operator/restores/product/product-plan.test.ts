@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftRestore, Sending } from '../../../../src/api/restore.ts';
-import type { Comparison } from '../../../../src/archives/contract/job-result.ts';
+import type { ProductComparison } from '../../../../src/archives/contract/job-result.ts';
 import type { Job } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { RESTORE_UID } from '../../../../src/operator/resources/labels.ts';
@@ -93,7 +93,7 @@ function ended(name: string, outcome: object, like?: Job) {
   return { jobs: [job], pods: [endedPod(job, JSON.stringify(outcome), isFailure ? 3 : 0)] };
 }
 
-const compared = (comparison: Partial<Comparison>, more: object = {}) => ({
+const compared = (comparison: Partial<ProductComparison>, more: object = {}) => ({
   ...archiveResult,
   comparison: { entries: 40, missing: 3, newer: 1, version: '1.20.1', ...comparison },
   ...more,

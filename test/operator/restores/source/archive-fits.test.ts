@@ -3,7 +3,7 @@ import type { NewClusterSpec } from '../../../../src/api/cluster.ts';
 import { defaultQuotaBytes } from '../../../../src/member/flags/node-options.ts';
 import { phrasesOfNew } from '../../../../src/operator/restores/new-cluster/new-cluster-plan.ts';
 import {
-  type Holdings,
+  type ArchiveHoldings,
   listDoubts,
   misfit,
   restoredSpec,
@@ -24,7 +24,7 @@ const etcd = (engine: object = {}, more: object = {}) => specOf({ engine: { type
 const embedded = (engine: object = {}, more: object = {}) => specOf({ engine, ...more });
 
 describe('a spec that cannot work is refused before anything is created, with both values', () => {
-  test.each<[string, NewClusterSpec, Holdings, string[]]>([
+  test.each<[string, NewClusterSpec, ArchiveHoldings, string[]]>([
     [
       'data above the quota',
       embedded({ quotaBytes: 16 * MiB }),
@@ -63,7 +63,7 @@ describe('a spec that cannot work is refused before anything is created, with bo
 });
 
 describe('a spec that may work is accepted', () => {
-  test.each<[string, NewClusterSpec, Holdings]>([
+  test.each<[string, NewClusterSpec, ArchiveHoldings]>([
     ['an archive that a Job of an older release describes only in part', embedded({ quotaBytes: 16 * MiB }), {}],
     ['a later version, but of another engine', etcd(), { engine: 'Embedded', engineVersion: '4.0.0' }],
     [
@@ -82,7 +82,7 @@ describe('a spec that may work is accepted', () => {
   });
 
   test('warns of a disk without room for the data twice, and of an operator that is no user', () => {
-    const said = (spec: NewClusterSpec, held: Holdings) => listDoubts(into(spec), held);
+    const said = (spec: NewClusterSpec, held: ArchiveHoldings) => listDoubts(into(spec), held);
     expect(said(embedded({}, { storage: { size: '64Mi' } }), { stateBytes: 40 * MiB })).toEqual([
       expect.stringContaining('the data take 40.0 MiB and members need room for them twice'),
     ]);
@@ -99,7 +99,7 @@ describe('a spec that may work is accepted', () => {
   });
 });
 
-test.each<[number, NewClusterSpec, Holdings]>([
+test.each<[number, NewClusterSpec, ArchiveHoldings]>([
   [0, etcd({ quotaBytes: 100 * MiB }), { stateBytes: 89 * MiB }],
   [1, etcd({ quotaBytes: 100 * MiB }), { stateBytes: 90 * MiB }],
   [1, etcd({ quotaBytes: 100 * MiB }), { stateBytes: 99 * MiB, dbSizeInUse: 5 * MiB }],

@@ -11,9 +11,9 @@ import type { World } from '../world.ts';
 
 export const POLICY_NAME = 'p';
 /** A run has a dozen deeds at most, and only few of them cause a gap or give the cluster other data. */
-const MOST_SNAPSHOTS = 12;
+const MAX_SNAPSHOTS = 12;
 /** The wanted one, the one that it replaces, and one with changes that wait. */
-const MOST_JOBS = 3;
+const MAX_JOBS = 3;
 
 export const listFollowJobs = ({ api }: World) => api.all(jobs).filter(({ metadata }) => metadata.labels?.[CHANGES]);
 
@@ -35,7 +35,7 @@ export class ChangesCheck {
     });
     api.on(jobs, ({ type, object }) => {
       if (!object.metadata.labels?.[CHANGES]) return;
-      if (listFollowJobs(world).length > MOST_JOBS) story.fail('changes-unarchived', 'Jobs pile up');
+      if (listFollowJobs(world).length > MAX_JOBS) story.fail('changes-unarchived', 'Jobs pile up');
       // The operator's caches may lag behind a pause that has just ended.
       const isOperators = type === 'DELETED' && !this.isUserDeleting && time.monotonic() - wantedSince > 30_000;
       const hadPod = api
@@ -45,7 +45,7 @@ export class ChangesCheck {
         story.fail('changes-unarchived', 'the last pod was deleted', object.metadata.name);
     });
     api.on(raftSnapshot, ({ type, object }) => {
-      if (type === 'ADDED' && object.metadata.labels?.[POLICY] && ++snapshots > MOST_SNAPSHOTS)
+      if (type === 'ADDED' && object.metadata.labels?.[POLICY] && ++snapshots > MAX_SNAPSHOTS)
         story.fail('changes-unarchived', 'too many snapshots');
     });
     api.on(raftCompaction, ({ object: { metadata, spec, status }, before }) => {

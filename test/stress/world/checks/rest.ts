@@ -20,7 +20,7 @@ const waitsForPerson = /NotFound$|^WaitingForRestore$|^VolumesTooSmall$/;
 
 export const REST_MS = 30 * SECOND;
 /** The status of a cluster follows its revision once a minute, and a store is checked now and then. */
-const MOST_WRITES_AT_REST = 2;
+const MAX_WRITES_AT_REST = 2;
 
 /** Faults that stay. With them the operator cannot make the cluster whole, but must keep it serving. */
 export interface Handicaps {
@@ -68,7 +68,7 @@ export function findUnrest(world: World, { isSpecRefused, isMachineGone }: Handi
   // The figures of archived changes have their own turn, once a minute.
   const ofPolicy = writes.find(({ what }) => what.endsWith(raftSnapshotPolicy.kind));
   const others = writes.filter((write) => write !== ofPolicy);
-  const isRestless = others.length > MOST_WRITES_AT_REST || others.some(({ what }) => what === ofPolicy?.what);
+  const isRestless = others.length > MAX_WRITES_AT_REST || others.some(({ what }) => what === ofPolicy?.what);
   return isRestless ? unrest('never-rests', others.at(-1)!.what) : undefined;
 }
 

@@ -3,7 +3,7 @@ import {
   FIELD_MANAGER,
   type Guard,
   type KubeClient,
-  type Selection,
+  type ListSelection,
   type WatchEvent,
   type WatchOptions,
 } from '../../../../src/kube/contract.ts';
@@ -52,7 +52,7 @@ export function openClient(ground: Ground, api: ApiServer, link: ApiLink, life: 
     link.writes.push({ at: time.monotonic(), what });
     return call(act);
   };
-  const list = <T extends KubeObject>(type: ResourceType<T>, selection: Selection = {}) =>
+  const list = <T extends KubeObject>(type: ResourceType<T>, selection: ListSelection = {}) =>
     call(() => ({
       items: api.all(type).filter((object) => selects(selection, object)),
       resourceVersion: `${api.changes.length}`,
@@ -139,14 +139,14 @@ async function* watch<T extends KubeObject>(
 }
 
 /** To a watch, an object comes and goes when its labels begin and cease to fit. */
-function eventOf<T extends KubeObject>(change: Change<T>, selection: Selection): WatchEvent<T> | undefined {
+function eventOf<T extends KubeObject>(change: Change<T>, selection: ListSelection): WatchEvent<T> | undefined {
   const { type, object, before } = change;
   const was = before !== undefined && selects(selection, before);
   const is = type !== 'DELETED' && selects(selection, object);
   return was || is ? { type: !is ? 'DELETED' : was ? 'MODIFIED' : 'ADDED', object } : undefined;
 }
 
-function selects({ labelSelector, fieldSelector }: Selection, object: KubeObject): boolean {
+function selects({ labelSelector, fieldSelector }: ListSelection, object: KubeObject): boolean {
   const field = (path: string) =>
     path.split('.').reduce<unknown>((at, name) => (at as Record<string, unknown> | undefined)?.[name], object);
   return holds(labelSelector, (name) => object.metadata.labels?.[name]) && holds(fieldSelector, field);

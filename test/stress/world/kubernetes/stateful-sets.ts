@@ -29,7 +29,7 @@ export class StatefulSets {
   /** All machines that ever had a claim, by their names. */
   readonly machines = new Map<string, Machine>();
   /** A ResourceQuota for members' pods. */
-  mostPods = Number.POSITIVE_INFINITY;
+  maxPods = Number.POSITIVE_INFINITY;
   onMachine: ((machine: Machine) => void) | undefined;
   /** Called after each round, when pods may have been created, scheduled or deleted. */
   onRound: (() => void) | undefined;
@@ -90,8 +90,7 @@ export class StatefulSets {
     for (let ordinal = 0; ordinal < spec.replicas; ordinal++) {
       const name = `${set.metadata.name}-${ordinal}`;
       const claim = api.find(claims, claimOf(name)) ?? this.#createClaim(spec, name);
-      if (api.find(wholePods, name) || claim.metadata.deletionTimestamp || this.pods().length >= this.mostPods)
-        continue;
+      if (api.find(wholePods, name) || claim.metadata.deletionTimestamp || this.pods().length >= this.maxPods) continue;
       const labels = { ...spec.template.metadata.labels, 'controller-revision-hash': revision };
       const metadata = { ...spec.template.metadata, name, labels, ownerReferences: [ownedBy(set)] };
       api.create(wholePods, { metadata, spec: spec.template.spec });

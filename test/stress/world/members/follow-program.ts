@@ -80,9 +80,9 @@ export class Followers {
     return { clusters: [report] };
   }
 
-  #findBase(clusterId: string | undefined, leastRevision: number) {
+  #findBase(clusterId: string | undefined, minRevision: number) {
     return [...this.#bucket.archives.values()].find(
-      ({ result }) => result.clusterId === clusterId && result.revision! >= leastRevision,
+      ({ result }) => result.clusterId === clusterId && result.revision! >= minRevision,
     );
   }
 

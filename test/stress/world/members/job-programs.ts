@@ -1,6 +1,6 @@
 /** What `raftsman job` does in Jobs, and the bucket with the archives. */
 
-import { type ArchiveResult, exitStatus, type Outcome } from '../../../../src/archives/contract/job-result.ts';
+import { type ArchiveResult, exitStatus, type JobOutcome } from '../../../../src/archives/contract/job-result.ts';
 import { findAtTime } from '../../../../src/archives/moments/find-moment.ts';
 import { decodeTimes, joinTimes } from '../../../../src/base/revision-times.ts';
 import { dataFolder } from '../../../../src/engines/member-containers.ts';
@@ -49,7 +49,7 @@ function exitAfter(error: unknown): Exit {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code === undefined) throw error;
   const permanent = !passing.includes(code);
-  const outcome: Outcome = { error: { code, message, permanent } };
+  const outcome: JobOutcome = { error: { code, message, permanent } };
   return { code: permanent ? exitStatus.permanent : exitStatus.failed, message: JSON.stringify(outcome) };
 }
 
@@ -120,7 +120,7 @@ export function jobPrograms(
     return { key: '', ...fingerprintOf(state, revision), recordsHash: upTo(state.history, revision).hash, ...range };
   }
 
-  function runPutBack(command: Command, machine: Machine | undefined, restore: string): Outcome {
+  function runPutBack(command: Command, machine: Machine | undefined, restore: string): JobOutcome {
     const key = flagIn(command, 'key');
     const source = key === undefined ? findMoment(command, machine) : bucket.read(command.env, key).result;
     return putBack(command, { ...source, revision: source.revision! }, leaderData().state, (plan) => {
@@ -129,7 +129,7 @@ export function jobPrograms(
     });
   }
 
-  function perform(command: Command, machine: Machine | undefined, owner: string): Outcome {
+  function perform(command: Command, machine: Machine | undefined, owner: string): JobOutcome {
     const [, verb] = command.args;
     const key = flagIn(command, 'key') ?? '';
     if (verb === 'save') return save(command, key);

@@ -12,14 +12,14 @@ import {
   planExpiry,
   planMerges,
   planReplacements,
-  type Trouble,
+  type UnreadableReason,
 } from '../../../../src/tools/follow/keeping/plan-keeping.ts';
 import { baseOf, folder, objectOf, prefix, start } from './names.ts';
 
 const at = (minutes: number) => start + minutes * MINUTE_MS;
 const day = (days: number) => start + days * DAY_MS;
 const week = { keepDays: 7 };
-const held = (objects: readonly StoredChanges[], ...troubles: [StoredChanges, Trouble][]) => ({
+const held = (objects: readonly StoredChanges[], ...troubles: [StoredChanges, UnreadableReason][]) => ({
   objects,
   troubles: new Map(troubles.map(([{ key }, trouble]) => [key, trouble])),
 });

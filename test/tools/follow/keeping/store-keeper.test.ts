@@ -26,7 +26,7 @@ test('an hour becomes one object with all changes, leases and times, which is re
 
 test('a large hour becomes several objects', async () => {
   const { home, pod, twice } = await storeHour();
-  await twice(pod({}, { mostBytes: 50 }));
+  await twice(pod({}, { maxBytes: 50 }));
   expect(await home.describe()).toBe('[2-4] [5-9]');
   await home.expectWhole(1, 9);
 });

@@ -29,10 +29,10 @@ export async function storeHour(packing = {}) {
   /** Returns a round of a new pod. */
   const pod = (
     more: Partial<KeptStore> = {},
-    { mostBytes, skewMs = 0 }: { mostBytes?: number; skewMs?: number } = {},
+    { maxBytes, skewMs = 0 }: { maxBytes?: number; skewMs?: number } = {},
   ) => {
     const kept = { store: home.store, keepDays: 7, packing: async () => home.packing, ...more };
-    const keeper = new StoreKeeper(kept, { prefix, log, mostBytes, now: () => clock.time + skewMs });
+    const keeper = new StoreKeeper(kept, { prefix, log, maxBytes, now: () => clock.time + skewMs });
     return async () => keeper.tidy((await keeper.list(signal)).objects, await keeper.bases.list(signal), signal);
   };
   const twice = async (round: () => Promise<unknown>) => {

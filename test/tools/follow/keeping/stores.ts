@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { expect } from '@jest/globals';
 import { formatChangeKey } from '../../../../src/archives/changes/change-keys.ts';
-import { type Change, writeChanges } from '../../../../src/archives/changes/change-object.ts';
+import { type ChangeEntry, writeChanges } from '../../../../src/archives/changes/change-object.ts';
 import { listChanges } from '../../../../src/archives/changes/list-changes.ts';
 import { ChangeRange } from '../../../../src/archives/changes/read-range.ts';
 import type { Keys, Packing, TakenFacts } from '../../../../src/archives/format/types.ts';
@@ -50,7 +50,7 @@ export class TestClock implements Clock {
   }
 }
 
-const changeAt = (revision: number): Change => {
+const changeAt = (revision: number): ChangeEntry => {
   const fields = { key: Buffer.from(`k${revision}`), value: Buffer.from(`v${revision}`), version: 1, lease: '0' };
   const record = KeyValue.encode({ ...fields, createRevision: revision, modRevision: revision }).finish();
   return { revision, sub: 0, isDeletion: false, record: Buffer.from(record) };
@@ -193,7 +193,7 @@ export class TestStore {
   async expectWhole(after: number, until: number, keys?: Keys): Promise<void> {
     const range = new ChangeRange(this.real, folder, { after, until, keys });
     const revisions = Array.from({ length: until - after }, (_, at) => after + 1 + at);
-    const changes: Change[] = [];
+    const changes: ChangeEntry[] = [];
     for await (const piece of range) changes.push(...piece);
     expect(changes).toEqual(revisions.map(changeAt));
     expect(revisions.filter((revision) => !range.leases.has(BigInt(revision)))).toEqual([]);

@@ -5,15 +5,20 @@ import fc from 'fast-check';
 import { formatTime, parseZone, utc } from '../../../../src/tools/archive/time-zones.ts';
 import { durationIn } from '../../../../src/tools/archive/typed-time.ts';
 import { UsageError } from '../../../../src/tools/plugin/flags/flag.ts';
-import { formatDuration, MOMENTS, type Moment, momentIn } from '../../../../src/tools/plugin/flags/moment-words.ts';
+import {
+  formatDuration,
+  MOMENTS,
+  type MomentOrUndo,
+  momentIn,
+} from '../../../../src/tools/plugin/flags/moment-words.ts';
 
 const now = Date.parse('2026-12-22T15:00:00Z');
 const snapshots = ['nightly-1', '2h', 'undo'];
 const read = (text: string) => momentIn(text.split(' '), now, { zone: utc, snapshots });
 const at = (time: string, name?: string) =>
-  ({ time: Date.parse(time), ...(name && { zone: expect.objectContaining({ name }) }) }) as Moment;
+  ({ time: Date.parse(time), ...(name && { zone: expect.objectContaining({ name }) }) }) as MomentOrUndo;
 
-test.each<[string, Moment]>([
+test.each<[string, MomentOrUndo]>([
   ['10 minutes ago', at('2026-12-22T14:50:00Z')],
   ['to 1h30m ago', at('2026-12-22T13:30:00Z')],
   ['An hour and 5 seconds ago', at('2026-12-22T13:59:55Z')],

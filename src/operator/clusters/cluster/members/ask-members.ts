@@ -11,7 +11,7 @@ import type { Dependencies } from '../../../resources/dependencies.ts';
 import { isMember } from '../../../resources/labels.ts';
 import { podReady } from '../../../resources/pods.ts';
 import { messageOf } from '../../../runtime/event-words.ts';
-import { type Answer, Polls, type Question } from '../../../runtime/polls.ts';
+import { type PollAnswer, Polls, type Question } from '../../../runtime/polls.ts';
 import type { MemberView, MemberViews } from './cluster-members.ts';
 
 export interface Present {
@@ -179,7 +179,7 @@ export class MemberPolls {
   readonly #polls: Polls<TimedStatus>;
   readonly #acknowledged = new Map<Key, Acknowledged>();
   /** The last answers of processes that have ended, and of pods that are gone. */
-  readonly #ended = new Map<Key, Map<string, Answer<TimedStatus>>>();
+  readonly #ended = new Map<Key, Map<string, PollAnswer<TimedStatus>>>();
 
   /** `wake` is called when a cluster has an answer that differs from the one before. */
   constructor(deps: Dependencies, wake: (key: Key) => void) {
@@ -321,7 +321,7 @@ export class MemberPolls {
   }
 }
 
-function viewOf({ value, at, failures, failingSince, error }: Answer<TimedStatus>, now: number): MemberView {
+function viewOf({ value, at, failures, failingSince, error }: PollAnswer<TimedStatus>, now: number): MemberView {
   const known = error instanceof EngineError ? error : undefined;
   return {
     status: value?.status,

@@ -8,7 +8,7 @@ import type { PersistentVolumeClaim, Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { MEMBER } from '../../../resources/labels.ts';
 import { DISK, diskOf, identityOf, ordinalOf } from '../../../resources/names.ts';
-import type { Waiting } from '../cluster-step.ts';
+import type { StepWait } from '../cluster-step.ts';
 import type { MemberObserved } from './cluster-members.ts';
 
 export interface MembershipInput {
@@ -75,11 +75,11 @@ export interface MembershipView {
   /** Ordinals that spec asks for, and at which a member can be added: first those whose pods find a node, lowest first. */
   readonly missing: readonly number[];
   /** Why no members can be added at the others yet. */
-  readonly kept: readonly Waiting[];
+  readonly kept: readonly StepWait[];
   /** Members that spec does not ask for, in the order in which they are removed. */
   readonly surplus: readonly ListedMember[];
   /** What each disk holds, as its mark says or will say once this plan is recorded. */
-  readonly holds: ReadonlyMap<string, Held>;
+  readonly holds: ReadonlyMap<string, HeldMember>;
 }
 
 /** The members of this cluster, lowest ordinal first. */
@@ -92,7 +92,7 @@ export function viewOf(input: MembershipInput, list: readonly Member[], clusterI
   const marks = marksOf(input, clusterId, listed);
   const voters = listed.filter(({ votes }) => votes);
   const good = voters.filter(serves);
-  const holds = new Map<string, Held>();
+  const holds = new Map<string, HeldMember>();
   const marked = input.disks.map(({ metadata }) => ({ disk: metadata.name, member: metadata.annotations?.[MEMBER] }));
   for (const { disk, member } of [...marked, ...marks]) {
     const held = heldBy(member);
@@ -156,7 +156,7 @@ function marksOf(
   const removed = type === 'ReplaceMember' && status?.size === 2 ? diskOf(member) : undefined;
   const hadPod = (disk: string) =>
     disk !== removed && (ordinalOf(metadata.name, disk, `${DISK}-`) ?? 0) < (status?.size ?? Number.POSITIVE_INFINITY);
-  const parted = partings(disks, clusterId, ids, hadPod).map(({ disk: { metadata }, held }) => {
+  const parted = markRemovedMembers(disks, clusterId, ids, hadPod).map(({ disk: { metadata }, held }) => {
     const { name: disk, resourceVersion } = metadata;
     return { disk, member: markFor(held), resourceVersion };
   });
@@ -184,8 +184,8 @@ export function whyKept(
   { metadata: { name, namespace = 'default' } }: Live<RaftCluster>,
   ordinal: number,
   clusterId: string,
-  holds: ReadonlyMap<string, Held>,
-): Waiting | undefined {
+  holds: ReadonlyMap<string, HeldMember>,
+): StepWait | undefined {
   const member = `${name}-${ordinal}`;
   const disk = diskOf(member);
   const held = holds.get(disk);
@@ -202,7 +202,7 @@ export function whyKept(
 }
 
 /** Why no member can begin under the name of this pod yet. The pod of a node that has died stays until a person says that it has. */
-function whyEnding({ metadata, spec }: Live<Pod>): Waiting | undefined {
+function whyEnding({ metadata, spec }: Live<Pod>): StepWait | undefined {
   if (metadata.deletionTimestamp === undefined) return undefined;
   const { nodeName: node } = spec;
   const where = node === undefined ? '' : ` on node "${node}"`;
@@ -248,7 +248,7 @@ export function leads({ id, observed }: ListedMember): boolean {
  * a majority removed the member, the history of the others has all that it acknowledged. Otherwise, as after etcd's `--force-new-cluster`,
  * the disk may hold the only copy, and only a person may delete it.
  */
-export interface Held {
+export interface HeldMember {
   readonly clusterId: string;
   readonly memberId: string;
   /** in: it is a member, as far as is known. left: a majority removed it. apart: it left the list in another way. */
@@ -256,22 +256,22 @@ export interface Held {
 }
 
 /** Version 0.2 reads these marks too. To it, a disk marked `left` may be deleted, and one marked `apart` belongs to another cluster. */
-export function markFor({ clusterId, memberId, as }: Held): string {
+export function markFor({ clusterId, memberId, as }: HeldMember): string {
   return `${clusterId}${as === 'apart' ? ' apart' : ''}/${memberId}${as === 'left' ? ' left' : ''}`;
 }
 
-function heldBy(mark: string | undefined): Held | undefined {
+function heldBy(mark: string | undefined): HeldMember | undefined {
   const [, clusterId, apart, memberId, left] = /^([^/ ]*)( apart)?\/([^/ ]*)( left)?$/.exec(mark ?? '') ?? [];
   if (clusterId === undefined || memberId === undefined) return undefined;
   return { clusterId, memberId, as: apart ? 'apart' : left ? 'left' : 'in' };
 }
 
-export const heldOn = ({ metadata }: Live<PersistentVolumeClaim>): Held | undefined =>
+export const heldOn = ({ metadata }: Live<PersistentVolumeClaim>): HeldMember | undefined =>
   heldBy(metadata.annotations?.[MEMBER]);
 
 interface Parting {
   readonly disk: Live<PersistentVolumeClaim>;
-  readonly held: Held;
+  readonly held: HeldMember;
 }
 
 /**
@@ -279,7 +279,7 @@ interface Parting {
  * had pods is still on the list. `members`: the IDs on the list. `hadPod`: whether the disk's member had a pod at the last look. One
  * without a pod gets `left` as well: version 0.2 deleted pods only after a majority had removed their members, and did not write that down.
  */
-function partings(
+function markRemovedMembers(
   disks: readonly Live<PersistentVolumeClaim>[],
   clusterId: string,
   members: ReadonlySet<string>,

@@ -8,7 +8,7 @@ import { type Member, quorumOf } from '../../../../engines/engine.ts';
 import { TEMPLATE } from '../../../resources/labels.ts';
 import { diskOf, identityOf } from '../../../resources/names.ts';
 import { podReady } from '../../../resources/pods.ts';
-import type { ClusterStep, Waiting, Work } from '../cluster-step.ts';
+import type { ClusterStep, ClusterWork, StepWait } from '../cluster-step.ts';
 import { isExtraDisk } from '../objects/disks.ts';
 import type { MemberObserved } from './cluster-members.ts';
 import {
@@ -28,7 +28,7 @@ import {
 } from './listed-members.ts';
 import { isStuck } from './quorum.ts';
 
-export interface MembershipPlan extends Work {
+export interface MembershipPlan extends ClusterWork {
   /** Disks whose member has just become known. This is recorded before the step. */
   readonly marks: readonly DiskMark[];
   /** The members that may start on an empty disk although the cluster has formed. */
@@ -76,7 +76,11 @@ export function newcomersOf(step: ClusterStep | undefined): string[] {
 }
 
 /** No member that answers knows a leader, so the membership cannot change. */
-function leaderless({ cluster, members, size }: MembershipInput): Work & Pick<MembershipPlan, 'strangers' | 'voters'> {
+function leaderless({
+  cluster,
+  members,
+  size,
+}: MembershipInput): ClusterWork & Pick<MembershipPlan, 'strangers' | 'voters'> {
   const [newest] = members
     .flatMap(({ status }) => (status && status.members.length > 0 ? [status] : []))
     .sort((a, b) => b.appliedIndex - a.appliedIndex);
@@ -112,7 +116,7 @@ function leaderless({ cluster, members, size }: MembershipInput): Work & Pick<Me
 }
 
 /** Too few members have their data to agree on new ones, and an empty disk must not make the cluster forget acknowledged writes. */
-function dataLost({ metadata }: RaftCluster, lost: readonly MemberObserved[], voters: number): Waiting {
+function dataLost({ metadata }: RaftCluster, lost: readonly MemberObserved[], voters: number): StepWait {
   const what =
     voters === 1 ? 'The only member has lost its disk' : `${lost.length} of ${voters} members have lost their disks`;
   const others = `To continue with the data of the others, create a RaftRecovery with spec: {clusterName: ${metadata.name}}. Or restore`;
@@ -124,7 +128,7 @@ function lostWords(lost: readonly MemberObserved[]): string {
   return lost.map(({ name, message }) => `the data of ${name} are lost${message ? ` (${message})` : ''}`).join(', ');
 }
 
-function nextWork(view: MembershipView, strangers: readonly Member[]): Work {
+function nextWork(view: MembershipView, strangers: readonly Member[]): ClusterWork {
   const { voters, good, missing, kept, surplus, learners, listed, input } = view;
   const lost = listed.filter(({ observed }) => observed?.state === 'Lost');
   if (strangers.length > 0) return waits('ForeignMember', strangers.map(strangerWords).join('; '));
@@ -171,7 +175,7 @@ function nextWork(view: MembershipView, strangers: readonly Member[]): Work {
   return works.find(({ step }) => step) ?? works[0] ?? {};
 }
 
-function waits(reason: string, message: string): { readonly waiting: Waiting } {
+function waits(reason: string, message: string): { readonly waiting: StepWait } {
   return { waiting: { reason, message } };
 }
 
@@ -188,11 +192,11 @@ function wordOf(observed: MemberObserved | undefined): string {
 }
 
 /** New disks for learners whose disks hold data of removed members. Disks of voters are never touched. */
-function renewals(view: MembershipView): Work[] {
+function renewals(view: MembershipView): ClusterWork[] {
   return view.learners.flatMap((member) => renewal(view, member) ?? []);
 }
 
-function renewal(view: MembershipView, member: ListedMember): Work | undefined {
+function renewal(view: MembershipView, member: ListedMember): ClusterWork | undefined {
   const { clusterId, listed, holds, input } = view;
   const { name, ordinal, observed, disk } = member;
   const held = holds.get(diskOf(name));
@@ -230,7 +234,7 @@ function renewal(view: MembershipView, member: ListedMember): Work | undefined {
 }
 
 /** Removes a member that has lost its data, once all others serve. Its place is then filled like any that is missing. */
-function replacement(view: MembershipView, lost: readonly ListedMember[]): Work | undefined {
+function replacement(view: MembershipView, lost: readonly ListedMember[]): ClusterWork | undefined {
   const member = lost.find(({ votes }) => !votes) ?? lost[0];
   if (!member) return undefined;
   const { name, observed } = member;
@@ -246,7 +250,7 @@ function replacement(view: MembershipView, lost: readonly ListedMember[]): Work 
 }
 
 /** A member that is to get a new disk, and holds no copy that counts. */
-function leavingAtOnce({ listed, voters, input: { goal } }: MembershipView): Work | undefined {
+function leavingAtOnce({ listed, voters, input: { goal } }: MembershipView): ClusterWork | undefined {
   const { leaving = [], broken = [] } = goal ?? {};
   const othersServe = voters.every((voter) => serves(voter) || broken.includes(voter.name));
   const member = listed.find(({ name, votes }) =>
@@ -259,14 +263,14 @@ const forNewDisk = ({ name }: ListedMember) =>
   ({ type: 'ReplaceMember', member: name, message: `${name} leaves, and joins again on a new disk` }) as const;
 
 /** All wanted members vote. Followers get their new disks first, and the leader last. */
-function nextToLeave(view: MembershipView): Work {
+function nextToLeave(view: MembershipView): ClusterWork {
   const { leaving = [], minCopies = 0 } = view.input.goal ?? {};
   const due = view.voters.filter(({ name }) => leaving.includes(name));
   const member = due.find((one) => !serves(one)) ?? due.findLast((one) => !leads(one)) ?? due[0];
   return member ? (leavingAtOnce(view) ?? handOver(view, member, forNewDisk(member), minCopies)) : {};
 }
 
-function scaleDown(view: MembershipView): Work {
+function scaleDown(view: MembershipView): ClusterWork {
   const member = view.surplus[0]!;
   const operation = { type: 'ScaleDown', member: member.name, message: `${member.name} leaves` } as const;
   const isExtra = serves(member) && isExtraDisk(member.disk);
@@ -275,10 +279,10 @@ function scaleDown(view: MembershipView): Work {
     : departure(view, member, operation);
 }
 
-type Departure = NonNullable<Work['operation']>;
+type Departure = NonNullable<ClusterWork['operation']>;
 
 /** A departure that waits until the others hold enough copies, and the Service has them. */
-function handOver(view: MembershipView, member: ListedMember, operation: Departure, minCopies: number): Work {
+function handOver(view: MembershipView, member: ListedMember, operation: Departure, minCopies: number): ClusterWork {
   const others = view.voters.filter((voter) => voter !== member);
   const late = others.find(({ observed }) => !observed?.ready);
   if (others.some((one) => !serves(one) && one.observed?.state !== 'Learning'))
@@ -293,7 +297,7 @@ function handOver(view: MembershipView, member: ListedMember, operation: Departu
 const waitForOthers = (view: MembershipView, { name }: ListedMember, others: readonly ListedMember[]) =>
   waits('MemberDown', `${name} is not removed while a member that stays is down: ${down(view, others)}`);
 
-function removal({ name: member, id }: ListedMember, minCopies?: number): Pick<Work, 'step' | 'recheckMs'> {
+function removal({ name: member, id }: ListedMember, minCopies?: number): Pick<ClusterWork, 'step' | 'recheckMs'> {
   return { step: { kind: 'removeMember', member, id, ...(minCopies && { minCopies }) }, recheckMs: STEP_RETRY_MS };
 }
 
@@ -301,7 +305,7 @@ function removal({ name: member, id }: ListedMember, minCopies?: number): Pick<W
  * Promotes a learner that answers, once it has caught up. The next learner is added right before that, because etcd adds none for five
  * seconds after a new voter.
  */
-function learning(view: MembershipView): Work | undefined {
+function learning(view: MembershipView): ClusterWork | undefined {
   const { learners, surplus, missing } = view;
   const member = learners.find((each) => {
     if (surplus.includes(each) || each.observed?.state !== 'Learning') return false;
@@ -343,7 +347,7 @@ function takesTwo({ voters, good, surplus, input }: MembershipView, learners: re
  * A learner whose node is dead does not hold up a member whose pod has a node. Members that take two learners get that one as well. Others
  * get it instead, if the first has never started: one that has may have the only copy of older data on its disk.
  */
-function passing(view: MembershipView): Work | undefined {
+function passing(view: MembershipView): ClusterWork | undefined {
   const { learners, missing, input } = view;
   const [first, second] = learners;
   const podAt = (ordinal: number) => input.members.find((member) => member.ordinal === ordinal)?.pod;
@@ -364,7 +368,7 @@ function passing(view: MembershipView): Work | undefined {
 }
 
 /** The member is listed, but has not begun to learn: its pod is starting, or does not exist yet. */
-function starting(view: MembershipView, { name, ordinal, observed }: ListedMember): Work {
+function starting(view: MembershipView, { name, ordinal, observed }: ListedMember): ClusterWork {
   const why = observed?.message ?? 'it has no pod yet';
   const operation = arrivalOf(view, ordinal, name, `${name} joins: ${why}`);
   if (observed?.pod?.metadata.deletionTimestamp !== undefined) return { operation, recheckMs: ENDING_MS };
@@ -395,7 +399,7 @@ function newcomer(
   return { member, peerUrl: (peerUrls[0] ?? '').replace(known, member) };
 }
 
-function arrival(view: MembershipView, ordinal: number): Work {
+function arrival(view: MembershipView, ordinal: number): ClusterWork {
   const { voters, good, missing, learners } = view;
   const { member, peerUrl } = newcomer(view, ordinal);
   if (good.length < voters.length)
@@ -411,7 +415,7 @@ function arrival(view: MembershipView, ordinal: number): Work {
 }
 
 /** Removes a member. A leader first hands over to the member that is furthest along, if possible one that stays. */
-function departure(view: MembershipView, member: ListedMember, operation: Departure, minCopies?: number): Work {
+function departure(view: MembershipView, member: ListedMember, operation: Departure, minCopies?: number): ClusterWork {
   const { voters, input } = view;
   const others = voters.filter((voter) => voter !== member);
   // A member that is not part of the present quorum can always be removed. A leader is part of it, however slow.

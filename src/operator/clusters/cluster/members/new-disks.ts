@@ -10,7 +10,7 @@ import { foreignLock } from '../../../resources/lock.ts';
 import { planSnapshotFirst } from '../../../resources/snapshot-first.ts';
 import { inUnits } from '../../../resources/units.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
-import type { Waiting, Work } from '../cluster-step.ts';
+import type { ClusterWork, StepWait } from '../cluster-step.ts';
 import {
   bornWith,
   CLASS_RECHECK_MS,
@@ -39,7 +39,7 @@ export interface NewDisks {
   /** The extra member, while it is on the list. */
   readonly extra?: ListedMember | undefined;
   /** What has to happen before the next member leaves, or why it cannot. */
-  readonly before?: Work | undefined;
+  readonly before?: ClusterWork | undefined;
   /** A disk as spec says would be of no use, so repairs keep the StatefulSet's template. */
   readonly isUnusable?: boolean;
 }
@@ -97,7 +97,7 @@ const formatAnnotate = ({ cluster: { metadata } }: ClusterObserved, annotation: 
   `kubectl annotate raftcluster ${metadata.name} --namespace ${metadata.namespace} --overwrite ${annotation}`;
 
 /** Orders that have no effect, or none yet. */
-function reportOrders({ cluster }: ClusterObserved, now: number): Work | undefined {
+function reportOrders({ cluster }: ClusterObserved, now: number): ClusterWork | undefined {
   const orders = readOrders(cluster);
   const wrong = orders.find(({ time }) => Number.isNaN(time));
   if (wrong) {
@@ -111,7 +111,10 @@ function reportOrders({ cluster }: ClusterObserved, now: number): Work | undefin
   return { waiting: { reason: 'ReplaceScheduled', message }, recheckMs: Math.min(next.time - now, MAX_RECHECK_MS) };
 }
 
-function findUnusable({ cluster, missingClasses }: ClusterObserved, due: readonly ListedMember[]): Waiting | undefined {
+function findUnusable(
+  { cluster, missingClasses }: ClusterObserved,
+  due: readonly ListedMember[],
+): StepWait | undefined {
   const { size, storageClassName } = cluster.spec.storage;
   if (storageClassName !== undefined && missingClasses?.has(storageClassName))
     return {
@@ -128,7 +131,7 @@ function findUnusable({ cluster, missingClasses }: ClusterObserved, due: readonl
   };
 }
 
-function findKeptData(observed: ClusterObserved): Waiting | undefined {
+function findKeptData(observed: ClusterObserved): StepWait | undefined {
   const { keptAside = [] } = observed.cluster.status ?? {};
   if (keptAside.length === 0) return undefined;
   const ends = keptAside.map(({ until }) => until).sort();
@@ -141,7 +144,7 @@ function findKeptData(observed: ClusterObserved): Waiting | undefined {
 }
 
 /** A StatefulSet's template for disks cannot change. */
-function renewTemplate({ cluster, children: { statefulSet } }: ClusterObserved): Work | undefined {
+function renewTemplate({ cluster, children: { statefulSet } }: ClusterObserved): ClusterWork | undefined {
   const operation = { type: 'ReplaceMember', message: RENEWAL_MESSAGE } as const;
   if (statefulSet === undefined || statefulSet.metadata.deletionTimestamp !== undefined) return { operation };
   const born = bornWith(statefulSet);
@@ -150,7 +153,7 @@ function renewTemplate({ cluster, children: { statefulSet } }: ClusterObserved):
 }
 
 /** The lock, and then the snapshot. */
-function waitForTurn(observed: ClusterObserved): Work | undefined {
+function waitForTurn(observed: ClusterObserved): ClusterWork | undefined {
   const { cluster, holderEnded } = observed;
   const lock = foreignLock(cluster, holderEnded);
   if (lock) return { waiting: { reason: 'Locked', message: `waits for ${lock.holder} (${lock.type})` } };
@@ -162,7 +165,12 @@ function waitForTurn(observed: ClusterObserved): Work | undefined {
 }
 
 /** Presents the steps of the membership as one operation, with its progress. */
-export function presentAsOne(observed: ClusterObserved, { goal, left, extra }: NewDisks, work: Work, now: Date): Work {
+export function presentAsOne(
+  observed: ClusterObserved,
+  { goal, left, extra }: NewDisks,
+  work: ClusterWork,
+  now: Date,
+): ClusterWork {
   if (work.operation === undefined || (goal?.leaving === undefined && extra === undefined)) return work;
   const progress = left.length === 0 ? 'no old disk is left' : `still on old disks: ${left.join(', ')}`;
   const message = `${work.operation.message}; ${progress}`;
@@ -170,7 +178,7 @@ export function presentAsOne(observed: ClusterObserved, { goal, left, extra }: N
   return { ...work, operation, ...(extra?.votes === false && !work.step && explainAbsence(observed, extra, now)) };
 }
 
-function explainAbsence(observed: ClusterObserved, { name, observed: member }: ListedMember, now: Date): Work {
+function explainAbsence(observed: ClusterObserved, { name, observed: member }: ListedMember, now: Date): ClusterWork {
   const { pod, message } = member ?? {};
   if (pod ? !isHopeless(pod) : observed.refusedPods?.[name] === undefined) return {};
   const waitMs = pod ? Date.parse(pod.metadata.creationTimestamp) + EXTRA_PATIENCE_MS - now.getTime() : 0;

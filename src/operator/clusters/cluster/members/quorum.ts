@@ -2,7 +2,7 @@
  * Whether members are fit (ready, voting and up to date), and whether enough of them are to write. If not, why; and what each one has, if a
  * majority does not come back. Pure.
  */
-import type { Operation, QuorumLoss, RaftCluster } from '../../../../api/cluster.ts';
+import type { ClusterOperation, QuorumLoss, RaftCluster } from '../../../../api/cluster.ts';
 import { findCondition } from '../../../../api/conditions.ts';
 import { timestamp } from '../../../../api/timestamp.ts';
 import { knowsLeader, NEAR_ENTRIES, quorumOf } from '../../../../engines/engine.ts';
@@ -27,7 +27,7 @@ export interface Fitness {
 export const LOST_AFTER_MS = 15_000;
 
 /** Why a member is not fit. */
-export interface Trouble {
+export interface UnfitMember {
   readonly member: MemberObserved;
   /** away: its pod does not exist, or is being deleted. broken: it cannot start. slow: it runs, but is not ready or not up to date yet. */
   readonly kind: 'away' | 'broken' | 'slow';
@@ -35,9 +35,9 @@ export interface Trouble {
 }
 
 /** To be ready is not enough: the member must know the leader, vote, and have applied nearly all that the leader has. */
-export function unfit(member: MemberObserved, { members, leader, now }: Fitness): Trouble | undefined {
+export function unfit(member: MemberObserved, { members, leader, now }: Fitness): UnfitMember | undefined {
   const { pod, ready, status, message } = member;
-  const trouble = (kind: Trouble['kind'], why: string): Trouble => ({ member, kind, why });
+  const trouble = (kind: UnfitMember['kind'], why: string): UnfitMember => ({ member, kind, why });
   if (pod === undefined || pod.metadata.deletionTimestamp !== undefined)
     return trouble('away', message ?? 'its pod is not there yet');
   if (!ready) return trouble(cannotStart(pod, now) ? 'broken' : 'slow', message ?? 'it is not ready yet');
@@ -115,7 +115,7 @@ export function isStuck({ metadata: { deletionTimestamp } }: Live<Pod>, now: Dat
 /** Whether the update is replacing this member, and nothing that is known keeps it from coming back. */
 export function isBeingReplaced(
   { name, pod, state }: MemberObserved,
-  operation: Operation | undefined,
+  operation: ClusterOperation | undefined,
   now: Date,
 ): boolean {
   if (operation?.type !== 'Update' || operation.member !== name) return false;

@@ -29,7 +29,7 @@ import {
   ordinalOf,
   schemeOf,
 } from '../../../resources/names.ts';
-import { recordOf } from '../updates/first-version.ts';
+import { buildVersionRecord } from '../updates/first-version.ts';
 import type { Born } from './disks.ts';
 import { memberTemplate, type TemplateInput, withLineageOf } from './member-template.ts';
 
@@ -108,7 +108,7 @@ function config(input: ClusterInput, wanted: Labels): Manifest {
   const { metadata } = cluster;
   const ordinal = (member: string) => ordinalOf(metadata.name, member) ?? 0;
   const members = names?.toSorted((a, b) => ordinal(a) - ordinal(b)) ?? memberNames(metadata.name, size);
-  const before = recordOf(input.before, wanted, input.isMet === true);
+  const before = buildVersionRecord(input.before, wanted, input.isMet === true);
   return {
     ...head(input, 'v1', 'ConfigMap', clusterNames(metadata.name).config, { [TOKEN]: token, ...before }),
     data: profileOf(cluster.spec.engine.type).writeConfig({

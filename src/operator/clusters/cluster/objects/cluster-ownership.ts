@@ -1,6 +1,6 @@
 /** Finds out whose data the disks of a RaftCluster hold, and whether all objects under its names are the operator's to manage. Pure. */
 import type { RaftCluster } from '../../../../api/cluster.ts';
-import type { Json } from '../../../../engines/profile.ts';
+import type { ManifestPart } from '../../../../engines/profile.ts';
 import { profileOf } from '../../../../engines/register.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../../kube/kinds.ts';
 import { controllerOf, type KubeObject, type Live } from '../../../../kube/objects.ts';
@@ -71,7 +71,7 @@ function diskToken({ spec }: Live<StatefulSet>): string | undefined {
  */
 function plainText({ spec }: Live<RaftCluster>, statefulSet: Live<StatefulSet> | undefined): Blocked | undefined {
   if (spec.tls.mode === 'Disabled') return undefined;
-  const template = statefulSet?.spec['template'] as { spec?: { containers?: readonly Json[] } } | undefined;
+  const template = statefulSet?.spec['template'] as { spec?: { containers?: readonly ManifestPart[] } } | undefined;
   if (!template?.spec?.containers?.some(profileOf(spec.engine.type).speaksPlainText)) return undefined;
   return {
     reason: 'PlainTextMembers',

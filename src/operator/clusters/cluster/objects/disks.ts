@@ -9,7 +9,7 @@ import type { Live } from '../../../../kube/objects.ts';
 import { quantity } from '../../../../kube/quantity.ts';
 import { EXTRA, type Labels, OUTDATED, REPLACE } from '../../../resources/labels.ts';
 import { DISK, diskNames, diskOf, ordinalOf } from '../../../resources/names.ts';
-import type { Waiting, Work } from '../cluster-step.ts';
+import type { ClusterWork, StepWait } from '../cluster-step.ts';
 
 export interface DisksInput {
   readonly cluster: Live<RaftCluster>;
@@ -79,13 +79,13 @@ export function classesToGrow(input: Disks): string[] {
   return [...new Set(behind(input).flatMap(({ spec }) => spec.storageClassName ?? []))];
 }
 
-export function planDisks(input: DisksInput): Work {
+export function planDisks(input: DisksInput): ClusterWork {
   const { cluster, statefulSet, mayGrow } = input;
   const size = String(cluster.spec.storage.size);
   const wanted = quantity(size) ?? 0;
   const mounted = cluster.spec.replicas > 0;
   const born = bornWith(statefulSet);
-  const renews = (message: string): Work => {
+  const renews = (message: string): ClusterWork => {
     const { uid, deletionTimestamp } = statefulSet!.metadata;
     const step = deletionTimestamp === undefined ? ({ kind: 'renewStatefulSet', uid } as const) : undefined;
     return { operation: { type: 'GrowDisk', message }, step };
@@ -141,7 +141,7 @@ function obstacle(
   { metadata, spec }: Live<PersistentVolumeClaim>,
   mayGrow: ReadonlyMap<string, boolean>,
   size: string,
-): Waiting | undefined {
+): StepWait | undefined {
   const type = spec.storageClassName;
   if (type && mayGrow.get(type) !== false) return undefined;
   const why = type

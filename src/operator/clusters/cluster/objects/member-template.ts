@@ -21,13 +21,13 @@ import {
   TRUST,
 } from '../../../resources/labels.ts';
 import { clusterNames, DISK, memberHost, schemeOf } from '../../../resources/names.ts';
-import { furnished, furnitureOf, podFields } from '../../../resources/pod-fields.ts';
+import { furnitureOf, podFields, withTemplateSettings } from '../../../resources/pod-fields.ts';
 import { initResources } from '../../../resources/pod-resources.ts';
 import { memberPods } from '../../../resources/pod-template-merge.ts';
 import { containerSecurityContext, type PodSettings } from '../../../resources/restricted.ts';
 import { storeEnvironment, storeMounts, storeVolumes } from '../../../resources/store-access.ts';
 import { hashOf, same } from '../../../runtime/manifests.ts';
-import { askedHash, type Before, runsHash, type Wanted } from '../updates/template-revision.ts';
+import { askedHash, type Before, runsHash, type WantedTemplate } from '../updates/template-revision.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -60,7 +60,7 @@ export interface TemplateInput {
 }
 
 /** What pods are compared with. `has`: the annotations of the StatefulSet's template, into which `kubectl rollout restart` writes. */
-export function wantedOf(input: TemplateInput, has: Labels = {}): Wanted {
+export function wantedOf(input: TemplateInput, has: Labels = {}): WantedTemplate {
   const restartedAt = has[RESTARTED_AT];
   const isNew = restartedAt !== undefined && restartedAt !== input.before?.restartedAt;
   const { annotations } = memberTemplate(input).metadata;
@@ -154,7 +154,7 @@ function memberPod({ cluster, settings, token, bootstrap, lineage, onlyApplies }
     lineage,
     onlyApplies,
   });
-  const furnish = <C extends Json>(one: C) => furnished(one, template);
+  const furnish = <C extends Json>(one: C) => withTemplateSettings(one, template);
   const parts = {
     ...rest,
     container: furnish(container),

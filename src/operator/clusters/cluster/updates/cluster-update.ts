@@ -9,9 +9,9 @@ import type { Pod, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { RESTART, RESTORE_TEMPLATE, TEMPLATE, TRUST } from '../../../resources/labels.ts';
 import { warning } from '../../../runtime/event-words.ts';
-import type { Waiting, Work } from '../cluster-step.ts';
+import type { ClusterWork, StepWait } from '../cluster-step.ts';
 import type { MemberObserved } from '../members/cluster-members.ts';
-import { isAlive, isHopeless, isStuck, LOST_AFTER_MS, quorumLost, type Trouble, unfit } from '../members/quorum.ts';
+import { isAlive, isHopeless, isStuck, LOST_AFTER_MS, quorumLost, type UnfitMember, unfit } from '../members/quorum.ts';
 import type { OperatorUpdate } from './operator-update.ts';
 import { endOf, progressOf, type TurnInput, turnOf } from './operator-update.ts';
 import {
@@ -20,7 +20,7 @@ import {
   isUnasked,
   outdated,
   templateAnnotations,
-  type Wanted,
+  type WantedTemplate,
 } from './template-revision.ts';
 import { planVersion, type VersionPlan, type VersionRules } from './version-change.ts';
 
@@ -33,11 +33,11 @@ export interface UpdateInput extends TurnInput {
   readonly replacesData?: boolean;
 }
 
-export interface UpdatePlan extends Work {
+export interface UpdatePlan extends ClusterWork {
   /** Members that do not run what spec says. */
   readonly outdated: readonly string[];
   /** Spec asks for a version that the members must not get: nothing is created with it. */
-  readonly refused?: Waiting;
+  readonly refused?: StepWait;
   /** The StatefulSet keeps its present template: a member that happens to restart must not get the new one yet. */
   readonly keepsTemplate?: boolean;
   /** How far the cluster is with an update of the operator. */
@@ -95,7 +95,7 @@ function planVersionStep(
 }
 
 /** An update ends only once the last replaced member has caught up: nothing else must begin before that. */
-function planEnd(input: UpdateInput): Work {
+function planEnd(input: UpdateInput): ClusterWork {
   const underway = input.cluster.status?.operation;
   const waits = input.members.map((member) => unfit(member, input)).find((one) => one !== undefined);
   return underway?.type !== 'Update' || underway.holder !== undefined || !waits ? {} : waitFor(waits);
@@ -144,12 +144,12 @@ function replaceNext(
   old: readonly MemberObserved[],
   note: string | undefined,
   events: readonly EventInput[],
-): Work {
+): ClusterWork {
   const { members, statefulSet, wanted, leader } = input;
   const left = `still to be replaced: ${old.map(({ name }) => name).join(', ')}${note === undefined ? '' : ` (${note})`}`;
   if (!hasTemplate(statefulSet, wanted)) return { operation: { type: 'Update', message: left } };
   const troubles = members.map((member) => unfit(member, input));
-  const isGone = ({ member: { pod } }: Trouble) =>
+  const isGone = ({ member: { pod } }: UnfitMember) =>
     input.isFrozen === true && pod !== undefined && isStuck(pod, input.now);
   const away = troubles.find((one) => one?.kind === 'away' && !isGone(one));
   if (away) return waitFor(away, left);
@@ -190,8 +190,8 @@ function hindrance(
   input: UpdateInput,
   next: MemberObserved,
   old: readonly MemberObserved[],
-  troubles: readonly (Trouble | undefined)[],
-): Trouble | undefined {
+  troubles: readonly (UnfitMember | undefined)[],
+): UnfitMember | undefined {
   const others = troubles.filter((one) => one !== undefined).filter(({ member }) => member !== next);
   const replaced = others.filter(({ member }) => !old.includes(member));
   const broken = replaced.find(({ kind }) => kind === 'broken');
@@ -210,7 +210,7 @@ function successorOf(input: UpdateInput, leader: MemberObserved): MemberObserved
     )[0]!;
 }
 
-function waitFor({ member, kind, why }: Trouble, left?: string): Work {
+function waitFor({ member, kind, why }: UnfitMember, left?: string): ClusterWork {
   const obstacle = `${member.name}: ${why}`;
   const message = left === undefined ? `waits for ${obstacle}` : `${left}; waits for ${obstacle}`;
   const operation = { type: 'Update', member: member.name, message } as const;
@@ -237,7 +237,7 @@ function isOld(pod: Live<Pod>, { wanted, formed, statefulSet }: UpdateInput): bo
 }
 
 /** Whether the StatefulSet controller has seen the template: a member that is deleted now comes back with it. */
-function hasTemplate(statefulSet: Live<StatefulSet> | undefined, { annotations }: Wanted): boolean {
+function hasTemplate(statefulSet: Live<StatefulSet> | undefined, { annotations }: WantedTemplate): boolean {
   const seen = statefulSet?.status?.observedGeneration;
   if (seen === undefined || seen !== statefulSet?.metadata.generation) return false;
   const has = templateAnnotations(statefulSet);

@@ -5,7 +5,7 @@
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import { findCondition } from '../../../../api/conditions.ts';
 import { memberContainer, memberResources } from '../../../../engines/member-containers.ts';
-import type { Json } from '../../../../engines/profile.ts';
+import type { ManifestPart } from '../../../../engines/profile.ts';
 import type { ConfigMap, StatefulSet } from '../../../../kube/kinds.ts';
 import { sameAtomic } from '../../../../kube/needs-apply.ts';
 import type { Live } from '../../../../kube/objects.ts';
@@ -15,7 +15,7 @@ import { askedHash, type Before, type Container, runsHash, templateAnnotations }
 
 interface Template {
   readonly metadata?: { readonly labels?: Labels; readonly annotations?: Labels };
-  readonly spec: Json & { readonly containers: readonly (Container & { readonly name: string })[] };
+  readonly spec: ManifestPart & { readonly containers: readonly (Container & { readonly name: string })[] };
 }
 
 interface ExistingObjects {
@@ -41,7 +41,7 @@ export function beforeOf(cluster: Live<RaftCluster>, { config, statefulSet }: Ex
  * The annotations that the ConfigMap gets. `wanted`: the annotations of the template that members should have. `isMet`: all members run it.
  * If spec now says the same in other words, no member is replaced, and the operator's next update does not count as a user's request.
  */
-export function recordOf(before: Before | undefined, wanted: Labels, isMet: boolean): Labels {
+export function buildVersionRecord(before: Before | undefined, wanted: Labels, isMet: boolean): Labels {
   const { asked, restartedAt, template, runs } = before ?? { asked: wanted[ASKED] };
   const isSame = runs === wanted[TEMPLATE];
   const record = {
@@ -73,7 +73,7 @@ function isUpToDate({ metadata, status }: Live<RaftCluster>): boolean {
  * Whether spec.podTemplate is still the one that this template was made from: it may have changed while no operator ran. Fields that the
  * member's own container shows are not compared.
  */
-function isMadeFor({ metadata, spec }: RaftCluster, template: Template, own: Json): boolean {
+function isMadeFor({ metadata, spec }: RaftCluster, template: Template, own: ManifestPart): boolean {
   const { metadata: given, resources = memberResources, env: _, envFrom: __, ...fields } = spec.podTemplate ?? {};
   const { imagePullSecrets: ___, ...others } = fields;
   const { nodeSelector, tolerations, priorityClassName, serviceAccountName, affinity, topologySpreadConstraints } =

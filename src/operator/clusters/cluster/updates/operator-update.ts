@@ -12,10 +12,10 @@ import type { Dependencies } from '../../../resources/dependencies.ts';
 import { clusterNames } from '../../../resources/names.ts';
 import { hashOf } from '../../../runtime/manifests.ts';
 import { latestDue, nextAfter, readSchedule, ScheduleError } from '../../../schedule/index.ts';
-import type { Waiting, Work } from '../cluster-step.ts';
+import type { ClusterWork, StepWait } from '../cluster-step.ts';
 import type { MemberObserved } from '../members/cluster-members.ts';
-import { type Fitness, isHopeless, quorumLost, type Trouble, unfit } from '../members/quorum.ts';
-import { imageOf, isUnasked, type Wanted } from './template-revision.ts';
+import { type Fitness, isHopeless, quorumLost, type UnfitMember, unfit } from '../members/quorum.ts';
+import { imageOf, isUnasked, type WantedTemplate } from './template-revision.ts';
 
 export type OperatorUpdate = NonNullable<NonNullable<RaftCluster['status']>['operatorUpdate']>;
 
@@ -30,7 +30,7 @@ export interface UpdatingCluster {
   readonly isStuck: boolean;
 }
 
-export interface Pace {
+export interface UpdatePace {
   /** The update in question: what clusters report of another one proves nothing. */
   readonly update: string;
   /** How many clusters replace members at the same time. */
@@ -41,17 +41,17 @@ export interface Pace {
 }
 
 export interface TurnInput extends Fitness {
-  readonly wanted: Wanted;
+  readonly wanted: WantedTemplate;
   /** The image that members should run. */
   readonly image: string;
   /** How far other clusters are; absent: there are none. */
-  readonly pace?: () => Pace;
+  readonly pace?: () => UpdatePace;
 }
 
 export interface Turn {
   /** What other clusters see of this one's progress. */
   readonly operatorUpdate?: OperatorUpdate;
-  readonly waiting?: Waiting;
+  readonly waiting?: StepWait;
   readonly recheckMs?: number;
 }
 
@@ -97,7 +97,7 @@ function setting({ cluster, image }: TurnInput, { pod, status }: MemberObserved)
 }
 
 /** `keeps`: the setting that keeps members as they are. */
-function timeOf({ cluster, now }: TurnInput, pace: Pace, unwell: Trouble | undefined, keeps?: string): Turn {
+function timeOf({ cluster, now }: TurnInput, pace: UpdatePace, unwell: UnfitMember | undefined, keeps?: string): Turn {
   const { maintenanceWindow } = cluster.spec;
   const { operatorUpdate: before, operation } = cluster.status ?? {};
   const wait = (reason: string, why: string, recheckMs = RECHECK_MS): Turn => ({
@@ -125,7 +125,7 @@ function describeUpdate({ metadata }: Live<RaftCluster>, why: string, keeps: str
 }
 
 /** The progress of an operator update once no member is outdated. Members that users had replaced meanwhile prove nothing about it. */
-export function endOf({ cluster, members, wanted, now }: TurnInput, work: Work): OperatorUpdate | undefined {
+export function endOf({ cluster, members, wanted, now }: TurnInput, work: ClusterWork): OperatorUpdate | undefined {
   const before = cluster.status?.operatorUpdate;
   if (!hasBegun(before)) return before?.state === 'Done' ? before : undefined;
   if (members.some(({ pod }) => pod && !isUnasked(pod, wanted))) return undefined;
@@ -135,7 +135,7 @@ export function endOf({ cluster, members, wanted, now }: TurnInput, work: Work):
 /** `waiting` is set if a replaced member does not come back. */
 export function progressOf(
   operatorUpdate: OperatorUpdate | undefined,
-  { waiting }: Work,
+  { waiting }: ClusterWork,
   now: Date,
 ): OperatorUpdate | undefined {
   if (!hasBegun(operatorUpdate)) return operatorUpdate;
@@ -201,7 +201,7 @@ export function updatingClusterOf(
 /** Why a cluster that has not begun must wait, and when to look again if no event wakes it. Undefined: it may begin. */
 export function waitsFor(
   { isSmall, operatorUpdate }: UpdatingCluster,
-  { update, atOnce, settleMs, others }: Pace,
+  { update, atOnce, settleMs, others }: UpdatePace,
   now: Date,
 ): { readonly why: string; readonly recheckMs?: number } | undefined {
   const stuck = others.filter((other) => other.isStuck);
@@ -252,7 +252,7 @@ export class UpdatingClusters {
     this.#update = hashOf([version, image, repositories]);
   }
 
-  paceOf(key: Key, now: Date): Pace {
+  paceOf(key: Key, now: Date): UpdatePace {
     const { clustersAtOnce: atOnce, settleMs } = this.#deps;
     return { update: this.#update, atOnce, settleMs, others: this.#others(key, now) };
   }

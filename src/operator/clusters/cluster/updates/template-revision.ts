@@ -5,7 +5,7 @@
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { PodTemplate } from '../../../../api/pod.ts';
 import { memberContainer } from '../../../../engines/member-containers.ts';
-import type { EngineProfile, Json } from '../../../../engines/profile.ts';
+import type { EngineProfile, ManifestPart } from '../../../../engines/profile.ts';
 import type { Pod, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import {
@@ -21,9 +21,9 @@ import {
 import { schemeOf } from '../../../resources/names.ts';
 import { hashOf } from '../../../runtime/manifests.ts';
 
-export type Container = Json & { readonly args: readonly string[] };
+export type Container = ManifestPart & { readonly args: readonly string[] };
 
-export interface Wanted {
+export interface WantedTemplate {
   /** Annotations of the template that members should have, with the restarts that they were asked for. */
   readonly annotations: Labels;
   readonly before?: Before;
@@ -44,7 +44,7 @@ export interface Before {
 }
 
 /** The part of podTemplate that still matters once members run. A pull Secret has done its work by then. */
-function asRun({ imagePullSecrets: _, ...template }: PodTemplate = {}): Json {
+function asRun({ imagePullSecrets: _, ...template }: PodTemplate = {}): ManifestPart {
   return template;
 }
 
@@ -77,7 +77,7 @@ const LONGEST_PAUSE_MS = 300_000;
 const RESTARTS = [RESTARTED_AT, RESTART, TRUST];
 
 /** Whether a pod has to be replaced: it runs something else than it should, has yet to restart, or its disk has to be examined. */
-export function outdated(pod: Live<Pod>, { annotations, before, crash }: Wanted, formed: boolean): boolean {
+export function outdated(pod: Live<Pod>, { annotations, before, crash }: WantedTemplate, formed: boolean): boolean {
   const has = pod.metadata.annotations ?? {};
   if (isToRestart(has, annotations) || needsLook(pod, crash)) return true;
   if (!formed && has[RESTORE_TEMPLATE] !== annotations[RESTORE_TEMPLATE]) return true;
@@ -88,7 +88,7 @@ export function outdated(pod: Live<Pod>, { annotations, before, crash }: Wanted,
  * Whether a member ends again and again for a reason that only its disk can tell. An init container examines the disk, but runs only in a
  * new pod. So the pod is replaced, no more often than the kubelet's longest pause.
  */
-function needsLook({ status }: Live<Pod>, crash: Wanted['crash']): boolean {
+function needsLook({ status }: Live<Pod>, crash: WantedTemplate['crash']): boolean {
   const member = status?.containerStatuses?.find(({ name }) => name === memberContainer);
   const { restartCount = 0, state, lastState } = member ?? {};
   const ended = lastState?.terminated;
@@ -102,7 +102,7 @@ function runBy(has: Labels, before: Before | undefined): string | undefined {
 }
 
 /** Whether nothing that users or certificates ask for has changed since the pod was created. */
-export function isUnasked({ metadata }: Live<Pod>, { annotations, before }: Wanted): boolean {
+export function isUnasked({ metadata }: Live<Pod>, { annotations, before }: WantedTemplate): boolean {
   const has = metadata.annotations ?? {};
   const runs = runBy(has, before);
   const asked = runs !== undefined && runs === before?.runs ? before.asked : (has[ASKED] ?? before?.asked);
@@ -113,7 +113,7 @@ function isToRestart(has: Labels, annotations: Labels): boolean {
   return RESTARTS.some((name) => (annotations[name] ?? has[name]) !== has[name]);
 }
 
-function runOf({ image, command, args, env, envFrom }: Container): Json {
+function runOf({ image, command, args, env, envFrom }: Container): ManifestPart {
   return { image, command, args, env, envFrom };
 }
 

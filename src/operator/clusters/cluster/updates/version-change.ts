@@ -3,7 +3,7 @@ import type { EngineProfile } from '../../../../engines/profile.ts';
 import { orderedVersion } from '../../../../engines/versions.ts';
 import { BEFORE_VERSION } from '../../../resources/labels.ts';
 import { planSnapshotFirst, type SnapshotFirst, type SnapshotInput } from '../../../resources/snapshot-first.ts';
-import type { Waiting } from '../cluster-step.ts';
+import type { StepWait } from '../cluster-step.ts';
 
 /** What is known of one member's version. */
 export interface MemberVersion {
@@ -32,7 +32,7 @@ export type VersionRules = Pick<EngineProfile, 'defaultVersion' | 'isVersion' | 
 export type VersionPlan =
   | SnapshotFirst
   /** The members must not run what spec asks for. */
-  | { readonly kind: 'refused'; readonly waiting: Waiting }
+  | { readonly kind: 'refused'; readonly waiting: StepWait }
   /**
    * Members have to keep their data in the format of an older minor version, or no longer have to. Comes before any of them is replaced.
    */

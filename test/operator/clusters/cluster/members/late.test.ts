@@ -5,7 +5,7 @@ import { ControllerWorld, urlOf } from '../controller-world.ts';
 
 const ordinals = [0, 1, 2];
 let world: ControllerWorld;
-const until = (holds: () => boolean, atMostMs: number) => world.until(holds, atMostMs);
+const until = (holds: () => boolean, maxMs: number) => world.until(holds, maxMs);
 const stateOf = (member: string) => world.stateOf(member);
 
 beforeEach(async () => {

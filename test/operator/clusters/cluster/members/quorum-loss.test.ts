@@ -1,6 +1,6 @@
 /** What a cluster's status says while a majority is gone, and what the operator leaves alone until it is back. */
 import { describe, expect, test } from '@jest/globals';
-import type { Operation, RaftClusterStatus } from '../../../../../src/api/cluster.ts';
+import type { ClusterOperation, RaftClusterStatus } from '../../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../../src/api/conditions.ts';
 import type { ClusterObserved } from '../../../../../src/operator/clusters/cluster/cluster-observe.ts';
 import { planCluster } from '../../../../../src/operator/clusters/cluster/cluster-plan.ts';
@@ -159,7 +159,7 @@ describe('without a majority', () => {
 });
 
 describe('until a majority is back', () => {
-  const operation: Operation = { type: 'Update', member: 'c-2', since: '2026-11-22T02:00:00Z' };
+  const operation: ClusterOperation = { type: 'Update', member: 'c-2', since: '2026-11-22T02:00:00Z' };
   const old = (observed: ClusterObserved, waiting?: { reason: string }) => ({
     ...observed,
     pods: observed.pods.map((_, at) =>

@@ -3,8 +3,8 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import {
   type OperatorUpdate,
-  type Pace,
   SETTLE_MS,
+  type UpdatePace,
   type UpdatingCluster,
   updatingClusterOf,
   waitsFor,
@@ -29,7 +29,7 @@ const cluster = (key: string, state: OperatorUpdate['state'], isSmall = false): 
 const many = (count: number, state: OperatorUpdate['state']) =>
   Array.from({ length: count }, (_, at) => cluster(`ns/${state.toLowerCase()}-${at}`, state));
 const why = (me: UpdatingCluster, others: readonly UpdatingCluster[], atOnce = 3) =>
-  waitsFor(me, { update, atOnce, settleMs: SETTLE_MS, others } satisfies Pace, now)?.why;
+  waitsFor(me, { update, atOnce, settleMs: SETTLE_MS, others } satisfies UpdatePace, now)?.why;
 
 describe('a cluster begins', () => {
   const me = cluster('ns/me', 'Waiting');

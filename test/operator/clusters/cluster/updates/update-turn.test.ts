@@ -7,7 +7,10 @@ import type { ClusterObserved } from '../../../../../src/operator/clusters/clust
 import { planCluster } from '../../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import type { ClusterInput } from '../../../../../src/operator/clusters/cluster/objects/cluster-objects.ts';
 import { memberTemplate } from '../../../../../src/operator/clusters/cluster/objects/member-template.ts';
-import type { Pace, UpdatingCluster } from '../../../../../src/operator/clusters/cluster/updates/operator-update.ts';
+import type {
+  UpdatePace,
+  UpdatingCluster,
+} from '../../../../../src/operator/clusters/cluster/updates/operator-update.ts';
 import { RESTARTED_AT } from '../../../../../src/operator/resources/labels.ts';
 import { formedStatus, memberPod, now, settings, viewsOf } from '../../../resources/objects.ts';
 import { applied, type Look, running, token } from '../scene.ts';
@@ -18,7 +21,7 @@ const ahead: UpdatingCluster = {
   isStuck: false,
   operatorUpdate: { update: 'next', state: 'Replacing', since: now.toISOString() },
 };
-const paceOf = (others: readonly UpdatingCluster[] = [], atOnce = 1): Pace => ({
+const paceOf = (others: readonly UpdatingCluster[] = [], atOnce = 1): UpdatePace => ({
   update: 'next',
   atOnce,
   settleMs: 10_000,
@@ -26,7 +29,7 @@ const paceOf = (others: readonly UpdatingCluster[] = [], atOnce = 1): Pace => ({
 });
 const next = { ...settings, image: 'raftsman:next' };
 
-type Given = Omit<Look, 'pace'> & { readonly pace?: Pace };
+type Given = Omit<Look, 'pace'> & { readonly pace?: UpdatePace };
 
 /** The plan for a cluster after a new release of the operator, while another cluster is being updated. */
 function look({ pace = paceOf([ahead]), spec, status: before = formedStatus, ...more }: Given = {}) {
