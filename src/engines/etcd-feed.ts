@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { EngineError } from '../base/engine-error.ts';
 import { asBuffer } from '../etcd/as-buffer.ts';
-import type { EtcdClient, EtcdCallOptions as Limits } from '../etcd/client.ts';
+import type { EtcdCallOptions, EtcdClient } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import { KeyValue } from '../etcd/gen/kv.ts';
 import { hexId } from '../etcd/ids.ts';
@@ -115,7 +115,7 @@ export class EtcdFeed implements ChangeFeed {
     }
   }
 
-  async #ask<T>(deadlineMs: number, action: (limits: Limits) => Promise<T>): Promise<T> {
+  async #ask<T>(deadlineMs: number, action: (limits: EtcdCallOptions) => Promise<T>): Promise<T> {
     try {
       return await action({ deadlineMs, signal: this.#closed.signal });
     } catch (error) {

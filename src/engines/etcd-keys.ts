@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { StoredKey } from '../archives/state/records-at.ts';
 import { EngineError } from '../base/engine-error.ts';
 import { asBuffer } from '../etcd/as-buffer.ts';
-import type { EtcdClient, EtcdCallOptions as Limits } from '../etcd/client.ts';
+import type { EtcdCallOptions, EtcdClient } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';
 import type { KeyValue } from '../etcd/gen/kv.ts';
 import { Compare, Compare_CompareTarget, type RequestOp, type ResponseOp } from '../etcd/gen/rpc.ts';
@@ -98,7 +98,7 @@ export class EtcdKeys implements LiveKeys {
   }
 
   /** Every call here may run twice: a change has a condition that it makes false. */
-  async #ask<T>(action: (client: EtcdClient, limits: Limits) => Promise<T>): Promise<T> {
+  async #ask<T>(action: (client: EtcdClient, limits: EtcdCallOptions) => Promise<T>): Promise<T> {
     const [signal, count] = [this.#signal, this.#endpoints.length];
     const end = performance.now() + patienceMs;
     for (let tried = 1; ; tried++) {

@@ -1,7 +1,7 @@
 /** Users and roles of members that speak etcd's protocol. Each function may be interrupted at any point, and called again. */
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { EngineError } from '../base/engine-error.ts';
-import type { EtcdClient, EtcdCallOptions as Limits } from '../etcd/client.ts';
+import type { EtcdCallOptions, EtcdClient } from '../etcd/client.ts';
 import { EtcdError, type EtcdErrorCode } from '../etcd/errors.ts';
 import { authMethods, memberMethods } from '../etcd/methods.ts';
 import { whileShutMetadata } from '../etcd/while-shut.ts';
@@ -12,7 +12,7 @@ import { commonNameOf } from './missing-rights.ts';
 export type CallMembers = <T>(
   endpoints: readonly Endpoint[],
   options: CallOptions,
-  action: (client: EtcdClient, limits: Limits) => Promise<T>,
+  action: (client: EtcdClient, limits: EtcdCallOptions) => Promise<T>,
 ) => Promise<T>;
 
 /** The name of the user and of the role without which etcd turns no users on. */
@@ -131,7 +131,7 @@ export class EtcdUsers implements EngineUsers {
 }
 
 /** Makes a call that no etcd knows. */
-async function isNode(client: EtcdClient, limits: Limits): Promise<boolean> {
+async function isNode(client: EtcdClient, limits: EtcdCallOptions): Promise<boolean> {
   try {
     await client.call(memberMethods.release, {}, limits);
     return true;
@@ -144,7 +144,7 @@ async function isNode(client: EtcdClient, limits: Limits): Promise<boolean> {
 const mistaken = ({ url }: Endpoint): EngineError =>
   new EngineError('ENGINE_MISTAKEN', `${url} is a node of Raftsman, not an etcd: set spec.external.engine to Embedded`);
 
-async function addCertified(client: EtcdClient, name: string, limits: Limits): Promise<void> {
+async function addCertified(client: EtcdClient, name: string, limits: EtcdCallOptions): Promise<void> {
   const user = { name, password: '', options: { noPassword: true }, hashedPassword: '' };
   await once(client, authMethods.userAdd, user, 'ETCD_USER_EXISTS', limits);
   await client.call(authMethods.userGrantRole, { user: name, role: root }, limits);
@@ -156,7 +156,7 @@ async function once<Q, R>(
   method: MethodDefinition<Q, R>,
   request: Q,
   there: EtcdErrorCode,
-  limits: Limits,
+  limits: EtcdCallOptions,
 ): Promise<void> {
   try {
     await client.call(method, request, limits);

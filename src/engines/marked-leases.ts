@@ -1,6 +1,6 @@
 /** Finds and revokes the leases that members have marked when they began a lineage (archives/format/changed-leases.ts). */
 import { findMarked, markOf } from '../archives/format/changed-leases.ts';
-import type { EtcdClient, EtcdCallOptions as Limits } from '../etcd/client.ts';
+import type { EtcdCallOptions, EtcdClient } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import { methods } from '../etcd/methods.ts';
 
@@ -8,13 +8,17 @@ import { methods } from '../etcd/methods.ts';
 const atOnce = 128;
 
 /** By the member's own state. */
-export async function listMarked(client: EtcdClient, limits: Limits): Promise<string[]> {
+export async function listMarked(client: EtcdClient, limits: EtcdCallOptions): Promise<string[]> {
   const { leases } = await client.call(methods.leaseLeases, {}, limits);
   return findMarked(new Set(leases.map(({ ID }) => ID)));
 }
 
 /** A mark goes after its lease, so a call that is interrupted leaves the rest for the next one. */
-export async function revokeMarked(client: EtcdClient, ids: ReadonlySet<string>, limits: Limits): Promise<void> {
+export async function revokeMarked(
+  client: EtcdClient,
+  ids: ReadonlySet<string>,
+  limits: EtcdCallOptions,
+): Promise<void> {
   const revoke = (ID: string) =>
     client.call(methods.leaseRevoke, { ID }, limits).catch((error: unknown) => {
       if (!(error instanceof EtcdError && error.code === 'ETCD_LEASE_NOT_FOUND')) throw error;
