@@ -22,11 +22,11 @@ MINUTES ?= 10
 SEED ?=
 # How many members `torture` has: 3 and 5 in turn unless told
 MEMBERS ?=
-# What `test-clients` tries: ours, or `etcd` to test the tests
+# What `test-clients` tries: ours, or `etcd` to test the tests. For `sizing`: Embedded or Etcd
 ENGINE ?=
 # How many seeds `sim` and `world` run: 2000 and 200 unless told
 SEEDS ?=
-# How much data the clusters of `disasters` have: a few keys unless told
+# How much data the clusters of `disasters` have: a few keys unless told. For `sizing`: 1000
 MEGABYTES ?=
 # Where `release` pushes to, cosign's key for it, and a mirror's copy of the image of Node.js in the Dockerfile
 REGISTRY ?=
@@ -111,6 +111,9 @@ soak-kubernetes: $(INSTALLED) ## A Kubernetes kept in three members whose leader
 disasters: $(INSTALLED) ## Wrong writes, two of three nodes lost, and a deleted namespace, under writing clients: prints how long they waited and what they lost (root; MEGABYTES=512 for more data)
 	@RAFTSMAN_MEGABYTES=$(MEGABYTES) $(MAKE) test-e2e ARGS='$(or $(ARGS),test/e2e/wrong-write test/e2e/lost-quorum test/e2e/lost-namespace)'
 
+sizing: $(INSTALLED) ## Backs up, restores and grows a cluster of MEGABYTES=1000 on a real node: prints times, memory and disk (root, loop devices; ENGINE=Etcd, ARGS='--memory 2Gi')
+	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(RUN) test/stress/sizing/main.ts $(MEGABYTES:%=--megabytes %) $(ENGINE:%=--engine %) $(ARGS)
+
 sim: $(INSTALLED) ## Whole clusters simulated, SEEDS=2000 of them or one SEED=, every promise checked at every step
 	@$(RUN) test/stress/sim/sim.ts $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),2000)) $(ARGS)
 
@@ -180,4 +183,4 @@ run: $(INSTALLED) ## The operator on the host against $$KUBECONFIG, with readabl
 	@$$($(RUN) hack/kubernetes/main.ts tool kubectl) apply --server-side -f crds/
 	@RAFTSMAN_IMAGE=$(IMAGE) bin/raftsman operator --leader-elect=false --log-format text $(ARGS)
 
-.PHONY: help demo down test test-processes test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters torture sim world fuzz mutants bench lint format generate docs dist krew release image etcd-image cluster-up cluster-down run
+.PHONY: help demo down test test-processes test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters sizing torture sim world fuzz mutants bench lint format generate docs dist krew release image etcd-image cluster-up cluster-down run

@@ -2,13 +2,15 @@
  * A program in the cluster that creates a `local` volume, a folder of the node, for each claim of its class. Unlike hostPath volumes, these
  * support fsGroup, so that pods without root can write to them.
  */
-import { chmodSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createLog } from '../../src/base/log.ts';
 import { createClient } from '../../src/kube/client.ts';
 import { isAlreadyExists } from '../../src/kube/errors.ts';
 import { persistentVolumeClaims } from '../../src/kube/kinds.ts';
 import type { KubeObject, Live, Manifest, ResourceType } from '../../src/kube/objects.ts';
+import { quantity } from '../../src/kube/quantity.ts';
 import { createReflector } from '../../src/kube/reflector.ts';
 
 /** The settings of the program, as JSON. */
@@ -21,6 +23,8 @@ export interface ProvisionerSettings {
   /** The names of the default StorageClass and its provisioner. Other classes may name that one too. */
   readonly className: string;
   readonly provisioner: string;
+  /** The class whose volumes are file systems of the claimed size. */
+  readonly sizedClassName: string;
   readonly node: string;
   /** The folder for all volumes. */
   readonly folder: string;
@@ -66,9 +70,22 @@ const client = createClient({
 
 const volumeOf = ({ metadata }: Live<Claim>): string => `pvc-${metadata.uid}`;
 
+const isMounted = (path: string): boolean => existsSync(path) && statSync(path).dev !== statSync(settings.folder).dev;
+
+/** The image is sparse, and takes only as much of the machine's disk as its files do. */
+function mountImage(path: string, bytes: number): void {
+  execFileSync('mkfs.ext4', ['-qF', '-m0', `${path}.img`, `${Math.ceil(bytes / 1024)}k`]);
+  execFileSync('mount', ['-o', 'loop,discard,noinit_itable', `${path}.img`, path]);
+  // Otherwise the machine would cache what the pod's memory limit has no room for.
+  const device = execFileSync('findmnt', ['-no', 'SOURCE', path], { encoding: 'utf8' }).trim();
+  execFileSync('losetup', ['--direct-io=on', device]);
+}
+
 async function provision(claim: Live<Claim>): Promise<void> {
   const path = join(settings.folder, volumeOf(claim));
   mkdirSync(path, { recursive: true });
+  if (claim.spec.storageClassName === settings.sizedClassName && !isMounted(path))
+    mountImage(path, quantity(claim.spec.resources!.requests!.storage!)!);
   // Pods without fsGroup can write too. This sets the rights whatever the umask is.
   chmodSync(path, 0o777);
   const { name, namespace, uid, resourceVersion } = claim.metadata;
@@ -99,7 +116,9 @@ async function provision(claim: Live<Claim>): Promise<void> {
 }
 
 async function remove({ metadata, spec }: Live<Volume>): Promise<void> {
-  rmSync(spec.local!.path, { recursive: true, force: true });
+  const { path } = spec.local!;
+  if (isMounted(path)) execFileSync('umount', [path]);
+  for (const each of [path, `${path}.img`]) rmSync(each, { recursive: true, force: true });
   await client.delete(volumeType, { name: metadata.name });
 }
 

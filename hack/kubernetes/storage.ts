@@ -20,6 +20,9 @@ export const storageClass: Manifest = {
   volumeBindingMode: 'Immediate',
 };
 
+/** Apply it to get volumes that are as large as their claims say. It needs loop devices and mkfs.ext4. */
+export const sizedStorageClass: Manifest = { ...storageClass, metadata: { name: 'sized' } };
+
 export async function startProvisioner(sandbox: Sandbox, folder: string, addresses: Addresses): Promise<Part> {
   mkdirSync(join(folder, 'volumes'), { recursive: true });
   const settings: ProvisionerSettings = {
@@ -29,6 +32,7 @@ export async function startProvisioner(sandbox: Sandbox, folder: string, address
     key: pki.key('storage'),
     className: storageClass.metadata.name,
     provisioner: PROVISIONER,
+    sizedClassName: sizedStorageClass.metadata.name,
     node: NODE_NAME,
     folder: `${inside.state}/volumes`,
   };
