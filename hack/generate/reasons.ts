@@ -127,6 +127,10 @@ export const reasons: Vocabulary['reasons'] = {
     AuthorityInvalid:
       'The Secret `<cluster>-ca` cannot be read, its key does not match, or the CA is not valid yet. Correct it. Or delete it, and a new CA takes over.',
   },
+  'RaftCluster: `Undersized`': {
+    MemoryLow: 'Members may run out of [memory](../start/production.md#sizing) at their next start. Raise their limit.',
+    DiskLow: 'Members lack room for their snapshots. [Make the disks larger](../run/disks.md#making-disks-larger).',
+  },
   'RaftCluster: `UsersReady`': {
     Enabled: "Clients must be [users](../run/users.md). The message says where root's password is.",
     Disabled: 'Clients need not be users.',

@@ -140,6 +140,8 @@ export interface VolumeReport {
   readonly aside: readonly { readonly lineage: number; readonly bytes: number }[];
   /** Present if the member has made its present data out of its own earlier ones. */
   readonly begunWith?: BegunWith;
+  /** How many keys and older versions the present data have. Only a member that runs tells it. */
+  readonly versions?: number;
 }
 
 /** The users that a member's data had before the member first ran on them. Members that begin a lineage together must agree in this. */
@@ -176,15 +178,16 @@ export function volumeReportIn(message: string | undefined): VolumeReport | unde
 
 /** Reads a report as JSON. Fields that this version does not know do not matter. */
 export function volumeReportFrom(text: string): VolumeReport | undefined {
-  const { freeBytes, presentBytes, aside: listed, begunWith: begun } = objectIn(text);
+  const { freeBytes, presentBytes, aside: listed, begunWith: begun, versions } = objectIn(text);
   if (!isCount(freeBytes, 0) || !isCount(presentBytes, 0) || !Array.isArray(listed)) return undefined;
   const aside = listed
     .map(fieldsOf)
     .flatMap(({ lineage, bytes }) => (isCount(lineage, 1) && isCount(bytes, 0) ? [{ lineage, bytes }] : []));
   if (aside.length < listed.length) return undefined;
-  if (begun === undefined) return { freeBytes, presentBytes, aside };
+  const report = { freeBytes, presentBytes, aside, ...(isCount(versions, 0) && { versions }) };
+  if (begun === undefined) return report;
   const begunWith = begunWithFrom(begun);
-  return begunWith && { freeBytes, presentBytes, aside, begunWith };
+  return begunWith && { ...report, begunWith };
 }
 
 export function begunWithFrom(value: unknown): BegunWith | undefined {

@@ -264,6 +264,8 @@ export interface Engine {
    * instead: see `volumeReportIn`.
    */
   volume?(endpoint: Endpoint, options?: CallOptions): Promise<VolumeReport | undefined>;
+  /** How many keys and older versions this member holds. Only its keys, if it does not tell more. */
+  countVersions?(endpoint: Endpoint, options?: CallOptions): Promise<number>;
   /** The fingerprint of this member, at `revision` or at its present one. */
   fingerprint(endpoint: Endpoint, revision?: number, options?: CallOptions): Promise<Fingerprint>;
   /** From the first endpoint that answers. */

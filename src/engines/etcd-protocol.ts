@@ -15,6 +15,7 @@ import {
 import { decimalId, hexId } from '../etcd/ids.ts';
 import { methods } from '../etcd/methods.ts';
 import type { ChangeFeed } from './change-feed.ts';
+import { countKeys } from './count-keys.ts';
 import { digestKeys } from './digest-member.ts';
 import type {
   Alarm,
@@ -125,6 +126,11 @@ export abstract class EtcdProtocol implements Engine {
     return this.call([endpoint], options, (client, { signal }) =>
       digestKeys(client, revision ?? 0, () => ({ deadlineMs: Math.max(1, end - performance.now()), signal })),
     );
+  }
+
+  async countVersions(endpoint: Endpoint, options: CallOptions = {}): Promise<number> {
+    const [keys] = await countKeys(endpoint, [{ prefix: '' }], options);
+    return keys!;
   }
 
   status(endpoint: Endpoint, options: CallOptions = {}): Promise<MemberStatus> {

@@ -4,7 +4,7 @@ import { stateForms } from '../archives/state/state-forms.ts';
 import type { StateHistory } from '../archives/state/state-history.ts';
 import { writeAll } from '../base/durable-files.ts';
 import type { RevisionTime } from '../base/revision-times.ts';
-import type { Endpoint, Engine } from './engine.ts';
+import type { Endpoint, Engine, OpenSnapshotOptions } from './engine.ts';
 import { type AnyMemberOptions, ofAnyMember } from './snapshot-archive.ts';
 
 export interface MemberState {
@@ -18,7 +18,7 @@ export interface MemberState {
 export function openMemberState(
   engine: Engine,
   endpoints: readonly Endpoint[],
-  options: AnyMemberOptions,
+  options: AnyMemberOptions & Pick<OpenSnapshotOptions, 'onSpooled'>,
 ): Promise<MemberState> {
   return ofAnyMember(engine, endpoints, options, async (endpoint) => {
     const snapshot = await engine.openSnapshot([endpoint], options);
@@ -30,7 +30,13 @@ export function openMemberState(
       await own?.close();
     };
     try {
-      if (own) for await (const chunk of snapshot.chunks) await writeAll(own, chunk);
+      let bytes = 0;
+      if (own)
+        for await (const chunk of snapshot.chunks) {
+          await writeAll(own, chunk);
+          bytes += chunk.length;
+          options.onSpooled?.(bytes, snapshot.sizeBytes);
+        }
       const history = await stateForms[engine.type].openHistory(own ?? snapshot.file!);
       return { history, reached: { time: snapshot.begunAt, revision: snapshot.facts.revision }, close };
     } catch (error) {

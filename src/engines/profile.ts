@@ -187,6 +187,11 @@ export interface EngineProfile {
    * less than twice its size: that is not counted here.
    */
   roomToRenew(sizeBytes: number, fromArchive: boolean): number;
+  /**
+   * What a member needs to start and to get its leader's snapshot, as `make sizing` measures it: memory for each of
+   * `Engine.countVersions`, and a multiple of its data on the disk.
+   */
+  readonly needs: { readonly bytesPerVersion: number; readonly copiesOnDisk: number };
   /** The revision at which a restored cluster holds exactly the archive's data. `archive`: the archive's own revision. */
   restoredRevision(archive: number): number;
   /**

@@ -3,6 +3,7 @@ import { writeArchive } from '../archives/format/write.ts';
 import { EngineError, type EngineErrorCode } from '../base/engine-error.ts';
 import type { Fingerprint } from '../base/fingerprint.ts';
 import { joinTimes, type RevisionTimes } from '../base/revision-times.ts';
+import { allowTimeFor } from '../base/time-for-data.ts';
 import { type Endpoint, type Engine, knowsLeader, type OpenSnapshot, type OpenSnapshotOptions } from './engine.ts';
 
 /** How many times a snapshot is tried: its revision may be compacted before its fingerprint was taken. */
@@ -18,6 +19,8 @@ export interface SnapshotArchiveOptions extends Packing {
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: ArchiveProgress) => void;
   readonly onSpooled?: (bytes: number, totalBytes: number) => void;
+  /** The keys are hashed next. No bytes move meanwhile, which takes minutes for gigabytes. */
+  readonly onHashing?: () => void;
 }
 
 export interface SnapshotArchive extends ArchiveWriting {
@@ -132,10 +135,7 @@ export async function snapshotArchive(
   options: SnapshotArchiveOptions,
 ): Promise<SnapshotArchive> {
   const { cluster, now, times = [], signal, onProgress, onSpooled, compression, key } = options;
-  const { snapshot, fingerprint } = await open(engine, endpoints, {
-    signal,
-    onSpooled,
-  });
+  const { snapshot, fingerprint } = await open(engine, endpoints, { signal, onSpooled }, options.onHashing);
   const { facts, begunAt, sizeBytes } = snapshot;
   const meta = {
     version: 1,
@@ -174,12 +174,13 @@ async function open(
   engine: Engine,
   endpoints: readonly Endpoint[],
   options: OpenSnapshotOptions,
+  onHashing: SnapshotArchiveOptions['onHashing'],
 ): Promise<{ snapshot: OpenSnapshot; fingerprint: Fingerprint }> {
-  const limits = { timeoutMs: fingerprintMs, signal: options.signal };
   for (let attempt = 1; ; attempt++) {
     const snapshot = await engine.openSnapshot(endpoints, options);
     try {
-      // Hashing a large state takes its time.
+      onHashing?.();
+      const limits = { timeoutMs: fingerprintMs + allowTimeFor(snapshot.sizeBytes), signal: options.signal };
       return { snapshot, fingerprint: await snapshot.fingerprint(limits) };
     } catch (error) {
       snapshot.close();

@@ -335,7 +335,7 @@ export const disagreements: readonly (readonly [question: string, sources: strin
   [
     'when is a snapshot due',
     'HR-12: log ≥ threshold; RA-02: applied > threshold',
-    'With a period (`log.snapshotPeriodSeconds`, default 120) the rule of HR-12, looked at every one to two periods. With a period of 0 that of RA-02, looked at whenever entries were applied (RA-03). Beside both, once the log has grown by as much as the last snapshot had, from 16 to 128 MiB (RA-23)',
+    'With a period (`log.snapshotPeriodSeconds`, default 120) the rule of HR-12, looked at every one to two periods. With a period of 0 that of RA-02, looked at whenever entries were applied (RA-03). Beside both, once the log has grown by as much as the last snapshot had, from 16 to 128 MiB, or by a quarter of a larger state (RA-23)',
   ],
   ['threshold', 'hashicorp/raft 8192, raftexample 10000', 'operator 8192, flag 10000, as their users expect'],
   ['entries that stay in the log', 'GR-02 200, RA-09 10000, HR-32 10240, etcd 3.6 5000', 'operator 10240, flag 5000'],

@@ -6,13 +6,16 @@ import { digestKeys } from '../../src/engines/digest-member.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import { parseEndpoints } from '../../src/engines/endpoints.ts';
 import { EtcdEngine } from '../../src/engines/etcd/etcd-engine.ts';
+import { openMemberState } from '../../src/engines/member-state.ts';
 import { openEngine } from '../../src/engines/register.ts';
 import { snapshotArchive } from '../../src/engines/snapshot-archive.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { etcdError } from '../../src/etcd/errors.ts';
+import { Tracker } from '../../src/tools/jobs/job-report.ts';
 import { collect, verdict } from '../archives/format/samples.ts';
 import { patientClient } from '../etcd/client.ts';
 import { type Single, startSingle } from '../etcd/single.ts';
+import { newFolder } from '../setup/folder.ts';
 
 let member: Single;
 let client: EtcdClient;
@@ -109,6 +112,22 @@ describe('the embedded engine', () => {
       expect(await engine.fingerprint({ url: member.url }, revision)).toEqual(read);
       expect(read.keys).toBeGreaterThan(10);
     }
+  });
+
+  test('tells when an archive waits for its hash', async () => {
+    const told = new Set<string>();
+    const options = { onHashing: () => told.add('hashing'), onProgress: () => told.add('saving') };
+    const archive = await snapshotArchive(engine, [{ url: member.url }], { cluster: '', now: new Date(), ...options });
+    await collect(archive.chunks);
+    expect([...told]).toEqual(['hashing', 'saving']);
+  });
+
+  test('shows progress while its state is read, and while that is hashed', async () => {
+    const tracker = new Tracker();
+    const { history, close } = await openMemberState(engine, [{ url: member.url }], { onSpooled: tracker.onRead });
+    expect(tracker.progress.percent).toBe(50);
+    await history.fingerprint(history.newest, { folder: newFolder(), onHashed: tracker.onHashed }).finally(close);
+    expect(tracker.progress.percent).toBeGreaterThan(70);
   });
 
   test('makes an archive from the snapshot and its fingerprint', async () => {

@@ -135,6 +135,10 @@ export async function takeUpAndGiveBack(members: Members): Promise<void> {
 
   const last = await shut(members);
   const later = await stateAt(client);
+  // Only embedded members count older versions: here at least one for each revision but the first.
+  const versions = await engine.countVersions!(members.endpoint(names[0]!), { timeoutMs: 60_000 });
+  if (engine.type === 'Embedded') expect(versions).toBeGreaterThanOrEqual(wanted - 1);
+  else expect(versions).toBe((await client.range({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) })).count);
   const common = { members: names };
   const second = { ...common, number: 2, revision: raisedAbove(wanted, last), origin: { aside: 1, until: wanted } };
   await begin(members, client, second);

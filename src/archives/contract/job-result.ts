@@ -14,6 +14,7 @@ export const terminationMessageLimit = 4096;
 
 export type Phase =
   | 'Starting'
+  | 'Hashing'
   | 'Saving'
   | 'Copying'
   | 'Checking'

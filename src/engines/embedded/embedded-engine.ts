@@ -20,6 +20,10 @@ export class EmbeddedEngine extends EtcdProtocol {
     return { revision: own.revision, keys: own.keys, hash: own.hash };
   }
 
+  override async countVersions(endpoint: Endpoint, options: CallOptions = {}): Promise<number> {
+    return (await this.volume(endpoint, options))?.versions ?? super.countVersions(endpoint, options);
+  }
+
   async volume(endpoint: Endpoint, options: CallOptions = {}): Promise<VolumeReport | undefined> {
     const answer = await this.call([endpoint], options, (client, limits) =>
       client.call(memberMethods.volume, {}, limits).catch(ignoreUnknownCall),

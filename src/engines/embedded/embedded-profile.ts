@@ -88,6 +88,8 @@ export const embeddedProfile: EngineProfile = {
   readConfig,
   quotaBounds: 'sizeInUseBytes',
   roomToRenew,
+  // A version takes 300 bytes of heap, twice while a snapshot replaces the state. V8's heap gets half of the limit.
+  needs: { bytesPerVersion: 1200, copiesOnDisk: 4 },
   restoredRevision,
   raisedHash: (records) => records,
   maxLearners: () => 2,

@@ -142,6 +142,11 @@ export class ValueSlabs {
     return this.#unusedBytes;
   }
 
+  /** Whether new values stay in memory, because the file has no room for them. With room, twice the kept bytes do. */
+  get isMemoryFilling(): boolean {
+    return this.#fullBytes > 3 * this.#keptBytes;
+  }
+
   put(value: Uint8Array): void {
     const { length } = value;
     this.at = 0;

@@ -105,6 +105,15 @@ export class MvccStore {
     return this.#history.bytes + this.#slabs.unusedBytes;
   }
 
+  /** How many keys and older versions it holds. Each one takes memory. */
+  get versions(): number {
+    return this.#history.count;
+  }
+
+  get isMemoryFilling(): boolean {
+    return this.#slabs.isMemoryFilling;
+  }
+
   /** From now on, all values but the newest move to the file, and need no memory. Undefined ends that. */
   leaveValuesTo(file: ValueFile | undefined): void {
     this.#slabs.leaveTo(file);

@@ -18,7 +18,7 @@ export function snapshotDueByApplied(appliedIndex: Index, snapshotIndex: Index, 
 const bytesPerEntry = 256;
 /** Less growth than this makes no snapshot due, so that a small state is not written all the time. */
 export const MIN_GROWTH = 16 << 20;
-/** This much growth always makes a snapshot due. It limits how long a start takes, and the size of the log on the disk. */
+/** This much growth makes a snapshot due, unless `canSnapshotWait`. It limits how long a start takes. */
 const MAX_GROWTH = 128 << 20;
 
 export const growthBy = (entry: Entry): number => (entry.size ?? entry.data.length) + bytesPerEntry;
@@ -29,6 +29,17 @@ export const growthBy = (entry: Entry): number => (entry.size ?? entry.data.leng
  */
 export function snapshotDueByGrowth(grownBytes: number, snapshotBytes: number): boolean {
   return grownBytes >= Math.min(Math.max(snapshotBytes, MIN_GROWTH), MAX_GROWTH);
+}
+
+/** A start keeps a note of each entry in memory. */
+const MAX_WAITING_ENTRIES = 250_000;
+
+/**
+ * A large state waits until the log has a quarter of its size. Otherwise a member with 5 GB would write 40 bytes of
+ * snapshots for each byte of its clients.
+ */
+export function canSnapshotWait(grownBytes: number, grownEntries: number, snapshotBytes: number): boolean {
+  return grownBytes < snapshotBytes / 4 && grownEntries < MAX_WAITING_ENTRIES;
 }
 
 /** Milliseconds until the next automatic check, drawn from [interval, 2 * interval). Null if the interval is 0: never (HR-11). */

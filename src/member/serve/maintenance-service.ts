@@ -187,7 +187,7 @@ export function maintenanceRoutes(parts: MaintenanceServiceParts): readonly Rout
 
     unary(memberMethods.volume, async (_, caller) => {
       expectRoot(caller);
-      return { report: JSON.stringify((await parts.measureVolume?.()) ?? {}) };
+      return { report: JSON.stringify({ ...(await parts.measureVolume?.()), versions: keyValues.store.versions }) };
     }),
 
     serverStreaming(methods.snapshot, async (_, send, call) => {

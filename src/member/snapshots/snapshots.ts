@@ -102,6 +102,7 @@ export class Snapshots {
         );
       },
       stateBytes: () => keyValues.sizeBytes,
+      isMemoryFilling: () => keyValues.store.isMemoryFilling,
       freeze: () => keyValues.snapshot(),
       record: async (meta) => {
         await this.#mark(meta, false);

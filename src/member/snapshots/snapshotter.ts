@@ -4,7 +4,13 @@
  */
 import type { Log } from '../../base/log.ts';
 import type { Adoption, Snapshot } from '../mvcc/types.ts';
-import { snapshotDelay, snapshotDue, snapshotDueByApplied, snapshotDueByGrowth } from '../raft/compaction.ts';
+import {
+  canSnapshotWait,
+  snapshotDelay,
+  snapshotDue,
+  snapshotDueByApplied,
+  snapshotDueByGrowth,
+} from '../raft/compaction.ts';
 import { type Index, RaftError, type SnapshotMeta } from '../raft/types.ts';
 import type { SnapshotStore, StoredSnapshotMeta } from '../storage/storage-types.ts';
 
@@ -38,6 +44,8 @@ export interface SnapshotterOptions {
   readonly metaAt: (applied: Index) => SnapshotMeta;
   /** Size of the state. */
   readonly stateBytes: () => number;
+  /** Whether new values pile up in memory. Only a snapshot frees that. */
+  readonly isMemoryFilling: () => boolean;
   readonly freeze: () => Frozen;
   /** Writes the log's record of the snapshot. */
   readonly record: (meta: SnapshotMeta) => Promise<void>;
@@ -94,7 +102,7 @@ export class Snapshotter {
 
   onApplied(growth: number): void {
     this.#growth += growth;
-    if (snapshotDueByGrowth(this.#growth, this.#lastBytes)) this.#start();
+    if (this.#hasGrownEnough()) this.#start();
     else if (this.#options.periodMs === 0) this.#check();
   }
 
@@ -120,6 +128,15 @@ export class Snapshotter {
     this.#stopped = true;
     clearTimeout(this.#timer);
     await this.#running?.catch(() => {});
+  }
+
+  #hasGrownEnough(): boolean {
+    if (!snapshotDueByGrowth(this.#growth, this.#lastBytes)) return false;
+    const { positions, stateBytes, isMemoryFilling } = this.#options;
+    const { applied, snapshot } = positions();
+    // After a compaction, the state may be much smaller than its last snapshot.
+    const bytes = Math.min(this.#lastBytes, stateBytes());
+    return isMemoryFilling() || !canSnapshotWait(this.#growth, applied - snapshot, bytes);
   }
 
   #schedule(): void {
@@ -172,7 +189,7 @@ export class Snapshotter {
       });
     // The log may have grown by much meanwhile. If no write follows, its values would stay in memory on a small disk.
     this.#running.then(
-      () => this.#next === undefined && snapshotDueByGrowth(this.#growth, this.#lastBytes) && this.#start(),
+      () => this.#next === undefined && this.#hasGrownEnough() && this.#start(),
       () => {},
     );
     return this.#running;

@@ -212,7 +212,18 @@ export class KeyValues {
   }
 
   /** For reads and for local decisions; changes go through `propose` and `apply`. */
-  get store(): Pick<MvccStore, 'range' | 'txn' | 'revision' | 'compactRevision' | 'leases' | 'leasedKeys' | 'history'> {
+  get store(): Pick<
+    MvccStore,
+    | 'range'
+    | 'txn'
+    | 'revision'
+    | 'compactRevision'
+    | 'leases'
+    | 'leasedKeys'
+    | 'versions'
+    | 'isMemoryFilling'
+    | 'history'
+  > {
     return this.#store;
   }
 

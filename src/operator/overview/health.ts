@@ -5,6 +5,7 @@ import { type Condition, findCondition, upTo } from '../../api/conditions.ts';
 import { findIgnoredInCluster, findIgnoredInPolicy, type IgnoredSetting } from '../../api/ignored-settings.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { findFailedProof } from '../../api/verification.ts';
+import { allowTimeFor } from '../../base/time-for-data.ts';
 import { FLEET, isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut, splitOffCommand } from './cluster-state.ts';
 import { findMemberTrouble } from './member-troubles.ts';
@@ -51,11 +52,12 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   const ofSpec = findSpecTroubles(cluster, patience);
   const open = runs.filter((run) => outcomeOf(run) === 'Running').sort(byWeight);
   const backups = judgeBackups(cluster, open, patience, recorded);
-  const ofRuns = open.flatMap((run) => findRunTrouble(run, patience) ?? []);
+  const ofRuns = open.flatMap((run) => findRunTrouble(run, patience, cluster.status?.sizeBytes) ?? []);
   const change = findChange(cluster);
   const isOfSnapshot = ({ about }: ShownTrouble) => about?.startsWith('RaftSnapshot/');
   const lesser = [
     ofSpace,
+    findSizeTrouble(cluster),
     describeIgnored(cluster, findIgnoredInCluster(cluster)),
     ...ofRuns.filter((trouble) => !isOfSnapshot(trouble)),
     backups.trouble,
@@ -140,13 +142,15 @@ function findChange({ status }: AnyCluster): Change | undefined {
 
 /** A change that has not moved for too long. Each member that leaves or returns counts as a move. */
 function findStandstill(cluster: AnyCluster, patience: Patience): ShownTrouble | undefined {
-  const { conditions = [], operation } = cluster.status ?? {};
+  const { conditions = [], operation, sizeBytes } = cluster.status ?? {};
   const change = findChange(cluster);
   // A restore or a compaction that holds the lock has limits of its own.
   if (change === undefined || operation?.holder !== undefined) return undefined;
   const moving = ['Reconciling', 'Progressing', 'Ready'].flatMap((type) => findCondition(conditions, type) ?? []);
   const { reason = '', message = '' } = moving.find(({ status }) => status === 'True') ?? moving.at(-1) ?? {};
-  const limitMs = ['StoreNotFound', 'StoreNotReady'].includes(reason) ? limitsMs.settling : limitsMs.step;
+  const limitMs = ['StoreNotFound', 'StoreNotReady'].includes(reason)
+    ? limitsMs.settling
+    : limitsMs.step + allowTimeFor(sizeBytes);
   if (!patience.hasRunOut(limitMs, operation?.since, ...moving.map((one) => one.lastTransitionTime))) return undefined;
   const title = `It is stuck: ${change.title.toLowerCase()} for over ${spanWords(limitMs)}`;
   return { isOutage: false, title, message, command: pluginCommand('logs', namedAs(cluster)) };
@@ -181,6 +185,13 @@ function findSpecTroubles(cluster: AnyCluster, patience: Patience): ShownTrouble
   ];
 }
 
+function findSizeTrouble(cluster: AnyCluster): ShownTrouble | undefined {
+  const { reason, message } = findCondition(cluster.status?.conditions, 'Undersized') ?? {};
+  if (message === undefined || !isLasting(cluster)) return undefined;
+  const title = reason === 'MemoryLow' ? 'Members need more memory' : 'Members need larger disks';
+  return { isOutage: false, title, message, command: kubectlCommand('edit', cluster.kind, namedAs(cluster)) };
+}
+
 function describeIgnored(object: AnyCluster | Policy, ignored: readonly IgnoredSetting[]): ShownTrouble | undefined {
   const [first] = ignored;
   if (first === undefined || !isLasting(object)) return undefined;
@@ -196,8 +207,8 @@ function describeIgnored(object: AnyCluster | Policy, ignored: readonly IgnoredS
   };
 }
 
-function findRunTrouble(run: Run, patience: Patience): ShownTrouble | undefined {
-  const { need, message } = judgeRun(run, patience);
+function findRunTrouble(run: Run, patience: Patience, clusterBytes?: number): ShownTrouble | undefined {
+  const { need, message } = judgeRun(run, patience, clusterBytes);
   if (need === undefined) return undefined;
   const title = `${run.kind.replace('Raft', '')} ${run.metadata.name} ${need.problem}`;
   return { isOutage: false, title, message, command: need.command, about: nameWithKind(run) };

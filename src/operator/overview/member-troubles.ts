@@ -1,6 +1,7 @@
 /** What a cluster's status says is wrong with its members. Pure. */
 import { type AnyCluster, hibernates, isExternal, type MemberStatus } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
+import { allowTimeFor } from '../../base/time-for-data.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import { limitsMs, type Patience } from './patience.ts';
 import type { ShownTrouble } from './shown.ts';
@@ -27,8 +28,8 @@ export function findMemberTrouble(cluster: AnyCluster, patience: Patience): Show
     const about = status?.operation?.holder;
     if (cause && hasLasted())
       return { isOutage: true, title: `The restore is stuck: ${cause.toLowerCase()}`, message, command, about };
-    if (!patience.hasRunOut(limitsMs.clientsOut, available.lastTransitionTime, status?.operation?.since))
-      return undefined;
+    const limitMs = limitsMs.clientsOut + allowTimeFor(status?.sizeBytes);
+    if (!patience.hasRunOut(limitMs, available.lastTransitionTime, status?.operation?.since)) return undefined;
     const title = 'The restore is stuck, and keeps clients out';
     return { isOutage: true, title, message: describeAbsent(status?.members) || available.message, command, about };
   }

@@ -4,6 +4,7 @@ import { findCondition } from '../../api/conditions.ts';
 import type { RaftRecovery } from '../../api/recovery.ts';
 import { isPutBack, type RaftRestore, storeNameIn, storeNameOf, targetName } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { allowTimeFor } from '../../base/time-for-data.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from './cluster-state.ts';
 import { limitsMs, type Patience } from './patience.ts';
 import { formatResume } from './put-back-words.ts';
@@ -58,12 +59,13 @@ export interface RunState {
   readonly need?: { readonly problem: string; readonly command: string };
 }
 
-export function judgeRun(run: Run, patience: Patience): RunState {
+export function judgeRun(run: Run, patience: Patience, clusterBytes?: number): RunState {
   const { metadata, status } = run;
   const { reason = 'New', message = 'the operator has not looked at it yet' } =
     findCondition(status?.conditions, 'Complete') ?? {};
   const isWaiting = !WORKING.has(reason);
-  const limitMs = isWaiting ? (waitsMs[reason] ?? 0) : movesData(run, reason) ? transfer : step;
+  const moreMs = allowTimeFor(clusterBytes, run.kind === 'RaftRestore' ? run.status?.archive?.stateBytes : 0);
+  const limitMs = isWaiting ? (waitsMs[reason] ?? 0) : movesData(run, reason) ? transfer : step + moreMs;
   if (limitMs > 0 && !patience.hasRunOut(limitMs, metadata.creationTimestamp, status?.startTime, stepBegan(run)))
     return { reason, message, isWaiting };
   const what = reason === 'New' ? 'without a status' : spelledOut(reason).toLowerCase();

@@ -5,6 +5,7 @@
 
 import type { RecoveryStep } from '../../api/recovery.ts';
 import type { Replacement } from '../../api/restore.ts';
+import { allowTimeFor } from '../../base/time-for-data.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
 
 interface Row {
@@ -42,6 +43,10 @@ export const recoveryDeadlinesMs = {
   Reviving: MINUTE_MS,
   Opening: 2 * MINUTE_MS,
 } as const satisfies Record<RecoveryPhase, number>;
+
+/** What a step gets beyond its deadline, for the largest of these sizes. */
+export const extendDeadline = (step: RestoreStep | RecoveryPhase, ...sizes: readonly (number | undefined)[]): number =>
+  step === 'Shutting' || step === 'Opening' ? 0 : allowTimeFor(...sizes);
 
 /**
  * The cluster's own operations follow from its spec, and wait for as long as a node is away. So none of them fails. After this time it yields

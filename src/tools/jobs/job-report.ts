@@ -32,6 +32,14 @@ export class Tracker {
     };
   }
 
+  /** For data that are read and then hashed: each is half of the work. */
+  readonly onRead = (bytes: number, totalBytes: number): void => this.at('Verifying', Math.ceil(bytes / 2), totalBytes);
+
+  readonly onHashed = (share: number): void => {
+    const { totalBytes = 0 } = this.#progress;
+    this.at('Verifying', Math.ceil((totalBytes * (1 + share)) / 2), totalBytes);
+  };
+
   done(): void {
     const { bytes, totalBytes } = this.#progress;
     this.at('Done', totalBytes ?? bytes, totalBytes ?? bytes);

@@ -58,6 +58,7 @@ export const tallyProfile: EngineProfile = {
   appliesLogFirst: false,
   maxLearners: () => 1,
   quotaBounds: 'sizeBytes',
+  needs: { bytesPerVersion: 0, copiesOnDisk: 1 },
   roomToRenew: (sizeBytes) => sizeBytes,
   restoredRevision: (archive) => archive,
   raisedHash: (records) => records,

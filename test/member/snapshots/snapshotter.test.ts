@@ -47,6 +47,7 @@ function snapshotterWith({ failing, error = new Error('no luck'), options = {}, 
       return metaAt(index);
     },
     stateBytes: () => 2,
+    isMemoryFilling: () => false,
     freeze: () => {
       note('freeze');
       const header = { index: positions.applied as number, sizeBytes: 2 };
@@ -196,6 +197,21 @@ describe('when a snapshot is due', () => {
     expect(await takenAfter(1)).toBe(1);
     // The member's own snapshot had two bytes, so the usual minimum applies.
     expect(await takenAfter(MIN_GROWTH)).toBe(2);
+  });
+
+  test.each([
+    { grown: 999, entries: 10, isFilling: false, taken: 0 },
+    { grown: 1000, entries: 10, isFilling: false, taken: 1 },
+    { grown: 128, entries: 250_000, isFilling: false, taken: 1 },
+    { grown: 128, entries: 10, isFilling: true, taken: 1 },
+  ])('RA-23 4000 MiB wait for a quarter of their size, unless that takes memory: %j', async (row) => {
+    const { snapshotter, positions } = snapshotterWith({
+      options: { threshold: Infinity, stateBytes: () => 4000 * 2 ** 20, isMemoryFilling: () => row.isFilling },
+    });
+    positions.applied = asIndex(row.entries);
+    snapshotter.onApplied(row.grown << 20);
+    await settled();
+    expect(snapshotter.counters.taken).toBe(row.taken);
   });
 
   test('HR-13 when the positions cannot be read, that is logged, no snapshot is taken, and the loop goes on', async () => {

@@ -27,6 +27,7 @@ test.each([
   });
   const inMemory = all.reduce((sum, { slab, length }) => sum + (slab.bytes ? length : 0), 0);
   expect(inMemory < 33 << 20).toBe(haveLeft);
+  expect(slabs.isMemoryFilling).toBe(!haveLeft);
   const wrong = all.filter(
     ({ n, length, slab, at, view }) => !bytesOf(n, length).equals(view ?? slab.read(at, length)),
   );

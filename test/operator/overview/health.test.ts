@@ -91,6 +91,9 @@ const scenes: [state: string, summary: string | undefined, command: string | und
   ['Warning', 'A change cannot go on', 'edit raftcluster c', { conditions: [ready, condition('Stalled', 'True', 'VersionRefused')] }],
 
   ['Changing', 'Restoring', undefined, { conditions: since(4, ...restoring) }],
+  ['Changing', 'Restoring', undefined, { sizeBytes: 5e9, conditions: since(24, ...restoring), runs: [restore('Comparing', 24)] }],
+  ['Changing', 'Scale up', undefined, { sizeBytes: 5e9, conditions: since(29, ...scales) }],
+  ['Warning', 'It is stuck: scale up for over 30 minutes', logs, { sizeBytes: 5e9, conditions: since(31, ...scales) }],
   ['Down', 'The restore is stuck, and keeps clients out', logs, { conditions: since(6, ...restoring) }],
   ['Down', 'The restore is stuck: members cannot start', logs, { conditions: since(1, ...restoring), members: held('CannotStart') }],
   ['Warning', 'Restore r waits: volumes too small', 'edit raftcluster c', { runs: [restore('VolumesTooSmall', 0)] }],

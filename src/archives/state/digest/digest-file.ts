@@ -35,13 +35,15 @@ export interface DigestOptions {
   readonly signal?: AbortSignal | undefined;
   /** Gets the places of the records of all live keys. */
   readonly live?: Positions | undefined;
+  /** Gets the share of the file that is hashed. It stays below 1, since only live keys are. */
+  readonly onHashed?: (share: number) => void;
 }
 
 export async function digestFile(
   { fd, sizeBytes }: { readonly fd: number; readonly sizeBytes: number },
   record: DigestedRecord,
   readRecords: ReadRecords,
-  { folder, signal, live }: DigestOptions,
+  { folder, signal, live, onHashed }: DigestOptions,
 ): Promise<Omit<Fingerprint, 'revision'>> {
   const sort = new KeySort(Math.min(maxBytes, sizeBytes), Math.min(maxKeys, Math.ceil(sizeBytes / MIN_BYTES)));
   const order = await KeyOrder.open(folder, sort);
@@ -57,6 +59,7 @@ export async function digestFile(
       signal,
     );
     const hash = new KeyHash();
+    let hashedBytes = 0;
     let buffer = Buffer.allocUnsafeSlow(64 * 1024);
     for (const { position, length } of order.places()) {
       if (length === 0) continue;
@@ -65,6 +68,8 @@ export async function digestFile(
       readWhole(fd, buffer.subarray(0, length), position);
       record.read(buffer, 0, length);
       hash.add(record, buffer.subarray(record.keyAt, record.keyEnd), buffer.subarray(record.valueAt, record.valueEnd));
+      hashedBytes += length;
+      onHashed?.(hashedBytes / sizeBytes);
       if (hash.keys % 64 === 0 && performance.now() > until) await turn();
     }
     return { keys: hash.keys, hash: hash.digest() };

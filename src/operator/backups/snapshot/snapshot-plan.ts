@@ -1,7 +1,7 @@
 /** Plans what to do for a RaftSnapshot, and in which order. Pure. */
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
-import { isArchiveResult } from '../../../archives/contract/job-result.ts';
+import { isArchiveResult, type JobProgress } from '../../../archives/contract/job-result.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { givenUpBy, restoresOf } from '../../../base/given-up.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
@@ -45,7 +45,7 @@ export function planSnapshot(observed: SnapshotObserved, now: Date): SnapshotPla
       const before = findCondition(snapshot.status?.conditions, 'Complete');
       // An operator that has just started has not asked the Job yet: the message of the previous operator stays.
       const known = before?.reason === 'Running' ? before.message : 'the Job runs';
-      const message = progress ? `${progress.phase}: ${progress.bytes} bytes` : known;
+      const message = progress ? describeProgress(progress) : known;
       return planCondition(observed, 'Running', message, now, progress ? { progress } : {});
     }
     case 'ending':
@@ -215,3 +215,8 @@ function lockFault({ snapshot, store }: SnapshotObserved): { readonly failure: s
     failure: `spec.lockDays: RaftSnapshotStore "${storeName}" is a volume, which cannot lock archives: ${cure}`,
   };
 }
+
+const describeProgress = ({ phase, bytes }: JobProgress): string =>
+  phase === 'Hashing'
+    ? 'Hashing: every key is read once, which takes minutes for gigabytes'
+    : `${phase}: ${bytes} bytes`;

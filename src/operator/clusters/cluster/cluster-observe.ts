@@ -73,6 +73,8 @@ export interface ClusterObserved {
   /** All its runs and policies, for `status.health`. */
   readonly related?: Related;
   readonly forecast?: Forecast | undefined;
+  /** How many keys and older versions the members hold: see `VersionCounts.ask`. */
+  readonly versions?: number | undefined;
   readonly settings: PodSettings;
   /** When the revision in the status was last written, in milliseconds since 1970. */
   readonly revisionWrittenAt?: number;
@@ -131,7 +133,7 @@ export class ClusterMemory {
 /** Undefined while it is too early: certificates are unknown, or members have not been asked yet. The controller is woken later. */
 export async function observeCluster(
   deps: Dependencies,
-  polls: Pick<MemberPolls, 'ask'>,
+  polls: Pick<MemberPolls, 'ask'> & { readonly versions: Pick<MemberPolls['versions'], 'ask'> },
   memory: ClusterMemory,
   cluster: Live<RaftCluster>,
   signal: AbortSignal,
@@ -169,6 +171,7 @@ export async function observeCluster(
     policies: views.policies.cache.byIndex('cluster', key),
     related: findRelated(views, key),
     forecast: memory.growth.note(findFullest(cluster, statusesIn(answers)), deps.clock.now()),
+    versions: polls.versions.ask(cluster, pods),
     settings: deps.settings,
     revisionWrittenAt: memory.revisionWrittenAt,
     waitsFor: memory.waitsFor,

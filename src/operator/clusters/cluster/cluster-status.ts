@@ -23,6 +23,7 @@ import { backedUp, findDueTime, lastSnapshot, nextSnapshot } from '../../resourc
 import { lineageOn, memberSelector, RESTORE_REVISION } from '../../resources/labels.ts';
 import { podReady } from '../../resources/pods.ts';
 import type { CertificatesReport } from '../../resources/tls-state.ts';
+import { findUndersized } from '../../resources/undersized.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked, StepWait } from './cluster-step.ts';
 import { isPrepared, type MemberObserved } from './members/cluster-members.ts';
@@ -83,12 +84,14 @@ export function clusterStatus(input: StatusInput): StatusReport {
   const backups = backedUp(observed, clusterId, now);
   const facts = statusFacts(input, ready, reported.leader);
   const observations = observationsOf(facts);
-  // Without policies there is nothing to report, even if the cluster had some before.
-  const before = backups ? old?.conditions : old?.conditions?.filter(({ type }) => type !== 'BackedUp');
-  const seen = [...observations, ...(backups ? [backups] : [])].reduce<readonly Condition[] | undefined>(
-    (conditions, one) => setCondition(conditions, { ...one, observedGeneration: metadata.generation }, now),
-    before,
+  const undersized = findUndersized(observed);
+  // These two are absent while there is nothing to report, even if the cluster had them before.
+  const before = old?.conditions?.filter(
+    ({ type }) => (backups || type !== 'BackedUp') && (undersized || type !== 'Undersized'),
   );
+  const seen = [...observations, ...[backups, undersized].filter((one) => one !== undefined)].reduce<
+    readonly Condition[] | undefined
+  >((conditions, one) => setCondition(conditions, { ...one, observedGeneration: metadata.generation }, now), before);
   const progress = observations.find(({ type }) => type === 'Progressing')!;
   const left = unfinished(progress, input.operation, stopping(input));
   const conditions = setUnfinished(seen, left, metadata.generation, now) as RaftClusterStatus['conditions'];

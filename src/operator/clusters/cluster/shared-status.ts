@@ -166,6 +166,9 @@ export function clusterEvents(
   const certificates = now('CertificatesReady');
   if (certificates?.status === 'False' && certificates.reason !== was('CertificatesReady')?.reason)
     events.push(warning(certificates.reason, 'WatchCertificates', certificates.message));
+  const undersized = now('Undersized');
+  if (undersized && undersized.reason !== was('Undersized')?.reason)
+    events.push(warning(undersized.reason, 'WatchMembers', undersized.message));
   const blocked = progressing?.status === 'False' && !RESTING.has(progressing.reason);
   // Another condition has reported this already.
   const isReported = [certificates, now('UsersReady'), degraded].some((one) => one?.reason === progressing?.reason);

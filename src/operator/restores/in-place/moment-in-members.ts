@@ -15,6 +15,7 @@ import { planEnd, planProgress, restoreStatus, VERIFIED_PERCENT } from '../resto
 import type { RestorePlan } from '../restore-types.ts';
 import { asideToRead, nextSource } from '../source/named-archive.ts';
 import { membersJob } from '../source/source-jobs.ts';
+import { readSoFar } from '../source/verifying-archive.ts';
 
 const RECHECK_MS = 1_000;
 
@@ -35,7 +36,8 @@ export function findMomentInMembers(observed: ExistingObserved, moment: MomentSp
   const [first, again] = [jobNames.verify(name), jobNames.verifyAgain(name)];
   const [kept, keptAgain] = [`${first}-3`, `${first}-4`];
   const aside = asideToRead(observed);
-  const reportSearch = (message: string) => planProgress(observed, 'Verifying', message, now, { started: true });
+  const reportSearch = (message: string) =>
+    planProgress(observed, 'Verifying', message, now, { started: true, ...readSoFar(observed.progress) });
   const start = (jobName: string): RestorePlan => {
     const why = refused === undefined ? '' : `: Kubernetes refuses the Job, and the operator tries again: ${refused}`;
     const job = membersJob({
@@ -104,6 +106,7 @@ function recordMoment(observed: ExistingObserved, result: MomentResult, present:
       archive: { revision, keys, hash, ...(stateBytes === undefined ? {} : { stateBytes }) },
       moment: { revision, lineage, recordsHash, ...(reachedAt === undefined ? {} : { time: reachedAt }) },
       percent: VERIFIED_PERCENT,
+      bytes: observed.restore.status?.progress?.totalBytes,
     },
   );
   return { actions: [{ kind: 'status', status }, ...expiries(jobs, now)], requeueAfterMs: REQUEUE_NOW };

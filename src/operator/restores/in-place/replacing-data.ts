@@ -12,7 +12,7 @@ import { quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { RestoreStep } from '../../resources/deadlines.ts';
-import { restoreDeadlines } from '../../resources/deadlines.ts';
+import { extendDeadline, restoreDeadlines } from '../../resources/deadlines.ts';
 import { holdsLock, isGivenUp, lockedAgainst, takeLock } from '../../resources/lock.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
@@ -76,7 +76,8 @@ export function planReplacement(observed: WithCluster, now: Date): RestorePlan {
     return { ...planWait(observed, standstill.reason, standstill.message, now), requeueAfterMs: LOOK_AGAIN_MS };
   const isLate = (limitMs: number) => ageMs >= limitMs && askedMs >= START_MS;
   const yieldsLock = isLate(START_MS) && isRecoveryDue(underway);
-  if (outcome.isHopeless || yieldsLock || isLate(restoreDeadlines[step].deadlineMs))
+  const moreMs = extendDeadline(step, observed.target.status?.sizeBytes, restore.status?.archive?.stateBytes);
+  if (outcome.isHopeless || yieldsLock || isLate(restoreDeadlines[step].deadlineMs + moreMs))
     return takeExit(underway, outcome.failure, yieldsLock);
   return { ...planProgress(observed, replacement.step, outcome.message, now, {}), requeueAfterMs: LOOK_AGAIN_MS };
 }

@@ -13,7 +13,7 @@ import { type LastWords, parseLastWords, raisedAbove } from '../../../base/linea
 import { profileOf } from '../../../engines/register.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { recoveryDeadlinesMs } from '../../resources/deadlines.ts';
+import { extendDeadline, recoveryDeadlinesMs } from '../../resources/deadlines.ts';
 import { isOfRecovery, lastLineageOf } from '../../resources/kept-aside.ts';
 import { lineageOn } from '../../resources/labels.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources/lock.ts';
@@ -212,9 +212,10 @@ export function planNextStep(observed: RecoveryObserved, cluster: Live<RaftClust
 }
 
 /** After a time without an operator, members first get the time to answer. */
-function isOverdue({ replaced }: RecoveryObserved, replacement: RecoveryStep, now: Date): boolean {
+function isOverdue({ replaced, cluster }: RecoveryObserved, replacement: RecoveryStep, now: Date): boolean {
   const isHeard = replacement.step === 'Choosing' || (replaced?.askedMs ?? 0) >= SPEAK_MS;
-  return isHeard && ageMs(replacement, now) >= recoveryDeadlinesMs[replacement.step];
+  const moreMs = extendDeadline(replacement.step, cluster?.status?.sizeBytes);
+  return isHeard && ageMs(replacement, now) >= recoveryDeadlinesMs[replacement.step] + moreMs;
 }
 
 /** The members start with their folders as they left them. So the cluster serves again by itself if a majority of them comes back. */

@@ -4,6 +4,7 @@
  */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
+import { HOUR_MS } from '../../../base/time-units.ts';
 import { type Endpoint, type Engine, knowsLeader, type MemberStatus } from '../../../engines/engine.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
@@ -16,8 +17,8 @@ import { type PollAnswer, Polls } from '../../runtime/polls.ts';
 /** Clients wait all the while, so the members are asked often. */
 const LOOK_MS = 200;
 const CALL_TIMEOUT_MS = 5_000;
-/** It takes a while to hash a large state, and the operator only waits for it. */
-export const WHOLE_READ_MS = 600_000;
+/** A hash that is cut off starts over, and would never end. Keepalive notices a member that hangs much sooner. */
+export const WHOLE_READ_MS = HOUR_MS;
 
 /** Why members have refused a request. */
 export interface CallFailure {

@@ -197,7 +197,7 @@ function describeMoment({ clusterName, revision, time, before }: MomentSpec): st
   return `the newest state of ${cluster}`;
 }
 
-function readSoFar(progress: JobProgress | undefined) {
+export function readSoFar(progress: JobProgress | undefined) {
   if (!progress) return {};
   const { percent = 0, bytes, totalBytes } = progress;
   return {

@@ -25,12 +25,12 @@ export async function findMomentInArchives(work: MomentWork, moment: Moment): Pr
 
 async function verifyPlan(work: MomentWork, plan: MomentPlan, moment: Moment): Promise<ArchiveResult> {
   const { store, keys, engine, tracker, signal } = work;
-  const onProgress = (bytes: number, totalBytes: number) => tracker.at('Verifying', bytes, totalBytes);
+  const { onRead: onProgress, onHashed } = tracker;
   const opened = await openHistory(store, plan, { keys, signal, restoreInto: engine, onProgress, timesFor: moment });
   try {
     const { history, times, summary, file } = opened;
     const ofArchive = toArchiveResult(plan.objects[0], summary);
-    const ofMoment = await findFacts(history, times, moment, { folder: tmpdir(), signal });
+    const ofMoment = await findFacts(history, times, moment, { folder: tmpdir(), signal, onHashed });
     const held = new HeldState();
     held.onMeta(summary.meta);
     const changes = await findApplied(opened, ofMoment.revision, signal);

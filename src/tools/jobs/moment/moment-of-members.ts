@@ -35,16 +35,16 @@ export async function findMomentInMembers(job: Job): Promise<MomentResult> {
   job.tracker.at('Verifying', 0);
   const opened = await openMomentInMembers(job, findRevision);
   const { lineage } = opened;
-  const facts = await examineMoment(opened, job.signal).finally(opened.close);
+  const facts = await examineMoment(opened, job).finally(opened.close);
   if (lineage === undefined) return toMomentResult(facts, `${countChanges(facts)} taken out`);
   const source = `it is of lineage ${lineage}, which the members keep aside`;
   const note = `${source}: ${countChanges(facts)} taken out there, and all that was written in later lineages`;
   return { ...toMomentResult(facts, note), lineage };
 }
 
-async function examineMoment(opened: OpenedMoment, signal: AbortSignal): Promise<MomentFacts> {
+async function examineMoment(opened: OpenedMoment, { signal, tracker }: Job): Promise<MomentFacts> {
   const { history, times, revision } = opened;
-  const facts = await collectFacts(history, times, opened, { folder: tmpdir(), signal });
+  const facts = await collectFacts(history, times, opened, { folder: tmpdir(), signal, onHashed: tracker.onHashed });
   // Members copy their file as it is if nothing is taken out.
   return { ...facts, stateBytes: revision < history.newest ? await history.measureAt?.(revision, signal) : undefined };
 }
@@ -76,10 +76,10 @@ export async function openMomentInMembers(job: Job, find: typeof findRevision): 
   throw search.refusal;
 }
 
-async function askMembers(engine: Engine, { given, signal, log }: Job): Promise<MemberState> {
+async function askMembers(engine: Engine, { given, signal, log, tracker }: Job): Promise<MemberState> {
   const endpoints = await readEndpoints(given);
   const onNext = (error: Error) => log.warn('a member gave no snapshot: the next one is asked', { error });
-  return openMemberState(engine, endpoints, { signal, onNext });
+  return openMemberState(engine, endpoints, { signal, onNext, onSpooled: tracker.onRead });
 }
 
 const toMomentResult = (facts: MomentFacts, note: string): MomentResult => ({

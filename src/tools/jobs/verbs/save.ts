@@ -92,6 +92,7 @@ async function saveOfMembers(
       spooled = total;
       tracker.at('Saving', bytes, 2 * total);
     },
+    onHashing: () => tracker.at('Hashing', spooled, 2 * spooled || undefined),
     onProgress: ({ stateBytes, stateTotal = 0 }: ArchiveProgress) =>
       tracker.at('Saving', spooled + stateBytes, spooled + stateTotal),
     onNext: (error: EngineError) => {

@@ -21,7 +21,13 @@ function look(
     there.find((object) => object.kind === kind && object.metadata.name === name);
   const deps = fakeDependencies({ client: { find }, ...more });
   const cluster = clusterOf('c', {}, status);
-  return observeCluster(deps, { ask: () => answers }, memory, cluster, new AbortController().signal);
+  return observeCluster(
+    deps,
+    { versions: { ask: () => 0 }, ask: () => answers },
+    memory,
+    cluster,
+    new AbortController().signal,
+  );
 }
 
 describe('a cluster is observed', () => {

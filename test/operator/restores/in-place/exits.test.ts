@@ -40,6 +40,7 @@ interface Look extends Partial<AnyRestoreObserved> {
   readonly reason?: string;
   readonly takesWrites?: boolean;
   readonly compared?: number;
+  readonly sizeBytes?: number;
 }
 
 /** The next status of a restore that has been in this step for some seconds. By default no member answers. */
@@ -52,6 +53,7 @@ function planAfter(step: RestoreStep, look: Look = {}) {
     reason = at[step].step,
     takesWrites = false,
     compared,
+    sizeBytes,
     ...more
   } = look;
   const replacement: Replacement = {
@@ -73,7 +75,7 @@ function planAfter(step: RestoreStep, look: Look = {}) {
     askedMs: seconds * 1000,
     takesWrites,
   };
-  const target = clusterOf('c', spec, { ...formedStatus, lineage, operation });
+  const target = clusterOf('c', spec, { ...formedStatus, lineage, operation, sizeBytes });
   const observed = {
     restore,
     target,
@@ -98,6 +100,17 @@ function planAfter(step: RestoreStep, look: Look = {}) {
 test.each(Object.entries(restoreDeadlines))('%s takes its exit after its deadline', (step, { deadlineMs, exit }) => {
   expect(planAfter(step as RestoreStep, { seconds: 20 }).next).toBe(step);
   expect(planAfter(step as RestoreStep, { seconds: deadlineMs / 1000 }).next).toBe(exit);
+});
+
+test.each([
+  ['Replacing', 35],
+  ['Comparing', 35],
+  ['Reviving', 27],
+  ['Opening', 2],
+] as const)('with 5 GiB of data, %s may take %i minutes', (step, minutes) => {
+  const sizeBytes = 5 * 2 ** 30;
+  expect(planAfter(step, { sizeBytes, seconds: minutes * 60 - 2 }).next).toBe(step);
+  expect(planAfter(step, { sizeBytes, seconds: minutes * 60 }).next).toBe(restoreDeadlines[step].exit);
 });
 
 test('members that crash end each attempt at once, with their last words', () => {

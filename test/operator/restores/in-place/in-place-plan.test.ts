@@ -188,6 +188,13 @@ describe('before the data of a cluster are replaced', () => {
     ]);
   });
 
+  test('the status shows how much of the members’ history the Job has read', () => {
+    const jobs = [jobOf('r-verify', ownerOf('RaftRestore', 'r'))];
+    const progress = { phase: 'Verifying', bytes: 50, totalBytes: 100, percent: 50 } as const;
+    const status = actionsOf(look({ jobs, progress })).find((action) => action.kind === 'status')?.status;
+    expect(status?.progress).toEqual({ percent: 20, bytes: 50, totalBytes: 100 });
+  });
+
   test('a Job looks for the moment in the members’ own history, and what it finds is recorded', () => {
     const [, create] = actionsOf(look()).filter(({ kind }) => kind !== 'event');
     expect(create).toMatchObject({ kind: 'createJob' });

@@ -325,14 +325,19 @@ describe('a recovery that cannot go on', () => {
   const before = { lineage: 1, revision: 7 };
   const choosing = { step: 'Choosing', before, lineage: { number: 2, origin: { logEnd: true } } } as const;
   const alone = { before, lineage: { number: 3, members: ['c-1'], origin: { survivor: 'c-1' } } };
-  const planAfter = (minutes: number, step: Omit<RecoveryStep, 'since'>, members: readonly ReplacedMember[] = []) => {
+  const planAfter = (
+    minutes: number,
+    step: Omit<RecoveryStep, 'since'>,
+    members: readonly ReplacedMember[] = [],
+    sizeBytes = 0,
+  ) => {
     const since = timestamp(new Date(now.getTime() - minutes * 60_000));
     const survivors = [{ member: 'c-1' }];
     const recovery = recoveryOf({}, { state: step.step, startTime: since, survivors, replacement: { ...step, since } });
     const cluster = clusterOf(
       'c',
       {},
-      { ...lost, lineage: step.lineage?.number, operation: { ...held, holder: 'RaftRecovery/y' } },
+      { ...lost, sizeBytes, lineage: step.lineage?.number, operation: { ...held, holder: 'RaftRecovery/y' } },
     );
     return look({ recovery, cluster, replaced: { members, askedMs: minutes * 60_000, takesWrites: false } });
   };
@@ -342,6 +347,12 @@ describe('a recovery that cannot go on', () => {
     const { replacement } = planAfter(10, choosing).status!;
     expect(replacement?.lineage).toEqual({ number: 3, origin: { untouched: 1 } });
     expect(planAfter(1, replacement!)).toMatchObject({ kinds: ['status', 'event', 'lock'], reason: 'Failed' });
+  });
+
+  test('gives a survivor with 5 GiB of data 35 minutes', () => {
+    const choosesAgain = (minutes: number) =>
+      planAfter(minutes, { step: 'Renewing', ...alone }, [], 5 * 2 ** 30).status?.replacement?.step === 'Choosing';
+    expect([34, 35].map(choosesAgain)).toEqual([false, true]);
   });
 
   test('chooses again once, and then leaves the members to another recovery', () => {

@@ -10,6 +10,7 @@ import { type Key, keyOf, type Live } from '../../../../kube/objects.ts';
 import type { Dependencies } from '../../../resources/dependencies.ts';
 import { isMember } from '../../../resources/labels.ts';
 import { podReady } from '../../../resources/pods.ts';
+import { VersionCounts } from '../../../resources/version-counts.ts';
 import { messageOf } from '../../../runtime/event-words.ts';
 import { type PollAnswer, Polls, type Question } from '../../../runtime/polls.ts';
 import type { MemberView, MemberViews } from './cluster-members.ts';
@@ -175,6 +176,7 @@ export interface LastHeard {
 }
 
 export class MemberPolls {
+  readonly versions: VersionCounts;
   readonly #deps: Dependencies;
   readonly #polls: Polls<TimedStatus>;
   readonly #acknowledged = new Map<Key, Acknowledged>();
@@ -184,6 +186,7 @@ export class MemberPolls {
   /** `wake` is called when a cluster has an answer that differs from the one before. */
   constructor(deps: Dependencies, wake: (key: Key) => void) {
     this.#deps = deps;
+    this.versions = new VersionCounts(deps, wake);
     this.#polls = new Polls<TimedStatus>({
       clock: deps.clock,
       timeoutMs: POLL_TIMEOUT_MS,
@@ -243,12 +246,14 @@ export class MemberPolls {
 
   forget(key: Key): void {
     this.#polls.ask(key, []);
+    this.versions.forget(key);
     this.#acknowledged.delete(key);
     this.#ended.delete(key);
   }
 
   close(): void {
     this.#polls.close();
+    this.versions.close();
   }
 
   /**

@@ -155,7 +155,8 @@ function stateOf(
   // If the process runs again and has answered since, that end does not explain why it is silent now.
   if (end && (end.waits || !answered)) {
     const { text, verdict } = withoutArchive(input, end) ?? input.crash(end.message);
-    const words = `it ended with status ${end.exitCode}${text === '' ? '' : `: ${text}`}`;
+    const cause = end.isOutOfMemory ? 'it ran out of memory. Raise spec.podTemplate.resources.limits.memory' : text;
+    const words = `it ended with status ${end.exitCode}${cause === '' ? '' : `: ${cause}`}`;
     const often = end.restarts >= TRIES_UNTIL_LOST[end.atOnce ? 'atOnce' : 'ever'];
     // A learner's first start may have come too early, and it has no data to lose yet.
     const isGone = verdict === 'lost' || (verdict === 'empty' && hasVoted(input, name));
@@ -296,6 +297,7 @@ function neverStarted({ cluster, list }: MembersInput, name: string): boolean {
 interface End {
   readonly exitCode: number;
   readonly message?: string;
+  readonly isOutOfMemory: boolean;
   readonly restarts: number;
   /** It ended soon after its start. */
   readonly atOnce: boolean;
@@ -319,7 +321,9 @@ function endOf(pod: Live<Pod>): End | undefined {
     const { exitCode, message, startedAt = '', finishedAt = '' } = ended;
     const atOnce = Date.parse(finishedAt) - Date.parse(startedAt) < STEADY_MS;
     const waits = state?.running === undefined;
-    return { exitCode, message, restarts: restartCount ?? 0, atOnce, waits };
+    // V8 limits its heap to a share of the container's memory, and may give up before Linux ends the process.
+    const isOutOfMemory = ended.reason === 'OOMKilled' || /heap out of memory/.test(message ?? '');
+    return { exitCode, message, isOutOfMemory, restarts: restartCount ?? 0, atOnce, waits };
   }
   return undefined;
 }

@@ -88,6 +88,18 @@ test('an empty disk is reported as lost at once when another member knows that i
   expect(stateWith([...listOf('c', 2), ...learner])).toBe('Dead');
 });
 
+test.each([
+  { exitCode: 137, reason: 'OOMKilled', message: 'the last line of its log' },
+  { exitCode: 139, reason: 'Error', message: 'Allocation failed - JavaScript heap out of memory\n 1: 0x9f1c [node]' },
+])('a member that runs out of memory with status $exitCode names the limit, and is not lost', (terminated) => {
+  const pod = ended('');
+  const containerStatuses = [{ name: 'member', restartCount: 9, state: { terminated } }];
+  expect(look({ pod: { ...pod, status: { ...pod.status, containerStatuses } }, view: null })).toMatchObject({
+    state: 'Dead',
+    message: expect.stringContaining('it ran out of memory. Raise spec.podTemplate.resources.limits.memory'),
+  });
+});
+
 test('an archive that cannot be fetched is named by its field, with what to do', () => {
   const restore = { storeName: 'archives', key: 'wrong.snap' };
   const error = { code: 'STORE_NOT_FOUND', message: 'there is no wrong.snap', permanent: true };

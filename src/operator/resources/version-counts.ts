@@ -1,0 +1,58 @@
+/** Asks one member of each cluster with a memory limit how many keys and older versions it holds. */
+import type { RaftCluster } from '../../api/cluster.ts';
+import { MINUTE_MS } from '../../base/time-units.ts';
+import type { Pod } from '../../kube/kinds.ts';
+import { type Key, keyOf, type Live } from '../../kube/objects.ts';
+import { Polls } from '../runtime/polls.ts';
+import type { Dependencies } from './dependencies.ts';
+import { memberPods } from './pod-template-merge.ts';
+import { podReady } from './pods.ts';
+
+/** Less data have too few keys to matter. */
+const MIN_BYTES = 4 * 2 ** 20;
+const TIMEOUT_MS = 10_000;
+/** A change of the size by this factor is worth counting again at once. */
+const SIZE_STEP = 1.05;
+
+export class VersionCounts {
+  readonly #deps: Dependencies;
+  readonly #polls: Polls<number | undefined>;
+
+  constructor(deps: Dependencies, wake: (key: Key) => void) {
+    this.#deps = deps;
+    this.#polls = new Polls({
+      clock: deps.clock,
+      everyMs: ({ failures }) => (failures === 1 ? 1 : 10) * MINUTE_MS,
+      timeoutMs: TIMEOUT_MS,
+      concurrency: 4,
+      wake,
+    });
+  }
+
+  /** Returns the last count: 0 if it does not matter, and undefined until a member has answered. */
+  ask(cluster: Live<RaftCluster>, pods: readonly Live<Pod>[]): number | undefined {
+    const { certificates, settings } = this.#deps;
+    const key = keyOf(cluster);
+    const { sizeBytes = 0, clusterId = '' } = cluster.status ?? {};
+    if (sizeBytes < MIN_BYTES || memberPods(settings, cluster.spec).resources?.limits?.['memory'] === undefined) {
+      this.forget(key);
+      return 0;
+    }
+    const pod = pods.find(podReady);
+    const endpoint = pod && certificates.endpoint(cluster, pod);
+    const engine = this.#deps.engine(cluster.spec.engine.type);
+    const again = `${endpoint !== undefined} ${Math.round(Math.log(sizeBytes) / Math.log(SIZE_STEP))}`;
+    const ask = async (signal: AbortSignal) =>
+      endpoint && engine.countVersions?.(endpoint, { signal, timeoutMs: TIMEOUT_MS });
+    this.#polls.ask(key, [{ id: 'count', of: clusterId, again, ask }]);
+    return this.#polls.answer(key, 'count')?.value;
+  }
+
+  forget(key: Key): void {
+    this.#polls.ask(key, []);
+  }
+
+  close(): void {
+    this.#polls.close();
+  }
+}

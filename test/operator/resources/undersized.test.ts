@@ -1,0 +1,75 @@
+import { expect, test } from '@jest/globals';
+import type { RaftClusterStatus } from '../../../src/api/cluster.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
+import { planCluster } from '../../../src/operator/clusters/cluster/cluster-plan.ts';
+import { findUndersized } from '../../../src/operator/resources/undersized.ts';
+import { VersionCounts } from '../../../src/operator/resources/version-counts.ts';
+import { manualClock } from '../../base/manual-clock.ts';
+import { running } from '../clusters/cluster/scene.ts';
+import { fakeDependencies } from './fake-dependencies.ts';
+import { clusterOf, diskOf, formedStatus, memberPod, now, settings } from './objects.ts';
+
+const limitTo = (memory: string) => ({ resources: { limits: { memory } } });
+
+test.each([
+  ['Embedded', 0.001, 1_000, undefined, '16Mi', undefined],
+  ['Embedded', 0.005, 5_000, '128Mi', '1Gi', undefined],
+  ['Embedded', 2.1, 9_000_000, undefined, '10Gi', undefined],
+  ['Embedded', 2.1, 500_000, '1Gi', '13Gi', undefined],
+  ['Embedded', 5, 1_550_000, '1Gi', '27Gi', /^MemoryLow .*limits\.memory is 1Gi\..*Set the limit to 3Gi/],
+  ['Embedded', 5, 1_550_000, '2Gi', '27Gi', undefined],
+  ['Embedded', 5, 1_550_000, '2Gi', '15Gi', /^DiskLow spec\.storage\.size is 15Gi.*Set the size to 24Gi/],
+  ['Etcd', 5, 1_200_000, '6Gi', '15Gi', undefined],
+  ['Etcd', 5, 1_200_000, '512Mi', '15Gi', /^MemoryLow/],
+  ['Etcd', 5, 1_200_000, '6Gi', '8Gi', /^DiskLow/],
+])(
+  '%s with %d GB in %i versions, a limit of %s and disks of %s: %s',
+  (type, gigabytes, versions, memory, size, said) => {
+    const spec = { engine: { type }, storage: { size }, ...(memory && { podTemplate: limitTo(memory) }) };
+    const cluster = clusterOf('c', spec, { sizeBytes: gigabytes * 1e9 });
+    const found = findUndersized({ cluster, settings, versions, disks: [diskOf('c', 0, 't', true)] });
+    expect(found && `${found.reason} ${found.message}`).toEqual(said && expect.stringMatching(said));
+  },
+);
+
+test('a volume that is larger than its claim counts with its own size', () => {
+  const cluster = clusterOf('c', { storage: { size: '1Gi' } }, { sizeBytes: 1e9 });
+  const disks = [{ ...diskOf('c', 0, 't', true), status: { capacity: { storage: '10Gi' } } }];
+  expect(findUndersized({ cluster, settings, disks })).toBeUndefined();
+});
+
+test("the chart's limit counts too. The warning comes once, stays while no member counts, and ends with fewer keys", () => {
+  const plan = (versions: number | undefined, before: RaftClusterStatus) => {
+    const observed = { ...running({ status: before }), settings: { ...settings, pods: limitTo('256Mi') }, versions };
+    const { actions } = planCluster(observed, now);
+    const status = actions.find((action) => action.kind === 'status')?.status ?? before;
+    const isTold = JSON.stringify(actions.filter(({ kind }) => kind === 'event')).includes('MemoryLow');
+    return { status, isTold, reason: findCondition(status.conditions, 'Undersized')?.reason };
+  };
+  const { status, isTold } = plan(1e6, formedStatus);
+  expect([isTold, status.health?.state, status.health?.summary]).toEqual([
+    true,
+    'NeedsYou',
+    'Members need more memory',
+  ]);
+  expect(plan(undefined, status)).toMatchObject({ isTold: false, reason: 'MemoryLow' });
+  expect(plan(1_000, status).reason).toBeUndefined();
+});
+
+test('members count only under a limit, and again when their data have grown', async () => {
+  const clock = manualClock();
+  let calls = 0;
+  const counts = new VersionCounts(
+    fakeDependencies({ clock, engine: { countVersions: async () => ++calls } }),
+    () => {},
+  );
+  const countAt = async (sizeBytes: number, podTemplate: object = limitTo('1Gi')) => {
+    const ask = () => counts.ask(clusterOf('c', { podTemplate }, { sizeBytes }), [memberPod('c', 0)]);
+    ask();
+    await clock.advance(100);
+    return ask();
+  };
+  expect([await countAt(1e9, {}), await countAt(1e6), calls]).toEqual([0, 0, 0]);
+  expect([await countAt(1e9), await countAt(1e9 + 1), await countAt(1.1e9)]).toEqual([1, 1, 2]);
+  counts.close();
+});
