@@ -136,12 +136,23 @@ test('an alert for a bucket that refuses writes', async () => {
   const s3 = { op: 'add', path: '/spec/template/spec/containers/0/args/-', value: '-readonly' };
   const anywhere = { op: 'add', path: '/spec/template/spec/tolerations', value: tolerations };
   const firing = async () => (await prometheus!.alerts()).filter(({ state }) => state === 'firing');
-  await kubectl.until('Prometheus to find nothing wrong', 60_000, async () => (await firing()).length === 0);
+  const listFiring = async () =>
+    (await firing()).map(({ labels }) => `${labels['alertname']} ${labels['raftcluster']}`).join();
+  const untilFiring = (wanted: string) =>
+    kubectl.until(`exactly the alerts "${wanted}"`, 60_000, async () => (await listFiring()) === wanted, listFiring);
+  // The restored cluster has no backup.
+  await untilFiring('RaftClusterNeedsYou demo-restored');
+  await type('kubectl delete raftcluster demo-restored');
+  await untilFiring('');
   await kubectl.in('s3').run(['patch', 'deployment', 's3', '--type=json', '-p', JSON.stringify([s3, anywhere])]);
   const alert = await kubectl.until(
     'an alert',
     300_000,
-    async () => (await firing()).find(({ labels }) => labels['namespace'] === 'default'),
+    // With the chart's waiting times, RaftClusterNeedsYou comes an hour later.
+    async () =>
+      (await firing()).find(
+        ({ labels }) => labels['namespace'] === 'default' && labels['alertname'] !== 'RaftClusterNeedsYou',
+      ),
     () => kubectl.run(['describe', 'raftsnapshotpolicy,raftsnapshotstore,raftsnapshot']),
   );
   expect(alert.labels).toMatchObject({ alertname: 'RaftSnapshotsFail', policy: 'demo-nightly' });
