@@ -50,8 +50,7 @@ import { ClusterMemory, observeCluster, partsOf } from './cluster-observe.ts';
 import { type ClusterAction, planCluster } from './cluster-plan.ts';
 import { MemberPolls, type Postponed } from './members/ask-members.ts';
 import { statusesIn, unreachableIn } from './members/cluster-members.ts';
-import { deleteLeftPods } from './objects/left-pods.ts';
-import { endPods, performStep, proveSize } from './perform-step.ts';
+import { deleteLeftPods, endPods, performStep, proveSize } from './perform-step.ts';
 import { UpdatingClusters } from './updates/operator-update.ts';
 
 export const CLUSTER_CONTROLLER = 'cluster';

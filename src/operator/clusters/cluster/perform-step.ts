@@ -4,7 +4,7 @@
  */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
-import { raftSnapshot } from '../../../api/kinds.ts';
+import { raftCluster, raftSnapshot } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { pause } from '../../../base/clock.ts';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -12,11 +12,17 @@ import { type CallOptions, NEAR_ENTRIES, quorumOf } from '../../../engines/engin
 import { profileOf } from '../../../engines/register.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import { isAlreadyExists, isConflict, isNotFound } from '../../../kube/errors.ts';
-import { type PersistentVolumeClaim, persistentVolumeClaims, pods, statefulSets } from '../../../kube/kinds.ts';
-import { keyBeside, keyOf, type Live, type ObjectRef, refOf } from '../../../kube/objects.ts';
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaims,
+  pods,
+  services,
+  statefulSets,
+} from '../../../kube/kinds.ts';
+import { type Key, keyBeside, keyOf, type Live, type ObjectRef, refOf } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
-import { LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
-import { clusterNames, diskOf, identityOf } from '../../resources/names.ts';
+import { isMember, LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
+import { clusterNames, diskOf, identityOf, ordinalOf } from '../../resources/names.ts';
 import { endsOf, podReady } from '../../resources/pods.ts';
 import { messageOf, note } from '../../runtime/event-words.ts';
 import type { EndPods } from './cluster-plan.ts';
@@ -413,6 +419,35 @@ export async function endPods(
       await deletePod(deps, { namespace, name }, uid, signal, graceSeconds);
     }),
   );
+}
+
+/**
+ * Members' pods have no owner while the operator creates their StatefulSet again. If a user deletes the RaftCluster in
+ * that moment, Kubernetes leaves them running.
+ */
+export async function deleteLeftPods(
+  { client, views }: Dependencies,
+  cluster: Key,
+  signal: AbortSignal,
+): Promise<void> {
+  const { namespace, name } = refOf(cluster);
+  const left = views.pods
+    .byIndex('cluster', cluster)
+    .filter((pod) => isMember(pod) && ordinalOf(name, pod.metadata.name) !== undefined)
+    .filter(({ metadata }) => !metadata.ownerReferences?.length && metadata.deletionTimestamp === undefined);
+  if (left.length === 0) return;
+  const { peers, statefulSet } = clusterNames(name);
+  // A user who wants to keep the members deletes with --cascade=orphan, which leaves their Service.
+  const remains = await Promise.all([
+    client.find(raftCluster, { namespace, name }, { signal }),
+    client.find(services, { namespace, name: peers }, { signal }),
+    client.find(statefulSets, { namespace, name: statefulSet }, { signal }),
+  ]);
+  if (remains.some((object) => object !== undefined)) return;
+  for (const { metadata } of left) {
+    const preconditions = { uid: metadata.uid, resourceVersion: metadata.resourceVersion };
+    await client.delete(pods, { namespace, name: metadata.name }, { preconditions, signal });
+  }
 }
 
 async function deletePod(
