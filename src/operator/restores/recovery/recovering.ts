@@ -398,7 +398,7 @@ function awaitInTime(observed: RecoveryObserved, cluster: Live<RaftCluster>, mes
   const attempts = (replacement.attempts ?? 0) + 1;
   const failure =
     attempts < MAX_ATTEMPTS ? {} : { failure: upTo(2048, `no chosen member has started. Last: ${message}`) };
-  const why = `${findChosen(status)} has not started for ten minutes. So `;
+  const why = `${findChosen(status)} has not started in time. So `;
   return askForLogEnds(observed, cluster, replacement.before, now, {}, why, { attempts, ...failure });
 }
 
