@@ -1,13 +1,14 @@
 /** The steps of `make sizing`. At most two members hold the data at a time, so that one machine's disk is enough. */
 import { deepStrictEqual } from 'node:assert';
+import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fill } from '../../../hack/bench/database.ts';
 import { sizedStorageClass } from '../../../hack/kubernetes/storage.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
-import type { Fingerprint } from '../../../src/base/fingerprint.ts';
-import { digestKeys } from '../../../src/engines/digest-member.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
+import { methods } from '../../../src/etcd/methods.ts';
 import { policyWithChanges, untilArchived } from '../../e2e/archiving.ts';
+import { pairs, type Range } from '../../e2e/bulk.ts';
 import { condition, type Kubectl } from '../../e2e/kubectl.ts';
 import { LiveCluster } from '../../e2e/live-cluster.ts';
 import { patientClient } from '../../etcd/client.ts';
@@ -25,7 +26,7 @@ export interface Run {
   /** The members' memory limit. */
   readonly memory: string;
   /** What later steps need of earlier ones. It is saved after each step. */
-  readonly notes: { time?: string; expected?: Fingerprint };
+  readonly notes: { time?: string; expected?: Sample };
   say(line: string): void;
 }
 
@@ -108,7 +109,7 @@ export const steps: readonly Step[] = [
       await run.kubectl.run(['scale', 'raftcluster', 'second', '--replicas=2']);
       await untilCalm(run, 'second', 2);
     },
-    check: compareData,
+    check: (run) => Promise.all([compareData(run), withCluster(run, 'second', compareMembers)]),
   },
 ];
 
@@ -164,14 +165,33 @@ async function untilTrue({ kubectl, say }: Run, kind: string, name: string, type
   if (status !== 'True') throw new Error(`${kind}/${name}: ${said}`);
 }
 
-const readAllKeys = (client: EtcdClient): Promise<Fingerprint> => digestKeys(client, 0, () => ({}));
+/** A client needs as long as a restore to read gigabytes, and the operator compares the hash of all keys anyway. */
+const SAMPLED: readonly Range[] = [
+  ['/orders/', '/orders0'],
+  ['/registry/pods/shop-7/', '/registry/pods/shop-72'],
+  ['/registry/secrets/shop-7/', '/registry/secrets/shop-72'],
+];
+
+interface Sample {
+  /** The number of all keys. */
+  readonly keys: number;
+  /** Of the changed and the deleted keys, and of others that were written from the beginning to the end: 3 % in all. */
+  readonly hash: string;
+}
+
+async function readSample(client: EtcdClient): Promise<Sample> {
+  const hash = createHash('sha256');
+  for (const range of SAMPLED) for await (const [key, value] of pairs(client, range)) hash.update(key).update(value);
+  const { count } = await client.range({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), countOnly: true });
+  return { keys: count, hash: hash.digest('hex') };
+}
 
 /** Changes keys, notes the time and the data, and then deletes a hundredth of them. Resolves to the last revision. */
 function makeMistake(run: Run, name: string): Promise<number> {
   return withLastMember(run, name, async (client) => {
     for (let n = 0; n < 1_000; n++)
       await client.put({ key: Buffer.from(`/orders/${n}`), value: Buffer.alloc(1024, `${name} ${n}`) });
-    [run.notes.expected] = await Promise.all([readAllKeys(client), delay(QUIET_MS)]);
+    [run.notes.expected] = await Promise.all([readSample(client), delay(QUIET_MS)]);
     run.notes.time = new Date().toISOString();
     await delay(QUIET_MS);
     const [key, rangeEnd] = [Buffer.from('/registry/pods/shop-7/'), Buffer.from('/registry/pods/shop-70')];
@@ -182,7 +202,16 @@ function makeMistake(run: Run, name: string): Promise<number> {
 }
 
 async function compareData(run: Run): Promise<void> {
-  const { keys, hash } = await withLastMember(run, 'second', readAllKeys);
-  deepStrictEqual({ keys, hash }, { keys: run.notes.expected?.keys, hash: run.notes.expected?.hash });
-  run.say(`all ${keys} keys and values are as they were at ${run.notes.time}`);
+  const sample = await withLastMember(run, 'second', readSample);
+  deepStrictEqual(sample, run.notes.expected);
+  run.say(`the member has ${sample.keys} keys, and the sampled values are those of ${run.notes.time}`);
+}
+
+async function compareMembers(cluster: LiveCluster): Promise<void> {
+  const hashes = (await cluster.urls()).map(async (url) => {
+    const client = patientClient({ endpoints: [url], deadlineMs: MAX_STEP_MS, ...cluster.connection() });
+    return (await client.call(methods.hashKv, { revision: 0 }).finally(() => client.close())).hash;
+  });
+  const [old, joined] = await Promise.all(hashes);
+  deepStrictEqual(joined, old);
 }
