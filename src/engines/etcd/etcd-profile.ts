@@ -97,7 +97,7 @@ export const etcdProfile: EngineProfile = {
   quotaBounds: 'sizeBytes',
   // A copy of the database, a step by which it grows, the log's file, and the next one, which etcd allocates ahead. No archive is stored.
   roomToRenew: (sizeBytes) => sizeBytes + (16 << 20) + 2 * 64_000_000,
-  needs: { bytesPerVersion: 500, copiesOnDisk: 2 },
+  needs: { bytesPerVersion: 600, copiesOnDisk: 2 },
   restoredRevision,
   // An empty record raises the revision.
   raisedHash: (records, raised) => crc32c(records, revisionKey(raised, 0)),
