@@ -1,10 +1,11 @@
 /** Samples what the processes of members, Jobs and the operator use on a local Kubernetes. */
+
 import { readdirSync, readFileSync, statfsSync, statSync } from 'node:fs';
+import { memoryOf, processorMicroseconds } from '../../../hack/bench/spent.ts';
 import { cgroupOf } from '../../../hack/kubernetes/cgroups.ts';
 import { dataFolder } from '../../../src/engines/member-containers.ts';
 
 const SAMPLE_EVERY_MS = 500;
-const TICKS_PER_SECOND = 100;
 
 export interface Usage {
   /** The member's pod, the verb of a Job, or both for an init container. */
@@ -70,12 +71,11 @@ function readUsage(pid: string): Usage | undefined {
   const root = `/proc/${pid}/root`;
   const volume = readProc(pid, 'mounts').includes(` ${dataFolder} `) ? statfsSync(root + dataFolder) : undefined;
   const pod = volume && readFileSync(`${root}/etc/hostname`, 'utf8').trim();
-  const [user, system] = readProc(pid, 'stat').split(') ')[1]!.split(' ').slice(11, 13).map(Number);
   return {
     name: [pod, command[1]].filter(Boolean).join(' '),
-    cpuSeconds: (user! + system!) / TICKS_PER_SECOND,
+    cpuSeconds: processorMicroseconds(Number(pid)) / 1e6,
     writtenBytes: Number(/^write_bytes: (\d+)/m.exec(readProc(pid, 'io'))![1]),
-    memoryBytes: 1024 * Number(/RssAnon:\s+(\d+)/.exec(readProc(pid, 'status'))![1]),
+    memoryBytes: memoryOf(Number(pid), 'RssAnon'),
     diskBytes: volume ? (volume.blocks - volume.bfree) * volume.bsize : sumNamelessFiles(pid),
   };
 }
