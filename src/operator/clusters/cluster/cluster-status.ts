@@ -86,12 +86,11 @@ export function clusterStatus(input: StatusInput): StatusReport {
   const observations = observationsOf(facts);
   const undersized = findUndersized(observed);
   // These two are absent while there is nothing to report, even if the cluster had them before.
-  const before = old?.conditions?.filter(
+  let seen: readonly Condition[] | undefined = old?.conditions?.filter(
     ({ type }) => (backups || type !== 'BackedUp') && (undersized || type !== 'Undersized'),
   );
-  const seen = [...observations, ...[backups, undersized].filter((one) => one !== undefined)].reduce<
-    readonly Condition[] | undefined
-  >((conditions, one) => setCondition(conditions, { ...one, observedGeneration: metadata.generation }, now), before);
+  for (const one of [...observations, backups, undersized])
+    if (one) seen = setCondition(seen, { ...one, observedGeneration: metadata.generation }, now);
   const progress = observations.find(({ type }) => type === 'Progressing')!;
   const left = unfinished(progress, input.operation, stopping(input));
   const conditions = setUnfinished(seen, left, metadata.generation, now) as RaftClusterStatus['conditions'];
