@@ -120,15 +120,15 @@ export interface ReadChangesOptions {
   /** What its key says, which it must say as well. */
   readonly name?: Pick<ChangeName, 'folder' | 'first' | 'last'> | undefined;
   /** For the temporary file of a large object. Default: the system's folder for them. */
-  readonly folder?: string | undefined;
+  readonly spoolFolder?: string | undefined;
 }
 
 /** Throws an ArchiveError unless all of the object is good: `ARCHIVE_VERSION_UNSUPPORTED` if a later release has written it. */
 export async function readChanges(
   chunks: AsyncIterable<Uint8Array>,
-  { keys, signal, name, folder }: ReadChangesOptions = {},
+  { keys, signal, name, spoolFolder }: ReadChangesOptions = {},
 ): Promise<OpenedChanges> {
-  const spool = new Spool(folder);
+  const spool = new Spool(spoolFolder);
   try {
     const summary = await verifyArchive(chunks, { keys, signal, onState: (chunk) => spool.add(chunk) });
     const head = readHead(summary.meta);

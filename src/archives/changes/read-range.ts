@@ -20,7 +20,7 @@ import { addSparsely } from './sparse-times.ts';
 
 export type ReadingStore = ListingStore & Pick<Store, 'get'>;
 
-export interface RangeOptions extends Pick<ReadChangesOptions, 'keys' | 'signal'> {
+export interface RangeOptions extends Pick<ReadChangesOptions, 'keys' | 'signal' | 'spoolFolder'> {
   readonly after: number;
   readonly until: number;
   /** What a list of the folder gave. Without them, or if they fall short, the folder is listed. */
@@ -97,13 +97,13 @@ export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
 
   /** Ends early at an object that cannot be used. */
   async *#readCover(cover: readonly StoredChanges[]): AsyncGenerator<readonly ChangeEntry[], void, undefined> {
-    const { keys, signal } = this.#options;
+    const { keys, signal, spoolFolder } = this.#options;
     const underWay: Promise<OpenedChanges>[] = [];
     try {
       for (const [at, { key, last }] of cover.entries()) {
         for (const next of cover.slice(at + underWay.length, at + atOnce)) {
           if (next.last - last > MAX_REVISIONS_AHEAD) break;
-          const opening = openChanges(this.#store, next, { keys, signal });
+          const opening = openChanges(this.#store, next, { keys, signal, spoolFolder });
           // Its error is thrown when its turn comes.
           opening.catch(() => {});
           underWay.push(opening);

@@ -23,7 +23,7 @@ export interface PlannedChanges {
   readonly objects?: readonly StoredChanges[] | undefined;
 }
 
-export interface ApplyOptions extends PlannedChanges, Pick<RangeOptions, 'timesFor'> {
+export interface ApplyOptions extends PlannedChanges, Pick<RangeOptions, 'timesFor' | 'spoolFolder'> {
   /** Whose form the file has. */
   readonly engine: EngineType;
   /** Of the snapshot. */
@@ -53,7 +53,7 @@ const MAX_PROBED = 1000;
 export async function applyChanges(
   store: ReadingStore,
   file: FileHandle,
-  { engine, clusterId, folder, until, objects: planned, keys, signal, timesFor }: ApplyOptions,
+  { engine, clusterId, folder, until, objects: planned, keys, signal, timesFor, spoolFolder }: ApplyOptions,
 ): Promise<AppliedChanges> {
   const base = await stateForms[engine].openHistory(file);
   const after = base.newest;
@@ -62,20 +62,21 @@ export async function applyChanges(
   if (until < after || (until === after && planned === undefined)) return { folder, after, count: 0, times: [] };
   const isEnough = ({ last }: { readonly last: number }) => last >= until;
   const objects = planned ?? (await findReach(store, folder, after, { isEnough, signal })).objects;
+  const reading = { objects, keys, signal, spoolFolder };
 
   const probe: ChangeEntry[] = [];
   // The last revision of the snapshot must come again as it is, if an object has it.
   const overlaps = (findRunFrom(findRuns(objects), after)?.first ?? after + 1) <= after;
   if (overlaps)
     try {
-      const overlap = new ChangeRange(store, folder, { after: after - 1, until: after, objects, keys, signal });
+      const overlap = new ChangeRange(store, folder, { ...reading, after: after - 1, until: after });
       for await (const changes of overlap) for (const change of changes) probe.push(change);
     } catch (error) {
       // The moment does not need that object. It is older than the snapshot, and may have a key that was replaced since.
       const isSealed = error instanceof ArchiveError && error.code.startsWith('ARCHIVE_KEY_');
       if (!(error instanceof MissingChanges || isSealed)) throw error;
     }
-  const range = new ChangeRange(store, folder, { after, until, objects, keys, signal, timesFor });
+  const range = new ChangeRange(store, folder, { ...reading, after, until, timesFor });
   const pieces = range[Symbol.asyncIterator]();
   try {
     const first = (await pieces.next()).value ?? [];

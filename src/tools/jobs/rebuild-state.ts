@@ -26,9 +26,9 @@ export interface Rebuilt {
 }
 
 /** As `extractState`, and then the changes up to `until`. An archive of the other engine is converted first, so the disk holds only one copy. */
-export async function rebuildState(work: Rebuilding, file: FileHandle, temporaryFolder: string): Promise<Rebuilt> {
+export async function rebuildState(work: Rebuilding, file: FileHandle, spoolFolder: string): Promise<Rebuilt> {
   const { store, key, keys, signal, changes: folder, until } = work;
-  const summary = await extractState(work, file, temporaryFolder);
+  const summary = await extractState(work, file, spoolFolder);
   const { engine, clusterId } = expectEngine(summary.meta, 'Etcd');
   const form = isChanged(engine, work.expected.engine) ? 'Etcd' : (engine as EngineType);
   const { after, count } = await applyChanges(store, file, {
@@ -38,6 +38,7 @@ export async function rebuildState(work: Rebuilding, file: FileHandle, temporary
     until,
     keys,
     signal,
+    spoolFolder,
     timesFor: { kind: 'last' },
   });
   if (until < after)

@@ -1,7 +1,10 @@
 /** Jobs that take a moment behind a snapshot, from what the real follower has archived. */
+import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { formatChangeKey } from '../../../../src/archives/changes/change-keys.ts';
 import { listChanges } from '../../../../src/archives/changes/list-changes.ts';
@@ -18,6 +21,7 @@ import { volumeStore } from '../../../engines/etcd/pods.ts';
 import { patientClient } from '../../../etcd/client.ts';
 import { type Single, startSingle } from '../../../etcd/single.ts';
 import { newFolder } from '../../../setup/folder.ts';
+import { compiled, mainFile } from '../../../setup/program.ts';
 import { until } from '../../../setup/until.ts';
 import { archivesPrefix, type Followed, follow } from '../followed-member.ts';
 import { jobsOf, type StoreJob } from '../store-jobs.ts';
@@ -222,18 +226,19 @@ async function runCommand(env: Record<string, string>, ...argv: string[]) {
   return { status: await runJob(argv, { ...env, ...own }, output), said };
 }
 
+const etcdPod = {
+  POD_NAME: 'm',
+  RAFTSMAN_INITIAL_CLUSTER: 'm=http://127.0.0.1:1',
+  RAFTSMAN_INITIAL_CLUSTER_STATE: 'new',
+};
+
 test('prepare leaves no data for an etcd if an object is lost', async () => {
   const { env, pathOf } = copyStore();
   rmSync(pathOf(7));
   const data = join(newFolder(), 'etcd');
-  const pod = {
-    POD_NAME: 'm',
-    RAFTSMAN_INITIAL_CLUSTER: 'm=http://127.0.0.1:1',
-    RAFTSMAN_INITIAL_CLUSTER_STATE: 'new',
-  };
   const prepare = (revision: number) =>
     runCommand(
-      { ...env, ...pod },
+      { ...env, ...etcdPod },
       'prepare',
       `--data-dir=${data}`,
       `--key=${base.key}`,
@@ -243,6 +248,40 @@ test('prepare leaves no data for an etcd if an object is lost', async () => {
   expect(await prepare(8)).toMatchObject({ status: 1, said: expect.stringContaining('lack revision 7') });
   expect(existsSync(data)).toBe(false);
   expect([(await prepare(6)).status, existsSync(data)]).toEqual([0, true]);
+});
+
+test('the pod of a member, which has no temporary folder, takes changes that are too large for memory', async () => {
+  const busy = await startSingle();
+  const writer = patientClient({ endpoints: [busy.url] });
+  try {
+    await using archiving = await follow('Embedded', busy.url);
+    const values = [randomBytes(1_200_000), randomBytes(1_200_000)];
+    await writer.put({ key: Buffer.from('in the snapshot'), value: values[0] });
+    const { key } = await archiving.save('base');
+    await writer.put({ key: Buffer.from('behind it'), value: values[1] });
+    await archiving.archived(3);
+    const disk = newFolder();
+    const env = {
+      ...compiled,
+      ...archiving.store.env,
+      ...etcdPod,
+      TMPDIR: join(disk, 'missing'),
+      RAFTSMAN_TERMINATION_LOG: join(disk, 'end'),
+      RAFTSMAN_PROGRESS_PORT: '0',
+    };
+    const moment = [`--key=${key}`, `--changes=${archiving.listObjects()[0]!.folder}`, '--until=3'];
+    for (const [verb, target, file] of [
+      ['fetch', `--output=${disk}/state`, 'state'],
+      ['prepare', `--data-dir=${disk}/etcd`, 'etcd/member/snap/db'],
+    ] as const) {
+      await promisify(execFile)(process.execPath, [mainFile, 'job', verb, target, ...moment], { env });
+      const data = readFileSync(join(disk, file));
+      expect(values.map((value) => data.includes(value))).toEqual([true, true]);
+    }
+  } finally {
+    writer.close();
+    await busy.close();
+  }
 });
 
 test.each([
