@@ -72,6 +72,13 @@ test('restore repeats what it has understood', async () => {
   expect(shown).toMatch(/21:00:00 Australia\/Adelaide = 10:30:00 UTC.*Revision +700,.*at least 300 revisions.*Go on/s);
 });
 
+test('restore refuses a time before the cluster was created, also while the operator has saved no samples', async () => {
+  await here.put(kinds.cluster, 'young', small, serving('young'));
+  const shown = await inTerminal('restore young 2 days ago', 'n\n');
+  expect(shown).toContain('young was created after that time');
+  expect(shown).not.toContain('Go on?');
+});
+
 test("recover repeats it too, with the operator's warning and without its command", async () => {
   await here.put(kinds.recovery, 'tonight', { clusterName: 'demo', acknowledge: 'lose-1s-abcdef' });
   const recovery = await server.client.get(kinds.recovery, here.ref('tonight'));

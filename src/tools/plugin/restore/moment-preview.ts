@@ -34,7 +34,7 @@ export async function lookUpMoment(
   const { before, after, revision } = resolveTime(times, moment.time);
   const { name, creationTimestamp } = cluster.metadata;
   const created = Date.parse(creationTimestamp);
-  if (isOfMembers && !mayUseChanges && before === undefined && after !== undefined && moment.time < created)
+  if (isOfMembers && !mayUseChanges && before === undefined && moment.time < created)
     throw new Failure(
       `${name} was created after that time, at ${formatTime(created, moment.zone)}. For the data of an earlier cluster, name a snapshot or add --store. To list the snapshots:`,
       pluginCommand('snapshots', session.ref(name)),
