@@ -1,4 +1,5 @@
 /** Tests what can go wrong in a bad night: damaged archives, and things that are missing. */
+
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,6 +8,7 @@ import { patienceMs } from '../setup/until.ts';
 import { systemNamespace } from './install.ts';
 import { condition, type Kubectl } from './kubectl.ts';
 import { example, newNamespace, ready, removeNamespace, root } from './namespace.ts';
+import { newPluginUser } from './plugin-user.ts';
 
 let kubectl: Kubectl;
 beforeAll(async () => {
@@ -139,6 +141,9 @@ test.concurrent('every example is accepted by the API server', async () => {
 }, 120_000);
 
 test('an archive is proven by a cluster that is started from it; when it is damaged in its store, the next proof says so, and the alert fires', async () => {
+  // The policy expects a key.
+  const user = await newPluginUser(kubectl);
+  await user.type('connect demo -- etcdctl put /shop/apples 3').finally(() => user.reader.leave());
   await kubectl.apply(
     example('policy-proven.yaml', {
       'schedule: "0 5 * * SUN"': 'every: 1',

@@ -1,6 +1,7 @@
 /** What holds for members of every engine when other data take the place of a cluster's, under clients that write on. */
+
 import { randomBytes } from 'node:crypto';
-import { readdirSync, renameSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import type { EngineError } from '../../src/base/engine-error.ts';
@@ -352,12 +353,14 @@ export async function renewWithinRoom(members: Members): Promise<void> {
   const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(store, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
   const flags = [`--endpoints=${members.endpoint(first).url}`, `--engine=${engine.type}`, '--key=a.snap'];
   expect(await runJob(['save', ...flags], job, { stdout: () => {}, stderr: () => {} })).toBe(0);
+  const { stateBytes } = JSON.parse(readFileSync(job.RAFTSMAN_TERMINATION_LOG, 'utf8'));
   for (const [number, fromArchive] of [
     [2, false],
     [3, true],
   ] as const) {
     const last = await shut(members);
-    const { sizeBytes } = await engine.status(members.endpoint(first));
+    // As the operator counts. The archive of an etcd also has the free pages of its time.
+    const sizeBytes = fromArchive ? stateBytes : (await engine.status(members.endpoint(first))).sizeBytes;
     const origin = fromArchive ? { archive: { key: 'a.snap' } } : { aside: 1, until: last - 1 };
     members.archive = fromArchive ? { key: 'a.snap', env: list, volumeMounts: [], volumes: [] } : undefined;
     const before = await realMeter.usedBytes(members.disk(first));

@@ -53,7 +53,7 @@ test('with the kinds of 0.2.0, status works, and what is newer asks for an upgra
   await until('the kind', () => server.client.apply(raftCluster, cluster as never));
   expect(await plugin('status c')).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/^default\/c {2}(Changing|Warning)\n/),
+    stdout: expect.stringMatching(/^default\/c {2}Changing: New\n/),
   });
   for (const line of newer)
     expect(await plugin(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('needs Raftsman 0.3.0') });
