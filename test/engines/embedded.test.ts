@@ -1,5 +1,5 @@
 import { createServer } from 'node:net';
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { verifyArchive } from '../../src/archives/format/verify.ts';
 import { version } from '../../src/base/version.ts';
 import { digestKeys } from '../../src/engines/digest-member.ts';
@@ -120,6 +120,17 @@ describe('the embedded engine', () => {
     const archive = await snapshotArchive(engine, [{ url: member.url }], { cluster: '', now: new Date(), ...options });
     await collect(archive.chunks);
     expect([...told]).toEqual(['hashing', 'saving']);
+  });
+
+  test.each([
+    [2 ** 20, 10],
+    [5 * 2 ** 30, 35],
+  ])('gives the hash of %i bytes %i minutes', async (sizeBytes, minutes) => {
+    const snapshot = await engine.openSnapshot([{ url: member.url }]);
+    const hashing = jest.spyOn(snapshot, 'fingerprint');
+    jest.spyOn(engine, 'openSnapshot').mockResolvedValueOnce({ ...snapshot, sizeBytes });
+    (await snapshotArchive(engine, [{ url: member.url }], { cluster: '', now: new Date() })).close();
+    expect(hashing).toHaveBeenCalledWith({ timeoutMs: minutes * 60_000 });
   });
 
   test('shows progress while its state is read, and while that is hashed', async () => {

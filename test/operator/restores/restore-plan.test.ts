@@ -550,6 +550,15 @@ describe('after verification', () => {
     });
   });
 
+  test.each([
+    [2 ** 20, /c2-2$/],
+    [5 * 2 ** 30, /c2-2\. Every key is read once/],
+  ])('says whether comparing %i bytes takes long', (stateBytes, message) => {
+    const { status } = serving.restore;
+    const restore = { ...serving.restore, status: { ...status, archive: { ...status!.archive!, stateBytes } } };
+    expect(complete(look({ ...serving, restore, fingerprints: fingerprints() }))?.message).toMatch(message);
+  });
+
   test('one member with other data fails the restore', () => {
     const observed = look({ ...serving, fingerprints: fingerprints('0badcafe', 'deadbeef', '0badcafe') });
     expect(complete(observed)).toMatchObject({ status: 'False', reason: 'Failed' });

@@ -4,6 +4,7 @@ import type { NewClusterSpec, RaftCluster } from '../../../api/cluster.ts';
 import { type Condition, findCondition, isTrue } from '../../../api/conditions.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../../api/restore.ts';
+import { allowTimeFor } from '../../../base/time-for-data.ts';
 import { OPERATOR_USER } from '../../../engines/engine.ts';
 import { lettingIn } from '../../../engines/missing-rights.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -186,7 +187,10 @@ function compareMembers(
       return { ...planWait(observed, 'AuthenticationRequired', message, now, facts), requeueAfterMs: LOOK_AGAIN_MS };
     }
     case 'open': {
-      const message = `the data are compared with the archive: waiting for ${list(', ')}`;
+      // A member answers once, at the end, so the percentage stands still.
+      const why =
+        allowTimeFor(archive.stateBytes) > 0 ? '. Every key is read once, which takes minutes for gigabytes' : '';
+      const message = `the data are compared with the archive: waiting for ${list(', ')}${why}`;
       return { ...planProgress(observed, 'Comparing', message, now, facts), requeueAfterMs: LOOK_AGAIN_MS };
     }
   }
