@@ -160,7 +160,7 @@ function nextWork(view: MembershipView, strangers: readonly Member[]): ClusterWo
     missing.length + kept.length > 0 && listed.length <= input.cluster.spec.replicas && surplus[0]?.votes !== false;
   // The same holds until that member votes.
   const standsIn =
-    surplus[0]?.votes && serves(surplus[0]) && learners.length > 0 && voters.length <= input.cluster.spec.replicas;
+    surplus[0]?.votes && mayServe(surplus[0]) && learners.length > 0 && voters.length <= input.cluster.spec.replicas;
   const works = [
     ...renewals(view),
     replacement(view, lost),
@@ -174,6 +174,10 @@ function nextWork(view: MembershipView, strangers: readonly Member[]): ClusterWo
   ].filter((work) => work !== undefined);
   return works.find(({ step }) => step) ?? works[0] ?? {};
 }
+
+/** One lost request does not prove that a member holds no copy. */
+const mayServe = (member: ListedMember): boolean =>
+  serves(member) || (member.observed?.pod !== undefined && podReady(member.observed.pod));
 
 function waits(reason: string, message: string): { readonly waiting: StepWait } {
   return { waiting: { reason, message } };
@@ -273,7 +277,7 @@ function nextToLeave(view: MembershipView): ClusterWork {
 function scaleDown(view: MembershipView): ClusterWork {
   const member = view.surplus[0]!;
   const operation = { type: 'ScaleDown', member: member.name, message: `${member.name} leaves` } as const;
-  const isExtra = serves(member) && isExtraDisk(member.disk);
+  const isExtra = member.votes && mayServe(member) && isExtraDisk(member.disk);
   return isExtra
     ? handOver(view, member, operation, view.input.cluster.spec.replicas)
     : departure(view, member, operation);

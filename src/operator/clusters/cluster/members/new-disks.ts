@@ -65,7 +65,8 @@ export function planNewDisks(observed: ClusterObserved, listed: readonly ListedM
   if (marked && isOnlyKeeper(observed, marked))
     return { left, extra: marked, goal: { size: replicas + 1 }, before: { waiting: findKeptData(observed) } };
   if (due.length === 0 && !hasChanged) return { left, extra: marked, before: reportOrders(observed, serverNow) };
-  const unusable = findUnusable(observed, due);
+  // In a cluster of one, the extra member may have the only disk.
+  const unusable = findUnusable(observed, marked ? [...due, marked] : due);
   if (unusable)
     return { left, extra: marked, isUnusable: true, before: { waiting: unusable, recheckMs: CLASS_RECHECK_MS } };
   const kept = due.length > 0 && findKeptData(observed);
@@ -113,7 +114,7 @@ function reportOrders({ cluster }: ClusterObserved, now: number): ClusterWork | 
 
 function findUnusable(
   { cluster, missingClasses }: ClusterObserved,
-  due: readonly ListedMember[],
+  leaving: readonly ListedMember[],
 ): StepWait | undefined {
   const { size, storageClassName } = cluster.spec.storage;
   if (storageClassName !== undefined && missingClasses?.has(storageClassName))
@@ -123,7 +124,7 @@ function findUnusable(
     };
   const { sizeBytes = 0 } = cluster.status ?? {};
   const needed = ROOM.copies * sizeBytes + ROOM.logBytes;
-  const shrinks = due.some(({ disk }) => isAboveSpec(cluster, requestOf(disk!)));
+  const shrinks = leaving.some(({ disk }) => isAboveSpec(cluster, requestOf(disk!)));
   if (!shrinks || (quantity(size) ?? needed) >= needed) return undefined;
   return {
     reason: 'DiskTooSmall',

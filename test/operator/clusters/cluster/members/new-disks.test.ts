@@ -19,6 +19,8 @@ interface Story {
   readonly removed?: number;
   readonly broken?: number;
   readonly unready?: number;
+  /** Its pod is ready, but it has not answered the operator. */
+  readonly unheard?: number;
 }
 
 function observe({ disks, replicas = 3, leader = 0, annotations, ...story }: Story) {
@@ -40,7 +42,9 @@ function observe({ disks, replicas = 3, leader = 0, annotations, ...story }: Sto
     ...base,
     cluster: clusterOf('c', { replicas, storage: { ...storage, ...story.storage } }, status, { annotations }),
     missingClasses: new Set(['missing']),
-    views: new Map([...viewsOf('c', leader, words.length, { members })].filter((_, at) => !silent.includes(at))),
+    views: new Map(
+      [...viewsOf('c', leader, words.length, { members })].filter((_, at) => ![...silent, story.unheard].includes(at)),
+    ),
     pods: words.map((_, at) =>
       memberPod('c', at, {
         template,
@@ -78,6 +82,9 @@ test.each<[string, Story, string]>([
   ['not while another is down', { disks: 'old! old! new new+', broken: 2 }, 'MemberDown'],
   ['the leader hands over', { disks: 'old! new new new+' }, 'moveLeader'],
   ['the extra member stays until the last one votes', { disks: 'new new new new+', learner: 2 }, 'ReplaceMember'],
+  ['also if one request to it is lost', { disks: 'new new new new+', learner: 2, unheard: 3 }, 'ReplaceMember'],
+  ['but not if it is down', { disks: 'new new new new+', learner: 2, broken: 3 }, 'removeMember c-3'],
+  ['too small, while only the extra member has a disk', { disks: 'new new+', replicas: 1, leader: 1, removed: 0, storage: { size: '20Mi' }, status: { operation: { type: 'ReplaceMember', member: 'c-0' } } }, 'addMember c-0'],
   ['then it leaves', { disks: 'new new new new+' }, 'removeMember c-3 3'],
   ['a change that is taken back', { disks: 'new! new! new! old!+', learner: 3 }, 'removeMember c-3'],
   ['the operator died right after it removed one of two', { disks: 'old! new+', replicas: 1, leader: 1, removed: 0, status: { operation: { type: 'ReplaceMember', member: 'c-0' } } }, 'addMember c-0'],
