@@ -261,3 +261,6 @@ export function survivorRevision(raised: number, own: number): number {
   const more = (((own - raised) % revisionStep) + revisionStep) % revisionStep;
   return more < revisionStep / 2 ? raised + more : raised;
 }
+
+/** Why a member makes no new data out of its old ones. The operator reads these words in the pod's last message. */
+export const notShutWords = 'its member ended before the cluster was shut';

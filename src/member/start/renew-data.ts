@@ -1,6 +1,7 @@
 /** Gives a member the data of the lineage that its cluster wants: made of its own older ones, or of an archive. */
+
 import type { HeldKeys } from '../../archives/format/changed-leases.ts';
-import { survivorRevision } from '../../base/lineage.ts';
+import { notShutWords, survivorRevision } from '../../base/lineage.ts';
 import type { Restored } from '../mvcc/restore.ts';
 import { configurationOf } from '../raft/configuration.ts';
 import { prepareLeaseEnds, readHeldKeys } from '../state/end-leases.ts';
@@ -106,7 +107,7 @@ async function readGivenUp(root: string, from: string | undefined, open: DataOpt
 
 function unfit({ keyValues }: OpenedData, until: number): string | undefined {
   // Otherwise this member may not have heard of the last changes before that.
-  if (!keyValues.alarms.isShut) return 'its member ended before the cluster was shut';
+  if (!keyValues.alarms.isShut) return notShutWords;
   const { compactRevision, revision } = keyValues.store;
   const oldest = Math.max(1, compactRevision);
   return oldest <= until && until <= revision

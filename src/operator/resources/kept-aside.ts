@@ -62,7 +62,8 @@ export function keptAside(input: Remembered, now: Date): KeptAside[] | undefined
     const until = entry.until ?? (record && untilOf(record));
     // Members that take their untouched folders back have nothing aside. One that is late still has.
     const { members: _, sizeBytes: __, ...bare } = entry;
-    const isTakenBack = record?.status?.replacement?.lineage?.origin?.untouched !== undefined;
+    const { lineage: last, before } = record?.status?.replacement ?? {};
+    const isTakenBack = before !== undefined && last?.origin?.untouched === before.lineage;
     const dated = { ...(isTakenBack ? bare : entry), ...(until !== undefined && { until }) };
     return isOver(cluster, dated, record, surely) ? [] : [dated];
   });

@@ -3,7 +3,7 @@
 import { upTo } from '../../../api/conditions.ts';
 import type { Replacement } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { raisedAbove } from '../../../base/lineage.ts';
+import { notShutWords, raisedAbove } from '../../../base/lineage.ts';
 import type { RestoreStep } from '../../resources/deadlines.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { WithCluster } from '../existing-cluster/existing-cluster.ts';
@@ -80,6 +80,23 @@ export function revive(underway: Underway, failure: string): RestorePlan {
   const next = { number: lineage!.number + 1, origin: { untouched: before!.lineage } };
   const message = `${failure}. The members start with their old data as they left them`;
   return recordStep(underway, { step: 'Returning', failure, lineage: next, before }, message);
+}
+
+/**
+ * A client may end the alarm just as the members leave the data of this restore for one more lineage (comparing-members.ts). Only their
+ * disks then show it. They start with those data again, since every other way would lose the client's writes.
+ */
+export function reviveDisarmed(underway: Underway): RestorePlan | undefined {
+  const { lineage, before, failure } = underway.replacement;
+  const { aside = 0 } = lineage?.origin ?? {};
+  const isDisarmed = listBeginners(underway).some(({ obstacle }) => obstacle?.includes(notShutWords));
+  if (!isDisarmed || aside <= before!.lineage) return undefined;
+  const next = { number: lineage!.number + 1, origin: { untouched: aside } };
+  return recordStep(
+    underway,
+    { step: 'Returning', ...(failure !== undefined && { failure }), lineage: next, before, compared: 0 },
+    'a client has ended the alarm, and may have written, so the members start with those data again',
+  );
 }
 
 /** The members whose pods are of the lineage that is wanted now, and that begin it. */

@@ -33,6 +33,7 @@ import {
   namesOf,
   recordStep,
   revive,
+  reviveDisarmed,
   rollBack,
   stepOf,
 } from './replacement-steps.ts';
@@ -95,7 +96,7 @@ function takeExit(underway: Underway, why: string, isUrgent: boolean): RestorePl
     );
   const goBack = isUrgent || exit === 'Reviving' ? revive : rollBack;
   // The first failure is the one that a user has to know of.
-  return goBack(underway, replacement.failure ?? why);
+  return reviveDisarmed(underway) ?? goBack(underway, replacement.failure ?? why);
 }
 
 /** The lock keeps the cluster's own controller, and everything else that changes members, from doing anything meanwhile. */

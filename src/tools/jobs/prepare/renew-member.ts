@@ -1,4 +1,5 @@
 /** Makes the data of an etcd member out of those that it had in an earlier lineage. */
+
 import { constants, copyFile, type FileHandle, open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { historyIn } from '../../../archives/format/etcd/backend-facts.ts';
@@ -10,7 +11,7 @@ import { inTurns } from '../../../archives/state/digest/digest-file.ts';
 import { shrinkDatabase } from '../../../archives/state/etcd/shrink-database.ts';
 import { readHeldFacts } from '../../../archives/state/etcd/users-and-alarms.ts';
 import { syncedMeanwhile } from '../../../base/durable-files.ts';
-import { type BegunWith, shutId } from '../../../base/lineage.ts';
+import { type BegunWith, notShutWords, shutId } from '../../../base/lineage.ts';
 import { damageIn, databaseIn } from './etcd-damage.ts';
 import { makeMember, type NewMember } from './new-member.ts';
 
@@ -114,7 +115,7 @@ async function newestIn(path: string, until: number): Promise<number | string> {
   const file = await open(path);
   try {
     const read = (position: number, length: number) => readAt(file, position, length);
-    if (!(await hasAlarm(read))) return `${path} may lack changes: its member ended before the cluster was shut`;
+    if (!(await hasAlarm(read))) return `${path} may lack changes: ${notShutWords}`;
     const { oldest, newest } = await historyIn(read);
     if (oldest <= until && until <= newest) return newest;
     return `${path} has revisions ${oldest} to ${newest}, and ${until} is wanted`;

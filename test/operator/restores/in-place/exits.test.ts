@@ -4,6 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { Replacement } from '../../../../src/api/restore.ts';
 import { timestamp } from '../../../../src/api/timestamp.ts';
+import { notShutWords } from '../../../../src/base/lineage.ts';
 import type { RestoreStep } from '../../../../src/operator/resources/deadlines.ts';
 import { restoreDeadlines } from '../../../../src/operator/resources/deadlines.ts';
 import { stepOf } from '../../../../src/operator/restores/in-place/replacement-steps.ts';
@@ -41,6 +42,7 @@ interface Look extends Partial<AnyRestoreObserved> {
   readonly takesWrites?: boolean;
   readonly compared?: number;
   readonly sizeBytes?: number;
+  readonly recorded?: Partial<Replacement>;
 }
 
 /** The next status of a restore that has been in this step for some seconds. By default no member answers. */
@@ -54,11 +56,13 @@ function planAfter(step: RestoreStep, look: Look = {}) {
     takesWrites = false,
     compared,
     sizeBytes,
+    recorded,
     ...more
   } = look;
   const replacement: Replacement = {
     ...at[step],
     compared,
+    ...recorded,
     since: timestamp(new Date(now.getTime() - seconds * 1000)),
   };
   const conditions = [condition('Verified', 'True', 'Found'), condition('Complete', 'False', reason)];
@@ -219,3 +223,22 @@ test('the result counts the members that were compared', () =>
   expect(planAfter('Opening', { takesWrites: true, compared: 2 }).said.message).toMatch(
     /^2 of the 3 members .* The others join them/,
   ));
+
+describe('members find that a client had ended the alarm', () => {
+  const members = names.map(() => ({ hasCrashed: true, obstacle: `it cannot be used (${notShutWords})` }));
+
+  test('in the restored data, which they take back with the writes in them', () => {
+    const lineage = { ...returned, origin: { aside: 2, until: restored.revision } };
+    const { next, said: _, ...recorded } = planAfter('Replacing', { members, recorded: { lineage } });
+    expect([next, recorded.lineage]).toEqual(['Reviving', { number: 4, origin: { untouched: 2 } }]);
+    const ended = planAfter('Opening', { recorded: { ...recorded, step: 'Opening' }, takesWrites: true });
+    expect([ended.next, ended.said.message]).toEqual([
+      'Failed',
+      expect.stringMatching(/hold the restored data.*undoOf/),
+    ]);
+  });
+
+  test('in the data from before, to which they return', () => {
+    expect(planAfter('Returning', { members }).lineage).toEqual(revived);
+  });
+});
