@@ -1,6 +1,7 @@
 /** A person who does what statuses and the manual say, and nothing else. */
-import { isTrue } from '../../../src/api/conditions.ts';
+import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import { raftCompaction, raftRecovery, raftRestore } from '../../../src/api/kinds.ts';
+import { persistentVolumeClaims } from '../../../src/kube/kinds.ts';
 import { compact, recover } from './deeds.ts';
 import { hasEnded, stateOf } from './records.ts';
 import { type Scene, SMALL_QUOTA_BYTES } from './scene.ts';
@@ -46,10 +47,24 @@ export function answerQuestions(scene: Scene): void {
   });
 }
 
+/** A recovery names the claim that has no room for the new data. */
+function growNamedClaims(scene: Scene): void {
+  const { api, story } = scene.world;
+  for (const { status } of api.all(raftRecovery).filter((one) => !hasEnded(one))) {
+    const { message = '' } = findCondition(status?.conditions, 'Complete') ?? {};
+    const [, claim] = /make it larger \(kubectl edit pvc (\S+)\)/.exec(message) ?? [];
+    if (claim === undefined) continue;
+    story.say(`> ${claim} is made larger`);
+    api.patch(persistentVolumeClaims, claim, { spec: { resources: { requests: { storage: '4Gi' } } } });
+    scene.editCluster({ spec: { storage: { size: '4Gi' } } });
+  }
+}
+
 /** What the person does about a cluster that has not served for some minutes. */
 export function helpCluster(scene: Scene): void {
   const { api, story } = scene.world;
   const { spec, status } = scene.world.cluster() ?? {};
+  growNamedClaims(scene);
   if (!status?.quorumLoss && status?.alarms?.some(({ type }) => type === 'NoSpace')) {
     story.say('> the quota is raised, the volumes grow, and the cluster is compacted');
     const quotaBytes = 2 * (spec?.engine.quotaBytes ?? SMALL_QUOTA_BYTES);

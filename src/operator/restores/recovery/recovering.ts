@@ -24,14 +24,17 @@ import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { Questions } from '../replacement/replaced-members.ts';
 import { beginningAt, cureOfFull, isFull } from '../replacement/replaced-members.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
+import { findEarlierData } from './earlier-data.ts';
 import { planStatus } from './recovery-status.ts';
 import type { RecoveryObserved, RecoveryPlan } from './recovery-types.ts';
-import { acknowledgementFor, bestOf, type Left, lossOf } from './what-is-left.ts';
+import { acknowledgementFor, bestOf, type Left, lossOf, saysEmpty } from './what-is-left.ts';
 
 /** After this time the choice is made without survivors that have not said where their logs end. */
 const SPEAK_MS = 60_000;
 /** A recovery fails when this number of chosen members have not started. */
 const MAX_ATTEMPTS = 2;
+/** Ends a piece of advice, unless the recovery has failed. */
+const GOES_ON = ', and the recovery goes on';
 /** The member that the recovery goes on with. */
 export const findChosen = ({ replacement }: RaftRecoveryStatus): string | undefined =>
   replacement?.step === 'Choosing' ? undefined : replacement?.lineage?.members?.[0];
@@ -78,7 +81,8 @@ export function beginRecovery(
     startTime: timestamp(now),
     acknowledge: acknowledgementFor(cluster, left),
   };
-  return survivors.length === 1 && unrecovered === undefined
+  // A silent member may have no data, or those of an earlier lineage.
+  return survivors.length === 1 && observed.answers.has(member) && unrecovered === undefined
     ? goOnWith(observed, cluster, member, before, now, facts)
     : askForLogEnds(observed, cluster, before, now, facts);
 }
@@ -272,10 +276,13 @@ function readLastWords(pod: Live<Pod>, number: number): LastWords | undefined {
 
 const ageMs = ({ since }: RecoveryStep, now: Date): number => now.getTime() - Date.parse(since);
 
-const damageWords = (member: string, { damage: { file, at, why } }: Extract<LastWords, { damage: unknown }>): string =>
-  `the log of ${member} is damaged (${file}${at === undefined ? '' : `, at byte ${at}`}: ${why})`;
+function damageWords(member: string, words: Extract<LastWords, { damage: unknown }>): string {
+  if (saysEmpty(words)) return `the disk of ${member} is empty`;
+  const { file, at, why } = words.damage;
+  return `the log of ${member} is damaged (${file}${at === undefined ? '' : `, at byte ${at}`}: ${why})`;
+}
 
-type LogEnd = Extract<LastWords, { logEnd: unknown }>['logEnd'];
+type LogEnd = Extract<LastWords, { logEnd: unknown }>['logEnd'] & { readonly member: string };
 
 function chooseSurvivor(
   observed: RecoveryObserved,
@@ -287,8 +294,8 @@ function chooseSurvivor(
   const { lineage, before } = replacement;
   const { survivors = [], others = [], lostAt } = recovery.status!;
   const lastWords = new Map(pods.map((pod) => [pod.metadata.name, readLastWords(pod, lineage!.number)]));
-  const ends = [...lastWords].flatMap(([member, words]): (LogEnd & { readonly member: string })[] =>
-    words && 'logEnd' in words && words.logEnd.lineage >= before.lineage ? [{ member, ...words.logEnd }] : [],
+  const ends = [...lastWords].flatMap(([member, words]): LogEnd[] =>
+    words && 'logEnd' in words ? [{ member, ...words.logEnd }] : [],
   );
   const damaged = [...lastWords].flatMap(([member, words]) =>
     words && 'damage' in words ? [damageWords(member, words)] : [],
@@ -308,7 +315,12 @@ function chooseSurvivor(
       ? revive(observed, cluster, 'NoSurvivor', failure, now)
       : recordStep(observed, { ...replacement, failure }, failure, now, {}, 'NoSurvivor');
   }
-  const left = leftWith(survivors, others, ends);
+  if (best.lineage < before.lineage) return offerEarlierData(observed, cluster, best, problem, now);
+  const left = leftWith(
+    survivors,
+    others,
+    ends.filter((end) => end.lineage >= before.lineage),
+  );
   const accepted = lossOf(survivors, lostAt);
   const seconds = lossOf(left.survivors, lostAt);
   const isMore = seconds === undefined ? accepted !== undefined : accepted !== undefined && seconds > accepted;
@@ -325,6 +337,39 @@ function chooseSurvivor(
   const isAsThought = best.member === bestOf(survivors)?.member;
   const known = isAsThought ? before : { lineage: before.lineage, revision };
   return goOnWith(observed, cluster, best.member, known, now, left);
+}
+
+/** The last resort. What the user has accepted was about other data, so the user is asked again. */
+function offerEarlierData(
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  end: LogEnd,
+  problem: string,
+  now: Date,
+): RecoveryPlan {
+  const { spec, status } = observed.recovery;
+  const { survivors = [], others = [], lostAt, replacement } = status!;
+  const { member, index } = end;
+  const { origin, words } = findEarlierData(cluster, member, end.lineage);
+  if (ageMs(replacement!, now) < SPEAK_MS)
+    return planWait(observed, `${problem}${words}. The others have a minute to say what they have`, now);
+  const left = { ...leftWith(survivors, others, [end]), survivors: [{ member, index }], lostAt };
+  if (spec.acknowledge !== acknowledgementFor(cluster, left)) {
+    const failure = upTo(2048, `${problem}${words}, and no user has accepted these in time`);
+    if (isOverdue(observed, replacement!, now))
+      return recordStep(observed, { ...replacement!, failure }, failure, now, {}, 'NoSurvivor');
+    const more = {
+      problem: `${problem}${words}. A snapshot may be newer (kubectl get raftsnapshots). `,
+      facts: { survivors, others },
+    };
+    return planQuestion(observed, cluster, left, now, more);
+  }
+  const { hash: _, ...before } = replacement!.before;
+  if (!origin) return goOnWith(observed, cluster, member, before, now, left);
+  const revision = raisedAbove(origin.until, Math.max(origin.until, before.revision, cluster.status?.revision ?? 0));
+  const lineage = { number: nextNumber(observed, cluster), ...beginningAt(revision), members: [member], origin };
+  const message = `${member} starts alone, with the data that it has kept aside`;
+  return recordStep(observed, { step: 'Renewing', lineage, before }, message, now, { ...left, best: member });
 }
 
 const joinNames = (members: readonly Survivor[]) => members.map(({ member }) => member).join(' and ');
@@ -397,7 +442,9 @@ function awaitInTime(observed: RecoveryObserved, cluster: Live<RaftCluster>, mes
   if (!isOverdue(observed, replacement, now)) return planWait(observed, message, now);
   const attempts = (replacement.attempts ?? 0) + 1;
   const failure =
-    attempts < MAX_ATTEMPTS ? {} : { failure: upTo(2048, `no chosen member has started. Last: ${message}`) };
+    attempts < MAX_ATTEMPTS
+      ? {}
+      : { failure: upTo(2048, `no chosen member has started. Last: ${message.replace(GOES_ON, '')}`) };
   const why = `${findChosen(status)} has not started in time. So `;
   return askForLogEnds(observed, cluster, replacement.before, now, {}, why, { attempts, ...failure });
 }
@@ -406,7 +453,7 @@ function awaitInTime(observed: RecoveryObserved, cluster: Live<RaftCluster>, mes
 function troubleOf(pod: Live<Pod>): string | undefined {
   const why = obstacleOf(pod);
   if (why === undefined || !/ENOSPC|no space left/i.test(why)) return why;
-  return `${why}. Its volume has no room for the new data beside the old ones: make it larger (kubectl edit pvc ${diskOf(pod.metadata.name)}), and the recovery goes on`;
+  return `${why}. Its volume has no room for the new data beside the old ones: make it larger (kubectl edit pvc ${diskOf(pod.metadata.name)}), set spec.storage.size of the RaftCluster to the same size${GOES_ON}`;
 }
 
 /**

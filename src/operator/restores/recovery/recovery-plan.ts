@@ -23,6 +23,10 @@ import { acknowledgementFor, type Left, whatIsLeft } from './what-is-left.ts';
 
 /** The last answers of members that have just ended count for some seconds more. */
 const SURE_MS = 20_000;
+/** So long a recovery waits for members that are a majority only if none of them is a learner. */
+const ELECTS_MS = 5 * 60_000;
+/** The operator lets no more members learn at once. */
+const MAX_LEARNERS = 2;
 
 export function planRecovery(observed: RecoveryObserved, now: Date): RecoveryPlan {
   const { recovery, cluster } = observed;
@@ -84,8 +88,14 @@ function planBeforeBegin(observed: RecoveryObserved, now: Date): RecoveryPlan {
     return withRelease(observed, planStatus(observed, { state: 'NotNeeded', message }, now, nothing));
   }
   const left = whatIsLeft(own, observed, now);
-  if (!left || waitsFor(observed, own, left)) return keepLooking(observed, own, left, now);
-  return beginIfAcknowledged(observed, own, left, now) ?? withRelease(observed, planQuestion(observed, own, left, now));
+  if (!left || waitsFor(observed, own, left, now)) return keepLooking(observed, own, left, now);
+  const problem = seemsMajority(observed, own, left)
+    ? `${joinNames(left.survivors)} seem to be a majority, but elect no leader: one may be a learner, which has no vote. If kubectl describe raftcluster ${own.metadata.name} shows another cause, fix that instead. `
+    : '';
+  return (
+    beginIfAcknowledged(observed, own, left, now) ??
+    withRelease(observed, planQuestion(observed, own, left, now, { problem }))
+  );
 }
 
 function keepLooking(
@@ -94,7 +104,7 @@ function keepLooking(
   left: Left | undefined,
   now: Date,
 ): RecoveryPlan {
-  const { reason = 'Looking', message } = waitsFor(observed, cluster, left) ?? {
+  const { reason = 'Looking', message } = waitsFor(observed, cluster, left, now) ?? {
     message: `the members of RaftCluster "${cluster.metadata.name}" are asked what they have`,
   };
   const { survivors, others } = left ?? {};
@@ -170,21 +180,37 @@ function obstacleOf({ recovery, cluster, others }: RecoveryObserved): Obstacle |
   return undefined;
 }
 
+const seemsMajority = (observed: RecoveryObserved, cluster: Live<RaftCluster>, { survivors, others }: Left): boolean =>
+  survivors.length >= quorumOf(survivors.length + others.length) && unrecoveredLineage(observed, cluster) === undefined;
+
+/** Only a voter tells who votes, and an etcd that has started without a majority does not answer. */
+function mayLackVotes({ answers }: RecoveryObserved, { survivors, others }: Left): boolean {
+  if ([...answers.values()].some(({ isLearner }) => !isLearner)) return false;
+  const voters = Math.max(1, survivors.length - MAX_LEARNERS);
+  return voters < quorumOf(voters + others.length);
+}
+
 /** Why the members that are left are not enough to begin, or why none is needed yet. */
 function waitsFor(
   observed: RecoveryObserved,
   cluster: Live<RaftCluster>,
   left: Left | undefined,
+  now: Date,
 ): Obstacle | undefined {
   const { metadata } = cluster;
   const name = `RaftCluster "${metadata.name}"`;
   if (!left) return undefined;
   const { survivors, unseen, starting, refused, others } = left;
   const all = survivors.length + others.length;
-  if (survivors.length >= quorumOf(all) && unrecoveredLineage(observed, cluster) === undefined)
+  const isUnsure = mayLackVotes(observed, left);
+  const hasWaited = now.getTime() - Date.parse(observed.recovery.metadata.creationTimestamp) >= ELECTS_MS;
+  const limit = isUnsure
+    ? '. One may be a learner, which has no vote: so the recovery waits for five minutes only'
+    : '';
+  if (seemsMajority(observed, cluster, left) && !(isUnsure && hasWaited))
     return {
       reason: 'MembersStarting',
-      message: `${joinNames(survivors)} still ${survivors.length === 1 ? 'has its' : 'have their'} data, which is a majority of ${name}: without any loss, it serves again once they do. kubectl describe raftcluster ${metadata.name} says what they wait for`,
+      message: `${joinNames(survivors)} still ${survivors.length === 1 ? 'has its' : 'have their'} data, which is a majority of ${name}: without any loss, it serves again once they do. kubectl describe raftcluster ${metadata.name} says what they wait for${limit}`,
     };
   if (refused.length > 0 && survivors.length + refused.length >= quorumOf(all))
     return {
@@ -199,7 +225,7 @@ function waitsFor(
   if (starting.length > 0)
     return {
       reason: 'MembersStarting',
-      message: `${starting.join(' and ')} ${starting.length === 1 ? 'has a new pod' : 'have new pods'}, and may come back with data: the operator waits for half a minute`,
+      message: `${starting.join(' and ')} ${starting.length === 1 ? 'has a new pod' : 'have new pods'}, and may come back with data: the operator waits for up to a minute and a half`,
     };
   if (survivors.length > 0) return undefined;
   return {

@@ -1,11 +1,12 @@
 /** Which members are left when a majority is lost, and what may be lost if the cluster goes on with one of them. Pure. */
 
-import type { RaftCluster } from '../../../api/cluster.ts';
+import type { QuorumLoss, RaftCluster } from '../../../api/cluster.ts';
 import type { OtherMember, RaftRecoveryStatus, Survivor } from '../../../api/recovery.ts';
 import { timestamp } from '../../../api/timestamp.ts';
+import { type LastWords, parseLastWords } from '../../../base/lineage.ts';
 import type { EngineProfile } from '../../../engines/profile.ts';
 import { profileOf } from '../../../engines/register.ts';
-import type { Pod } from '../../../kube/kinds.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { MEMBER } from '../../resources/labels.ts';
 import { diskOf } from '../../resources/names.ts';
@@ -26,6 +27,8 @@ export interface Left extends Required<Pick<RaftRecoveryStatus, 'survivors' | 'o
 
 /** So long a new pod may take to say whether it has data. */
 const STARTS_MS = 30_000;
+/** A member without data runs for a minute, in which it asks the others who it is. Only then does it end. */
+const ASKS_MS = 90_000;
 
 /** Undefined while the status of the cluster does not say that a majority is lost. */
 export function whatIsLeft(
@@ -45,22 +48,22 @@ export function whatIsLeft(
   const unseen: string[] = [];
   const starting: string[] = [];
   const { crash } = profileOf(spec.engine.type);
-  for (const { name, answers, index, hasAllUntil, lastSeen } of quorumLoss.members) {
+  for (const recorded of quorumLoss.members) {
+    const { name, answers, lastSeen } = recorded;
+    const disk = disks.find(({ metadata }) => metadata.name === diskOf(name));
     const pod = pods.find(({ metadata }) => metadata.name === name);
     const { state, message } = states.find((one) => one.name === name) ?? {};
     const { isHeld = false, hasEnded = false } = pod ? seenOf(pod, crash, unreachable?.has(name)) : {};
-    if (answers || (state !== 'Lost' && isHeld)) {
-      const revision = statuses.get(name)?.revision;
-      survivors.push({
-        member: name,
-        ...(index !== undefined && { index }),
-        ...(revision !== undefined && { revision }),
-        ...(hasAllUntil && { hasAllUntil }),
-      });
+    const isUndecided = isHeld && mayBeEmpty(pod!, disk, now);
+    if (answers || (state !== 'Lost' && isHeld && !isUndecided)) {
+      survivors.push(describeSurvivor(recorded, disk, statuses.get(name)?.revision));
       continue;
     }
     if (pod && podReady(pod)) unseen.push(name);
-    else if (pod && !hasEnded && now.getTime() - Date.parse(pod.metadata.creationTimestamp) < STARTS_MS)
+    else if (
+      isUndecided ||
+      (pod && !hasEnded && now.getTime() - Date.parse(pod.metadata.creationTimestamp) < STARTS_MS)
+    )
       starting.push(name);
     others.push({
       member: name,
@@ -82,6 +85,31 @@ export function whatIsLeft(
   return { survivors, others, unseen, starting, refused, lostAt: quorumLoss.since };
 }
 
+type Disk = Live<PersistentVolumeClaim> | undefined;
+
+/** What a member had when it last answered says nothing of a claim that was created since. */
+function describeSurvivor(recorded: QuorumLoss['members'][number], disk: Disk, revision: number | undefined): Survivor {
+  const { name: member, index, hasAllUntil, lastSeen } = recorded;
+  if (disk && lastSeen !== undefined && disk.metadata.creationTimestamp > lastSeen) return { member };
+  return {
+    member,
+    ...(index !== undefined && { index }),
+    ...(revision !== undefined && { revision }),
+    ...(hasAllUntil && { hasAllUntil }),
+  };
+}
+
+/** No member has answered from this claim yet. It may have data all the same: a user can bind it to an old volume. */
+function mayBeEmpty(pod: Live<Pod>, disk: Disk, now: Date): boolean {
+  if (!disk || disk.metadata.annotations?.[MEMBER] || endsOf(pod).some(({ exitCode }) => exitCode !== 0)) return false;
+  const { startedAt = pod.metadata.creationTimestamp } = pod.status?.containerStatuses?.[0]?.state?.running ?? {};
+  return now.getTime() - Date.parse(startedAt) < ASKS_MS;
+}
+
+/** A member with an empty disk says this when it is asked where its log ends. */
+export const saysEmpty = (words: LastWords | undefined): boolean =>
+  words !== undefined && 'damage' in words && words.damage.why === 'it holds no data';
+
 /** What the kubelet has said of a member. */
 interface Seen {
   /**
@@ -101,9 +129,9 @@ function seenOf(pod: Live<Pod>, crash: EngineProfile['crash'], isUnreachable = f
   const ends = endsOf(pod);
   const [main] = status?.containerStatuses ?? [];
   const runs = main?.state?.running !== undefined;
+  const lacksData = (message?: string) => crash(message).verdict !== undefined || saysEmpty(parseLastWords(message));
   // A member that is ready has data, however an earlier start ended.
-  const isEmpty =
-    !main?.ready && ends.some(({ exitCode, message }) => exitCode !== 0 && crash(message).verdict !== undefined);
+  const isEmpty = !main?.ready && ends.some(({ exitCode, message }) => exitCode !== 0 && lacksData(message));
   if (isUnreachable) return { isHeld: false, hasEnded: isEmpty && !runs };
   const restarts = !runs && ends.some(({ exitCode }) => exitCode !== 0);
   return {

@@ -8,6 +8,7 @@ import type { MemberStatus } from '../../../../src/engines/engine.ts';
 import type { Pod } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import type { Archived } from '../../../../src/operator/resources/archived-changes.ts';
+import { LINEAGE } from '../../../../src/operator/resources/labels.ts';
 import { findFurthest } from '../../../../src/operator/restores/recovery/changes-instead.ts';
 import { planRecovery } from '../../../../src/operator/restores/recovery/recovery-plan.ts';
 import type { RecoveryObserved } from '../../../../src/operator/restores/recovery/recovery-types.ts';
@@ -37,6 +38,14 @@ const ended = (ordinal: number, message: string): Live<Pod> => {
   const state = { waiting: { reason: 'CrashLoopBackOff' } };
   const lastState = { terminated: { exitCode: 1, message } };
   return { ...pod, status: { ...pod.status, containerStatuses: [{ name: 'member', state, lastState }] } };
+};
+
+const ago = (seconds: number) => timestamp(new Date(now.getTime() - seconds * 1000));
+/** A pod whose process runs, and is not ready. */
+const waiting = (ordinal: number, seconds = 600): Live<Pod> => {
+  const pod = memberPod('c', ordinal, { ready: false });
+  const containerStatuses = [{ name: 'member', ready: false, state: { running: { startedAt: ago(seconds) } } }];
+  return { ...pod, status: { ...pod.status, containerStatuses } };
 };
 
 const answersOf = (ordinals: readonly number[], more: Partial<MemberStatus> = {}): Map<string, MemberStatus> => {
@@ -318,7 +327,16 @@ test('a disk without room for the new data is named, with what to do', () => {
   const operation = { ...held, holder: 'RaftRecovery/y' };
   const pods = [ended(1, 'ENOSPC: no space left on device, write')];
   const { message } = look({ recovery, pods, cluster: clusterOf('c', {}, { ...lost, operation }) });
-  expect(message).toContain('make it larger (kubectl edit pvc data-c-1), and the recovery goes on');
+  expect(message).toContain(
+    'make it larger (kubectl edit pvc data-c-1), set spec.storage.size of the RaftCluster to the same size, and the recovery goes on',
+  );
+  const { status } = look({
+    recovery: recoveryOf({}, { ...recovery.status, replacement: { ...replacement, since: ago(600), attempts: 1 } }),
+    pods,
+    cluster: clusterOf('c', {}, { ...lost, operation }),
+    replaced: { members: [], askedMs: 600_000, takesWrites: false },
+  });
+  expect(status?.replacement?.failure).toMatch(/make it larger \(kubectl edit pvc data-c-1\).* the same size$/);
 });
 
 describe('a recovery that cannot go on', () => {
@@ -383,6 +401,101 @@ describe('a recovery that cannot go on', () => {
     const words = 'LOG_ENDS: the last entry of lineage 1 has term 2 and index 900';
     const pods = [0, 1, 2].map((ordinal) => ended(ordinal, words));
     expect(look({ pods, answers: new Map() }).reason).toBe('NeedsAcknowledgement');
+  });
+});
+
+const silent = { cluster: clusterOf('c', {}, { ...lost, quorumLoss: others }), answers: new Map() };
+const noData = 'LOG_DAMAGED: /var/lib/raftsman/member is damaged at byte 0: it holds no data';
+
+describe('members that seem to be a majority, and elect no leader,', () => {
+  const lookAfter = (seconds: number, more: Partial<RecoveryObserved> = {}) => {
+    const { metadata, ...rest } = recoveryOf();
+    const recovery = { ...rest, metadata: { ...metadata, creationTimestamp: ago(seconds) } };
+    return look({ ...silent, recovery, pods: [waiting(1), waiting(2)], ...more });
+  };
+
+  test('get five minutes, since one may be a learner', () => {
+    expect(lookAfter(299).reason).toBe('MembersStarting');
+    expect(lookAfter(300)).toMatchObject({
+      reason: 'NeedsAcknowledgement',
+      message: expect.stringContaining('one may be a learner'),
+    });
+  });
+
+  test.each([
+    ['a member tells that they vote', { answers: alone }],
+    ['no member is missing', { pods: [waiting(0), waiting(1), waiting(2)] }],
+  ])('get any time if %s', (_, more) => {
+    expect(lookAfter(3_600, more).reason).toBe('MembersStarting');
+  });
+});
+
+describe('a member that does not answer', () => {
+  test('on a new claim is no survivor until it would have ended without data, and is not said to have what it had', () => {
+    const members = others.members.map((one) => ({ ...one, lastSeen: ago(200) }));
+    const cluster = clusterOf('c', {}, { ...lost, quorumLoss: { ...loss, members } });
+    const disks = [diskOf('c', 1, 'token', false, { creationTimestamp: ago(100) })];
+    const lookAfter = (seconds: number) => look({ ...silent, cluster, disks, pods: [waiting(1, seconds)] });
+    expect(lookAfter(60)).toMatchObject({ reason: 'MembersStarting', status: { survivors: [] } });
+    expect(lookAfter(90).status).toMatchObject({ best: 'c-1', mayLose: 'unknown' });
+  });
+
+  test('is no survivor if it has told an earlier recovery that its disk is empty', () => {
+    expect(look({ ...silent, pods: [ended(1, noData)] }).reason).toBe('NoSurvivor');
+  });
+
+  test('says where its log ends before the cluster goes on with it', () => {
+    const cluster = clusterOf(
+      'c',
+      {},
+      { ...lost, quorumLoss: others, operation: { ...held, holder: 'RaftRecovery/y' } },
+    );
+    const seen = { ...silent, cluster, pods: [waiting(1)], replaced: { members: [], askedMs: 0, takesWrites: false } };
+    expect(look(seen, { acknowledge: look(seen).status!.acknowledge }).reason).toBe('Choosing');
+  });
+});
+
+describe('data of an earlier lineage', () => {
+  const logEnd = (lineage: number) => `LOG_ENDS: the last entry of lineage ${lineage} has term 3 and index 6`;
+  const choose = (more: RaftClusterStatus, acknowledge = 'lose-4s-000000', second = noData, seconds = 60) => {
+    const since = ago(seconds);
+    const lineage = { number: 4, origin: { logEnd: true } };
+    const replacement = { step: 'Choosing', since, lineage, before: { lineage: 3, revision: 800 } } as const;
+    const survivors = ['c-0', 'c-1'].map((member) => ({ member, hasAllUntil: ago(38) }));
+    return look({
+      recovery: recoveryOf({ acknowledge }, { startTime: since, lostAt: loss.since, survivors, replacement }),
+      cluster: clusterOf('c', {}, { ...lost, lineage: 4, operation: { ...held, holder: 'RaftRecovery/y' }, ...more }),
+      pods: [ended(0, logEnd(2)), ended(1, second)].map((pod) => ({
+        ...pod,
+        metadata: { ...pod.metadata, annotations: { [LINEAGE]: '4' } },
+      })),
+    });
+  };
+  const first = { lineage: 1, revision: 16, since: ago(900), record: 'RaftRestore/r' };
+  const restored = { name: 'r', uid: 'r', time: ago(800), source: 'x', lineage: 2, from: { lineage: 1, revision: 16 } };
+
+  test.each<[string, RaftClusterStatus, object]>([
+    ['those from before a restore that failed', { keptAside: [first] }, { aside: 1, until: 16 }],
+    ['those of a restore that succeeded', { keptAside: [first], pastRestores: [restored] }, { survivor: 'c-0' }],
+    ['those that clients wrote to', { keptAside: [first, { ...first, lineage: 2 }] }, { survivor: 'c-0' }],
+    ['those of a recovery', { keptAside: [{ ...first, record: 'RaftRecovery/x' }] }, { survivor: 'c-0' }],
+  ])('are used once an unknown loss is accepted: %s', (_, more, origin) => {
+    const { status, message } = choose(more);
+    expect(status).toMatchObject({ state: 'NeedsAcknowledgement', best: 'c-0', mayLose: 'unknown' });
+    expect(message).toContain('the disk of c-1 is empty. c-0 has only');
+    const { lineage } = choose(more, status!.acknowledge).status!.replacement!;
+    expect(lineage).toMatchObject({ number: 5, members: ['c-0'], origin });
+    expect(lineage?.revision).toBeGreaterThan(800);
+  });
+
+  test('are offered after a minute, and until the deadline of the step', () => {
+    expect(choose({}, undefined, noData, 59).reason).toBe('Choosing');
+    expect(choose({}, undefined, noData, 600).status?.replacement?.failure).toContain('no user has accepted these');
+  });
+
+  test('are not used if a member has those of the present one', () => {
+    const { status } = choose({}, choose({}).status!.acknowledge, logEnd(3));
+    expect(status).toMatchObject({ best: 'c-1', survivors: [{ member: 'c-1' }] });
   });
 });
 
