@@ -146,7 +146,9 @@ export function quorumLoss({ cluster, members, formed, voters: names, heard, now
   // The update itself says why a member that it has replaced does not come back.
   const isUpdated = ({ name, pod }: MemberObserved) =>
     operation?.type === 'Update' && operation.member === name && !(pod && isStuck(pod, now));
-  if (silent.every(isUpdated)) return undefined;
+  // No update brings lost data back, but a recovery can go on with those of another voter.
+  const needsRecovery = voters.length > 1 && silent.some(({ state }) => state === 'Lost');
+  if (silent.every(isUpdated) && !needsRecovery) return undefined;
   const known = heard();
   const hasServed =
     before !== undefined ||

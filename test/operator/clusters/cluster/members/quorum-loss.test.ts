@@ -6,7 +6,7 @@ import type { ClusterObserved } from '../../../../../src/operator/clusters/clust
 import { planCluster } from '../../../../../src/operator/clusters/cluster/cluster-plan.ts';
 import type { LastHeard } from '../../../../../src/operator/clusters/cluster/members/ask-members.ts';
 import type { MemberView } from '../../../../../src/operator/clusters/cluster/members/cluster-members.ts';
-import { WAKES_MS } from '../../../../../src/operator/clusters/cluster/members/quorum.ts';
+import { quorumLoss, WAKES_MS } from '../../../../../src/operator/clusters/cluster/members/quorum.ts';
 import { TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { condition, formedStatus, listOf, memberPod, now, viewsOf } from '../../../resources/objects.ts';
 import { ControllerWorld, urlOf } from '../controller-world.ts';
@@ -186,6 +186,19 @@ describe('until a majority is back', () => {
     const lost = old(left([0]), { reason: 'ImagePullBackOff' });
     const status = longLost(statusOf(lost)!);
     expect(stepOf(then(lost, status))).toMatchObject({ kind: 'replaceMember', pod: 'c-1' });
+  });
+
+  test.each([
+    ['Starting', undefined],
+    ['Lost', ['c-0', 'c-2']],
+  ] as const)('an update explains the silence of one of two voters, unless its data are gone: %s', (state, names) => {
+    const { cluster, views } = then(left([0]), { ...serving, operation });
+    const members = [
+      { name: 'c-0', ordinal: 0, ready: false, state: 'Slow', status: views.get('c-0')!.status },
+      { name: 'c-2', ordinal: 2, ready: false, state },
+    ] as const;
+    const loss = quorumLoss({ cluster, members, formed: true, voters: ['c-0', 'c-2'], heard: heard(0, 2), now });
+    expect(loss?.members.map(({ name }) => name)).toEqual(names);
   });
 
   test('the lock is free for a RaftRecovery', () => {
