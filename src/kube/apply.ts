@@ -24,7 +24,9 @@ export function createApplier(client: KubeClient, remembered = 10_000): Applier 
       const wanted = digest(desired);
       const known = memory.get(slot);
       if (live !== undefined && known?.desired === wanted && known.result === outcome(live)) return false;
-      const applied = await client.apply(type, desired);
+      // With the UID, the API server does not create the object again if it was deleted since, as with its owner.
+      const metadata = { ...desired.metadata, ...(live && { uid: live.metadata.uid }) };
+      const applied = await client.apply(type, { ...desired, metadata });
       memory.delete(slot);
       memory.set(slot, { desired: wanted, result: outcome(applied) });
       // The oldest goes first. To have forgotten one costs a request at most.

@@ -287,3 +287,12 @@ describe('a finalizer on a real API server', () => {
 
   const read = (name: string) => client.get(configMaps, { namespace, name });
 });
+
+test('an applier does not create an object again that was deleted after the cache saw it', async () => {
+  const metadata = { namespace, name: 'deleted' };
+  const wanted = (a: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { a } });
+  const cached = await client.apply(configMaps, wanted('1'));
+  await client.delete(configMaps, metadata);
+  await expect(createApplier(client).apply(configMaps, wanted('2'), cached)).rejects.toMatchObject({ status: 409 });
+  expect(await client.find(configMaps, metadata)).toBeUndefined();
+});

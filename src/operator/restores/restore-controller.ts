@@ -30,6 +30,7 @@ import { writeRecord } from '../resources/outcome.ts';
 import { OwnedJobs, type OwnerAction } from '../resources/owned-jobs.ts';
 import { isReadable } from '../resources/store-readiness.ts';
 import { messageOf } from '../runtime/event-words.ts';
+import { readAgain } from '../runtime/latest.ts';
 import {
   type ControllerDefinition,
   type ReconcileContext,
@@ -86,6 +87,8 @@ export function restoreController(
     }
     if (hasEnded(restore) && !isNeeded(views, restore) && hasFinalizer(restore, REPLACING_FINALIZER))
       await removeFinalizer(client, raftRestore, restore, REPLACING_FINALIZER);
+    const unconfirmed = findTargetToConfirm(views, restore);
+    if (unconfirmed && !(await readAgain(client, raftCluster, unconfirmed, signal))) return {};
     /** Why the API server will always refuse the cluster. */
     let refused: string | undefined;
     const perform = async (
@@ -154,6 +157,13 @@ async function readableByEarlier(
   const changed = await client.patch(raftRestore, refOf(keyOf(restore)), { spec });
   views.restores.wrote(changed);
   return changed;
+}
+
+/** The cluster that the restore has locked, and is about to change. Only the API server knows whether it still exists. */
+function findTargetToConfirm(views: Views, restore: Live<RaftRestore>): Live<RaftCluster> | undefined {
+  if (!restore.status?.orderedFor || hasEnded(restore) || isUnderway(restore)) return undefined;
+  const target = anyCluster(views, keyBeside(restore, targetName(restore))) as Live<RaftCluster> | undefined;
+  return holdsLock(target, restore) ? target : undefined;
 }
 
 interface Observers {

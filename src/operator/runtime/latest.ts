@@ -1,10 +1,19 @@
 /**
  * Remembers the operator's own writes until the watch shows them. A cache lags behind these by a moment. A reconcile in that moment would
- * decide by old state: write the same status again, or record the same event twice.
+ * decide by old state: write the same status again, or record the same event twice. Only the API server knows of others' writes.
  */
 
 import type { Clock } from '../../base/clock.ts';
-import { compareVersions, type Key, type KubeObject, keyOf, type Live } from '../../kube/objects.ts';
+import type { KubeClient } from '../../kube/contract.ts';
+import {
+  compareVersions,
+  type Key,
+  type KubeObject,
+  keyOf,
+  type Live,
+  type ResourceType,
+  refOf,
+} from '../../kube/objects.ts';
 import type { Cache } from './runtime-types.ts';
 
 /** If the watch has not shown a write after this long, it never will: the object is gone again. */
@@ -67,4 +76,19 @@ export class Latest<T extends KubeObject> {
   gone(key: Key): void {
     this.#written.delete(key);
   }
+}
+
+/**
+ * Reads a cached object from the API server. Undefined if it was deleted and the cache does not show that yet. The
+ * caller can then wait: the watch will report the deletion.
+ */
+export async function readAgain<T extends KubeObject>(
+  client: KubeClient,
+  type: ResourceType<T>,
+  cached: Live<T>,
+  signal: AbortSignal,
+): Promise<Live<T> | undefined> {
+  const found = await client.find(type, refOf(keyOf(cached)), { signal });
+  const isGoing = ({ metadata }: Live<T>) => metadata.deletionTimestamp !== undefined;
+  return found?.metadata.uid === cached.metadata.uid && isGoing(found) === isGoing(cached) ? found : undefined;
 }

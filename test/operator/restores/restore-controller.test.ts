@@ -26,6 +26,7 @@ interface Around {
   readonly pods?: readonly Live[];
   /** A cluster that the server has and no cache contains yet. */
   readonly unseen?: Live<RaftCluster>;
+  readonly cached?: readonly Live<RaftCluster>[];
   /** The first request that the server refuses. */
   readonly fails?: string;
   /** The errors for creations, in order. Later ones succeed. */
@@ -35,7 +36,7 @@ interface Around {
 
 /** Reconciles `times` times. Returns the requests in order, and the restore afterwards. */
 async function look(restore: Live<RaftRestore>, around: Around = {}) {
-  const { jobs = [], pods = [], unseen, fails, refusals = [], looks = 1 } = around;
+  const { jobs = [], pods = [], cached = [], unseen, fails, refusals = [], looks = 1 } = around;
   const sent: string[] = [];
   const send = (what: string) => {
     sent.push(what);
@@ -70,6 +71,7 @@ async function look(restore: Live<RaftRestore>, around: Around = {}) {
     },
     views: {
       restores,
+      clusters: view(...cached),
       stores: view(storeOf()),
       jobs: view(...jobs),
       pods: view(...pods),
@@ -115,4 +117,18 @@ test('a cluster that no cache contains yet is not taken for deleted, which would
   const gone = await look(restore);
   expect(gone.status?.completionTime).toBeDefined();
   expect(gone.sent).toEqual(['outcome', 'status']);
+});
+
+test('a restore that has the lock goes on only if the API server still has its cluster', async () => {
+  const operation = { type: 'Restore', holder: 'RaftRestore/r', since: '2026-11-22T02:13:00Z' } as const;
+  const { spec, ...rest } = restoreOf(source, { ...verified, orderedFor: { uid: 'uid-of-c', lineage: 1 } });
+  const restore = {
+    ...rest,
+    spec: { ...spec, target: { ...spec.target, cluster: { name: 'c' } } },
+  } as Live<RaftRestore>;
+  const cluster = clusterOf('c', {}, { operation });
+  const sentWith = async (unseen?: Live<RaftCluster>) => (await look(restore, { cached: [cluster], unseen })).sent;
+  expect(await sentWith(cluster)).toContain('status');
+  expect(await sentWith()).toEqual([]);
+  expect(await sentWith(clusterOf('c', {}, {}, { uid: 'next' }))).toEqual([]);
 });

@@ -178,7 +178,7 @@ export class ApiServer {
 
 /** The managed fields that show the operator that it has applied these fields before. */
 function appliedIn({ apiVersion: _, kind: __, metadata, ...body }: KubeObject): object {
-  const { name: ___, namespace: ____, ...told } = metadata;
+  const { name: _name, namespace: _namespace, uid: _uid, ...told } = metadata;
   return { manager: FIELD_MANAGER, operation: 'Apply', fieldsV1: fieldsOf(asSent({ metadata: told, ...body })) };
 }
 

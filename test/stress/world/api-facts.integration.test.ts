@@ -113,6 +113,19 @@ const facts: readonly Fact[] = [
     '422 Invalid',
   ],
   [
+    'an apply that names a UID neither creates that object again, nor changes the next one of its name',
+    configMaps,
+    async (it) => {
+      const metadata = { uid: (await it.create()).metadata.uid, labels };
+      const there = await outcomeOf(it.apply({ metadata }));
+      await it.delete();
+      const gone = await outcomeOf(it.apply({ metadata }));
+      await it.create();
+      return [there, gone, await outcomeOf(it.apply({ metadata }))];
+    },
+    ['done', '409 Conflict', '422 Invalid'],
+  ],
+  [
     'the status is written only through its subresource, which writes nothing else',
     raftRecovery,
     async (it) => {

@@ -4,6 +4,7 @@
  */
 
 import type { RaftCluster } from '../../../api/cluster.ts';
+import { raftCluster } from '../../../api/kinds.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
@@ -15,18 +16,19 @@ import {
   type Pod,
   persistentVolumeClaims,
   podDisruptionBudgets,
+  pods as podType,
   type StatefulSet,
   services,
   statefulSets,
   storageClasses,
 } from '../../../kube/kinds.ts';
-import { type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
+import { controllerOf, type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
 import type { Related } from '../../overview/health.ts';
 import type { Dependencies, Views } from '../../resources/dependencies.ts';
 import { type Forecast, Growth } from '../../resources/growth.ts';
 import type { Replacers } from '../../resources/kept-aside.ts';
 import { replacersOf } from '../../resources/kept-aside.ts';
-import { CLUSTER, isMember } from '../../resources/labels.ts';
+import { CLUSTER, FORMED, isMember, TOKEN } from '../../resources/labels.ts';
 import { holderEnded, replacementOf, type WantedData } from '../../resources/lock.ts';
 import { clusterNames, diskNames } from '../../resources/names.ts';
 import type { RefusedPods } from '../../resources/refused-pods.ts';
@@ -35,7 +37,7 @@ import type { PodSettings } from '../../resources/restricted.ts';
 import { findFullest } from '../../resources/space.ts';
 import type { TlsState } from '../../resources/tls-state.ts';
 import type { UsersReport } from '../../resources/users-state.ts';
-import type { Latest } from '../../runtime/latest.ts';
+import { type Latest, readAgain } from '../../runtime/latest.ts';
 import { SILENT_AFTER } from '../../runtime/polls.ts';
 import { isApiRefusal } from '../../runtime/refusals.ts';
 import type { LastHeard, MemberPolls, Postponed } from './members/ask-members.ts';
@@ -130,7 +132,10 @@ export class ClusterMemory {
   }
 }
 
-/** Undefined while it is too early: certificates are unknown, or members have not been asked yet. The controller is woken later. */
+/**
+ * Undefined while it is too early: certificates are unknown, members have not been asked yet, or a cache is behind.
+ * The controller is woken later.
+ */
 export async function observeCluster(
   deps: Dependencies,
   polls: Pick<MemberPolls, 'ask'> & { readonly versions: Pick<MemberPolls['versions'], 'ask'> },
@@ -150,9 +155,8 @@ export async function observeCluster(
   const replacement = replacementOf(cluster, views);
   const storeName = (replacement?.lineage?.origin?.archive ?? cluster.spec.bootstrap?.restore)?.storeName;
   const children = await childrenOf(deps, cluster, signal);
-  const cached = views.disks.byIndex('cluster', key);
-  const begins = children.statefulSet === undefined && !cluster.status?.formed;
-  const disks = begins ? await readAgain(deps, cached, signal) : cached;
+  const disks = await confirmDisks(deps, cluster, children.statefulSet, signal);
+  if (disks === undefined || (await showsDeleted(deps, { cluster, children, pods }, signal))) return undefined;
   const getsDisks = getsNewDisks(cluster, bornWith(children.statefulSet), disks, deps.clock.now());
   const present = children.statefulSet?.spec.replicas ?? 0;
   const coming = diskNames(cluster.metadata.name, cluster.spec.replicas + Number(getsDisks)).slice(present);
@@ -182,18 +186,41 @@ export async function observeCluster(
   };
 }
 
-/** A cluster begins on the disks of an earlier one only if they are still there. Otherwise its empty disks would count as lost members. */
-async function readAgain(
-  { client }: Dependencies,
-  disks: readonly Live<PersistentVolumeClaim>[],
+/**
+ * The cluster's disks. Those that an earlier cluster of this name may have left come from the API server, because this
+ * one takes over their token and lineage. Undefined while the cache shows one that is deleted.
+ */
+async function confirmDisks(
+  { client, views }: Dependencies,
+  cluster: Live<RaftCluster>,
+  statefulSet: Live<StatefulSet> | undefined,
   signal: AbortSignal,
-): Promise<Live<PersistentVolumeClaim>[]> {
-  const found = await Promise.all(
-    disks.map(({ metadata: { namespace, name } }) =>
-      client.find(persistentVolumeClaims, { namespace, name }, { signal }),
-    ),
+): Promise<Live<PersistentVolumeClaim>[] | undefined> {
+  const token = bornWith(statefulSet)?.annotations[TOKEN];
+  const isOwn = ({ metadata: { annotations } }: Live<PersistentVolumeClaim>) =>
+    statefulSet !== undefined && (annotations?.[TOKEN] ?? annotations?.[FORMED] ?? token) === token;
+  const disks = await Promise.all(
+    views.disks
+      .byIndex('cluster', keyOf(cluster))
+      .map((disk) => (isOwn(disk) ? disk : readAgain(client, persistentVolumeClaims, disk, signal))),
   );
-  return found.filter((disk) => disk !== undefined);
+  return disks.every((disk) => disk !== undefined) ? disks : undefined;
+}
+
+/** Whether the caches still show a deleted cluster, or deleted pods of an earlier StatefulSet. */
+async function showsDeleted(
+  { client }: Dependencies,
+  { cluster, children: { statefulSet }, pods }: Pick<ClusterObserved, 'cluster' | 'children' | 'pods'>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  // A StatefulSet for a deleted cluster would create disks that outlive it, and the next cluster would take them over.
+  if (!statefulSet && !(await readAgain(client, raftCluster, cluster, signal))) return true;
+  const earlier = pods.filter((pod) => {
+    const owner = controllerOf(pod);
+    return owner !== undefined && owner.uid !== statefulSet?.metadata.uid;
+  });
+  const found = await Promise.all(earlier.map((pod) => readAgain(client, podType, pod, signal)));
+  return found.includes(undefined);
 }
 
 /**

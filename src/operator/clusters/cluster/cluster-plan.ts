@@ -70,6 +70,8 @@ export type ClusterAction =
   | {
       readonly kind: 'markDisk';
       readonly name: string;
+      /** A later disk of this name holds other data. */
+      readonly uid: string;
       readonly annotations: Readonly<Record<string, string | null>>;
       /** The API server refuses the change if the disk has changed since. */
       readonly resourceVersion?: string;
@@ -340,7 +342,7 @@ function marks(
   return disks
     .filter(({ metadata }) => isDisk(cluster, metadata.name) && metadata.deletionTimestamp === undefined)
     .flatMap((claim): ClusterAction[] => {
-      const { name, annotations, resourceVersion: seen } = claim.metadata;
+      const { name, uid, annotations, resourceVersion: seen } = claim.metadata;
       const outdated = findOutdatedMark(cluster, born, claim);
       const isNews = outdated !== annotations?.[OUTDATED];
       if (claim.status?.phase === 'Pending' && !isNews) return [];
@@ -357,7 +359,7 @@ function marks(
       };
       return Object.keys(added).length === 0
         ? []
-        : [{ kind: 'markDisk', name, annotations: added, ...(resourceVersion && { resourceVersion }) }];
+        : [{ kind: 'markDisk', name, uid, annotations: added, ...(resourceVersion && { resourceVersion }) }];
     });
 }
 

@@ -78,7 +78,9 @@ export function clusterStatus(input: StatusInput): StatusReport {
   const ready = members.filter((member) => member.ready).length;
   const reported = leadership(members);
   const { lineage } = input;
-  const clusterId = reported.clusterId ?? (lineage === old?.lineage ? old?.clusterId : undefined);
+  // The members that answer may be those of an earlier cluster. With their ID, this one would reject its own.
+  const ownId = input.blocked && !formed ? undefined : reported.clusterId;
+  const clusterId = ownId ?? (lineage === old?.lineage ? old?.clusterId : undefined);
   const last = lastSnapshot(observed, clusterId);
   const next = nextSnapshot(observed);
   const backups = backedUp(observed, clusterId, now);

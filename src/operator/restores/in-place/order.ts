@@ -102,8 +102,11 @@ function isLaterCluster({ restore, target, clockAheadMs = 0 }: WithCluster): boo
   const createdAt = Date.parse(target.metadata.creationTimestamp);
   // This is when an operator first looked at the restore. If that was before this cluster, it has found none.
   const { lastTransitionTime = '' } = findCondition(restore.status?.conditions, 'Complete') ?? {};
-  const foundNone = Date.parse(lastTransitionTime) - clockAheadMs < createdAt;
-  return createdAt - Date.parse(restore.metadata.creationTimestamp) > (foundNone ? TOGETHER_MS : AT_ONCE_MS);
+  const lookedAt = Date.parse(lastTransitionTime) - clockAheadMs;
+  const askedAt = Date.parse(restore.metadata.creationTimestamp);
+  // A late look proves nothing: a user may have deleted the cluster in between.
+  const hadNone = lookedAt < createdAt && lookedAt - askedAt <= AT_ONCE_MS;
+  return createdAt - askedAt > (hadNone ? TOGETHER_MS : AT_ONCE_MS);
 }
 
 /** When the restore was created, by the operator's clock. The API server tells its time in whole seconds, so a small difference is none. */

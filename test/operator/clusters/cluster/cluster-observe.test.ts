@@ -5,7 +5,8 @@ import type { KubeObject, Live, ObjectRef, ResourceType } from '../../../../src/
 import { ClusterMemory, observeCluster } from '../../../../src/operator/clusters/cluster/cluster-observe.ts';
 import type { MemberViews } from '../../../../src/operator/clusters/cluster/members/cluster-members.ts';
 import { fakeDependencies, type Given } from '../../resources/fake-dependencies.ts';
-import { clusterOf, diskOf, formedStatus, meta, view, viewsOf } from '../../resources/objects.ts';
+import { clusterOf, diskOf, formedStatus, memberPod, meta, ownerOf, view, viewsOf } from '../../resources/objects.ts';
+import { running, token } from './scene.ts';
 
 const silent: MemberViews = new Map([['c-0', { failures: 0 }]]);
 
@@ -18,7 +19,7 @@ function look(
   status: RaftClusterStatus = formedStatus,
 ) {
   const find = async ({ kind }: ResourceType, { name }: ObjectRef) =>
-    there.find((object) => object.kind === kind && object.metadata.name === name);
+    [...there, cluster].find((object) => object.kind === kind && object.metadata.name === name);
   const deps = fakeDependencies({ client: { find }, ...more });
   const cluster = clusterOf('c', {}, status);
   return observeCluster(
@@ -49,9 +50,52 @@ describe('a cluster is observed', () => {
 
   test('with every object that has the name of one of its own, whatever its owner', async () => {
     const service: Live<KubeObject> = { apiVersion: 'v1', kind: 'Service', metadata: meta('c-peers') };
-    const observed = await look([service, diskOf('c', 1, 't')], { views: { disks: view(diskOf('c', 0, 't')) } });
+    const observed = await look([service, diskOf('c', 0, 't'), diskOf('c', 1, 't')], {
+      views: { disks: view(diskOf('c', 0, 't')) },
+    });
     expect(observed?.children).toEqual({ peers: service });
     expect(observed?.foreignDisks).toEqual(['data-c-1']);
+  });
+});
+
+describe('after a cluster was deleted', () => {
+  const statefulSet = running().children.statefulSet!;
+  const statefulSets = view(statefulSet);
+  const changed = (object: Live, more: object) => ({ ...object, metadata: { ...object.metadata, ...more } });
+  const podOf = (uid: string) => changed(memberPod('c', 0), { ownerReferences: [ownerOf('StatefulSet', 'c', uid)] });
+
+  test.each([
+    ['it is gone', undefined],
+    ['it is being deleted', clusterOf('c', {}, {}, { deletionTimestamp: '2026-11-22T02:13:00Z' })],
+    ['another one has its name', clusterOf('c', {}, {}, { uid: 'next' })],
+  ])('it gets no new StatefulSet if only the API server knows that %s', async (_, there) => {
+    const find = async ({ kind }: ResourceType) => (kind === 'RaftCluster' ? there : undefined);
+    expect(await look([], { client: { find } })).toBeUndefined();
+  });
+
+  test.each([
+    ['disks', diskOf('c', 0, 'earlier', true)],
+    ['pods', podOf('earlier')],
+  ] as const)(
+    'the next one waits while the cache shows deleted %s, also once it has a StatefulSet',
+    async (kind, old) => {
+      for (const views of [{ [kind]: view(old) }, { [kind]: view(old), statefulSets }]) {
+        expect(await look([], { views })).toBeUndefined();
+        expect(await look([changed(old, { uid: 'next' })], { views })).toBeUndefined();
+        expect((await look([old], { views }))?.[kind]).toEqual([old]);
+      }
+    },
+  );
+
+  test('the next one takes over what the API server says of the disks', async () => {
+    const marked = diskOf('c', 0, 'earlier', true);
+    expect((await look([marked], { views: { disks: view(diskOf('c', 0, 'earlier')) } }))?.disks).toEqual([marked]);
+  });
+
+  test('the next one reads its own disks and pods from the caches', async () => {
+    const [disk, pod] = [diskOf('c', 0, token), podOf(statefulSet.metadata.uid)];
+    const observed = await look([], { views: { statefulSets, disks: view(disk), pods: view(pod) } });
+    expect([observed?.disks, observed?.pods]).toEqual([[disk], [pod]]);
   });
 });
 

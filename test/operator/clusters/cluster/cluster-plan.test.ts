@@ -95,6 +95,18 @@ describe('a new cluster', () => {
     ]);
   });
 
+  test('marks the disks that it has seen, and no later ones of their names', () => {
+    const observed = running({ formed: false });
+    const marked = actionsOf(observed).flatMap((action) => (action.kind === 'markDisk' ? [action.uid] : []));
+    expect(marked).toEqual(['uid-of-data-c-0', 'uid-of-data-c-1', 'uid-of-data-c-2']);
+  });
+
+  test('does not take the ID of an earlier cluster whose members still run', () => {
+    const status = statusOf({ ...running(), cluster: clusterOf('c', {}, undefined, { uid: 'next' }) });
+    expect(findCondition(status?.conditions, 'Ready')?.reason).toBe('WaitingForRemoval');
+    expect(status?.clusterId).toBeUndefined();
+  });
+
   test('does not write to a claim without a volume, since Kubernetes is about to bind it', () => {
     const { disks, ...observed } = running({ formed: false });
     const [first, ...others] = disks;

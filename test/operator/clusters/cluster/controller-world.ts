@@ -122,9 +122,11 @@ export class ControllerWorld {
         return listOf('c');
       },
     };
+    const disks = ordinals.map((at) => diskOf('c', at, 'default-c-uid-of-c', this.#formed));
     return fakeDependencies({
       client: {
-        find: async () => undefined,
+        find: async (type: KubeObject, { name }: ObjectRef) =>
+          [this.cluster, ...disks].find(({ kind, metadata }) => kind === type.kind && metadata.name === name),
         apply: keep,
         patch: async (_: unknown, { name }: ObjectRef) => write(`patch ${name}`),
         replace: async (_: unknown, object: Live<RaftCluster>) => {
@@ -151,8 +153,8 @@ export class ControllerWorld {
         statefulSets: kept('StatefulSet'),
         pods: { byIndex: () => this.#pods(), get: (of: string) => this.#pods().find((pod) => keyOf(pod) === of) },
         disks: {
-          byIndex: () => ordinals.map((at) => diskOf('c', at, 'default-c-uid-of-c', this.#formed)),
-          get: () => undefined,
+          byIndex: () => disks,
+          get: (of: string) => disks.find((disk) => keyOf(disk) === of),
         },
       },
     });

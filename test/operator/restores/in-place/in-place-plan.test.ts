@@ -371,6 +371,7 @@ describe('a restore that has not begun', () => {
   test.each([
     ['does not ask if an operator has seen it wait for a cluster that came half a minute later', '00:00:01', 'lock'],
     ['asks if no operator looked in that time, since an earlier cluster may have been there', '00:05:00', 'status'],
+    ['asks if the operator looked so late that an earlier cluster may have been deleted', '00:00:10', 'status'],
   ])('%s', (_, time, kind) => {
     const waited = { ...condition('Complete', 'False', 'Restoring'), lastTransitionTime: `2026-11-22T${time}Z` };
     const restore = restoreInto(moment, { ...verified, conditions: [condition('Verified', 'True', 'Found'), waited] });

@@ -91,9 +91,11 @@ export class ApiServer {
   apply<T extends KubeObject>(type: ResourceType<T>, given: T, manager: string): Live<T> {
     const object = copyOf(given);
     const { apiVersion: _version, kind: _kind, metadata, ...body } = object;
-    const { name, namespace: _namespace, uid: _uid, resourceVersion: _resourceVersion, ...owned } = metadata;
+    const { name, namespace: _namespace, uid, resourceVersion: _resourceVersion, ...owned } = metadata;
     const applied = { metadata: owned, ...body };
     const there = this.find(type, name);
+    if (uid !== undefined && uid !== there?.metadata.uid)
+      throw there ? refusal(422, 'Invalid') : refusal(409, 'Conflict');
     const managedFields = [
       ...(there?.metadata.managedFields ?? []).filter((entry) => entry.manager !== manager),
       { manager, operation: 'Apply', fieldsV1: fieldsV1Of(applied) },
