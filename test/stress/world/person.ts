@@ -1,7 +1,9 @@
 /** A person who does what statuses and the manual say, and nothing else. */
+
 import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import { raftCompaction, raftRecovery, raftRestore } from '../../../src/api/kinds.ts';
 import { persistentVolumeClaims } from '../../../src/kube/kinds.ts';
+import { CONFIRMED } from '../../../src/operator/resources/labels.ts';
 import { compact, recover } from './deeds.ts';
 import { hasEnded, stateOf } from './records.ts';
 import { type Scene, SMALL_QUOTA_BYTES } from './scene.ts';
@@ -60,11 +62,21 @@ function growNamedClaims(scene: Scene): void {
   }
 }
 
+/** An extra member stays for as long as an undo needs the old disks, which is longer than a run. `Ready` names the way out. */
+function giveUpNamedUndo(scene: Scene): void {
+  const { message = '' } = findCondition(scene.world.cluster()?.status?.conditions, 'Ready') ?? {};
+  const [, lineages] = new RegExp(`To give up the undo now: .* ${CONFIRMED}=(\\S+)`).exec(message) ?? [];
+  if (lineages === undefined) return;
+  scene.world.story.say(`> lineage ${lineages} is given up`);
+  scene.editCluster({ metadata: { annotations: { [CONFIRMED]: lineages } } });
+}
+
 /** What the person does about a cluster that has not served for some minutes. */
 export function helpCluster(scene: Scene): void {
   const { api, story } = scene.world;
   const { spec, status } = scene.world.cluster() ?? {};
   growNamedClaims(scene);
+  giveUpNamedUndo(scene);
   if (!status?.quorumLoss && status?.alarms?.some(({ type }) => type === 'NoSpace')) {
     story.say('> the quota is raised, the volumes grow, and the cluster is compacted');
     const quotaBytes = 2 * (spec?.engine.quotaBytes ?? SMALL_QUOTA_BYTES);

@@ -1,7 +1,9 @@
 /** What users have asked for by RaftRestores, and whether each restore keeps to that. */
+
 import { raftCluster, raftRecovery, raftRestore, raftSnapshot } from '../../../../src/api/kinds.ts';
 import { isPutBack, type RaftRestore } from '../../../../src/api/restore.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
+import { holdsLock } from '../../../../src/operator/resources/lock.ts';
 import { isEqual } from '../kubernetes/patches.ts';
 import type { History } from '../members/history.ts';
 import { completeOf, hasEnded, stateOf } from '../records.ts';
@@ -15,6 +17,8 @@ export interface Order {
   readonly createdAt: number;
   /** Clients were kept out for it. */
   hasBegun?: boolean;
+  /** The UID of the cluster that existed then. */
+  beganOn?: string | undefined;
   /** What its archive holds. Known once it has begun. */
   archived?: History | undefined;
   /** Set once clients have the data that it asked for. */
@@ -45,6 +49,11 @@ export class Orders {
     const { api } = world;
     this.#world = world;
     api.on(raftCluster, ({ type }) => type === 'DELETED' && this.#events.push({ what: 'a new cluster' }));
+    api.on(raftCluster, ({ object }) => {
+      const holder = this.all.find(({ restore }) => holdsLock(object, restore));
+      if (holder?.hasBegun && holder.beganOn !== object.metadata.uid)
+        world.story.fail('other-history', 'goes on with a new cluster', holder.restore.metadata.name);
+    });
     api.on(raftRecovery, ({ object, before }) => {
       if (object.status?.replacement && !before?.status?.replacement) this.#events.push({ what: 'a recovery' });
     });
@@ -71,7 +80,9 @@ export class Orders {
     const key = api.find(raftSnapshot, snapshotName)?.status?.key ?? status?.archive?.key ?? '';
     order.hasBegun = true;
     order.archived = bucket.archives.get(key)?.state.history;
-    if (spec.acknowledge !== undefined) return;
+    order.beganOn = this.#world.cluster()?.metadata.uid;
+    // No write covers two objects, so a status can arrive just after the cluster's deletion. The restore must then keep off the next one.
+    if (order.beganOn === undefined || spec.acknowledge !== undefined) return;
     // The author of an undo expects the restore that it undoes, and wants the data that this one found.
     const undone = undoOf === undefined ? -1 : this.#events.findLastIndex(({ restore }) => restore === undoOf);
     // Kubernetes records whole seconds. And clients have the data of a restore a moment before its status says so.
