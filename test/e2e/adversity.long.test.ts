@@ -4,9 +4,12 @@ import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { apiVersion } from '../../src/api/meta.ts';
 import { patienceMs } from '../setup/until.ts';
+import { differences, readData, writeData } from './data.ts';
 import { systemNamespace } from './install.ts';
 import { condition, type Kubectl } from './kubectl.ts';
+import { LiveCluster } from './live-cluster.ts';
 import { example, newNamespace, ready, removeNamespace, root } from './namespace.ts';
 import { newPluginUser } from './plugin-user.ts';
 
@@ -192,3 +195,28 @@ test('an archive is proven by a cluster that is started from it; when it is dama
     forward.close();
   }
 }, 540_000);
+
+test.each(['Embedded', 'Etcd'])(
+  '%s: a member that loses its disk before the last one has started is replaced',
+  async (type) => {
+    const own = await newNamespace(`e2e-unformed-${type.toLowerCase()}`);
+    await own.run(['create', 'quota', 'four', '--hard=pods=4']);
+    const spec = { replicas: 5, engine: { type }, storage: { size: '1Gi' } };
+    await own.apply(JSON.stringify({ apiVersion, kind: 'RaftCluster', metadata: { name: 'c' }, spec }));
+    const cluster = await LiveCluster.of(own, 'c');
+    const findFirst = async () => ({ url: (await cluster.urls())[0]!, ...cluster.connection() });
+    try {
+      await cluster.until('to have four members', patienceMs, ({ status }) => status?.readyReplicas === 4);
+      const { expected } = await writeData(await findFirst(), type, 50);
+      await own.run(['delete', 'pvc/data-c-0', 'pod/c-0', '--wait=false']);
+      const { status } = await cluster.until('to miss c-0', patienceMs, ({ status }) => status?.readyReplicas === 3);
+      expect(status?.formed).toBeUndefined();
+      await own.run(['delete', 'quota', 'four']);
+      await cluster.calm(5);
+      expect(differences(expected, (await readData(await findFirst())).items)).toEqual([]);
+    } finally {
+      await cluster.close();
+      await removeNamespace(own);
+    }
+  },
+);

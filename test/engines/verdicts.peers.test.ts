@@ -21,6 +21,7 @@ const dangerous = [
   'ETCD_DATA_LOST: the disk of e-0 holds no data',
   'the member has been permanently removed from the cluster',
   'data-dir used by this member must be removed',
+  'member a437554da4f2a14c has already been bootstrapped',
   'wal: crc mismatch',
   'panic: invalid database',
   '{"level":"fatal","msg":"wal: crc mismatch"}',

@@ -13,6 +13,8 @@ const removed = new Set([
   'the member has been permanently removed from the cluster',
   'data-dir used by this member must be removed',
 ]);
+/** A member without a log wants to begin the cluster, and the others know that it has run before. */
+const startedBefore = /^discovery failed: member [0-9a-f]+ has already been bootstrapped$/;
 /** Messages about a log or a database that cannot be read. They count only where they are the reason why the process ended. */
 const corrupt =
   /crc mismatch|was the raft log corrupted|failed to (open|read|load) (the )?WAL|cannot be repaired|\bwal: |\bwalpb: |\bsnap: |failed to recover (v3 )?(backend|database)|invalid (database|freelist page)|checksum error|file size too small|version mismatch|failed to get all reachable pages|page \d+ already freed|self identifies as|data inconsistency|cannot use none as id|failed to unmarshal mvccpb\.KeyValue/i;
@@ -34,6 +36,7 @@ export function crash(message: string | undefined): Crash {
   const code = last.isWhole ? /^([A-Z_]+): /.exec(last.text)?.[1] : undefined;
   if (code !== undefined && Object.hasOwn(verdicts, code)) return { text, verdict: verdicts[code] };
   if (isRemoved) return { text, verdict: 'removed' };
+  if (isReason && startedBefore.test(whole)) return { text, verdict: 'lost' };
   if (!isReason && stack.test(last.text))
     return {
       text: 'the end of its log is a stack: kubectl logs --previous shows the reason above it',

@@ -336,6 +336,11 @@ describe('the last log line of etcd', () => {
       'the member has been permanently removed from the cluster',
       'removed',
     ],
+    [
+      zap('fatal', 'discovery failed', 'member a437554da4f2a14c has already been bootstrapped'),
+      'discovery failed: member a437554da4f2a14c has already been bootstrapped',
+      'lost',
+    ],
     // etcd catches a panic while it applies an entry, and reports it under another name.
     [
       `${JSON.stringify({ level: 'panic', msg: 'execute job failed', job: 'server_applyAll', panic: 'detected disallowed v2 WAL' })}\npanic: detected disallowed v2 WAL [recovered]\n\tpanic: execute job failed\n\ngoroutine 144 [running]:`,

@@ -92,11 +92,11 @@ export function factsOf(observed: ClusterObserved): ClusterFacts {
 }
 
 /**
- * Whether a cluster is complete: all members that it began with are ready. If spec asks for fewer by now, those suffice, as long as they
- * are a quorum of the first ones and have a leader. The operator can then remove the others, which may never start.
+ * Whether a cluster is complete: all members that it began with are ready. A quorum with a leader suffices if each other member has lost
+ * its disk, or spec no longer asks for it. Those may never start, and the operator replaces or removes them only in a formed cluster.
  */
 function isComplete(members: readonly MemberObserved[], replicas: number, leads: boolean): boolean {
-  const wanted = members.slice(0, replicas);
+  const wanted = members.slice(0, replicas).filter(({ isEmpty }) => !isEmpty);
   if (wanted.length === 0 || !wanted.every(({ ready }) => ready)) return false;
   return members.every(({ ready }) => ready) || (leads && wanted.length >= quorumOf(members.length));
 }

@@ -148,7 +148,8 @@ export function clusterEvents(
     events.push(warning('EvenReplicas', 'WatchMembers', evenness(size).slice(2)));
   if (after.formed && !before?.formed) {
     const count = after.readyReplicas ?? 0;
-    const joined = `${count === 1 ? 'the one member has' : `all ${count} members have`} joined the cluster`;
+    const counted = count < size ? `${count} of ${size}` : `all ${count}`;
+    const joined = `${count === 1 ? 'the one member has' : `${counted} members have`} joined the cluster`;
     const text = count === 0 ? 'the disks hold the data of a cluster that had formed' : joined;
     events.push(note('Formed', 'FormCluster', text));
   }

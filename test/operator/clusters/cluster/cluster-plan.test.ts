@@ -130,6 +130,21 @@ describe('a new cluster', () => {
     expect(statusOf({ ...observed, pods })?.formed).toBeUndefined();
   });
 
+  test.each([
+    ['forms, so that a member without data is replaced', 'NODE_DATA_LOST', 2, true],
+    ['does not form if a majority has lost its data', 'NODE_DATA_LOST', 1, undefined],
+    ['does not form with data that cannot be read, which may be those of another cluster', 'WAL_CORRUPT', 2, undefined],
+  ])('%s', (_, code, serving, formed) => {
+    const observed = running({ formed: false });
+    const lastState = { terminated: { exitCode: 1, message: `raftsman node: ${code}: words` } };
+    const state = { waiting: { reason: 'CrashLoopBackOff' } };
+    const status = { containerStatuses: [{ name: 'member', restartCount: 9, state, lastState }] };
+    const pods = observed.pods.map((pod, ordinal) => (ordinal < serving ? pod : { ...pod, status }));
+    const after = statusOf({ ...observed, pods, views: viewsOf('c', 0, serving, { members: listOf('c') }) });
+    expect(after?.members?.at(-1)?.state).toBe('Lost');
+    expect(after?.formed).toBe(formed);
+  });
+
   test('forms with the present replicas if these were reduced and are a quorum, and the other members leave it', () => {
     const list = listOf('c', 5).map((member, ordinal) => (ordinal < 3 ? member : { ...member, name: '' }));
     const three = (ready: number) => ({

@@ -50,6 +50,8 @@ export interface MemberObserved {
   readonly pod?: Live<Pod>;
   /** Its pod is ready and it answers. */
   readonly ready: boolean;
+  /** It is `Lost` because its disk is empty, and not because its data cannot be used. */
+  readonly isEmpty?: boolean;
   readonly state: MemberState;
   /** It is up to date, and counts as slow only because its answers take long. */
   readonly late?: boolean;
@@ -105,6 +107,7 @@ export function observeMembers(input: MembersInput): MemberObserved[] {
       ready,
       state: found.state,
       late: found.late,
+      isEmpty: found.isEmpty,
       status: heard ? view.status : undefined,
       message,
       ...refusalOf(view),
@@ -135,7 +138,7 @@ export function unreachableIn(views: MemberViews): ReadonlySet<string> {
   return new Set(gone.map(([name]) => name));
 }
 
-type MemberCondition = Pick<MemberObserved, 'state' | 'late' | 'message'>;
+type MemberCondition = Pick<MemberObserved, 'state' | 'late' | 'isEmpty' | 'message'>;
 
 function stateOf(
   input: MembersInput,
@@ -161,7 +164,7 @@ function stateOf(
     // A learner's first start may have come too early, and it has no data to lose yet.
     const isGone = verdict === 'lost' || (verdict === 'empty' && hasVoted(input, name));
     const lost = neverStarted(input, name) ? verdict !== undefined && often : isGone || (verdict && often);
-    if (lost) return { state: 'Lost', message: words };
+    if (lost) return { state: 'Lost', isEmpty: isGone, message: words };
     if (end.waits) return { state: away, message: words };
     return { state: 'Starting', message: `it was restarted: ${words}` };
   }
