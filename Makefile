@@ -67,7 +67,7 @@ test-processes: $(INSTALLED) ## The other tests beside real members, etcds and A
 test-stories: $(INSTALLED) ## Five whole stories on one real node: the README, a wrong write, a lost majority, an upgrade, the web UI (root)
 	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) stories -- $(ARGS)
 
-test-all: lint ## Every test: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root; PART=3/12 for a part)
+test-all: lint ## Every test: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root; PART=3/13 for a part)
 	@# What only the long tests need is compiled beside the quick ones, after their own programs.
 	@$(RUN) hack/kubernetes/main.ts build etcd etcdctl etcdutl versitygw
 	@nice -n 19 $(MAKE) programs-of-long & programs=$$!; status=0; \

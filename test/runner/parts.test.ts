@@ -15,7 +15,7 @@ test('the parts of the nightly workflow have each file once', () => {
 });
 
 test.each(['3', '0/8', '9/8', 'a/b'])('PART=%s is refused', (typed) => {
-  expect(() => choosePart(files, typed)).toThrow('such as 3/12');
+  expect(() => choosePart(files, typed)).toThrow('such as 3/13');
 });
 
 test('make test has its real cases, and none that Go has to compile for', () => {

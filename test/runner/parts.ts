@@ -1,4 +1,4 @@
-/** Divides test files into parts that take about equally long, for `make test-all PART=3/12`. */
+/** Divides test files into parts that take about equally long, for `make test-all PART=3/13`. */
 import { Failure } from '../../hack/kubernetes/failure.ts';
 import { type Suite, suiteOf } from './suites.ts';
 
@@ -12,18 +12,19 @@ const secondsBySuite: Readonly<Record<Suite, number>> = {
   timed: 90,
 };
 const longestFiles: readonly (readonly [RegExp, number])[] = [
-  [/world\/thousands/, 1700],
+  // Both cores are busy for 950 seconds, so each of these gets a part to itself.
+  [/world\/\w+-thousands/, 1700],
   [/e2e\/.*(-day|company|new-disks|release|twins)\./, 600],
 ];
 
 const estimateSeconds = (file: string): number =>
   longestFiles.find(([name]) => name.test(file))?.[1] ?? secondsBySuite[suiteOf(file)];
 
-/** `typed`: such as `3/12`. */
+/** `typed`: such as `3/13`. */
 export function choosePart(files: readonly string[], typed: string): string[] {
   const [, wanted = 0, count = 0] = /^(\d\d?)\/(\d\d?)$/.exec(typed)?.map(Number) ?? [];
   if (wanted < 1 || wanted > count)
-    throw new Failure('BAD_ARGUMENT', `PART=${typed}: name a part and the number of parts, such as 3/12`);
+    throw new Failure('BAD_ARGUMENT', `PART=${typed}: name a part and the number of parts, such as 3/13`);
   const parts = Array.from({ length: count }, () => ({ seconds: 0, files: [] as string[] }));
   for (const file of files.toSorted((a, b) => estimateSeconds(b) - estimateSeconds(a))) {
     const shortest = parts.reduce((best, one) => (one.seconds < best.seconds ? one : best));

@@ -1,15 +1,16 @@
-import { describe, expect, test } from '@jest/globals';
+/** The long run of the simulated operator. Two test files share it, since one would take more than half an hour. */
+import { expect, test } from '@jest/globals';
 import { recoveryStatus } from '../../../src/api/recovery.ts';
 import { restoreStatus } from '../../../src/api/restore.ts';
 import type { Report } from './main.ts';
 import { expectNoFailures, runSeeds } from './process.ts';
 
-const [SEEDS, IN_ONE_TEST] = [5_000, 250];
-const firsts = Array.from({ length: SEEDS / IN_ONE_TEST }, (_, at) => 1 + at * IN_ONE_TEST);
+const IN_ONE_TEST = 250;
 
 const choicesOf = (schema: unknown) => (schema as { readonly enum: readonly string[] }).enum;
 
-describe('the operator in a simulated Kubernetes', () => {
+export function testSeeds(from: number, seeds: number): void {
+  const firsts = Array.from({ length: seeds / IN_ONE_TEST }, (_, at) => from + at * IN_ONE_TEST);
   const reports: Report[] = [];
 
   test.each(firsts)(`keeps its promises among users and faults: ${IN_ONE_TEST} seeds from %i on`, async (first) => {
@@ -29,4 +30,4 @@ describe('the operator in a simulated Kubernetes', () => {
     ];
     expect(steps.filter((step) => !reached.has(step))).toEqual([]);
   });
-});
+}
