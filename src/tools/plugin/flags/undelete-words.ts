@@ -3,6 +3,7 @@
 import type { ObjectsTarget } from '../../../api/put-back.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { matchesKind, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
+import { POLL_MS } from '../../../base/revision-times.ts';
 import { UsageError } from './flag.ts';
 import { momentIn, type PastMoment, parseBound } from './moment-words.ts';
 import type { PluginFlags } from './plugin-flags.ts';
@@ -50,7 +51,7 @@ export function parseUndeletion(
   const isPeriod = since !== undefined || selectors.length === 0;
   const selection = {
     ...Object.fromEntries(selectors),
-    ...(until === undefined ? isPeriod && untilTime(now) : parseUntil(until, moment, now)),
+    ...(until === undefined ? isPeriod && untilTime(now, now) : parseUntil(until, moment, now)),
     ...(etcdPrefix !== undefined && { etcdPrefix }),
   };
   return { selection, moment };
@@ -93,7 +94,11 @@ function parseMoment({ since, at = '' }: PluginFlags, now: number, snapshots: re
   return moment;
 }
 
-const untilTime = (time: number): Selection => ({ deletedUntil: timestamp(new Date(Math.ceil(time / 1000) * 1000)) });
+function untilTime(time: number, now: number): Selection {
+  // The operator's sample for this second has the revision of its last poll, which may be older than the last deletions.
+  const end = time < now ? time : time + POLL_MS;
+  return { deletedUntil: timestamp(new Date(Math.ceil(end / 1000) * 1000)) };
+}
 
 function parseUntil(until: string, moment: PastMoment, now: number): Selection {
   const bound = parseBound('until', until, now)!;
@@ -103,5 +108,5 @@ function parseUntil(until: string, moment: PastMoment, now: number): Selection {
   }
   if ('time' in moment && bound.time <= moment.time)
     throw new UsageError(`--until is "${until}": use a time after the one that the objects come from`);
-  return untilTime(bound.time);
+  return untilTime(bound.time, now);
 }

@@ -37,3 +37,11 @@ test('any words are refused as a usage error, or give a target that the API take
   }
   expect(accepted).toBeGreaterThan(200);
 });
+
+test.each([
+  [undefined, '2026-12-22T15:00:04Z'],
+  ['2026-12-22T15:00:00Z', '2026-12-22T15:00:04Z'],
+  ['2026-12-22T14:59:00Z', '2026-12-22T14:59:00Z'],
+])('--until %s ends at %s: a period until now includes the next poll of the operator', (until, deletedUntil) => {
+  expect(parseUndeletion([], { since: '6', until }, now)?.selection).toEqual({ deletedUntil });
+});
