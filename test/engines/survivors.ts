@@ -2,14 +2,18 @@
  * All members of a cluster end at once, and one disk is left. Its member goes on alone, with all that was on that disk, and the others join
  * again. What holds for members of every engine.
  */
+
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
+import { readAt } from '../../src/archives/format/file.ts';
+import { readHeldFacts } from '../../src/archives/state/etcd/users-and-alarms.ts';
 import type { EngineError } from '../../src/base/engine-error.ts';
 import { type LastWords, type Lineage, parseLastWords, raisedAbove } from '../../src/base/lineage.ts';
 import type { MemberStatus } from '../../src/engines/engine.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
+import { databaseIn, withFile } from '../../src/tools/jobs/prepare/etcd-damage.ts';
 import { patientClient } from '../etcd/client.ts';
 import { bytes, textOf } from '../member/members.ts';
 import { until } from '../setup/until.ts';
@@ -138,6 +142,7 @@ export async function surviveAlone(members: Members, wanted: 'leader' | 'followe
 
   if (engine.type === 'Etcd') {
     const { revision, clusterId } = status;
+    await untilAlarmIsStored(members, survivor);
     await members.kill(survivor);
     members.lineage = {
       number: number + 4,
@@ -188,6 +193,15 @@ async function shutAndAlone(members: Members, survivor: string): Promise<MemberS
   await expect(client.put({ key: bytes('early') })).rejects.toMatchObject({ code: 'ETCD_CORRUPT' });
   client.close();
   return status;
+}
+
+/** etcd reports an alarm before its database has it. The operator gives it two seconds to end, and `kill` gives it none. */
+async function untilAlarmIsStored(members: Members, name: string): Promise<void> {
+  const database = databaseIn(join(members.disk(name), members.data));
+  await until('the alarm in the database', async () => {
+    const facts = await withFile(database, (file) => readHeldFacts((at, length) => readAt(file, at, length)));
+    return (facts?.alarms?.length ?? 0) > 0;
+  });
 }
 
 /** As the operator adds a member. */
