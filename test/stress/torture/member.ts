@@ -13,6 +13,7 @@ import type { Network } from './network.ts';
 const root = join(import.meta.dirname, '../../..');
 const slowDisk = join(root, 'hack/bench/slow-disk.ts');
 const program = ['--disable-warning=ExperimentalWarning', join(root, 'src/main.ts'), 'node'];
+const loopbackUrl = 'http://127.0.0.1:2381';
 export const token = 'torture';
 /** Longer than any round. */
 const keepAside = new Date(Date.now() + 86_400_000).toISOString();
@@ -190,6 +191,13 @@ export class Member {
     return response.ok;
   }
 
+  /** A member takes this request only from its own machine, so it is sent in the member's namespace. */
+  async takeSnapshot(withinMs: number): Promise<void> {
+    const [enter, ...where] = this.#options.network.command(this.place);
+    const post = `fetch('${loopbackUrl}/snapshot', { method: 'POST', signal: AbortSignal.timeout(${withinMs}) })`;
+    await run(enter!, [...where, process.execPath, '-e', `${post}.then(({ ok }) => process.exit(ok ? 0 : 1))`]);
+  }
+
   async keep(folder: string): Promise<void> {
     await cp(this.#data, join(folder, `${this.name}.data`), { recursive: true }).catch(() => {});
   }
@@ -210,7 +218,7 @@ export class Member {
       `--advertise-client-urls=${this.clientUrl}`,
       `--listen-peer-urls=${this.peerUrl}`,
       `--initial-advertise-peer-urls=${this.peerUrl}`,
-      `--listen-metrics-urls=${this.httpUrl}`,
+      `--listen-metrics-urls=${this.httpUrl},${loopbackUrl}`,
       ...this.#options.flags,
       ...this.#flags,
       ...(this.lineage ? [`--initial-cluster-token=${tokenOf(token, this.lineage)}`] : []),

@@ -33,12 +33,6 @@ async function replace(cluster: Cluster, chance: Chance): Promise<void> {
   }
 }
 
-async function takeSnapshot(cluster: Cluster, chance: Chance): Promise<void> {
-  const { httpUrl } = chance.pick(cluster.serving);
-  const response = await fetch(`${httpUrl}/snapshot`, { method: 'POST', signal: AbortSignal.timeout(withinMs) });
-  if (!response.ok) throw new Error(await response.text());
-}
-
 /** Reads a snapshot, as a backup does. */
 async function streamSnapshot(cluster: Cluster, chance: Chance): Promise<void> {
   const signal = AbortSignal.timeout(withinMs);
@@ -69,7 +63,11 @@ async function compact(cluster: Cluster, chance: Chance): Promise<void> {
 export const replacement: Operation = { name: 'member replaced', weight: 3, run: replace };
 
 export const operations: readonly Operation[] = [
-  { name: 'snapshot on demand', weight: 4, run: takeSnapshot },
+  {
+    name: 'snapshot on demand',
+    weight: 4,
+    run: (cluster, chance) => chance.pick(cluster.serving).takeSnapshot(withinMs),
+  },
   { name: 'snapshot streamed', weight: 2, run: streamSnapshot },
   { name: 'leader moved', weight: 5, run: moveLeader },
   { name: 'compaction', weight: 5, run: compact },
