@@ -126,6 +126,8 @@ export async function startNodeParts(context: NodeContext): Promise<StartedNode>
         `--authentication-kubeconfig=${pki.kubeconfig('scheduler')}`,
         `--authorization-kubeconfig=${pki.kubeconfig('scheduler')}`,
         '--leader-elect=false',
+        // The scheduler can miss that a claim was bound (kubernetes/kubernetes#73216). By default the pod then waits five minutes.
+        '--pod-max-in-unschedulable-pods-duration=10s',
       ]),
       startPart(sandbox, folder, 'coredns', [programs.inside('coredns'), `-conf=${configFile('Corefile')}`]),
       await startProvisioner(sandbox, folder, addresses),
