@@ -320,7 +320,7 @@ async function add(
 async function releaseDisk(
   deps: Dependencies,
   cluster: Live<RaftCluster>,
-  { leader, present }: LiveMembers,
+  { leader, present, list }: LiveMembers,
   { member, id }: Extract<Change, { kind: 'removeMember' }>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -331,22 +331,26 @@ async function releaseDisk(
   const isOlder = lineageOn(disk.metadata) < (cluster.status?.lineage ?? 1);
   const held = isOlder ? undefined : heldOn(disk);
   if (held && (held.memberId !== id || held.as !== 'in')) return;
+  const verdicts = readVerdicts(deps, cluster, member);
+  const endsOnItsData = verdicts.includes('removed') || verdicts.includes('corrupt');
+  const hasOwnData = present.some(({ status }) => status.memberId === id) || endsOnItsData;
+  const isDue = isDueToGo(cluster, undefined, disk, deps.clock.now());
+  const isGivenUp = (isExtraDisk(disk) || isDue) && cluster.status?.keptAside?.length === 0;
   // The next member can put older data aside. They may exist nowhere else, so the disk goes only if that member could not start on it.
-  const hasOwnData = present.some(({ status }) => status.memberId === id) || endsOnItsData(deps, cluster, member);
-  const isUnwanted = isExtraDisk(disk) || isDueToGo(cluster, undefined, disk, deps.clock.now());
-  const isGivenUp = isUnwanted && cluster.status?.keptAside?.length === 0;
   if (isOlder && !hasOwnData && !isGivenUp) return;
+  // The kubelet may restart this pod as the next learner. If the disk went then, that learner would be lost too, and so on for ever.
+  const isEmpty = !held && !hasOwnData && verdicts.includes('lost');
+  if (isEmpty && !isDue && list.some((one) => one.id === id && one.isLearner)) return;
   // The member may have gone on alone, by --force-new-cluster, with writes that the others never had.
   const isAlone = present.some(({ status }) => status.memberId === id && leadsAlone(status, leader.status.memberId));
   const { clusterId } = leader.status;
   await markDisk(deps, cluster, disk, { clusterId, memberId: id, as: isAlone ? 'apart' : 'left' }, signal);
 }
 
-function endsOnItsData({ views }: Dependencies, cluster: Live<RaftCluster>, member: string): boolean {
+function readVerdicts({ views }: Dependencies, cluster: Live<RaftCluster>, member: string) {
   const pod = views.pods.get(keyBeside(cluster, member));
   const { crash } = profileOf(cluster.spec.engine.type);
-  const verdicts = (pod ? endsOf(pod) : []).map(({ message }) => crash(message).verdict);
-  return verdicts.includes('removed') || verdicts.includes('corrupt');
+  return (pod ? endsOf(pod) : []).map(({ message }) => crash(message).verdict);
 }
 
 /** Corrects the mark of a learner that was about to be removed, stays, and now gets a vote: from then on its disk is needed. */

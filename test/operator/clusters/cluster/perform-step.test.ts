@@ -15,6 +15,7 @@ import { clusterOf, diskOf, formedStatus, listOf, memberPod, viewsOf } from '../
 let answers: Map<string, MemberStatus>;
 let list: Member[];
 let disks: ReturnType<typeof diskOf>[];
+let pods: ReturnType<typeof memberPod>[];
 let done: string[];
 let refusal: EngineError | undefined;
 /** The refused call. By default every call is refused. */
@@ -27,6 +28,7 @@ beforeEach(() => {
   answers = new Map([...viewsOf('c')].map(([name, { status }]) => [name, status!]));
   list = listOf('c');
   disks = [0, 1, 2].map((ordinal) => diskOf('c', ordinal, 't', true));
+  pods = [0, 1, 2, 3].map((ordinal) => memberPod('c', ordinal));
   done = [];
   refusal = undefined;
   refused = '';
@@ -53,7 +55,6 @@ function world(): Dependencies {
     proveWrite: () => act('write'),
     moveLeader: ({ url }, id) => act(`move ${url} to ${id}`),
   };
-  const pods = [0, 1, 2, 3].map((ordinal) => memberPod('c', ordinal));
   const change = async (verb: string, name: string) => void done.push(`${verb} ${name}`);
   return fakeDependencies({
     engine,
@@ -188,6 +189,24 @@ describe('a step, based on the members’ present answers,', () => {
     await perform({ kind: 'removeMember', member: 'c-3', id: '3a' });
     expect(done).toEqual(['remove 3a']);
   });
+
+  test.each([
+    ['Embedded', 'raftsman node: NODE_DATA_LOST: it holds no data\n'],
+    ['Etcd', 'ETCD_DATA_LOST: it holds no data\n'],
+  ])(
+    'nor if it is empty: its pod may restart as the next learner, which needs the disk (%s)',
+    async (type, message) => {
+      list.push(learner(3));
+      disks.push(diskOf('c', 3, 't', false, { annotations: {} }));
+      const containerStatuses = [{ name: 'member', state: { terminated: { exitCode: 1, message } } }];
+      pods[3] = { ...pods[3]!, status: { containerStatuses } };
+      const own = clusterOf('c', { engine: { type } }, formedStatus);
+      await performStep(world(), own, { kind: 'removeMember', member: 'c-3', id: '3a' }, signal);
+      list.pop();
+      await performStep(world(), own, add, signal);
+      expect(done).toEqual(['remove 3a', 'add http://c-3:2380 true', 'delete c-3']);
+    },
+  );
 
   test('the leader moves its leadership, to a member that answers', async () => {
     const move = { kind: 'moveLeader', from: 'c-0', to: 'c-1', toId: '1a' } as const;
