@@ -57,6 +57,10 @@ export function listReferences(past: PastObjects, back: ReadonlySet<ObjectFacts>
 
 const inventOwner = (): Owner => ({ apiVersion: 'v1', kind: 'ConfigMap', name: COLLECTOR_PROBE, uid: randomUUID() });
 
+/** The next attempt of a run that was killed replaces its probe. */
+const nameProbe = (subject: string): string =>
+  `${COLLECTOR_PROBE}-${createHash('sha256').update(subject).digest('hex').slice(0, 10)}`;
+
 export class CollectorMemory {
   readonly #live: LiveKeys;
   readonly #kubernetes: Kubernetes;
@@ -70,12 +74,16 @@ export class CollectorMemory {
     this.#pause = pause;
   }
 
+  /** A busy collector may still have this dependent in its queue from the deletion, and would delete it again. A probe queues behind it. */
+  async awaitBacklog(dependent: ObjectFacts): Promise<void> {
+    await this.#awaitAnswer(nameProbe(dependent.key));
+  }
+
   /** Returns the objects that exist, and that the collector may still take for deleted. */
   async refresh(references: readonly Reference[]): Promise<ObjectFacts[]> {
     if (references.length === 0) return [];
-    // The next attempt of a run that was killed replaces its probe.
-    const name = `${COLLECTOR_PROBE}-${createHash('sha256').update(references[0]!.owner.uid).digest('hex').slice(0, 10)}`;
-    const isAtWork = (await this.#readsPlainRoles()) && (await this.#probe(systemNamespace, name, [])) !== undefined;
+    const name = nameProbe(references[0]!.owner.uid);
+    const isAtWork = await this.#awaitAnswer(name);
     let unproven = references;
     // The collector keeps an owner in mind that it was asked for in between. So there is a second round.
     for (let round = 0; isAtWork && round < 2 && unproven.length > 0; round++) {
@@ -83,6 +91,10 @@ export class CollectorMemory {
       unproven = await this.#findUnproven(name, await this.#keepPresent(unproven));
     }
     return [...new Set((await this.#keepPresent(unproven)).map(({ object }) => object))];
+  }
+
+  async #awaitAnswer(name: string): Promise<boolean> {
+    return (await this.#readsPlainRoles()) && (await this.#probe(systemNamespace, name, [])) !== undefined;
   }
 
   async #findUnproven(name: string, references: readonly Reference[]): Promise<Reference[]> {

@@ -32,6 +32,10 @@ const quietSeconds = 5;
 /** How long the pods of a webhook get to become ready. */
 const backendSeconds = 60;
 
+/** Claims come back without their owners. The owners of an encrypted object are unknown. */
+const mayBeCollected = ({ resource, owners, content }: ObjectFacts): boolean =>
+  resource !== claimResource && (owners.length > 0 || content === 'encrypted');
+
 export class ObjectsWriter {
   readonly #plan: ObjectsPlan;
   readonly #live: LiveKeys;
@@ -92,19 +96,23 @@ export class ObjectsWriter {
     values: ReadonlyMap<string, Buffer>,
     earlier: readonly ObjectFacts[] = [],
   ): Promise<ObjectFacts[]> {
+    const { past, kubernetes } = this.#plan;
+    const collector = new CollectorMemory(this.#live, kubernetes, this.#pace.pause);
+    const dependent = waves.flatMap(({ families }) => families.flat()).find(mayBeCollected);
     for (const { pauseMs, families } of waves) {
+      // No sooner than needed: a claim that is Terminating may lose its volume at any moment.
+      if (dependent && families.flat().includes(dependent)) await collector.awaitBacklog(dependent);
       // Also after waves that had nothing to write: an earlier attempt may have written them just now.
       if (pauseMs > 0) await this.#pace.pause(pauseMs);
       await runSideBySide(families, async (family) => {
         for (const one of family) if (!this.#withheld.has(one)) await this.#putBack(one, values.get(one.key)!);
       });
     }
-    const { past, kubernetes } = this.#plan;
     const back = new Set([
       ...earlier,
       ...waves.flatMap(({ families }) => families.flat()).filter((one) => this.#back.has(one)),
     ]);
-    return new CollectorMemory(this.#live, kubernetes, this.#pace.pause).refresh(listReferences(past, back));
+    return collector.refresh(listReferences(past, back));
   }
 
   /** An undelete that stopped halfway has left these without a proof. They have their old uid under a new key. */

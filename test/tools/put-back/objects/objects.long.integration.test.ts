@@ -125,9 +125,9 @@ story('a namespace that is stuck in Terminating comes back, also from a plan of 
   });
 });
 
-/** Commits one write, and fails before its sender knows. */
+/** Commits one object, and fails before its sender knows. */
 function dieAfterOneWrite(): LiveKeys {
-  const dying = interceptWrites(() => Promise.reject(new Error('died')));
+  const dying = interceptWrites((key) => key.includes('collector-probe') || Promise.reject(new Error('died')));
   let last: Promise<unknown> = Promise.resolve();
   return {
     ...dying,
@@ -477,6 +477,20 @@ test('what would do harm is left out, and every kind can still be listed', async
   const phases = () => Promise.all(claims.map(async (one) => (await kubernetes.get(one)).status.phase));
   await until(async () => `${await phases()}` === 'Lost,Bound');
   await untilListed();
+});
+
+test('a dependent stays although a busy garbage collector had not come to its deletion yet', async () => {
+  const { make } = await kubernetes.namespace('backlog');
+  const owner = await make('v1', 'ConfigMap', 'owner');
+  const dependent = await make('v1', 'ConfigMap', 'dependent', {}, ownedBy(owner));
+  const revision = await kubernetes.live.revision();
+  // The collector asks for each absent owner, before it comes to anything else.
+  const absent = (uid: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name: 'absent', uid });
+  const ownerReferences = Array.from({ length: 500 }, (_, n) => absent(`absent-${n}`));
+  await make('v1', 'ConfigMap', 'work', {}, { ownerReferences });
+  await kubernetes.remove(owner, dependent);
+  const plan = await kubernetes.plan({ namespaces: ['backlog'], names: ['cm/owner', 'cm/dependent'] }, revision);
+  expect(await plan.write(undefined, settleMs)).toMatchObject({ ...untouched, count: 2 });
 });
 
 test('a source of another Kubernetes is refused', async () => {
