@@ -68,6 +68,8 @@ export const REPLACE = 'raftsman.dev/replace-';
 export const NO_EXTRA_MEMBER = 'raftsman.dev/no-extra-member';
 /** On disks: a change of `spec.storage` has outdated it. */
 export const OUTDATED = 'raftsman.dev/outdated';
+/** On disks: the cluster and the size for which the operator has last enlarged it. */
+export const GROWN = 'raftsman.dev/grown';
 /** On the disk of the extra member: it is deleted once that member has left. */
 export const EXTRA = 'raftsman.dev/extra';
 /** What `kubectl rollout restart` writes into the template of a StatefulSet. */

@@ -186,6 +186,29 @@ test.concurrent('disks grow one after another while the members run, and later m
     expect(new Set(sizes(await disks()))).toEqual(new Set(['128Mi']));
   }));
 
+test.concurrent('a size that is lowered in the middle of a growth replaces the disk that has grown too far', () =>
+  server.on('too-far', async (ground) => {
+    const { client, namespace } = ground;
+    await withClass(ground, 'too-far', true);
+    await write(ground, 'a', 'before');
+    const disks = async () => (await client.listAll(persistentVolumeClaims, { namespace })).items;
+    const untilSizes = (all: string) => until(async () => sizes(await disks()).join() === all);
+    const old = (await disks()).map(({ metadata }) => metadata.uid);
+    await change(ground, { storage: { size: '10Gi' } });
+    await untilSizes('10Gi,64Mi,64Mi');
+    await expand(ground, 'data-c-0');
+    await untilSizes('10Gi,10Gi,64Mi');
+
+    await change(ground, { storage: { size: '1Gi' } });
+    await untilSizes('1Gi,1Gi,64Mi');
+    await expand(ground, 'data-c-1');
+    await untilSizes('1Gi,1Gi,1Gi');
+    await expand(ground, 'data-c-2');
+    await ground.condition(kinds.cluster, 'c', 'Progressing', { reason: 'UpToDate' });
+    expect((await disks()).map(({ metadata }) => old.includes(metadata.uid))).toEqual([false, true, true]);
+    expect(await reads(ground, 'a')).toBe('before');
+  }));
+
 test.concurrent('disks do not grow if the class forbids it: the condition says so, and nothing else stops', () =>
   server.on('fixed', async (ground) => {
     const { client, namespace } = ground;

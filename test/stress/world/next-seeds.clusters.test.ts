@@ -17,6 +17,10 @@ describe('the operator in a simulated Kubernetes', () => {
     expectNoFailures(await runSeeds(766, 1, '--also', 'changeStorage,replaceMember'));
   });
 
+  test('gives members smaller disks if a growth is taken back before the StatefulSet has its size', async () => {
+    expectNoFailures(await runSeeds(418, 1, '--also', 'changeStorage,replaceMember'));
+  });
+
   test.each(['Embedded', 'Etcd'])('compacts %s near its quota, so that no write is refused', async (engine) => {
     const reports = await runSeeds(1, 2, '--only', 'rewriteKeys', '--engine', engine);
     expectNoFailures(reports);

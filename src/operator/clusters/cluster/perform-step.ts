@@ -21,7 +21,7 @@ import {
 } from '../../../kube/kinds.ts';
 import { type Key, keyBeside, keyOf, type Live, type ObjectRef, refOf } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
-import { isMember, LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
+import { GROWN, isMember, LINEAGE, lineageOn, MEMBER } from '../../resources/labels.ts';
 import { clusterNames, diskOf, identityOf, ordinalOf } from '../../resources/names.ts';
 import { endsOf, podReady } from '../../resources/pods.ts';
 import { messageOf, note } from '../../runtime/event-words.ts';
@@ -36,7 +36,7 @@ import {
 } from './members/ask-members.ts';
 import { leadsAlone } from './members/cluster-members.ts';
 import { type HeldMember, heldOn, markFor, strangersIn, strangerWords } from './members/listed-members.ts';
-import { isDueToGo, isExtraDisk, RENEWAL_MESSAGE } from './objects/disks.ts';
+import { formatGrowth, isDueToGo, isExtraDisk, RENEWAL_MESSAGE } from './objects/disks.ts';
 
 /** `already`: there was nothing left to do. */
 export type StepOutcome = 'done' | 'already' | Postponed;
@@ -78,7 +78,8 @@ async function take(
       return 'done';
     case 'growDisk': {
       const { disk: name, uid, resourceVersion, size } = step;
-      const patch = { metadata: { uid, resourceVersion }, spec: { resources: { requests: { storage: size } } } };
+      const metadata = { uid, resourceVersion, annotations: { [GROWN]: formatGrowth(cluster, size) } };
+      const patch = { metadata, spec: { resources: { requests: { storage: size } } } };
       return whenPossible(async () => {
         await deps.client.patch(persistentVolumeClaims, { namespace, name }, patch, { signal });
         return 'done';

@@ -7,7 +7,7 @@ import { upTo } from '../../../../api/conditions.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
 import { quantity } from '../../../../kube/quantity.ts';
-import { EXTRA, type Labels, OUTDATED, REPLACE } from '../../../resources/labels.ts';
+import { EXTRA, GROWN, type Labels, OUTDATED, REPLACE } from '../../../resources/labels.ts';
 import { DISK, diskNames, diskOf, ordinalOf } from '../../../resources/names.ts';
 import type { ClusterWork, StepWait } from '../cluster-step.ts';
 
@@ -188,23 +188,30 @@ export const hasStorageChanged = (cluster: RaftCluster, born: Born | undefined):
   born !== undefined &&
   (born.storageClassName !== cluster.spec.storage.storageClassName || isAboveSpec(cluster, born.size));
 
+/** The value for the annotation `GROWN`. In bytes, since the API server rewrites 2048Mi as 2Gi. */
+export const formatGrowth = ({ metadata }: RaftCluster, size: string | undefined): string =>
+  `${metadata.uid}/${quantity(size)}`;
+
 /**
  * The value for the annotation `OUTDATED`. Undefined if the disk may stay.
  *
  * It is not enough that a disk differs from spec: a user may have enlarged it by hand, long ago. Spec has changed only
  * if it differs from the StatefulSet's template. Disks are marked then, since that template is replaced first.
+ * Growth reaches the template last, so a disk itself tells if spec has asked for its size.
  */
 export function findOutdatedMark(cluster: RaftCluster, born: Born | undefined, disk: Disk): string | undefined {
   const mark = disk.metadata.annotations?.[OUTDATED];
-  if (mark === undefined && !hasStorageChanged(cluster, born)) return undefined;
+  // A provisioner may round up, and a claim may still ask for a size that it never got.
+  const sizes = [requestOf(disk), capacityOf(disk) ?? requestOf(disk)];
+  const isTooLarge = sizes.every((size) => isAboveSpec(cluster, size));
+  const isTakenBack = isTooLarge && disk.metadata.annotations?.[GROWN] === formatGrowth(cluster, requestOf(disk));
+  if (mark === undefined && !isTakenBack && !hasStorageChanged(cluster, born)) return undefined;
   const [wanted, own] = [cluster.spec.storage.storageClassName, disk.spec.storageClassName];
   if (wanted !== undefined && own !== wanted) return 'class';
   // The operator may not list StorageClasses to find the default. So the disks of the class that spec had named go.
   const wasNamed = mark === 'named-class' || (own !== undefined && own === born?.storageClassName);
   if (wanted === undefined && wasNamed) return 'named-class';
-  // A provisioner may round up, and a claim may still ask for a size that it never got.
-  const sizes = [requestOf(disk), capacityOf(disk) ?? requestOf(disk)];
-  return sizes.every((size) => isAboveSpec(cluster, size)) ? 'size' : undefined;
+  return isTooLarge ? 'size' : undefined;
 }
 
 export interface ReplaceOrder {

@@ -2,11 +2,15 @@ import { describe, expect, test } from '@jest/globals';
 import type { PersistentVolumeClaim, StatefulSet } from '../../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../../src/kube/objects.ts';
 import {
+  bornWith,
   classesToGrow,
   type DisksInput,
+  findOutdatedMark,
+  formatGrowth,
   largestDisk,
   planDisks,
 } from '../../../../../src/operator/clusters/cluster/objects/disks.ts';
+import { GROWN } from '../../../../../src/operator/resources/labels.ts';
 import { clusterOf, diskOf, meta } from '../../../resources/objects.ts';
 
 interface Look {
@@ -151,5 +155,22 @@ describe('disks that should grow', () => {
     const plan = planDisks(input('2Gi', disks, { statefulSet: going }));
     expect(plan.step).toBeUndefined();
     expect(plan.operation).toMatchObject({ type: 'GrowDisk' });
+  });
+});
+
+describe('a disk that the operator has enlarged to 2Gi, while the StatefulSet still says 1Gi,', () => {
+  test.each([
+    ['goes if spec takes the growth back', '1Gi', grown, {}, 'size'],
+    ['goes if spec takes a part of it back', '1500Mi', grown, {}, 'size'],
+    ['stays while spec asks for its size', '2Gi', grown, {}, undefined],
+    ['stays if its volume never grew', '1Gi', growing, {}, undefined],
+    ['stays if a user has enlarged it further', '1Gi', { request: '3Gi' }, {}, undefined],
+    ['stays in a cluster that was created again', '1Gi', grown, { uid: 'next' }, undefined],
+  ])('%s', (_, size, look, later, mark) => {
+    const cluster = clusterOf('c', { storage: { size } });
+    const claim = disk(0, look);
+    Object.assign(claim.metadata, { annotations: { [GROWN]: formatGrowth(cluster, '2048Mi') } });
+    Object.assign(cluster.metadata, later);
+    expect(findOutdatedMark(cluster, bornWith(statefulSet('1Gi')), claim)).toBe(mark);
   });
 });
