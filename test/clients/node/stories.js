@@ -117,9 +117,11 @@ const stories = {
     const changes = [observer.leader()];
     observer.on('change', (leader) => changes.push(leader));
     const second = election.campaign('two');
+    // wait() misses an election that came before the call.
+    const elected = second.wait();
     expect(await election.leader(), 'one');
     await first.resign();
-    await second.wait();
+    await elected;
     while (changes.at(-1) !== 'two') await once(observer, 'change');
     expect(changes[0], 'one');
     await second.resign();
