@@ -130,6 +130,7 @@ const lasting: readonly (readonly [string, Mood, RegExp])[] = [
   ['loses connections', losesTheRequest, /^STORE_UNREACHABLE .*broke the connection; check spec\.\w+\.endpoint/],
   ['says nothing', saysNothing, /^STORE_UNREACHABLE .*check spec\.\w+\.endpoint.*no byte came or went for too long/],
   ['has too much to do', says(503, { 'retry-after': '3600' }), /^STORE_UNREACHABLE .*try again later/],
+  ['is behind a proxy that limits the rate', says(429), /^STORE_UNREACHABLE .*try again later/],
   [
     'is a login page',
     says(200, { 'content-type': 'text/html' }, page),

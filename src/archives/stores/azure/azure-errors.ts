@@ -1,6 +1,6 @@
 /** Turns the errors of Azure Blob Storage into messages that say what to do. */
 import type { AzureSpec } from '../../../api/store-azure.ts';
-import type { HttpAnswer } from '../http-exchange.ts';
+import { type HttpAnswer, isPassing } from '../http-exchange.ts';
 import type { StoreError, StoreErrorCode } from '../store.ts';
 import { type Attempt, operationError } from '../store-operation.ts';
 import { isBusy, parseRetryAfter } from '../store-transfer.ts';
@@ -122,7 +122,7 @@ function codeOf(status: number, key: string): StoreErrorCode {
   if (status === 401 || status === 403) return 'STORE_ACCESS_DENIED';
   if (status === 404) return key === '' ? 'STORE_BUCKET_MISSING' : 'STORE_KEY_MISSING';
   if (status === 507) return 'STORE_FULL';
-  return status >= 500 || status === 429 || status === 408 ? 'STORE_UNREACHABLE' : 'STORE_FAILED';
+  return isPassing(status) ? 'STORE_UNREACHABLE' : 'STORE_FAILED';
 }
 
 /** The text of the first element of that name, in XML as Azure writes it: flat, without CDATA. */

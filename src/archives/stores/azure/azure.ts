@@ -4,7 +4,7 @@ import { places } from '../../../api/store.ts';
 import type { AzureSpec } from '../../../api/store-azure.ts';
 import type { TokenSource } from '../access-token.ts';
 import { checkPrefix } from '../archive-key.ts';
-import { Exchange, type ExchangeOptions, type HttpAnswer, type StoreRequest } from '../http-exchange.ts';
+import { Exchange, type ExchangeOptions, type HttpAnswer, isPassing, type StoreRequest } from '../http-exchange.ts';
 import { timeOf } from '../parse-answers.ts';
 import { type Headers, type ObjectHead, RemoteStore, type UploadOptions } from '../remote-store.ts';
 import { type Environment, type ListOptions, type StoredObject, StoreError } from '../store.ts';
@@ -233,7 +233,7 @@ export class AzureStore extends RemoteStore {
   }
 
   #refusal(operation: StoreOperation, answer: HttpAnswer): StoreError {
-    if (azureCode(answer) === undefined && answer.status < 500)
+    if (azureCode(answer) === undefined && !isPassing(answer.status))
       return this.#connected().exchange.stranger(kind, answer);
     return translateAzure(answer, { ...operation, location: this.location, spec: this.#spec });
   }

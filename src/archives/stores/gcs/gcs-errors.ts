@@ -1,7 +1,7 @@
 /** Turns the errors of Google Cloud Storage into messages that say what to do. */
 
 import type { GcsSpec } from '../../../api/store-gcs.ts';
-import type { HttpAnswer } from '../http-exchange.ts';
+import { type HttpAnswer, isPassing } from '../http-exchange.ts';
 import { jsonOf } from '../parse-answers.ts';
 import type { StoreError, StoreErrorCode } from '../store.ts';
 import { type Attempt, operationError } from '../store-operation.ts';
@@ -28,7 +28,7 @@ function parseErrorAnswer(answer: HttpAnswer): GcsErrorAnswer | undefined {
 
 export function translateGcs(answer: HttpAnswer, attempt: Attempt<GcsSpec>): StoreError | undefined {
   const refusal = parseErrorAnswer(answer);
-  if (refusal === undefined && answer.status < 500) return undefined;
+  if (refusal === undefined && !isPassing(answer.status)) return undefined;
   const { status, message = '', reason = '' } = refusal ?? { status: answer.status };
   const code = codeOf(status, reason, message, attempt.key);
   const serverMessage = [reason || `status ${status}`, message].filter((part) => part !== '').join(': ');
@@ -48,7 +48,7 @@ function codeOf(status: number, reason: string, message: string, key: string): S
     return key === '' || /bucket does not exist/i.test(message) ? 'STORE_BUCKET_MISSING' : 'STORE_KEY_MISSING';
   if (status === 401 || status === 403) return 'STORE_ACCESS_DENIED';
   if (reason === 'userProjectMissing' || reason === 'invalidGrant') return 'STORE_ACCESS_DENIED';
-  return status >= 500 || status === 429 || status === 408 ? 'STORE_UNREACHABLE' : 'STORE_FAILED';
+  return isPassing(status) ? 'STORE_UNREACHABLE' : 'STORE_FAILED';
 }
 
 /** Undefined if the credentials are valid but lack a right. */
