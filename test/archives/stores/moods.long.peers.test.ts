@@ -120,6 +120,7 @@ const passing: Readonly<Record<string, Mood>> = {
   'says nothing': saysNothing,
   'has too much to do': says(503, { 'retry-after': '0' }),
   'asks to wait': says(429),
+  'finds the request too slow': says(408),
   'cuts the answer': cutsTheAnswer,
   'falls silent midway': fallsSilent,
 };
@@ -131,6 +132,7 @@ const lasting: readonly (readonly [string, Mood, RegExp])[] = [
   ['says nothing', saysNothing, /^STORE_UNREACHABLE .*check spec\.\w+\.endpoint.*no byte came or went for too long/],
   ['has too much to do', says(503, { 'retry-after': '3600' }), /^STORE_UNREACHABLE .*try again later/],
   ['is behind a proxy that limits the rate', says(429), /^STORE_UNREACHABLE .*try again later/],
+  ['is behind a proxy that ends slow requests', says(408), /^STORE_UNREACHABLE .*try again later/],
   [
     'is a login page',
     says(200, { 'content-type': 'text/html' }, page),

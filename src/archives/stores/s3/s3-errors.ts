@@ -1,4 +1,5 @@
 import type { S3Spec } from '../../../api/store.ts';
+import { isPassing } from '../http-exchange.ts';
 import { StoreError, type StoreErrorCode } from '../store.ts';
 import { type Attempt, operationError, type StoreOperation } from '../store-operation.ts';
 import { proxyName } from '../store-proxy.ts';
@@ -128,8 +129,7 @@ function statusMeaning({ $metadata }: S3Failure, key: string): Meaning {
   if (status === 413) return like('EntityTooLarge');
   if (status === 429) return like('SlowDown');
   if (status === 507) return like('InsufficientStorage');
-  // The SDK has tried again already.
-  if (status !== undefined && status >= 500) return like('ServiceUnavailable');
+  if (status !== undefined && isPassing(status)) return like('ServiceUnavailable');
   return { code: 'STORE_FAILED', advice: '' };
 }
 
