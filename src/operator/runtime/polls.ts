@@ -4,6 +4,7 @@
  */
 
 import type { Clock } from '../../base/clock.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import type { Key } from '../../kube/objects.ts';
 import { same } from './manifests.ts';
 
@@ -227,10 +228,17 @@ export class Polls<T> {
       } else {
         this.#askLater(entry);
       }
-      const changed = !same(before.value, entry.answer.value) || before.failures !== entry.answer.failures;
-      // A silence that goes on is no news.
-      if (changed && entry.answer.failures <= 2) this.#options.wake(entry.group);
+      if (isNews(before, entry.answer)) this.#options.wake(entry.group);
     }
     this.#next();
   }
 }
+
+/** A silence that goes on is news only if its cause changes: a member that hangs needs other help than one that does not listen. */
+function isNews<T>(before: PollAnswer<T>, after: PollAnswer<T>): boolean {
+  if (after.failures > SILENT_AFTER) return causeOf(before.error) !== causeOf(after.error);
+  return before.failures !== after.failures || !same(before.value, after.value);
+}
+
+/** Not the message, which can differ at each poll. */
+const causeOf = (error: unknown) => (error instanceof EngineError ? `${error.code} ${error.reason}` : undefined);

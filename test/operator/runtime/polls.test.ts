@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { EngineError } from '../../../src/base/engine-error.ts';
 import { type PollAnswer, Polls, type Question } from '../../../src/operator/runtime/polls.ts';
 import { manualClock, settle } from '../../base/manual-clock.ts';
 
@@ -88,6 +89,23 @@ describe('questions to members', () => {
     expect(polls.answers('g').get('a')).toMatchObject({ value: 'here', failures: 5 });
     expect(woken).toEqual(['g', 'g', 'g']);
     polls.close();
+  });
+
+  test.each([
+    ['a member that now listens', 1, new EngineError('ENGINE_UNAVAILABLE', 'silent', { reason: 'timeout' })],
+    ['a member that now rejects the operator', 1, new EngineError('ENGINE_FORBIDDEN', 'no such user')],
+    ['an error of the poll itself', 1, new Error('no answer within 500 ms')],
+    ['the same cause in other words', 0, new EngineError('ENGINE_UNAVAILABLE', 'at 12:01', { reason: 'refused' })],
+  ])('after many refused connections, %s queues the group %i time(s)', async (_, times, later) => {
+    const { clock, woken, polls } = setup();
+    let error: Error = new EngineError('ENGINE_UNAVAILABLE', 'at 12:00', { reason: 'refused' });
+    polls.ask('g', [question('a', () => Promise.reject(error))]);
+    await clock.advance(5_000);
+    woken.length = 0;
+    error = later;
+    await clock.advance(5_000);
+    polls.close();
+    expect(woken).toHaveLength(times);
   });
 
   test('are asked again at once after an action, and once more after an answer that may be older than it', async () => {
