@@ -190,6 +190,10 @@ test('restore says what it will do, asks, takes the cluster back, and undoes tha
   expect(await tried('kubectl raftsman restore demo before deletion of /never --yes')).toMatch(
     /has failed: .*\/never.*\n1\n$/s,
   );
+  // This Job has mounted a disk that the last test deletes. The recovery must not wait until the Job expires.
+  await type(
+    `kubectl patch $(kubectl get jobs -o name | grep verify-3) -p '{"spec":{"ttlSecondsAfterFinished":3600}}'`,
+  );
 });
 
 test('restore --into makes a second cluster, and one that is gone needs a size', async () => {

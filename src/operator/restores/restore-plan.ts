@@ -20,11 +20,17 @@ import { expireJobs } from './put-back/put-back-status.ts';
 import type { PutBackFacts } from './put-back/put-back-types.ts';
 import { planEnd } from './restore-status.ts';
 import type { RestoreAction, RestoreObserved, RestorePlan } from './restore-types.ts';
+import { freeDeletedDisks } from './source/deleted-disks.ts';
 
 /** The controller observes the facts of one kind. Those of the others are empty. */
 export type AnyRestoreObserved = NewClusterObserved & ExistingObserved & PutBackFacts;
 
 export function planRestore(observed: AnyRestoreObserved, now: Date): RestorePlan {
+  const plan = planByKind(observed, now);
+  return { ...plan, actions: [...plan.actions, ...freeDeletedDisks(observed, now)] };
+}
+
+function planByKind(observed: AnyRestoreObserved, now: Date): RestorePlan {
   const { restore } = observed;
   const past = pastOf<RaftRestore>(restore);
   if (past) return planAfterEnd(observed, past, now);

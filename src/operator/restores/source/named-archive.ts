@@ -98,8 +98,12 @@ export function turnToStore({ restore, changesStoreName: storeName }: RestoreObs
 export function asideToRead(observed: WithVolumes): JobInput['aside'] {
   const { target, memberPods = [] } = observed;
   const entries = target?.status?.keptAside?.toReversed() ?? [];
+  // A kubelet starts no pod whose claim is being deleted.
+  const mountable = { ...observed, disks: observed.disks.filter(({ metadata }) => !metadata.deletionTimestamp) };
   const volumes = memberPods.filter(podReady).flatMap(({ metadata: { name }, spec: { nodeName } }) => {
-    const lineages = entries.filter((entry) => keepersOf(observed, entry).includes(name)).map(({ lineage }) => lineage);
+    const lineages = entries
+      .filter((entry) => keepersOf(mountable, entry).includes(name))
+      .map(({ lineage }) => lineage);
     return nodeName === undefined || lineages.length === 0 ? [] : [{ lineages, claim: diskOf(name), nodeName }];
   });
   return volumes.sort((a, b) => b.lineages.length - a.lineages.length || a.claim.localeCompare(b.claim))[0];

@@ -435,6 +435,55 @@ test('a moment that the present history lacks is looked for on a volume, and res
   });
 });
 
+describe('a disk with kept data is deleted', () => {
+  const owner = ownerOf('RaftRestore', 'r');
+  const missing = JSON.stringify({ error: { code: 'ARCHIVE_MOMENT_MISSING', message: 'not there', permanent: true } });
+  const found = JSON.stringify({ key: '', revision: 41, keys: 7, hash: 'h', oldestRevision: 3, newestRevision: 90 });
+  const jobWith = (name: string, status: Parameters<typeof jobOf>[2], spec: object) => {
+    const job = jobOf(name, owner, status);
+    return { ...job, metadata: { ...job.metadata, labels: { [LINEAGE]: '2' } }, spec: { ...job.spec, ...spec } };
+  };
+  const first = jobWith('r-verify', failedJob(), {});
+  const planned = (deleted: string, more: Partial<AnyRestoreObserved> = {}) =>
+    actionsOf(
+      look({
+        restore: restoreInto(moment, inSecond),
+        ...target({}, { ...replaced, keptAside: [{ lineage: 1, since: after, members: ['c-0', 'c-1'] }] }),
+        disks: disksOf('1Gi').map((disk) =>
+          disk.metadata.name === deleted ? { ...disk, metadata: { ...disk.metadata, deletionTimestamp: after } } : disk,
+        ),
+        memberPods: [0, 1].map((ordinal) => ({ ...memberPod('c', ordinal), spec: { nodeName: 'node' } })),
+        jobs: [first],
+        pods: [endedPod(first, missing)],
+        ...more,
+      }),
+    );
+  const specAfter = (deleted: string) =>
+    planned(deleted).find((one) => one.kind === 'createJob')!.job['spec'] as object;
+
+  test('the next Job reads another disk', () => {
+    expect(JSON.stringify(specAfter('none'))).toContain('data-c-0');
+    expect(JSON.stringify(specAfter('data-c-0'))).toContain('data-c-1');
+  });
+
+  const recorded = { ttlSecondsAfterFinished: 300 };
+  test.each([
+    ['has not started', 'goes', {}, {}, 'Pending'],
+    ['runs', 'stays', {}, {}, 'Running'],
+    ['has failed', 'goes', failedJob(), {}, missing],
+    ['has a result that is not recorded yet', 'stays', completeJob, {}, found],
+    ['has a recorded result', 'goes', completeJob, recorded, found],
+  ])('its Job that %s %s, and the Job of another disk stays', (_, fate, status, spec, end) => {
+    const job = jobWith('r-verify-3', status, { ...specAfter('none'), ...spec });
+    const pod = endedPod(job, end);
+    const pods = [end === 'Pending' || end === 'Running' ? ({ ...pod, status: { phase: end } } as const) : pod];
+    const deletions = (deleted: string) =>
+      planned(deleted, { jobs: [first, job], pods }).filter(({ kind }) => kind === 'deleteJob');
+    expect(deletions('data-c-0')).toMatchObject(fate === 'goes' ? [{ name: 'r-verify-3' }] : []);
+    expect(deletions('data-c-1')).toEqual([]);
+  });
+});
+
 describe('an undo', () => {
   const entry = { lineage: 1, since: after, uid: 'uid-of-first', members: ['c-0', 'c-1'] };
   const kept = { ...replaced, keptAside: [entry], pastRestores: [pastOf('first', moment)] };
