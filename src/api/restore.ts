@@ -307,6 +307,21 @@ const replacement = Type.Object(
         { description: 'The data that the cluster held before. Each member keeps them on its disk until undoUntil.' },
       ),
     ),
+    returnsFrom: Type.Optional(
+      Type.Object(
+        {
+          lineage: integer('The number of the lineage.', { minimum: 2, maximum: 1_000_000 }),
+          members: listOf(text('The name of a member.', 253), {
+            description: 'The members that began it.',
+            maxItems: 32,
+          }),
+        },
+        {
+          description:
+            'The restored data that the cluster leaves. It takes them again if a client has ended their alarm.',
+        },
+      ),
+    ),
     expectedHash: Type.Optional(
       count('The hash that the members must report for the restored data, as etcd computes it.'),
     ),

@@ -264,3 +264,13 @@ export function survivorRevision(raised: number, own: number): number {
 
 /** Why a member makes no new data out of its old ones. The operator reads these words in the pod's last message. */
 export const notShutWords = 'its member ended before the cluster was shut';
+
+/** Why a member does not go back to earlier data. `parseDisarmed` reads these words in the pod's last message. */
+export const formatDisarmed = (lineage: number): string =>
+  `a client has ended the alarm of lineage ${lineage}, and may have written`;
+
+/** The lineage that the member does not leave. Undefined if it has ended for another reason. */
+export function parseDisarmed(message = ''): number | undefined {
+  const found = /a client has ended the alarm of lineage (\d+),/.exec(message);
+  return found ? Number(found[1]) : undefined;
+}

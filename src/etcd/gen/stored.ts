@@ -56,7 +56,7 @@ export interface ConfState {
   nextLearners: string[];
 }
 
-/** The requests that may write keys. */
+/** The requests that may write keys, or change an alarm. */
 export interface WritingRequest {
   write:
     | { $case: "put"; value: Uint8Array }
@@ -64,6 +64,13 @@ export interface WritingRequest {
     | { $case: "transaction"; value: Uint8Array }
     | { $case: "leaseEnd"; value: Uint8Array }
     | undefined;
+  alarm: AlarmChange | undefined;
+}
+
+export interface AlarmChange {
+  /** 1 raises the alarm, and 2 ends it. */
+  action: number;
+  member: string;
 }
 
 export interface Lease {
@@ -593,7 +600,7 @@ export const ConfState: MessageFns<ConfState> = {
 };
 
 function createBaseWritingRequest(): WritingRequest {
-  return { write: undefined };
+  return { write: undefined, alarm: undefined };
 }
 
 export const WritingRequest: MessageFns<WritingRequest> = {
@@ -611,6 +618,9 @@ export const WritingRequest: MessageFns<WritingRequest> = {
       case "leaseEnd":
         writer.uint32(74).bytes(message.write.value);
         break;
+    }
+    if (message.alarm !== undefined) {
+      AlarmChange.encode(message.alarm, writer.uint32(82).fork()).join();
     }
     return writer;
   },
@@ -658,6 +668,71 @@ export const WritingRequest: MessageFns<WritingRequest> = {
             }
 
             message.write = { $case: "leaseEnd", value: reader.bytes() };
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.alarm = AlarmChange.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseAlarmChange(): AlarmChange {
+  return { action: 0, member: "0" };
+}
+
+export const AlarmChange: MessageFns<AlarmChange> = {
+  encode(message: AlarmChange, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.action !== 0) {
+      writer.uint32(8).uint32(message.action);
+    }
+    if (message.member !== "0") {
+      writer.uint32(16).uint64(message.member);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AlarmChange {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAlarmChange();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.action = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.member = reader.uint64().toString();
             continue;
           }
         }

@@ -10,7 +10,7 @@ import { placeDataDir } from './bootstrap.ts';
 import { joinCluster, type Peers, refuseWhenKnown } from './join.ts';
 
 /** The functions that know the engine's own files. */
-export interface MemberFiles extends Pick<DataFiles, 'readLogEnd' | 'readLastRevision'> {
+export interface MemberFiles extends Pick<DataFiles, 'readLogEnd' | 'readLastRevision' | 'isDisarmed'> {
   /** Makes the data of the cluster's lineage: out of those in `from`, or else out of `--restore-archive`. */
   renew(into: string, from: string | undefined, identity: MemberIdentity): Promise<Made>;
   /** Makes the first data of a member that begins a cluster or joins one. */

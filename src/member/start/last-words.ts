@@ -2,7 +2,9 @@
 
 import { NodeError } from '../flags/node-error.ts';
 import { renewStore } from '../mvcc/restore.ts';
-import { decodeEntry, type KvEntryKind } from '../state/kv-entries.ts';
+import type { SnapshotHeader } from '../mvcc/types.ts';
+import { type AlarmAction, Alarms } from '../state/alarms.ts';
+import { decodeEntry, type KvEntry, type KvEntryKind } from '../state/kv-entries.ts';
 import { piecesHere } from '../state/state-pieces.ts';
 import type { DataPaths } from '../storage/data-dir.ts';
 import { realDisk } from '../storage/disk.ts';
@@ -71,22 +73,36 @@ async function newestSnapshot({ snapshots: folder }: DataPaths, { snapshots }: W
 
 /** The last revision that the data may have reached: each entry that can write counts as one. */
 export async function readLastRevision(paths: DataPaths): Promise<number> {
+  const { header, later } = await readOutline(paths);
+  return (header?.revision ?? 1) + later.filter(({ kind }) => writing.includes(kind)).length;
+}
+
+/** See `DataFiles.isDisarmed`. */
+export async function isDisarmed(paths: DataPaths): Promise<boolean> {
+  const { header, later } = await readOutline(paths);
+  const alarms = Alarms.from(header?.attachment);
+  for (const { kind, payload } of later)
+    if (kind === 'door') alarms.perform(JSON.parse(Buffer.from(payload).toString()) as AlarmAction);
+  return !alarms.isShut;
+}
+
+/** The header of the newest snapshot, and all entries after it. The snapshot's keys are not read. */
+async function readOutline(paths: DataPaths): Promise<{ header: SnapshotHeader | undefined; later: KvEntry[] }> {
   const { contents } = await readLog(realDisk, paths.wal);
   const snapshot = await newestSnapshot(paths, contents);
-  let [index, revision] = [0, 1];
+  let header: SnapshotHeader | undefined;
   if (snapshot !== undefined) {
     const pieces = piecesHere({ path: snapshot.path, size: snapshot.meta.size, form: 'snapshot' });
-    const reading = renewStore(pieces, (header) => {
-      ({ index, revision } = header);
-      return header;
+    const reading = renewStore(pieces, (found) => {
+      header = found;
+      return found;
     });
     // Its header is in the first piece.
     await reading.next();
     await reading.return(undefined as never);
   }
-  const writes = contents.entries.filter(
-    (entry) =>
-      entry.index > index && entry.kind === 'normal' && writing.includes(decodeEntry(entry.index, entry.data).kind),
+  const later = contents.entries.flatMap((entry) =>
+    entry.index > (header?.index ?? 0) && entry.kind === 'normal' ? [decodeEntry(entry.index, entry.data)] : [],
   );
-  return revision + writes.length;
+  return { header, later };
 }

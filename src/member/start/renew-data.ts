@@ -14,7 +14,7 @@ import { embeddedFolders } from '../storage/lineage-folders.ts';
 import { type DataOptions, fillDataDir, fillFirst, type OpenedData, readDataDir } from './bootstrap.ts';
 import type { MemberFiles } from './choose-data.ts';
 import { applyAll } from './force-new-cluster.ts';
-import { damagedData, readLastRevision, readLogEnd } from './last-words.ts';
+import { damagedData, isDisarmed, readLastRevision, readLogEnd } from './last-words.ts';
 
 /** The same for all members, and not the last entry of any: those differ. */
 const first = { index: 1, term: 1 } as const;
@@ -31,6 +31,7 @@ export function realFiles(
     },
     readLogEnd: (folder) => readLogEnd(dataPaths(root, folder)),
     readLastRevision: (folder) => readLastRevision(dataPaths(root, folder)),
+    isDisarmed: (folder) => isDisarmed(dataPaths(root, folder)),
     async create(into, identity) {
       begun = await fillFirst(into, identity, open);
     },

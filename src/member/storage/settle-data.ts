@@ -3,7 +3,14 @@
  * cluster's lineage. Afterwards the member starts, joins the others, or says why it can do neither.
  */
 import { join } from 'node:path';
-import { fetchedArchive, formatLastWords, type KeepAside, type LastWords, type Lineage } from '../../base/lineage.ts';
+import {
+  fetchedArchive,
+  formatDisarmed,
+  formatLastWords,
+  type KeepAside,
+  type LastWords,
+  type Lineage,
+} from '../../base/lineage.ts';
 import type { Log } from '../../base/log.ts';
 import { deleteAside, findSourceLineage, isGivenUp } from './aside-folders.ts';
 import type { Disk } from './disk.ts';
@@ -36,6 +43,8 @@ export interface DataFiles {
   readLogEnd(folder: string): Promise<{ readonly term: number; readonly index: number }>;
   /** The last revision that the data may have reached. */
   readLastRevision(folder: string): Promise<number>;
+  /** Whether the alarm that keeps clients out has ended, if only by an entry of the log that is not known as committed. */
+  isDisarmed(folder: string): Promise<boolean>;
   /** Lets a survivor go on alone, in place. Absent: `make` makes its new data. */
   readonly continueAlone?: (folder: string) => Promise<void>;
 }
@@ -53,11 +62,45 @@ export async function settleData(order: StartOrder, files: DataFiles, place: Sta
   const { folders, name, lineage } = order;
   const { origin, number = 1 } = lineage ?? {};
   const { disk } = place;
+  const disarmed = await findDisarmed(order, files, place);
+  if (disarmed !== undefined)
+    return addWords({ state: 'old', found: disarmed, why: formatDisarmed(disarmed) }, folders, files);
   await freeRoom(order, place);
   if (origin && 'logEnd' in origin) throw await reportLogEnd(order, files, disk);
   if (files.continueAlone && isSurvivor(order)) await keepData(folders, number, files.continueAlone, disk);
   const entered = await enterLineage(folders, lineage, name, files.make, disk);
-  if (entered.state !== 'old') return entered;
+  return entered.state === 'old' ? addWords(entered, folders, files) : entered;
+}
+
+/**
+ * The lineage of the present data, if a failed restore gives them up although clients could write to them. A client can end the alarm after
+ * the operator's last look. An acknowledged write is in most members' logs, so those members stay, and the operator returns to their data.
+ */
+async function findDisarmed(
+  order: StartOrder,
+  files: DataFiles,
+  { disk, log }: StartPlace,
+): Promise<number | undefined> {
+  const { folders, name, lineage, keepAside } = order;
+  const source = findSourceLineage(lineage);
+  if (!lineage || !keepAside || source === undefined || lineage.members?.includes(name) === false) return undefined;
+  const found = await presentLineage(folders, lineage.number, disk);
+  if (found === undefined || found === lineage.number || found <= source || !isGivenUp(keepAside, found))
+    return undefined;
+  try {
+    return (await files.isDisarmed(join(folders.root, folders.data))) ? found : undefined;
+  } catch (error) {
+    // Damage may be why the restore has failed. An interrupted start may also have deleted a part of these data.
+    log.warn('cannot read the data of the failed restore', { error });
+    return undefined;
+  }
+}
+
+async function addWords(
+  entered: Entered & { state: 'old' },
+  folders: MemberFolders,
+  files: DataFiles,
+): Promise<Settled> {
   const revision = await files.readLastRevision(join(folders.root, folders.data)).catch(() => undefined);
   return {
     ...entered,

@@ -3,7 +3,15 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
-import { type Lineage, lineageVariable, parseLastWords, raisedAbove, tokenOf } from '../../../src/base/lineage.ts';
+import {
+  type Lineage,
+  lineageVariable,
+  parseDisarmed,
+  parseLastWords,
+  raisedAbove,
+  shutId,
+  tokenOf,
+} from '../../../src/base/lineage.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { embeddedProfile } from '../../../src/engines/embedded/embedded-profile.ts';
 import { PutRequest } from '../../../src/etcd/gen/rpc.ts';
@@ -188,6 +196,22 @@ describe('a member that cannot make the new data', () => {
     expect(readdirSync(paths.root)).toEqual(['before-1', 'member']);
   });
 });
+
+test.each([false, true])(
+  'a member leaves a failed attempt, unless an uncommitted entry ends its alarm: %s',
+  async (ends) => {
+    const open = optionsOf(surviving);
+    const { wal } = await readDataDir(paths, open, await start(open));
+    const disarm = encodeEntry('door', 1, 1, Buffer.from(JSON.stringify({ type: 'open', memberId: shutId })));
+    await wal.append({ entries: [{ index: 2, term: 1, kind: 'normal', data: ends ? disarm : put('refused') }] });
+    await wal.close();
+    const back = optionsOf({ number: 4, origin: { untouched: 1 } }, { RAFTSMAN_KEEP_ASIDE: '{"below":4,"keep":[1]}' });
+    const said = await start(back).then(() => '', lastLineOf);
+    expect([parseDisarmed(said), readdirSync(paths.root)]).toEqual(
+      ends ? [3, ['before-1', 'member']] : [undefined, ['member']],
+    );
+  },
+);
 
 test('a member deletes the data that its cluster’s record gives up', async () => {
   await start(optionsOf(surviving));

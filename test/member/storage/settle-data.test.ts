@@ -1,7 +1,7 @@
 /** What a start does to a member's folders, also if the process dies or the power fails between any two operations. */
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { type KeepAside, keepAsideIn, type Lineage } from '../../../src/base/lineage.ts';
+import { type KeepAside, keepAsideIn, type Lineage, parseDisarmed } from '../../../src/base/lineage.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { embeddedFolders, markLineage, readMark } from '../../../src/member/storage/lineage-folders.ts';
 import { type DataFiles, deleteExpired, settleData } from '../../../src/member/storage/settle-data.ts';
@@ -42,7 +42,7 @@ async function contentOf(disk: MemoryDisk): Promise<Record<string, string>> {
   return content;
 }
 
-function start(disk: MemoryDisk, lineage: Lineage, keepAside?: KeepAside) {
+function start(disk: MemoryDisk, lineage: Lineage, keepAside?: KeepAside, isDisarmed = async () => false) {
   const files: DataFiles = {
     make: async (into, from) => {
       await fill(disk, into, `${await disk.read(`${from}/wal`)}, again`);
@@ -50,6 +50,7 @@ function start(disk: MemoryDisk, lineage: Lineage, keepAside?: KeepAside) {
     },
     readLogEnd: async () => ({ term: 1, index: 1 }),
     readLastRevision: async () => 9,
+    isDisarmed,
   };
   return settleData({ folders, name: 'c-1', lineage, keepAside }, files, { disk, log });
 }
@@ -196,6 +197,25 @@ describe('the record of what is kept aside', () => {
         expect(await contentOf(left)).toEqual({ member: 'data 1, again', 'before-1': 'data 1' });
       },
     );
+  });
+
+  test.each<Lineage>([returning, { number: 4, origin: { untouched: 1 } }])(
+    'does not give up an attempt whose alarm a client has ended, for %j',
+    async (back) => {
+      const disk = await diskWith({ member: 2, 'before-1': 1 });
+      const settled = await start(disk, back, failed, async () => true);
+      expect(settled.state === 'old' && parseDisarmed(settled.why)).toBe(2);
+      const again = await start(disk, { number: 5, origin: { untouched: 2 } }, failed, async () => true);
+      expect([again.state, await contentOf(disk)]).toEqual(['present', { member: 'data 2', 'before-1': 'data 1' }]);
+    },
+  );
+
+  test.each<[string, KeepAside, () => Promise<boolean>]>([
+    ['from data that it keeps, as for an undo', { below: 3, keep: [1, 2] }, async () => true],
+    ['from an attempt that cannot be read', failed, () => Promise.reject(new Error('damaged'))],
+  ])('lets a member go back %s', async (_, record, isDisarmed) => {
+    const disk = await diskWith({ member: 2, 'before-1': 1 });
+    expect(await start(disk, returning, record, isDisarmed)).toEqual({ state: 'new' });
   });
 
   test('leaves a failed attempt alone if the member has nothing to go back to', async () => {

@@ -1,7 +1,8 @@
 /** What goes wrong, at any moment. */
+import { raftRestore } from '../../../src/api/kinds.ts';
 import { persistentVolumeClaims, pods } from '../../../src/kube/kinds.ts';
 import type { Chance } from '../soak/random.ts';
-import { type Deed, pickDuration, recover } from './deeds.ts';
+import { type Deed, harmlessDeeds, pickDuration, recover } from './deeds.ts';
 import type { Machine } from './kubernetes/machine.ts';
 import { claimOf } from './kubernetes/stateful-sets.ts';
 import type { Scene } from './scene.ts';
@@ -138,3 +139,21 @@ export const faults = {
     });
   },
 } satisfies Record<string, Deed>;
+
+/** A user cancels a restore, and ends the alarm just after the operator has decided to go back. Chance alone does not hit this moment. */
+export const losePatience: Deed = (scene, chance) => {
+  const { api, time, story } = scene.world;
+  chance.pick([harmlessDeeds.moment, harmlessDeeds.archive])(scene, chance);
+  const { uid, name = '' } = api.all(raftRestore).at(-1)?.metadata ?? {};
+  api.on(raftRestore, ({ object, before }) => {
+    const { step } = object.status?.replacement ?? {};
+    if (object.metadata.uid !== uid || step === before?.status?.replacement?.step) return;
+    time.after(0, () => {
+      if (step === 'Comparing' && api.find(raftRestore, name)) api.delete(raftRestore, name);
+      if (step !== 'Returning') return;
+      story.say('> disarm');
+      faults.disarm(scene);
+      scene.clients.write(100, false);
+    });
+  });
+};

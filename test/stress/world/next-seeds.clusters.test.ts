@@ -21,6 +21,15 @@ describe('the operator in a simulated Kubernetes', () => {
     expectNoFailures(await runSeeds(418, 1, '--also', 'changeStorage,replaceMember'));
   });
 
+  test.each(['Embedded', 'Etcd'])(
+    'keeps a write to %s after a user ends the alarm of a cancelled restore',
+    async (engine) => {
+      const reports = await runSeeds(1, 2, '--only', 'losePatience', '--engine', engine);
+      expectNoFailures(reports);
+      for (const { reached } of reports) expect(reached).toContain('RaftRestore Returning');
+    },
+  );
+
   test.each(['Embedded', 'Etcd'])('compacts %s near its quota, so that no write is refused', async (engine) => {
     const reports = await runSeeds(1, 2, '--only', 'rewriteKeys', '--engine', engine);
     expectNoFailures(reports);

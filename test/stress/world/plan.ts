@@ -1,12 +1,12 @@
 /** The plan of a run: a cluster, and deeds and faults with the times between them. It follows from the seed alone. */
 import { Chance } from '../soak/random.ts';
 import { changesDeeds, diskDeeds, disturbingDeeds, harmlessDeeds, putBackDeeds, quotaDeeds } from './deeds.ts';
-import { faults } from './faults.ts';
+import { faults, losePatience } from './faults.ts';
 import type { Setting } from './scene.ts';
 import { MINUTE, SECOND } from './time.ts';
 
 const commonDeeds = { ...harmlessDeeds, ...disturbingDeeds, ...faults };
-export const deeds = { ...commonDeeds, ...putBackDeeds, ...changesDeeds, ...quotaDeeds, ...diskDeeds };
+export const deeds = { ...commonDeeds, ...putBackDeeds, ...changesDeeds, ...quotaDeeds, ...diskDeeds, losePatience };
 export type DeedName = keyof typeof deeds;
 
 interface Step {

@@ -6,7 +6,7 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "708"
+    raftsman.dev/extent: "712"
 spec:
   group: raftsman.dev
   names:
@@ -3255,6 +3255,27 @@ spec:
                           maximum: 9007199254740991
                         members:
                           description: The members that had all of these data when clients were kept out.
+                          type: array
+                          maxItems: 32
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: string
+                            maxLength: 253
+                    returnsFrom:
+                      description: The restored data that the cluster leaves. It takes them again if a client has ended their alarm.
+                      type: object
+                      required:
+                        - lineage
+                        - members
+                      properties:
+                        lineage:
+                          description: The number of the lineage.
+                          type: integer
+                          format: int32
+                          minimum: 2
+                          maximum: 1000000
+                        members:
+                          description: The members that began it.
                           type: array
                           maxItems: 32
                           x-kubernetes-list-type: atomic

@@ -3,8 +3,10 @@
 import { upTo } from '../../../api/conditions.ts';
 import type { Replacement } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { notShutWords, raisedAbove } from '../../../base/lineage.ts';
+import { notShutWords, parseDisarmed, raisedAbove } from '../../../base/lineage.ts';
+import { quorumOf } from '../../../engines/engine.ts';
 import type { RestoreStep } from '../../resources/deadlines.ts';
+import { isGivenUp } from '../../resources/lock.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { WithCluster } from '../existing-cluster/existing-cluster.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
@@ -71,7 +73,11 @@ export function rollBack(underway: Underway, failure: string): RestorePlan {
   const { lineage: aside, revision: until, members = lineage?.members } = before!;
   const next = { number: number + 1, ...beginningAt(raisedAbove(until, revision)), members, origin: { aside, until } };
   const message = `${failure}. The members get their old data back`;
-  return recordStep(underway, { step: 'Returning', failure, lineage: next, before }, message);
+  return recordStep(
+    underway,
+    { step: 'Returning', failure, lineage: next, before, ...recordRestored(underway) },
+    message,
+  );
 }
 
 /** The last way back. The members start with their old folders as they left them, which needs no room, no store and no alarm. */
@@ -79,7 +85,18 @@ export function revive(underway: Underway, failure: string): RestorePlan {
   const { lineage, before } = underway.replacement;
   const next = { number: lineage!.number + 1, origin: { untouched: before!.lineage } };
   const message = `${failure}. The members start with their old data as they left them`;
-  return recordStep(underway, { step: 'Returning', failure, lineage: next, before }, message);
+  return recordStep(
+    underway,
+    { step: 'Returning', failure, lineage: next, before, ...recordRestored(underway) },
+    message,
+  );
+}
+
+/** The first way back records the restored data, and later ones keep that record. */
+function recordRestored({ replacement }: Underway): Pick<Replacement, 'returnsFrom'> {
+  const { returnsFrom, failure, lineage } = replacement;
+  if (failure !== undefined && !isGivenUp(replacement)) return returnsFrom ? { returnsFrom } : {};
+  return { returnsFrom: { lineage: lineage!.number, members: lineage!.members ?? [] } };
 }
 
 /**
@@ -91,7 +108,34 @@ export function reviveDisarmed(underway: Underway): RestorePlan | undefined {
   const { aside = 0 } = lineage?.origin ?? {};
   const isDisarmed = listBeginners(underway).some(({ obstacle }) => obstacle?.includes(notShutWords));
   if (!isDisarmed || aside <= before!.lineage) return undefined;
-  const next = { number: lineage!.number + 1, origin: { untouched: aside } };
+  return reviveWritten(underway, aside, failure);
+}
+
+/**
+ * The same can happen on a way back, and the members then refuse to leave their data (settle-data.ts). If most of them have left, no write
+ * was acknowledged, and the way back goes on. `isLastChance`: members that have not started yet count as still having those data.
+ */
+export function reviveRefused(underway: Underway, isLastChance: boolean): RestorePlan | undefined {
+  const { before, returnsFrom, failure, step } = underway.replacement;
+  if (failure === undefined || step === 'Opening' || hasTakenWrites(underway)) return undefined;
+  const beginners = listBeginners(underway);
+  const kept = Math.max(0, ...beginners.map(({ obstacle }) => parseDisarmed(obstacle) ?? 0));
+  if (kept === 0) return undefined;
+  // An earlier version has no record.
+  const isRestored = kept <= (returnsFrom?.lineage ?? before!.lineage + 1);
+  const { members: names = namesOf(beginners) } = (kept === returnsFrom?.lineage ? returnsFrom : before) ?? {};
+  const holders = names.filter((name) => {
+    const { obstacle, status, hasCrashed } = beginners.find((one) => one.name === name) ?? {};
+    return parseDisarmed(obstacle) === kept || (isLastChance && !status && !hasCrashed);
+  });
+  if (holders.length < quorumOf(names.length)) return undefined;
+  return reviveWritten(underway, kept, isRestored ? undefined : failure);
+}
+
+/** Without `failure`, the restore ends as one whose members hold the restored data, and can be undone. */
+function reviveWritten(underway: Underway, untouched: number, failure: string | undefined): RestorePlan {
+  const { lineage, before } = underway.replacement;
+  const next = { number: lineage!.number + 1, origin: { untouched } };
   return recordStep(
     underway,
     { step: 'Returning', ...(failure !== undefined && { failure }), lineage: next, before, compared: 0 },

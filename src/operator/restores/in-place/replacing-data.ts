@@ -34,6 +34,7 @@ import {
   recordStep,
   revive,
   reviveDisarmed,
+  reviveRefused,
   rollBack,
   stepOf,
 } from './replacement-steps.ts';
@@ -70,7 +71,7 @@ export function planReplacement(observed: WithCluster, now: Date): RestorePlan {
   // The time in which the members could do nothing does not count.
   if (!standstill && findCondition(conditions, 'Complete')?.reason !== replacement.step)
     return recordStep(underway, replacement, 'the restore goes on');
-  const outcome = isWithdrawn(underway) ? withdrawal : steps[step](underway);
+  const outcome = isWithdrawn(underway) ? withdrawal : (reviveRefused(underway, false) ?? steps[step](underway));
   if ('actions' in outcome) return outcome;
   if (outcome.isHopeless && isUntaken(underway)) return abandon(underway, outcome.failure);
   if (standstill)
@@ -86,6 +87,8 @@ export function planReplacement(observed: WithCluster, now: Date): RestorePlan {
 function takeExit(underway: Underway, why: string, isUrgent: boolean): RestorePlan {
   const { replacement } = underway;
   const { exit } = restoreDeadlines[stepOf(replacement)];
+  const reviving = reviveRefused(underway, true);
+  if (reviving) return reviving;
   if (exit === 'Failed') return endWithoutWrites(underway, why);
   if (exit === 'Opening' || isUntaken(underway)) return abandon(underway, why);
   if (hasTakenWrites(underway))
@@ -121,7 +124,7 @@ const withdrawal: Pending = {
 /** A user who deletes the restore before its data are accepted gets the cluster back as it was. */
 function isWithdrawn(underway: Underway): boolean {
   const { restore, replacement } = underway;
-  const isStoppable = replacement.step !== 'Opening' && replacement.failure === undefined;
+  const isStoppable = !['Opening', 'Returning'].includes(replacement.step) && replacement.failure === undefined;
   return restore.metadata.deletionTimestamp !== undefined && isStoppable;
 }
 

@@ -63,6 +63,8 @@ export interface EtcdLog {
   readonly writes: number;
   /** Whether `shutRequest` is the last entry. */
   readonly isShut: boolean;
+  /** Whether an entry behind the given index ends the alarm of `shutRequest`. */
+  readonly isDisarmed: boolean;
   /** Over all records. The next file begins with it. */
   readonly checksum: number;
   /** Where the last record ends. */
@@ -75,6 +77,7 @@ export const shutRequest = encodeMessage(
   [100, encodeMessage([1, BigInt(`0x${shutId}`)])],
 );
 
+const endAlarm = 2;
 /** A write to a disk is whole or missing for each sector. */
 const sectorBytes = 512;
 const fileName = /^([0-9a-f]{16})-[0-9a-f]{16}\.wal$/;
@@ -110,6 +113,7 @@ export class LogReader {
   #state: EtcdLog['state'] = { term: 0, vote: 0n, commit: 0 };
   #changes: MemberChange[] = [];
   #writes: number[] = [];
+  #disarms: number[] = [];
   #snapshots: (Position & Pick<EtcdLog, 'members'>)[] = [];
   /** The last entry before one that does not follow the entry before it. */
   #missing: (LogPlace & { readonly index: number }) | undefined;
@@ -221,13 +225,18 @@ export class LogReader {
       // A leader of a later term has replaced all from there on.
       this.#changes = this.#changes.filter((each) => each.index < index);
       this.#writes = this.#writes.filter((each) => each < index);
+      this.#disarms = this.#disarms.filter((each) => each < index);
     }
     this.#last = { index, term };
     this.#isShut = content.length === shutRequest.length && Buffer.compare(content, shutRequest) === 0;
     if (kind === entry.change) {
       const changed = ConfChange.decode(content);
       this.#changes.push({ index, kind: changed.kind, member: BigInt(changed.member) });
-    } else if (index > this.#applied && WritingRequest.decode(content).write) this.#writes.push(index);
+    } else if (index > this.#applied) {
+      const { write, alarm } = WritingRequest.decode(content);
+      if (write) this.#writes.push(index);
+      if (alarm?.action === endAlarm && BigInt(alarm.member).toString(16) === shutId) this.#disarms.push(index);
+    }
   }
 
   /** `folder` is named where the log has no file. */
@@ -251,6 +260,7 @@ export class LogReader {
       members: snapshot?.members ?? new Map(),
       writes: this.#writes.length,
       isShut: this.#isShut,
+      isDisarmed: this.#disarms.length > 0,
       checksum: this.#checksum,
       end,
     };

@@ -61,6 +61,7 @@ export const realMachine: PrepareMachine = {
       const { database, log } = await readWhole(folder);
       return database.revision + log.writes;
     },
+    isDisarmed: async (folder) => (await readWhole(folder)).log.isDisarmed || !(await isShut(folder)),
     continueAlone: async (folder) => continueAlone(await readWhole(folder)),
   },
   now: () => Date.now(),

@@ -4,7 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { Replacement } from '../../../../src/api/restore.ts';
 import { timestamp } from '../../../../src/api/timestamp.ts';
-import { notShutWords } from '../../../../src/base/lineage.ts';
+import { formatDisarmed, notShutWords } from '../../../../src/base/lineage.ts';
 import type { RestoreStep } from '../../../../src/operator/resources/deadlines.ts';
 import { restoreDeadlines } from '../../../../src/operator/resources/deadlines.ts';
 import { stepOf } from '../../../../src/operator/restores/in-place/replacement-steps.ts';
@@ -240,5 +240,42 @@ describe('members find that a client had ended the alarm', () => {
 
   test('in the data from before, to which they return', () => {
     expect(planAfter('Returning', { members }).lineage).toEqual(revived);
+  });
+});
+
+describe('members refuse a way back, because a client has ended the alarm', () => {
+  const keeps = (lineage: number) => ({ hasCrashed: true, obstacle: `it cannot be used (${formatDisarmed(lineage)})` });
+  const returnsFrom = { lineage: 2, members: names };
+  const alone = { returnsFrom: { lineage: 2, members: ['c-0'] } };
+
+  test('each way back has a record of the restored data', () => {
+    const members = [crashes, crashes];
+    expect(planAfter('Replacing', { members })).toMatchObject({ next: 'Returning', returnsFrom });
+    expect(planAfter('Returning', { members, recorded: alone })).toMatchObject({ next: 'Reviving', ...alone });
+  });
+
+  test.each<[string, RestoreStep, Look, number | undefined, string | undefined]>([
+    ['most keep the restored data', 'Returning', { members: [keeps(2), keeps(2), runs] }, 2, undefined],
+    [
+      'an earlier version has begun the way back',
+      'Returning',
+      { members: [keeps(2), keeps(2)], recorded: {} },
+      2,
+      undefined,
+    ],
+    ['their only member keeps them', 'Returning', { members: [keeps(2), runs, runs], recorded: alone }, 2, undefined],
+    ['one keeps them, and the others may still start', 'Returning', { members: [keeps(2)] }, undefined, failure],
+    ['one keeps them, and the others never start', 'Reviving', { members: [keeps(2)], seconds: 130 }, 2, undefined],
+    ['most have left them', 'Returning', { members: [keeps(2), runs, runs] }, undefined, failure],
+    ['most have left them, and have no room', 'Returning', { members: [keeps(2), crashes, crashes] }, 1, failure],
+    ['most keep the returned data', 'Reviving', { members: [keeps(3), keeps(3)] }, 3, failure],
+  ])('%s', (_, step, look, untouched, said) => {
+    const next = planAfter(step, { recorded: { returnsFrom }, ...look });
+    expect([next.lineage?.origin?.untouched, next.failure]).toEqual([untouched, said]);
+  });
+
+  test('a deleted restore waits until the members run again', () => {
+    const metadata = { deletionTimestamp: timestamp(now) };
+    expect(planAfter('Reviving', { metadata, recorded: { failure: undefined }, compared: 0 }).next).toBe('Reviving');
   });
 });

@@ -63,6 +63,8 @@ export class DataFiles {
 
   readonly readLastRevision = async (folder: string): Promise<number> => this.get(folder).state.revision;
 
+  readonly isDisarmed = async (folder: string): Promise<boolean> => !this.get(folder).state.isShut;
+
   readonly readUsers = async (folder: string): Promise<FirstUsers> => {
     const { revision, areOn } = this.get(folder).state.users;
     return { authRevision: revision, usersOn: areOn };

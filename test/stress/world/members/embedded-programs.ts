@@ -93,6 +93,7 @@ function memberFiles(files: DataFiles, { machine }: Process, options: NodeOption
   return {
     readLogEnd: files.readLogEnd,
     readLastRevision: files.readLastRevision,
+    isDisarmed: files.isDisarmed,
     create: (into, identity) => files.put(into, joined.get(identity) ?? begin(identity, emptyState)),
     async renew(into, from, identity) {
       const { origin = {}, revision = 0 } = options.lineage!;

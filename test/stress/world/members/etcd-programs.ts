@@ -42,6 +42,7 @@ function etcdFiles(files: DataFiles, process: Process, bucket: Bucket): EtcdFile
   return {
     readLogEnd: files.readLogEnd,
     readLastRevision: files.readLastRevision,
+    isDisarmed: files.isDisarmed,
     readUsers: files.readUsers,
     findDamage: async () => undefined,
     isShut: async (folder) => files.get(folder).state.isShut,

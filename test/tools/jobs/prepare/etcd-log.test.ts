@@ -1,6 +1,7 @@
 /** What is read of a log that was cut off, torn or damaged anywhere. Logs of real etcds: survivor.long.peers.test.ts. */
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import { shutId } from '../../../../src/base/lineage.ts';
 import { DamagedLog, LogReader, othersIn, shutRequest } from '../../../../src/tools/jobs/prepare/etcd-log.ts';
 import {
   change,
@@ -176,6 +177,16 @@ describe('the log of a member', () => {
     other.add(record.checksum);
     other.add(record.metadata, encodeMessage([1, 1n], [2, 7n]));
     expect(() => read([fileOf(snapshot(0, 0)), other.bytes()])).toThrow(DamagedLog);
+  });
+
+  test('tells whether an entry that its database lacks lets clients in', () => {
+    const disarm = (id: string) => encodeMessage([10, encodeMessage([1, 2], [2, BigInt(`0x${id}`)], [3, 2])]);
+    const shut = [snapshot(0, 0), normal(1, shutRequest)];
+    const opened = [...shut, normal(2, disarm(shutId)), normal(3)];
+    expect(read([fileOf(...opened)], 1).isDisarmed).toBe(true);
+    expect(read([fileOf(...opened)], 2).isDisarmed).toBe(false);
+    expect(read([fileOf(...opened, normal(2))]).isDisarmed).toBe(false);
+    expect(read([fileOf(...shut, normal(2, disarm('beef')))]).isDisarmed).toBe(false);
   });
 
   test('tells whether clients are kept out by its last entry, and how many changes its database may lack', () => {

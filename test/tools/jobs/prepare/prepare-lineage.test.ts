@@ -148,6 +148,15 @@ describe('a member whose cluster gets another lineage', () => {
     expect(folders()).toEqual(['etcd']);
   });
 
+  test.each(['shut', 'open'])('leaves a failed attempt only if clients were kept out of it: %s', async (sample) => {
+    await prepare(second);
+    await cp(join(samples, sample), join(disk, 'etcd'), { recursive: true });
+    const ended = await prepare({ ...second, number: 3 }, { RAFTSMAN_KEEP_ASIDE: '{"below":3,"keep":[1]}' });
+    expect([/ended the alarm of lineage 2/.test(ended.last), markOf('etcd')]).toMatchObject(
+      sample === 'open' ? [true, { number: 2 }] : [false, { number: 3 }],
+    );
+  });
+
   test('ends as a lost one if the archive is gone, and leaves nothing half-made', async () => {
     const store = { RAFTSMAN_STORE: '{"volume":{"claimName":"claim"}}', RAFTSMAN_STORE_MOUNT: newFolder() };
     expect((await prepare(ofArchive, store)).last).toMatch(/^ETCD_DATA_LOST: .*gone\.tar\.gz/);
