@@ -1,5 +1,6 @@
 /** Compactions and their policies with a real API server, and real members on a stand-in node. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { findCondition } from '../../../src/api/conditions.ts';
 import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { until } from '../../setup/until.ts';
@@ -141,3 +142,19 @@ test.concurrent('a policy creates one when it is due, which knows the revision o
     client.close();
   });
 });
+
+test.concurrent('a cluster warns while its data are too large for its disks, and stops once they are compacted', () =>
+  server.on('undersized', async (ground) => {
+    const client = await formed(ground);
+    for (let version = 0; version < 20; version++)
+      await client.put({ key: Buffer.from('large'), value: Buffer.alloc(2 ** 20) });
+    client.close();
+    await ground.condition(kinds.cluster, 'c', 'Undersized', { reason: 'DiskLow' });
+    await ground.create(kinds.compaction, 'room', { clusterName: 'c', keepRevisions: 1 });
+    const { status } = (await ground.until(
+      kinds.cluster,
+      'c',
+      (one) => !findCondition(one?.status?.conditions, 'Undersized'),
+    ))!;
+    expect(status!.sizeBytes).toBeLessThan(16 * 2 ** 20);
+  }));
