@@ -8,13 +8,14 @@ import { methods } from '../../src/etcd/methods.ts';
 import { diskNames } from '../../src/operator/resources/names.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
-import type { Kubectl } from './kubectl.ts';
+import { condition, type Kubectl } from './kubectl.ts';
 import type { LiveCluster } from './live-cluster.ts';
 import { example, newNamespace, removeNamespace } from './namespace.ts';
 import {
   digestsOf,
   expectData,
   keepPods,
+  keepShut,
   newCluster,
   orderRestore,
   outcomeOf,
@@ -128,6 +129,13 @@ test('a restore that waits leaves a cluster alone that was deleted and created a
     await expectData(cluster, written);
   }));
 
+async function disarmAndWrite(cluster: LiveCluster): Promise<void> {
+  const client = patientClient({ endpoints: await cluster.urls(), ...cluster.connection() });
+  const alarm = { memberID: BigInt(`0x${shutId}`).toString(), alarm: AlarmType.CORRUPT };
+  await client.call(methods.alarm, { action: AlarmRequest_AlarmAction.DEACTIVATE, ...alarm });
+  await client.put({ key: Buffer.from('after-disarm'), value: Buffer.from('x') }).finally(() => client.close());
+}
+
 test('a write after `alarm disarm` in the middle stays: the members start with their untouched folders', () =>
   withBothEngines(kubectl, 'disarmed', async (cluster) => {
     const { source } = await writeBatch(cluster, 'good');
@@ -137,10 +145,7 @@ test('a write after `alarm disarm` in the middle stays: the members start with t
     try {
       await orderRestore(cluster, cluster.name, source);
       await cluster.until('to take up the restored data', patienceMs, ({ status }) => status?.lineage === 2);
-      const client = patientClient({ endpoints: await cluster.urls(), ...cluster.connection() });
-      const alarm = { memberID: BigInt(`0x${shutId}`).toString(), alarm: AlarmType.CORRUPT };
-      await client.call(methods.alarm, { action: AlarmRequest_AlarmAction.DEACTIVATE, ...alarm });
-      await client.put({ key: Buffer.from('after-disarm'), value: Buffer.from('x') }).finally(() => client.close());
+      await disarmAndWrite(cluster);
       digests = await digestsOf(cluster);
     } finally {
       await release();
@@ -151,4 +156,32 @@ test('a write after `alarm disarm` in the middle stays: the members start with t
       expect.stringMatching(/before the cluster was shut.*takes writes. Its data are as they were/),
     ]);
     await expectData(cluster, { digests });
+  }));
+
+test('a write after `alarm disarm` stays although the restore was cancelled, and the restore can be undone', () =>
+  withBothEngines(kubectl, 'cancelled', async (cluster) => {
+    const { name } = cluster;
+    const { source } = await writeBatch(cluster, 'good');
+    const before = await writeBatch(cluster, 'wrong');
+    const releases = [await keepShut(cluster)];
+    let digests: string[];
+    try {
+      await orderRestore(cluster, name, source);
+      await until(
+        'the restored members to run',
+        async () => condition(await kubectl.get('raftrestore', name), 'Complete')?.reason === 'Comparing',
+      );
+      releases.push(await keepPods(cluster));
+      await kubectl.run(['delete', 'raftrestore', name, '--wait=false']);
+      await cluster.until('to go back', patienceMs, ({ status }) => status?.lineage === 3);
+      await disarmAndWrite(cluster);
+      digests = await digestsOf(cluster);
+    } finally {
+      for (const release of releases) await release();
+    }
+    await cluster.until('to end the restore', patienceMs, ({ status }) => status?.operation === undefined);
+    await expectData(cluster, { digests });
+    await writeBatch(cluster, 'later');
+    expect(await runRestore(cluster, `${name}-undo`, { undoOf: name })).toMatchObject({ reason: 'Succeeded' });
+    await expectData(cluster, before);
   }));

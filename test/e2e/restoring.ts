@@ -81,20 +81,33 @@ export function digestsOf(cluster: LiveCluster): Promise<string[]> {
   });
 }
 
+/** Makes the API server refuse the requests of `rule` unless `expression` holds. Resolves to the function that ends that. */
+async function refuseRequests(kubectl: Kubectl, name: string, rule: object, expression: string) {
+  const type = { apiVersion: 'admissionregistration.k8s.io/v1', metadata: { name } };
+  const matchConstraints = { resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], ...rule }] };
+  const policy = { matchConstraints, validations: [{ expression }] };
+  await kubectl.apply(JSON.stringify({ ...type, kind: 'ValidatingAdmissionPolicy', spec: policy }));
+  const binding = { policyName: name, validationActions: ['Deny'] };
+  await kubectl.apply(JSON.stringify({ ...type, kind: 'ValidatingAdmissionPolicyBinding', spec: binding }));
+  return () => kubectl.run(['delete', 'validatingadmissionpolicybinding,validatingadmissionpolicy', name]);
+}
+
+/** Keeps the restore with the cluster's name from letting clients in. Resolves to the function that ends that. */
+export function keepShut({ kubectl, name }: LiveCluster): Promise<() => Promise<unknown>> {
+  const rule = { operations: ['UPDATE'], resources: ['raftrestores/status'] };
+  const allowed = `object.metadata.name != '${name}' || !has(object.status.replacement) || object.status.replacement.step != 'Opening'`;
+  return refuseRequests(kubectl, `shut-${name}`, rule, allowed);
+}
+
 /** Makes the API server refuse to delete the pods of a cluster. Resolves to the function that ends that. */
 export async function keepPods({ kubectl, name: cluster }: LiveCluster): Promise<() => Promise<unknown>> {
-  const type = { apiVersion: 'admissionregistration.k8s.io/v1', metadata: { name: `keep-${cluster}` } };
-  const resourceRules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['DELETE'], resources: ['pods'] }];
-  const validations = [{ expression: `!oldObject.metadata.name.startsWith('${cluster}-')` }];
-  await kubectl.apply(
-    JSON.stringify({
-      ...type,
-      kind: 'ValidatingAdmissionPolicy',
-      spec: { matchConstraints: { resourceRules }, validations },
-    }),
+  const rule = { operations: ['DELETE'], resources: ['pods'] };
+  const release = await refuseRequests(
+    kubectl,
+    `keep-${cluster}`,
+    rule,
+    `!oldObject.metadata.name.startsWith('${cluster}-')`,
   );
-  const binding = { policyName: type.metadata.name, validationActions: ['Deny'] };
-  await kubectl.apply(JSON.stringify({ ...type, kind: 'ValidatingAdmissionPolicyBinding', spec: binding }));
   const tryDeleting = () => kubectl.run(['delete', 'pod', `${cluster}-0`, '--dry-run=server']);
   await until('the policy to hold', () =>
     tryDeleting().then(
@@ -102,6 +115,5 @@ export async function keepPods({ kubectl, name: cluster }: LiveCluster): Promise
       (error: Error) => /denied request/.test(error.message),
     ),
   );
-  return () =>
-    kubectl.run(['delete', 'validatingadmissionpolicybinding,validatingadmissionpolicy', type.metadata.name]);
+  return release;
 }

@@ -98,7 +98,12 @@ function withNewEntries(
     const last = entries.at(-1);
     if (last && last.uid === record?.metadata.uid && lastLineageOf(last) === left - 1)
       entries[entries.length - 1] = { ...last, lastLineage: left };
-    else if (record) entries.push({ lineage: left, ...factsOf(record), ...(sizeBytes !== undefined && { sizeBytes }) });
+    else if (record)
+      entries.push({
+        ...findFirstSpan(before!.lineage, left, last),
+        ...factsOf(record),
+        ...(sizeBytes !== undefined && { sizeBytes }),
+      });
     else
       entries.push({
         lineage: left,
@@ -107,6 +112,16 @@ function withNewEntries(
       });
   }
   return entries;
+}
+
+/** A recovery may begin with data that a failed restore has given up, if clients have written to them. It keeps those too. */
+function findFirstSpan(
+  from: number,
+  left: number,
+  last: KeptAside | undefined,
+): Pick<KeptAside, 'lineage' | 'lastLineage'> {
+  const isUnlisted = from < left && (last === undefined || lastLineageOf(last) < from);
+  return isUnlisted ? { lineage: from, lastLineage: left } : { lineage: left };
 }
 
 function spans({ status }: Replacer, lineage: number): boolean {

@@ -165,3 +165,12 @@ test('a clock that is ahead ends no entry early', () => {
   const keptAside = [{ lineage: 1, since: earlier, until: earlier }];
   expect(next({ lineage: 2, keptAside }, { clockAheadMs: 2 * 3_600_000 }).entries).toEqual(keptAside);
 });
+
+test('a recovery that goes on with the data of a failed restore keeps them', () => {
+  const configured = { keepAside: { below: 4, keep: [1] } };
+  const { order } = next(
+    { lineage: 4, keptAside: afterFirst },
+    { lineage: 5, configured, recoveries: [recovery(2, 5)] },
+  );
+  expect(order.keepAside).toEqual({ below: 5, keep: [1, 2, 3, 4] });
+});

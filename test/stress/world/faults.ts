@@ -54,6 +54,15 @@ const loseDisk: MemberFault = (scene, _, machine, member) => {
   scene.world.api.delete(pods, member);
 };
 
+function limitPodsTo(scene: Scene, count: number, ms: number): void {
+  const { sets } = scene.world;
+  sets.maxPods = count;
+  scene.endAfter(ms, 'limitPods', () => {
+    sets.maxPods = Number.POSITIVE_INFINITY;
+    sets.wake();
+  });
+}
+
 export const faults = {
   killOperator(scene, chance) {
     scene.world.killOperator();
@@ -112,14 +121,7 @@ export const faults = {
       members.commit(leader, (state) => ({ ...state, isShut: false, withoutSpace: [], withoutRoom: [] }));
     acknowledged.isDisarming = false;
   },
-  limitPods(scene, chance) {
-    const { sets } = scene.world;
-    sets.maxPods = scene.setting.size - 1;
-    scene.endAfter(pickDuration(chance), 'limitPods', () => {
-      sets.maxPods = Number.POSITIVE_INFINITY;
-      sets.wake();
-    });
-  },
+  limitPods: (scene, chance) => limitPodsTo(scene, scene.setting.size - 1, pickDuration(chance)),
   loseRequests(scene, chance) {
     const links = [scene.world.apiLink, scene.world.memberLink];
     for (const link of links) link.lossRate = 0.2;
@@ -154,6 +156,7 @@ export const losePatience: Deed = (scene, chance) => {
       story.say('> disarm');
       faults.disarm(scene);
       scene.clients.write(100, false);
+      if (chance.next() < 0.3) limitPodsTo(scene, 0, pickDuration(chance));
     });
   });
 };

@@ -30,6 +30,15 @@ describe('the operator in a simulated Kubernetes', () => {
     },
   );
 
+  test.each([1, 8])(
+    'recovers with such a write if no pod starts until the restore has failed: seed %i',
+    async (seed) => {
+      const reports = await runSeeds(seed, 1, '--only', 'losePatience,recover');
+      expectNoFailures(reports);
+      expect(reports[0]!.reached).toContain('RaftRecovery Complete');
+    },
+  );
+
   test.each(['Embedded', 'Etcd'])('compacts %s near its quota, so that no write is refused', async (engine) => {
     const reports = await runSeeds(1, 2, '--only', 'rewriteKeys', '--engine', engine);
     expectNoFailures(reports);

@@ -73,11 +73,13 @@ export function endWithoutWrites(underway: Underway, why: string): RestorePlan {
       ? cureOfFull(name)
       : `The operator lets clients in once a majority of the members runs. If they do not come back, create a RaftRecovery with spec: {clusterName: ${name}}`;
   const refuses = `RaftCluster "${name}" takes no writes: ${why}`;
+  // Only members that start can tell.
+  const unless = replacement.step === 'Returning' ? ', unless a client has ended the alarm meanwhile' : '';
   if (replacement.failure !== undefined)
     return planEnd(
       underway,
       'Failed',
-      `${replacement.failure}. ${refuses}. ${describeOldData(replacement)}. ${cure}`,
+      `${replacement.failure}. ${refuses}. ${describeOldData(replacement)}${unless}. ${cure}`,
       now,
     );
   return failWithRestoredData(underway, `${refuses}. ${cure}`);

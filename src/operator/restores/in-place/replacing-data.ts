@@ -236,7 +236,7 @@ function awaitNewData(underway: Underway): RestorePlan | Pending {
     return recordStep(underway, { ...replacement, step: 'Comparing' }, 'the data of the members are compared');
   const missing = names.filter((name) => !namesOf(there).includes(name)).join(', ');
   const why = describeObstacle(crashed.length > 0 ? crashed : members);
-  const message = `${missing} start with ${replacement.failure === undefined ? 'the restored' : 'their old'} data${why}`;
+  const message = `${missing} start with ${describeData(underway)}${why}`;
   if (isUntaken(underway)) {
     const progress = findCondition(target.status?.conditions, 'Progressing')?.message ?? 'nothing is known of it';
     return { message, failure: `the cluster did not take up its new data: ${progress}`, isHopeless: ageMs >= START_MS };
@@ -257,14 +257,17 @@ function awaitOldData(underway: Underway): RestorePlan | Pending {
     return recordStep(
       underway,
       { ...underway.replacement, step: 'Opening' },
-      'the members have their old data. Clients are let in',
+      `the members have ${describeData(underway)}. Clients are let in`,
     );
   const why = describeObstacle(members);
   return {
-    message: `the members start with their old data as they left them${why}`,
+    message: `the members start with ${describeData(underway)} as they left them${why}`,
     failure: `no majority of its members runs${why}`,
   };
 }
+
+const describeData = ({ replacement }: Underway): string =>
+  replacement.failure === undefined ? 'the restored data' : 'their old data';
 
 function describeObstacle(members: readonly ReplacedMember[]): string {
   const [first] = members.flatMap(({ obstacle }) => obstacle ?? []).sort();

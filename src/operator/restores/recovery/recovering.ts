@@ -72,7 +72,7 @@ export function beginRecovery(
   const { lineage = 1, revision: seen = 0 } = cluster.status ?? {};
   const { revision = seen } = observed.answers.get(member) ?? {};
   const { hash } = observed;
-  const unrecovered = unrecoveredLineage(observed, cluster);
+  const unrecovered = left.disarmed ?? unrecoveredLineage(observed, cluster);
   const before = { lineage: unrecovered ?? lineage, revision, ...(hash && { hash }) };
   const facts = {
     survivors,
@@ -81,10 +81,12 @@ export function beginRecovery(
     startTime: timestamp(now),
     acknowledge: acknowledgementFor(cluster, left),
   };
+  // A member that missed the failed restore has a later lineage by now, but older data.
+  const only = left.disarmed === undefined ? undefined : survivors.map((one) => one.member);
   // A silent member may have no data, or those of an earlier lineage.
   return survivors.length === 1 && observed.answers.has(member) && unrecovered === undefined
     ? goOnWith(observed, cluster, member, before, now, facts)
-    : askForLogEnds(observed, cluster, before, now, facts);
+    : askForLogEnds(observed, cluster, before, now, facts, '', { only });
 }
 
 /** The lineage of the members' data, if a recovery that failed has left them saying where their logs end. Then only another one starts them. */
@@ -138,10 +140,10 @@ function askForLogEnds(
   now: Date,
   facts: Facts = {},
   why = '',
-  more: Pick<RecoveryStep, 'attempts' | 'failure'> = {},
+  { only, ...more }: Pick<RecoveryStep, 'attempts' | 'failure'> & { readonly only?: string[] | undefined } = {},
 ): RecoveryPlan {
   const { name } = cluster.metadata;
-  const members = memberNames(name, Math.max(cluster.status?.size ?? 0, cluster.spec.replicas));
+  const members = only ?? memberNames(name, Math.max(cluster.status?.size ?? 0, cluster.spec.replicas));
   const lineage = { number: nextNumber(observed, cluster), members, origin: { logEnd: true } };
   const message = `${why}the members say where their logs end, and the cluster goes on with the one that has most`;
   return recordStep(observed, { step: 'Choosing', lineage, before, ...more }, message, now, facts);

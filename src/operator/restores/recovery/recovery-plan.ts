@@ -91,12 +91,17 @@ function planBeforeBegin(observed: RecoveryObserved, now: Date): RecoveryPlan {
   if (!left || waitsFor(observed, own, left, now)) return keepLooking(observed, own, left, now);
   const problem = seemsMajority(observed, own, left)
     ? `${joinNames(left.survivors)} seem to be a majority, but elect no leader: one may be a learner, which has no vote. If kubectl describe raftcluster ${own.metadata.name} shows another cause, fix that instead. `
-    : '';
+    : describeDisarmed(left);
   return (
     beginIfAcknowledged(observed, own, left, now) ??
     withRelease(observed, planQuestion(observed, own, left, now, { problem }))
   );
 }
+
+const describeDisarmed = ({ disarmed }: Left): string =>
+  disarmed === undefined
+    ? ''
+    : 'the members keep the data of a failed restore, because a client has ended its alarm and may have written. ';
 
 function keepLooking(
   observed: RecoveryObserved,
@@ -180,8 +185,14 @@ function obstacleOf({ recovery, cluster, others }: RecoveryObserved): Obstacle |
   return undefined;
 }
 
-const seemsMajority = (observed: RecoveryObserved, cluster: Live<RaftCluster>, { survivors, others }: Left): boolean =>
-  survivors.length >= quorumOf(survivors.length + others.length) && unrecoveredLineage(observed, cluster) === undefined;
+const seemsMajority = (
+  observed: RecoveryObserved,
+  cluster: Live<RaftCluster>,
+  { survivors, others, disarmed }: Left,
+): boolean =>
+  disarmed === undefined &&
+  survivors.length >= quorumOf(survivors.length + others.length) &&
+  unrecoveredLineage(observed, cluster) === undefined;
 
 /** Only a voter tells who votes, and an etcd that has started without a majority does not answer. */
 function mayLackVotes({ answers }: RecoveryObserved, { survivors, others }: Left): boolean {

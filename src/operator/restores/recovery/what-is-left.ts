@@ -3,7 +3,8 @@
 import type { QuorumLoss, RaftCluster } from '../../../api/cluster.ts';
 import type { OtherMember, RaftRecoveryStatus, Survivor } from '../../../api/recovery.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { type LastWords, parseLastWords } from '../../../base/lineage.ts';
+import { type LastWords, parseDisarmed, parseLastWords } from '../../../base/lineage.ts';
+import { quorumOf } from '../../../engines/engine.ts';
 import type { EngineProfile } from '../../../engines/profile.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../kube/kinds.ts';
@@ -23,6 +24,8 @@ export interface Left extends Required<Pick<RaftRecoveryStatus, 'survivors' | 'o
   readonly starting: readonly string[];
   /** Members whose volumes still have their data, and whose pods Kubernetes refuses to create. */
   readonly refused: readonly OtherMember[];
+  /** The lineage of a failed restore, if the survivors refuse to leave it. */
+  readonly disarmed?: number;
 }
 
 /** So long a new pod may take to say whether it has data. */
@@ -82,7 +85,30 @@ export function whatIsLeft(
         metadata.name === diskOf(member) && !metadata.deletionTimestamp && metadata.annotations?.[MEMBER],
     );
   const refused = others.filter(({ member }) => isRefused(member) && hasData(member));
-  return { survivors, others, unseen, starting, refused, lostAt: quorumLoss.since };
+  const reached = pods.filter(({ metadata }) => !unreachable?.has(metadata.name));
+  return preferDisarmed({ survivors, others, unseen, starting, refused, lostAt: quorumLoss.since }, reached);
+}
+
+/**
+ * Members refuse to leave the data of a failed restore if a client has ended their alarm (settle-data.ts). If most members do, no later data
+ * can have served, so these have the last writes. Fewer of them are the last resort.
+ */
+function preferDisarmed(left: Left, pods: readonly Live<Pod>[]): Left {
+  const { survivors, others } = left;
+  const readLineages = ({ member }: OtherMember) =>
+    pods
+      .filter(({ metadata }) => metadata.name === member)
+      .flatMap(endsOf)
+      .flatMap(({ message }) => parseDisarmed(message) ?? []);
+  const keepers = others.filter((one) => readLineages(one).length > 0);
+  if (keepers.length < (survivors.length === 0 ? 1 : quorumOf(survivors.length + others.length))) return left;
+  const behind = survivors.map(({ member }): OtherMember => ({ member, stopped: 'Unproven' }));
+  return {
+    ...left,
+    survivors: keepers.map(({ member }) => ({ member })),
+    others: [...others.filter((one) => !keepers.includes(one)), ...behind],
+    disarmed: Math.max(...keepers.flatMap(readLineages)),
+  };
 }
 
 type Disk = Live<PersistentVolumeClaim> | undefined;

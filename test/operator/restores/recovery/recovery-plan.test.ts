@@ -4,6 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { AnyCluster, QuorumLoss, RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import type { RaftRecovery, RecoveryStep } from '../../../../src/api/recovery.ts';
 import { timestamp } from '../../../../src/api/timestamp.ts';
+import { formatDisarmed } from '../../../../src/base/lineage.ts';
 import type { MemberStatus } from '../../../../src/engines/engine.ts';
 import type { Pod } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
@@ -67,6 +68,34 @@ function look(more: Partial<RecoveryObserved> = {}, spec: Partial<RaftRecovery['
   const complete = status?.conditions?.find(({ type }) => type === 'Complete');
   return { kinds: actions.map(({ kind }) => kind), status, reason: complete?.reason, message: complete?.message ?? '' };
 }
+
+describe('members that refuse to leave the data of a failed restore', () => {
+  const keeps = (ordinal: number) => ended(ordinal, `raftsman node: NODE_DATA_LOST: ${formatDisarmed(2)}`);
+
+  test.each([
+    ['are the survivors if they are most', keeps(2), ['c-0', 'c-2'], true],
+    ['leave the recovery to another survivor if they are few', cutOff(2), ['c-1'], false],
+  ])('%s', (_, third, survivors, isTold) => {
+    const { reason, message, status } = look({ pods: [keeps(0), waiting(1), third] });
+    expect([reason, status!.survivors!.map(({ member }) => member)]).toEqual(['NeedsAcknowledgement', survivors]);
+    expect(message.includes('keep the data of a failed restore')).toBe(isTold);
+  });
+
+  test('are the only ones that the recovery chooses from', () => {
+    const operation = {
+      type: 'Restore',
+      holder: `RaftRecovery/${recoveryOf({}).metadata.name}`,
+      since: ago(1),
+    } as const;
+    const seen = {
+      pods: [keeps(0), waiting(1), keeps(2)],
+      cluster: clusterOf('c', {}, { ...lost, lineage: 4, operation }),
+      replaced: { members: [], askedMs: 0, takesWrites: false },
+    };
+    const { status } = look(seen, { acknowledge: look(seen).status!.acknowledge });
+    expect(status!.replacement).toMatchObject({ before: { lineage: 2 }, lineage: { members: ['c-0', 'c-2'] } });
+  });
+});
 
 describe('archived changes', () => {
   const stored = { storeName: 's', revision: 9, safeUntil: '2026-11-22T02:13:24Z' };

@@ -104,10 +104,15 @@ export class Orders {
     const { story } = this.#world;
     const { name, deletionTimestamp } = restore.metadata;
     const cluster = this.#world.cluster();
+    if (mayReplace(restore))
+      this.#events.push({ what: 'another restore', restore: name, endedAt: this.#world.time.now() });
     if (hasBegun && !this.hasFault && deletionTimestamp === undefined)
       story.fail('shut-in-vain', '', `${name}: ${completeOf(restore)?.message}`);
+    // Before `Opening`, clients see the restored data only if one of them ends the alarm.
+    const isAdmitted = completeOf(restore)?.message.includes('unless a client has ended the alarm');
     if (
       !mayReplace(restore) &&
+      !isAdmitted &&
       effect &&
       effect.before.hash !== effect.after.hash &&
       cluster &&

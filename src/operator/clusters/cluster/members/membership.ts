@@ -4,6 +4,7 @@
  */
 
 import type { RaftCluster } from '../../../../api/cluster.ts';
+import { parseDisarmed } from '../../../../base/lineage.ts';
 import { type Member, quorumOf } from '../../../../engines/engine.ts';
 import { TEMPLATE } from '../../../resources/labels.ts';
 import { diskOf, identityOf } from '../../../resources/names.ts';
@@ -117,6 +118,11 @@ function leaderless({
 
 /** Too few members have their data to agree on new ones, and an empty disk must not make the cluster forget acknowledged writes. */
 function dataLost({ metadata }: RaftCluster, lost: readonly MemberObserved[], voters: number): StepWait {
+  if (lost.some(({ message }) => parseDisarmed(message) !== undefined))
+    return {
+      reason: 'QuorumLost',
+      message: `members keep the data of a failed restore, because a client has ended its alarm and may have written. To go on with those data, create a RaftRecovery with spec: {clusterName: ${metadata.name}}`,
+    };
   const what =
     voters === 1 ? 'The only member has lost its disk' : `${lost.length} of ${voters} members have lost their disks`;
   const others = `To continue with the data of the others, create a RaftRecovery with spec: {clusterName: ${metadata.name}}. Or restore`;

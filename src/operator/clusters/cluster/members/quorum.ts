@@ -5,6 +5,7 @@
 import type { ClusterOperation, QuorumLoss, RaftCluster } from '../../../../api/cluster.ts';
 import { findCondition } from '../../../../api/conditions.ts';
 import { timestamp } from '../../../../api/timestamp.ts';
+import { parseDisarmed } from '../../../../base/lineage.ts';
 import { knowsLeader, NEAR_ENTRIES, quorumOf } from '../../../../engines/engine.ts';
 import type { Pod } from '../../../../kube/kinds.ts';
 import type { Live } from '../../../../kube/objects.ts';
@@ -186,7 +187,7 @@ function lossOf(
   const wasSeen = heard.size >= quorumOf(voters.length);
   // Rounded up: the last write may have been acknowledged a moment ago.
   const since = before ? before.since : wasSeen ? ago(-999) : undefined;
-  const hasData = voters.some(({ state }) => state !== 'Lost');
+  const hasData = voters.some(({ state, message }) => state !== 'Lost' || parseDisarmed(message) !== undefined);
   return defined<QuorumLoss>({ since, message: waysOut(metadata.name, members, hasData, since), members });
 }
 
