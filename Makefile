@@ -42,6 +42,8 @@ URL ?=
 FILE ?=
 # Which part of `test-all` runs
 PART ?= 1/1
+# RECORD=1 makes `test-all` write each file's time to test/runner/seconds.json
+RECORD ?=
 # Jest's own arguments, such as ARGS='-t "HR-12"' or ARGS=test/member/raft
 ARGS ?=
 
@@ -72,14 +74,14 @@ test: lint ## Lint and the quick tests: units, and a few real members, controlle
 test-processes: $(INSTALLED) ## The other tests beside real members, etcds and API servers. Go builds etcd once
 	@$(SUITES) processes -- $(ARGS)
 
-test-stories: $(INSTALLED) ## Five whole stories on one real node: the README, a wrong write, a lost majority, an upgrade, the web UI (root)
+test-stories: $(INSTALLED) ## Five whole stories on real nodes: the README, a wrong write, a lost majority, an upgrade, the web UI (root)
 	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) stories -- $(ARGS)
 
-test-all: lint ## Every test: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root; PART=3/13 for a part)
+test-all: $(if $(filter 1/%,$(PART)),lint,$(INSTALLED)) ## Every test: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root; PART=3/6 for a part)
 	@# What only the long tests need is compiled beside the quick ones, after their own programs.
 	@$(RUN) hack/kubernetes/main.ts build etcd etcdctl etcdutl versitygw
 	@nice -n 19 $(MAKE) programs-of-long & programs=$$!; status=0; \
-	$(SUITES) quick,processes,stories,long,flows,timed --part '$(PART)' -- $(ARGS) || status=$$?; \
+	$(SUITES) quick,processes,stories,long,flows,timed --part '$(PART)' $(if $(RECORD),--record) -- $(ARGS) || status=$$?; \
 	wait $$programs || status=$$?; \
 	exit $$status
 

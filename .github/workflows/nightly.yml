@@ -7,7 +7,7 @@ jobs:
   test-all:
     strategy:
       fail-fast: false
-      matrix: {part: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]}
+      matrix: {part: [1, 2, 3, 4, 5, 6]}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

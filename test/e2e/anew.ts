@@ -1,16 +1,13 @@
 /** For pages that install Raftsman: a node already has the images that they name, as if it had pulled them. */
-import { linkSync } from 'node:fs';
-import { basename, join } from 'node:path';
 import { type Cluster, type StartOptions, startCluster } from '../../hack/kubernetes/cluster.ts';
 import { etcdImage } from '../../hack/kubernetes/etcd-image.ts';
-import { importImage, tagImage } from '../../hack/kubernetes/image-build.ts';
+import { tagImage } from '../../hack/kubernetes/image-build.ts';
 import type { EtcdVersion } from '../../hack/kubernetes/parts.ts';
-import { clusterFolder, inside } from '../../hack/kubernetes/places.ts';
 import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { version as raftsmanVersion } from '../../src/base/version.ts';
 import { defaultVersion } from '../../src/engines/etcd/releases.ts';
 import { localName } from './namespace.ts';
-import { image, imageArchive } from './setup.ts';
+import { bringImage, image, imageArchive } from './setup.ts';
 
 /** The registry in the images' names. */
 export const registry = 'registry.example.com';
@@ -34,9 +31,7 @@ export async function newKubernetes(options: Pick<StartOptions, 'storage' | 'rel
   const cluster = await startCluster(`anew-${process.pid}`, { depth: 'node', ephemeral: true, progress, ...options });
   const { name } = cluster;
   try {
-    const archive = imageArchive(localName());
-    linkSync(archive, join(clusterFolder(name), basename(archive)));
-    await importImage(name, `${inside.state}/${basename(archive)}`, progress);
+    await bringImage(name, imageArchive(localName()));
     await nameImages(name);
     return cluster;
   } catch (error) {

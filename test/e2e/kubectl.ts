@@ -1,8 +1,11 @@
 /** Calls kubectl, so that tests see the same output as users. */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { kinds } from '../../src/api/kinds.ts';
+import { connect } from '../../src/kube/api-connection.ts';
+import { createClient } from '../../src/kube/client.ts';
 import { until } from '../setup/until.ts';
 
-/** Most looks start a kubectl, which takes processor time from the members. */
+/** Many looks start a kubectl, which takes processor time from the members. */
 const lookEveryMs = 200;
 
 /** An object as kubectl prints it, with the fields that the tests read. */
@@ -99,6 +102,14 @@ export class Kubectl {
 
   /** Undefined if the object does not exist. */
   async get(kind: string, name: string): Promise<Printed | undefined> {
+    const { kubeconfig, context, namespace } = this.#options;
+    const ours = kinds.find((one) => one.kind.toLowerCase() === kind);
+    // Tests poll these kinds for minutes. A kubectl for each look would keep half a core busy.
+    if (ours && kubeconfig !== undefined && context === undefined) {
+      const client = createClient(await connect({ kubeconfig }));
+      const found = client.find(ours as (typeof kinds)[0], { name, namespace });
+      return (await found.finally(() => client.close())) as Printed | undefined;
+    }
     const text = await this.run(['get', kind, name, '--ignore-not-found', '-o', 'json']);
     return text.trim() === '' ? undefined : (JSON.parse(text) as Printed);
   }

@@ -13,7 +13,7 @@ function env(name: string): string {
 }
 
 export const kubeconfig = () => env('RAFTSMAN_E2E_KUBECONFIG');
-/** The name of the local Kubernetes that the tests share. */
+/** The name of this worker's local Kubernetes. */
 export const localName = () => basename(dirname(kubeconfig()));
 export const helm = () => env('RAFTSMAN_E2E_HELM');
 

@@ -1,13 +1,9 @@
-/**
- * The operator on the node that the tests share. A file gets the one that it needs, whatever the file before it has left. So a file that
- * installs Raftsman itself must not run beside another one.
- */
+/** The operator on this worker's node. A file gets the one that it needs, whatever the file before it has left. */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { withLock } from '../../hack/kubernetes/lock.ts';
 import { patienceMs } from '../setup/until.ts';
 import { install, operatorReady, type Release, systemNamespace, uninstall } from './install.ts';
-import { anywhere, helm, kubeconfig, localName } from './namespace.ts';
+import { anywhere, helm, kubeconfig } from './namespace.ts';
 import { image } from './setup.ts';
 
 /** The node has its images of etcd under this name. */
@@ -22,12 +18,10 @@ export function operatorImage(): Promise<string> {
 }
 
 /** Installs the chart and the image of this work tree, unless they are there. */
-export function withOperator(): Promise<void> {
-  return withLock(`operator-${localName()}`, async () => {
-    if ((await operatorImage()) === image) return operatorReady(anywhere(), patienceMs);
-    await nothingWasRefused();
-    await install({ ...release(), image, values: localValues }, patienceMs);
-  });
+export async function withOperator(): Promise<void> {
+  if ((await operatorImage()) === image) return operatorReady(anywhere(), patienceMs);
+  await nothingWasRefused();
+  await install({ ...release(), image, values: localValues }, patienceMs);
 }
 
 /** Removes Raftsman, with its CRDs and all their objects. */

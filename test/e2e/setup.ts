@@ -1,15 +1,15 @@
 /**
- * Starts one node for all end-to-end tests of a run, and loads the images into it. Each test file has its own namespaces. Only tests that
- * need the node wait for it, in `ready.ts`.
+ * Starts a Kubernetes of one node for each of Jest's workers, when the worker's first end-to-end file asks for it. A worker runs one file at
+ * a time. So files run side by side, and each may replace the operator or drain its node.
  */
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { copyFileSync, existsSync, readFileSync, renameSync, rmSync, watch, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { startCluster, stopCluster } from '../../hack/kubernetes/cluster.ts';
 import { etcdImage } from '../../hack/kubernetes/etcd-image.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
-import { buildImage } from '../../hack/kubernetes/image-build.ts';
+import { buildImage, importImage } from '../../hack/kubernetes/image-build.ts';
 import { versions } from '../../hack/kubernetes/parts.ts';
-import { clusterFolder } from '../../hack/kubernetes/places.ts';
+import { clusterFolder, inside } from '../../hack/kubernetes/places.ts';
 import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { newFolder } from '../setup/folder.ts';
 import { until } from '../setup/until.ts';
@@ -20,44 +20,70 @@ export const image = 'raftsman:e2e';
 /** The image as a file, for another Kubernetes. It is deleted with this cluster. */
 export const imageArchive = (cluster: string): string => join(clusterFolder(cluster), 'raftsman.tar');
 
+/** Loads the image from `archive` into a node. */
+export async function bringImage(cluster: string, archive: string): Promise<void> {
+  copyFileSync(archive, imageArchive(cluster));
+  await importImage(cluster, `${inside.state}/${basename(imageArchive(cluster))}`, toStderr());
+}
+
+/** What `teardown.ts` needs. */
+export const running = globalThis as { raftsmanNodes?: { listWorkers(): string[]; stop(): Promise<void> } };
+
+/** The nodes belong to Jest's main process, because Jest replaces a worker that has grown. */
 export default function setup(): void {
-  // The name belongs to this run, so that a demo and other runs can have clusters at the same time.
-  const name = `e2e-${process.pid}`;
   const folder = newFolder();
-  const say = (text: object): void => {
-    writeFileSync(join(folder, 'saying'), JSON.stringify(text));
-    renameSync(join(folder, 'saying'), join(folder, 'node.json'));
-  };
   process.env['RAFTSMAN_E2E_FOLDER'] = folder;
-  const begun = start(name).then(say, (error: Error) => say({ failed: error.stack ?? error.message }));
-  (globalThis as { raftsmanStop?: () => Promise<void> }).raftsmanStop = async () => {
-    await begun;
-    await stopCluster(name);
-    rmSync(folder, { recursive: true, force: true });
+  const output = join(folder, 'raftsman.tar');
+  const built = buildImage({ file: join(root, 'Dockerfile'), tag: image, output }, toStderr()).then(() => output);
+  built.catch(() => {}); // reported by each node
+  // The name belongs to this run, so that a demo and other runs can have clusters at the same time.
+  const nameOf = (worker: string) => `e2e-${process.pid}-${worker}`;
+  const starts = new Map<string, Promise<void>>();
+
+  async function answer(worker: string): Promise<void> {
+    const result = await start(nameOf(worker), built).catch((error: Error) => ({
+      failed: error.stack ?? error.message,
+    }));
+    writeFileSync(join(folder, `${worker}.new`), JSON.stringify(result));
+    renameSync(join(folder, `${worker}.new`), join(folder, `${worker}.json`));
+  }
+
+  const watcher = watch(folder, (_, file) => {
+    const worker = /^(\d+)\.wanted$/.exec(file ?? '')?.[1];
+    if (worker !== undefined && !starts.has(worker)) starts.set(worker, answer(worker));
+  });
+  running.raftsmanNodes = {
+    listWorkers: () => [...starts.keys()],
+    async stop() {
+      watcher.close();
+      await Promise.allSettled([built, ...starts.values()]);
+      await Promise.all([...starts.keys()].map((worker) => stopCluster(nameOf(worker))));
+      rmSync(folder, { recursive: true, force: true });
+    },
   };
 }
 
 /** A new machine compiles Kubernetes first, beside other tests. */
 const startsWithinMs = 3_600_000;
 
-/** Waits for the node, and tells this process where it is. */
-export async function findNode(): Promise<void> {
-  const said = join(process.env['RAFTSMAN_E2E_FOLDER']!, 'node.json');
-  await until('the node for all end-to-end tests', () => existsSync(said), { withinMs: startsWithinMs, everyMs: 200 });
-  const { failed, ...found } = JSON.parse(readFileSync(said, 'utf8')) as Record<string, string>;
-  if (failed !== undefined) throw new Error(`the node for all end-to-end tests does not start: ${failed}`);
+/** Waits for a worker's node, and tells this process where it is. */
+export async function findNode(worker = process.env['JEST_WORKER_ID']!): Promise<void> {
+  const file = join(process.env['RAFTSMAN_E2E_FOLDER']!, worker);
+  const what = `the node of worker ${worker}`;
+  writeFileSync(`${file}.wanted`, '');
+  await until(what, () => existsSync(`${file}.json`), { withinMs: startsWithinMs, everyMs: 200 });
+  const { failed, ...found } = JSON.parse(readFileSync(`${file}.json`, 'utf8')) as Record<string, string>;
+  if (failed !== undefined) throw new Error(`${what} does not start: ${failed}`);
   Object.assign(process.env, found);
 }
 
 /** Resolves to the environment variables for the tests. */
-async function start(name: string): Promise<Readonly<Record<string, string>>> {
+async function start(name: string, archive: Promise<string>): Promise<Readonly<Record<string, string>>> {
   const progress = toStderr();
   const { kubeconfig } = await startCluster(name, { depth: 'node', ephemeral: true, progress });
   const kubectlPath = await tool('kubectl');
   const helm = await tool('helm');
-  await Promise.all([
-    buildImage({ name, file: join(root, 'Dockerfile'), tag: image, output: imageArchive(name) }, progress),
-    etcdImage(name, versions.etcd, progress),
-  ]);
+  await etcdImage(name, versions.etcd, progress);
+  await bringImage(name, await archive);
   return { RAFTSMAN_E2E_KUBECONFIG: kubeconfig, RAFTSMAN_E2E_KUBECTL: kubectlPath, RAFTSMAN_E2E_HELM: helm };
 }

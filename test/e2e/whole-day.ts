@@ -15,7 +15,6 @@ export function tellDay(engine: EngineUnderTest): void {
     let day: Day;
     beforeAll(async () => {
       const kubectl = await newNamespace(`e2e-day-${engine.type.toLowerCase()}`);
-      // A drain chooses pods by the cluster's name in all namespaces, so the name must be unique.
       day = await Day.of(engine, kubectl, `day-${engine.type.toLowerCase()}`);
       await day.begin({ replicas: 1 });
       await archiveEveryMinute(day);

@@ -1,7 +1,7 @@
 /**
  * What `make test`, `make test-processes`, `make test-stories`, `make test-all` and `make test-stalled` run:
  *
- *     main.ts SUITE[,SUITE…] [--file PART OF A PATH]… [--part N/M] [--stalls SEED] [-- ARGUMENTS OF JEST]
+ *     main.ts SUITE[,SUITE…] [--file PART OF A PATH]… [--part N/M] [--stalls SEED] [--record] [-- ARGUMENTS OF JEST]
  *
  * It looks at the machine first, and then runs Jest once for each suite. The last line counts all of them.
  */
@@ -9,7 +9,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
+import { availableParallelism, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Failure } from '../../hack/kubernetes/failure.ts';
@@ -18,13 +18,16 @@ import { newFolder } from '../setup/folder.ts';
 import { thisMachine } from './machine.ts';
 import { choose, needsOf } from './needs.ts';
 import { choosePart } from './parts.ts';
+import { readResults } from './results.ts';
 import { keepStalling, stallMs } from './stalls.ts';
-import { allTestFiles, root, runsAlone, type Suite, suiteOf } from './suites.ts';
+import { allTestFiles, countWorkers, root, type Suite, suiteOf } from './suites.ts';
+import { readTimes, recordTimes } from './times.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     part: { type: 'string', default: '1/1' },
+    record: { type: 'boolean' },
     stalls: { type: 'string' },
     file: { type: 'string', multiple: true },
   },
@@ -36,7 +39,7 @@ async function jest(suite: Suite, files: readonly string[], env: NodeJS.ProcessE
   const words = [
     ...['--disable-warning=ExperimentalWarning', '--experimental-vm-modules', 'node_modules/jest/bin/jest.js'],
     ...forJest,
-    runsAlone(suite) ? '--runInBand' : `--maxWorkers=${availableParallelism()}`,
+    `--maxWorkers=${countWorkers(suite, availableParallelism(), totalmem())}`,
     '--passWithNoTests',
     // The other files are ignored, so that a pattern in ARGS chooses among these.
     `--testPathIgnorePatterns=^(?!.*/(${files.map((file) => file.replaceAll('.', '\\.')).join('|')})$)`,
@@ -66,7 +69,7 @@ async function jest(suite: Suite, files: readonly string[], env: NodeJS.ProcessE
 async function main(): Promise<boolean> {
   if (values.stalls !== undefined && !/^\d+$/.test(values.stalls))
     throw new Failure('BAD_ARGUMENT', `SEED=${values.stalls}: must be a whole number`);
-  const files = choosePart(allTestFiles(), values.part)
+  const files = choosePart(allTestFiles(), values.part, readTimes())
     .filter((file) => suites.includes(suiteOf(file)))
     .filter((file) => values.file?.some((part) => file.includes(part)) ?? true);
   if (files.length === 0)
@@ -89,6 +92,8 @@ async function main(): Promise<boolean> {
       const ofSuite = runnable.filter((file) => suiteOf(file) === suite);
       if (ofSuite.length > 0) passed = (await jest(suite, ofSuite, env)) && passed;
     }
+    const results = values.record && readResults(env.RAFTSMAN_TEST_RESULTS);
+    if (results) recordTimes(results);
     return passed;
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -21,10 +21,12 @@ export interface FileResult {
   }[];
 }
 
+export const readResults = (file: string): Results | undefined =>
+  existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Results) : undefined;
+
 /** Adds the results of earlier runs, which are in `file`, and stores the sum there for the next run. */
 export function withEarlier(now: Results, file: string): Results {
-  const earlier = existsSync(file) ? [JSON.parse(readFileSync(file, 'utf8')) as Results] : [];
-  const runs = [...earlier, now];
+  const runs = [readResults(file), now].filter((run) => run !== undefined);
   const sum = (count: (run: Results) => number): number => runs.reduce((total, run) => total + count(run), 0);
   const all: Results = {
     numPassedTests: sum((run) => run.numPassedTests),

@@ -7,14 +7,25 @@ export const root = resolve(import.meta.dirname, '../..');
 /**
  * - quick: `make test`. Nothing is compiled for these.
  * - processes: `make test-processes`, beside real members, etcds and API servers.
- * - stories: `make test-stories`, one after the other on one real node.
+ * - stories: `make test-stories`, on real nodes.
  * - long: only `make test-all`.
- * - flows: the same, one after the other on one real node, since some of them replace its operator.
+ * - flows: the same, on real nodes.
  * - timed: the same, but with nothing beside them, because they have bounds on real time.
  */
-export type Suite = 'quick' | 'processes' | 'stories' | 'long' | 'flows' | 'timed';
+export const suiteNames = ['quick', 'processes', 'stories', 'long', 'flows', 'timed'] as const;
 
-export const runsAlone = (suite: Suite): boolean => ['stories', 'flows', 'timed'].includes(suite);
+export type Suite = (typeof suiteNames)[number];
+
+/** A node with its pods, and the second Kubernetes that some files start. */
+const BYTES_OF_NODE = 5 * 2 ** 30;
+
+/** How many files of a suite run side by side. Tests with processes wait much of their time, so they get more workers than there are cores. */
+export function countWorkers(suite: Suite, cores: number, memoryBytes: number): number {
+  if (suite === 'timed') return 1;
+  if (suite === 'quick') return cores;
+  if (suite === 'processes' || suite === 'long') return cores + 2;
+  return Math.max(1, Math.min(cores + 1, 4, Math.floor(memoryBytes / BYTES_OF_NODE)));
+}
 
 /** Beside the units, `make test` has a few real cases of each kind. */
 export const quickSamples: readonly string[] = [
