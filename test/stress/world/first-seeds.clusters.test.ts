@@ -18,7 +18,7 @@ describe('the operator in a simulated Kubernetes', () => {
   });
 
   test('keeps them with the seeds that have found rare faults', async () => {
-    const seeds = [1375, 2664, 2970, 3503, 4213, 4406, 4584];
+    const seeds = [450, 1375, 1382, 2468, 2618, 2664, 2970, 3398, 3503, 4213, 4228, 4406, 4584];
     for (const seed of seeds) expectNoFailures(await runSeeds(seed, 1));
   });
 

@@ -1,16 +1,18 @@
-/** The long run of the simulated operator. Two test files share it, since one would take more than half an hour. */
-import { expect, test } from '@jest/globals';
+/** The long run of the simulated operator. Add a seed that finds a fault to those in first-seeds.clusters.test.ts. */
+import { describe, expect, test } from '@jest/globals';
 import { recoveryStatus } from '../../../src/api/recovery.ts';
 import { restoreStatus } from '../../../src/api/restore.ts';
+import { seedOfCommit } from '../../setup/seeds.ts';
 import type { Report } from './main.ts';
 import { expectNoFailures, runSeeds } from './process.ts';
 
-const IN_ONE_TEST = 250;
+const SEEDS = 1_000;
+const IN_ONE_TEST = 200;
 
 const choicesOf = (schema: unknown) => (schema as { readonly enum: readonly string[] }).enum;
 
-export function testSeeds(from: number, seeds: number): void {
-  const firsts = Array.from({ length: seeds / IN_ONE_TEST }, (_, at) => from + at * IN_ONE_TEST);
+describe('the operator in a simulated Kubernetes, with the seeds of this commit', () => {
+  const firsts = Array.from({ length: SEEDS / IN_ONE_TEST }, (_, at) => seedOfCommit() + at * IN_ONE_TEST);
   const reports: Report[] = [];
 
   test.each(firsts)(`keeps its promises among users and faults: ${IN_ONE_TEST} seeds from %i on`, async (first) => {
@@ -30,4 +32,4 @@ export function testSeeds(from: number, seeds: number): void {
     ];
     expect(steps.filter((step) => !reached.has(step))).toEqual([]);
   });
-}
+});
