@@ -101,7 +101,7 @@ test.concurrent('archives that are truncated, padded, damaged or foreign fail a 
     expect(await kubectl.get('raftcluster', `from-${kind}`)).toBeUndefined();
     expect(await kubectl.get('statefulset', `from-${kind}`)).toBeUndefined();
   }
-}, 420_000);
+});
 
 // The shortest deadline is a minute. It passes while the tests beside this one run.
 test.concurrent('a proof without room on any node says so at its deadline, and leaves nothing', async () => {
@@ -141,7 +141,7 @@ test.concurrent('every example is accepted by the API server', async () => {
     const verb = ours.some((manifest) => manifest.includes('generateName')) ? 'create' : 'apply';
     await kubectl.in('default').run([verb, '--dry-run=server', '-f', '-'], ours.join('---'));
   }
-}, 120_000);
+});
 
 test('an archive is proven by a cluster that is started from it; when it is damaged in its store, the next proof says so, and the alert fires', async () => {
   // The policy expects a key.
@@ -194,7 +194,7 @@ test('an archive is proven by a cluster that is started from it; when it is dama
   } finally {
     forward.close();
   }
-}, 540_000);
+});
 
 test.each(['Embedded', 'Etcd'])(
   '%s: a member that loses its disk before the last one has started is replaced',

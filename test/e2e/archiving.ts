@@ -70,11 +70,19 @@ export async function isCompacted({ url, tls }: Target, revision: number): Promi
   }
 }
 
-/** Rewrites eight keys with this many bytes, and compacts as a Kubernetes does, but only what is in the store. */
-export async function rewriteKeys(kubectl: Kubectl, cluster: string, { url, tls, user }: Target, bytes: number) {
+/** Asks the pod how far it has archived. The policy's status says that up to a minute later. */
+export async function watchArchiving(kubectl: Kubectl, cluster: string) {
   const pod = await kubectl.forward(`pod/${(await findFollowPod(kubectl, cluster)).name}`, progressPort);
   const readArchived = async () =>
     parseFollowReport(await (await fetch(pod.url + REPORT_PATH)).text())?.clusters[0]?.archivedRevision ?? 0;
+  const untilStored = (revision: number) =>
+    until(`revision ${revision} in the store`, async () => (await readArchived()) >= revision);
+  return { untilStored, close: pod.close };
+}
+
+/** Rewrites eight keys with this many bytes, and compacts as a Kubernetes does, but only what is in the store. */
+export async function rewriteKeys(kubectl: Kubectl, cluster: string, { url, tls, user }: Target, bytes: number) {
+  const pod = await watchArchiving(kubectl, cluster);
   const client = patientClient({ endpoints: [url], tls, user });
   const [valueBytes, putsOfRound] = [250_000, 24];
   try {
@@ -83,7 +91,7 @@ export async function rewriteKeys(kubectl: Kubectl, cluster: string, { url, tls,
         const item = { key: Buffer.from(`/busy/${puts % 8}`), value: Buffer.alloc(valueBytes, `${puts} `) };
         revision = (await until('a write', () => client.put(item))).header!.revision;
       }
-      await until(`revision ${revision} in the store`, async () => (await readArchived()) >= revision);
+      await pod.untilStored(revision);
       await client.compact(revision, true);
     }
   } finally {

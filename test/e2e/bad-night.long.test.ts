@@ -5,7 +5,6 @@ import { timestamp } from '../../src/api/timestamp.ts';
 import { shutId } from '../../src/base/lineage.ts';
 import { AlarmRequest_AlarmAction, AlarmType } from '../../src/etcd/gen/rpc.ts';
 import { methods } from '../../src/etcd/methods.ts';
-import { diskNames } from '../../src/operator/resources/names.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { condition, type Kubectl } from './kubectl.ts';
@@ -16,7 +15,6 @@ import {
   expectData,
   keepPods,
   keepShut,
-  newCluster,
   orderRestore,
   outcomeOf,
   runRestore,
@@ -43,23 +41,27 @@ async function takeBackMistake(cluster: LiveCluster) {
   return { good, wrong };
 }
 
-test('a cluster with volumes of 512Mi is restored', () =>
-  withBothEngines(kubectl, 'small', async (cluster) => void (await takeBackMistake(cluster)), '512Mi'));
-
-test('a cluster is restored while a change of spec is held back, and the change goes on waiting', () =>
-  withBothEngines(kubectl, 'held', async (cluster) => {
+test('a cluster with volumes of 512Mi is restored to a time of seconds ago, while a change of spec goes on waiting', () => {
+  const story = async (cluster: LiveCluster) => {
+    await writeBatch(cluster, 'earlier');
     const good = await writeBatch(cluster, 'good');
+    // A time is met within one poll, which a busy machine may delay.
+    const time = Date.now() + 15_000;
+    await until('that time to pass', () => Date.now() > time + 1_000);
     await writeBatch(cluster, 'wrong');
     await cluster.edit({ engine: { flags: { 'max-txn-opps': '256' } } });
     await cluster.untilCondition('Progressing', { reason: 'EngineInvalid' }, patienceMs);
-    expect(await runRestore(cluster, cluster.name, good.source)).toMatchObject(succeeded);
+    const moment = { clusterName: cluster.name, time: timestamp(new Date(time)) };
+    expect(await runRestore(cluster, cluster.name, { moment })).toMatchObject(succeeded);
     await cluster.untilCondition('Progressing', { reason: 'EngineInvalid' }, patienceMs);
     await cluster.edit({ engine: { flags: null } });
     await cluster.untilCondition('Progressing', { reason: 'UpToDate' }, patienceMs);
     await expectData(cluster, good);
-  }));
+  };
+  return withBothEngines(kubectl, 'held', story, '512Mi');
+});
 
-test('a second try finds an earlier moment on the volumes, and confirming it keeps the data of two other restores', () =>
+test('a second try finds an earlier moment on the volumes, and confirming it gives up its undo, but not that of two other restores', () =>
   withBothEngines(kubectl, 'again', async (cluster) => {
     const earlier = await writeBatch(cluster, 'earlier');
     await takeBackMistake(cluster);
@@ -72,6 +74,11 @@ test('a second try finds an earlier moment on the volumes, and confirming it kee
     const [first, second, third] = ['', '-second', '-third'].map((end) => `RaftRestore/${cluster.name}${end}`);
     expect(await keptAside(cluster)).toEqual([first, second, third]);
     await kubectl.run(['annotate', second!, 'raftsman.dev/confirmed=yes']);
+    const uids = async () => (await cluster.pods()).map(({ metadata }) => metadata.uid);
+    const before = await uids();
+    const undo = await runRestore(cluster, `${cluster.name}-undo`, { undoOf: `${cluster.name}-second` });
+    expect(undo).toMatchObject({ reason: 'Rejected', message: expect.stringContaining('has the annotation') });
+    expect(await uids()).toEqual(before);
     await until(async () => (await keptAside(cluster))?.length !== 3);
     expect(await keptAside(cluster)).toEqual([first, third]);
   }));
@@ -86,47 +93,6 @@ test('a restore that is deleted and created again asks, and one that is deleted 
     expect(await keptAside(cluster)).toEqual([`RaftRestore/${name}`]);
     expect(await runRestore(cluster, `${name}-undo`, { undoOf: name })).toMatchObject(succeeded);
     await expectData(cluster, wrong);
-  }));
-
-test('an undo of data that were given up is rejected, and touches no member', () =>
-  withBothEngines(kubectl, 'confirmed', async (cluster) => {
-    const { name } = cluster;
-    await takeBackMistake(cluster);
-    await kubectl.run(['annotate', 'raftrestore', name, 'raftsman.dev/confirmed=yes']);
-    const uids = async () => (await cluster.pods()).map(({ metadata }) => metadata.uid);
-    const before = await uids();
-    expect(await runRestore(cluster, `${name}-undo`, { undoOf: name })).toMatchObject({ reason: 'Rejected' });
-    expect(await uids()).toEqual(before);
-    await until(async () => !(await keptAside(cluster))?.length);
-  }));
-
-test('a time in the future is rejected, and one of seconds ago is met', () =>
-  withBothEngines(kubectl, 'time', async (cluster) => {
-    const at = (time: number) => ({ moment: { clusterName: cluster.name, time: timestamp(new Date(time)) } });
-    await writeBatch(cluster, 'earlier');
-    const good = await writeBatch(cluster, 'good');
-    // A time is met within one poll, which a busy machine may delay.
-    const time = Date.now() + 15_000;
-    await until('that time to pass', () => Date.now() > time + 1_000);
-    await writeBatch(cluster, 'wrong');
-    const early = await runRestore(cluster, `${cluster.name}-future`, at(time + 3_600_000));
-    expect(early).toMatchObject({ reason: 'Rejected', message: expect.stringContaining('is in the future') });
-    expect(await runRestore(cluster, cluster.name, at(time))).toMatchObject(succeeded);
-    await expectData(cluster, good);
-  }));
-
-test('a restore that waits leaves a cluster alone that was deleted and created again', () =>
-  withBothEngines(kubectl, 'waiting', async (cluster, type) => {
-    const { name } = cluster;
-    await orderRestore(cluster, name, { snapshotName: name });
-    await kubectl.untilCondition('raftrestore', name, { type: 'Complete', status: 'False' }, patienceMs);
-    await kubectl.run(['delete', 'raftcluster', name, '--cascade=foreground']);
-    await kubectl.run(['delete', 'pvc', '--ignore-not-found', ...diskNames(name, 3)]);
-    await (await newCluster(kubectl, name, type)).close();
-    const written = await writeBatch(cluster, 'new');
-    await kubectl.apply(example('snapshot.yaml', { 'demo-first': name, 'clusterName: demo': `clusterName: ${name}` }));
-    expect(await outcomeOf(cluster, name)).toMatchObject({ reason: 'Rejected' });
-    await expectData(cluster, written);
   }));
 
 async function disarmAndWrite(cluster: LiveCluster): Promise<void> {

@@ -28,7 +28,7 @@ beforeAll(async () => {
   await kubectl.run(['apply', '--server-side', crds]);
   await kubectl.run(['wait', '--for=condition=Established', crds]);
   controllers = spawn(await tool('cert-manager'), [kubeconfig(), kubectl.namespace], { stdio: 'ignore' });
-}, 900_000);
+});
 
 afterAll(async () => {
   controllers?.kill('SIGKILL');

@@ -78,4 +78,4 @@ spec: {clusterName: kept, storeName: none, deletionPolicy: Delete}
     await namespace.run(['delete', 'raftcluster', '--all']);
     await removeNamespace(namespace);
   }
-}, 180_000);
+});

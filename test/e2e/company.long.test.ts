@@ -46,12 +46,12 @@ beforeAll(async () => {
     values,
     readFileSync(values, 'utf8').replace(/^# (monitoring:| {2}(labels|serviceMonitor|rules): .*)$/gm, '$1'),
   );
-}, 900_000);
+});
 
 afterAll(async () => {
   await prometheus?.stop();
   await company?.stop();
-}, 120_000);
+});
 
 /** The commands below a heading of a page. */
 function blocksOf(page: string, heading: string): string[] {
@@ -90,7 +90,7 @@ test('from a clone to a cluster', async () => {
   await ready(kubectl, 'demo', 180_000);
   const images = await kubectl.run(['get', 'pods', '--output=jsonpath={.items[*].spec.containers[*].image}']);
   expect(new Set(images.split(' '))).toEqual(new Set([`${registry.name}/raftsman:${raftsmanVersion}`]));
-}, 900_000);
+});
 
 const isScheduled = (name: string) => name.startsWith('demo-nightly-');
 const isComplete = (object: Printed) => condition(object, 'Complete')?.status === 'True';
@@ -126,7 +126,7 @@ test('snapshots by schedule, and a restore with the same data', async () => {
     return last !== undefined && isScheduled(last.name) && object;
   });
   expect(Date.parse(String(cluster.status?.['nextSnapshotTime'])) % 60_000).toBe(0);
-}, 600_000);
+});
 
 test('an alert for a bucket that refuses writes', async () => {
   const system = kubectl.in('raftsman-system');
@@ -156,4 +156,4 @@ test('an alert for a bucket that refuses writes', async () => {
     () => kubectl.run(['describe', 'raftsnapshotpolicy,raftsnapshotstore,raftsnapshot']),
   );
   expect(alert.labels).toMatchObject({ alertname: 'RaftSnapshotsFail', policy: 'demo-nightly' });
-}, 600_000);
+});

@@ -1,10 +1,7 @@
-/** The demo on a real node. */
+/** A rare state in the demo. test/hack/demo/bare-debian.long.clusters.test.ts runs the whole demo. */
 import { expect, test } from '@jest/globals';
 import { destroy } from '../../hack/demo/story.ts';
-import { deleteAndUndelete, shopName } from '../../hack/demo/undelete.ts';
-import { example, kubeconfig, localName, newNamespace, ready, removeNamespace } from './namespace.ts';
-import { image } from './setup.ts';
-import { SHOP_OBJECTS } from './shop.ts';
+import { example, newNamespace, ready, removeNamespace } from './namespace.ts';
 
 test('its disaster does not wait for the garbage collector', async () => {
   const kubectl = await newNamespace('demo-disaster');
@@ -17,10 +14,4 @@ test('its disaster does not wait for the garbage collector', async () => {
   await destroy(kubectl, 'demo');
   expect(await kubectl.list('statefulsets,pods,persistentvolumeclaims')).toEqual([]);
   await removeNamespace(kubectl);
-});
-
-test('its deleted namespace comes back', async () => {
-  const kubectl = await newNamespace('demo-undelete');
-  expect(await deleteAndUndelete({ name: localName(), kubeconfig: kubeconfig() }, kubectl, image)).toBe(SHOP_OBJECTS);
-  await Promise.all([kubectl, kubectl.in(shopName)].map(removeNamespace));
 });

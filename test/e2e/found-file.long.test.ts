@@ -61,4 +61,4 @@ test('a file that etcdctl saved elsewhere becomes a cluster with every key, valu
     await theirs.close();
   }
   await removeNamespace(kubectl);
-}, 420_000);
+});

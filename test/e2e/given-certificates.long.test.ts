@@ -76,7 +76,7 @@ test('etcd starts with given Secrets, forms a cluster with them, and refuses cli
   expect(status).toMatchObject({
     conditions: expect.arrayContaining([expect.objectContaining({ type: 'CertificatesReady', status: 'True' })]),
   });
-}, 300_000);
+});
 
 test('members that were left with an earlier CA, and refuse the operator, restart by themselves', async () => {
   const pause = (paused: boolean) =>
@@ -98,4 +98,4 @@ test('members that were left with an earlier CA, and refuse the operator, restar
     await cluster.close();
   }
   expect((await onCluster(kubectl, name, readData)).items).toEqual(items);
-}, 600_000);
+});

@@ -77,7 +77,7 @@ const manifest = JSON.stringify(
 beforeAll(async () => {
   await kubectl.apply(manifest);
   await kubectl.run(['wait', '--for=condition=Ready', 'pod/writer', '--timeout=90s']);
-}, 120_000);
+});
 
 afterAll(() => kubectl.run(['delete', 'namespace', namespace, '--ignore-not-found', '--wait=false']));
 
@@ -114,4 +114,4 @@ test('a pod that is not root writes to its volume, and the data are deleted with
   await kubectl.run(['delete', 'pod/writer', 'pvc/writer', '--timeout=60s']);
   await kubectl.run(['wait', '--for=delete', `persistentvolume/${volume}`, '--timeout=30s']);
   expect(existsSync(folder)).toBe(false);
-}, 120_000);
+});

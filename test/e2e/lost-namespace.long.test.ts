@@ -43,7 +43,7 @@ beforeAll(async () => {
   };
   subjects = await Promise.all(['Embedded', 'Etcd'].map(begin));
   for (const { cluster } of subjects) await kubectl.apply(policyWithChanges(cluster.name, EVERY_SECONDS));
-}, 900_000);
+});
 
 afterAll(async () => {
   for (const { cluster } of subjects) await cluster.close();

@@ -24,7 +24,7 @@ test('the README leads from a clone to a cluster, a backup and a restored cluste
   } finally {
     reader.leave();
   }
-}, 900_000);
+});
 
 test("the example in Helm's notes gives a ready cluster when it is pasted", async () => {
   const reader = await Reader.of(kubeconfig());

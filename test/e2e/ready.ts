@@ -9,7 +9,6 @@ const installByThemselves = [
   'oldest-kubernetes.long.test.ts',
   'readme.test.ts',
   'release.long.test.ts',
-  'tutorial.long.test.ts',
   'upgrade.test.ts',
   'upgrade-restores.long.test.ts',
   'company.long.test.ts',

@@ -9,7 +9,7 @@ import { restoredRevision } from '../../src/archives/format/restored-revision.ts
 import { type S3Server, startS3 } from '../archives/stores/s3/versitygw.ts';
 import { newKubernetes, registry } from './anew.ts';
 import { differences, digest, readData, writeData } from './data.ts';
-import { Kubectl } from './kubectl.ts';
+import { Kubectl, type Printed } from './kubectl.ts';
 import { example, kubeconfig, newNamespace, ready, removeNamespace } from './namespace.ts';
 import { commandsOf, pageOf, Reader } from './pages.ts';
 import { onCluster } from './target.ts';
@@ -30,17 +30,21 @@ stringData: {k1: ${Buffer.alloc(32, 'kept elsewhere ').toString('base64')}}
 const etcd = '\n        engine: {type: Etcd}';
 /** The hash of the data in the archives. */
 let archived = '';
+/** The newest snapshot of `demo`. */
+let taken: Printed;
+/** In the second Kubernetes. */
+let there: Kubectl;
 
 beforeAll(async () => {
   bucket = await startS3({ address: localNode(kubeconfig()).addresses.host });
   anew = newKubernetes();
   anew.catch(() => {});
   kubectl = await newNamespace('e2e-recover');
-}, 120_000);
+});
 afterAll(async () => {
   await (await anew.catch(() => undefined))?.stop();
   await bucket.close();
-}, 120_000);
+});
 
 /** Takes a snapshot, and waits until its archive is stored. */
 async function archive(clusterName: string, name: string, storeName = 'backups') {
@@ -49,7 +53,7 @@ async function archive(clusterName: string, name: string, storeName = 'backups')
   return kubectl.untilCondition('raftsnapshot', name, { type: 'Complete', status: 'True' }, 120_000);
 }
 
-test('a cluster whose objects and disks are deleted comes back from an S3 archive with every key, value, revision and version', async () => {
+test('a cluster whose objects and disks are deleted comes back as one of the other engine, with every key, value, revision and version', async () => {
   await kubectl.apply(example('cluster.yaml'));
   const plain = example('store-s3.yaml', {
     'name: backups\n': 'name: plain\n',
@@ -72,7 +76,7 @@ test('a cluster whose objects and disks are deleted comes back from an S3 archiv
   await kubectl.until('the store to say that it has an archive', 30_000, async () =>
     /^plain +True .* 1 +\d+s/m.test(await kubectl.run(['get', 'raftsnapshotstores'])),
   );
-  const taken = await archive('demo', 'demo-first');
+  taken = await archive('demo', 'demo-first');
   expect(Number(taken.status?.['revision'])).toBeGreaterThanOrEqual(written.revision);
   expect(taken.status?.['keys']).toBe(written.expected.size);
   archived = digest(before.items);
@@ -86,61 +90,17 @@ test('a cluster whose objects and disks are deleted comes back from an S3 archiv
   await kubectl.run(['wait', '--for=delete', 'pod', '-l', 'app.kubernetes.io/component=member', '--timeout=60s']);
   await kubectl.run(['delete', 'pvc', '--all', '--wait=true']);
 
-  await kubectl.apply(example('restore.yaml'));
   const ofEtcd = { 'demo-restored': 'demo-of-etcd', 'replicas: 3': `replicas: 1${etcd}` };
   await kubectl.apply(example('restore.yaml', ofEtcd));
-  const restore = await kubectl.untilCondition(
-    'raftrestore',
-    'demo-restored',
-    { type: 'Complete', status: 'True' },
-    180_000,
-  );
-  const after = await onCluster(kubectl, 'demo-restored', readData);
-  expect(differences(written.expected, after.items)).toEqual([]);
-  expect(digest(after.items)).toBe(digest(before.items));
-  expect(restore.status?.['restored']).toMatchObject({
-    revision: restoredRevision(Number(taken.status?.['revision'])),
-    keys: written.expected.size,
-    hash: taken.status?.['hash'],
-  });
-
-  // A cluster of the other engine is restored from the same archive.
   await kubectl.untilCondition('raftrestore', 'demo-of-etcd', { type: 'Complete', status: 'True' }, 120_000);
   const { items } = await onCluster(kubectl, 'demo-of-etcd', readData);
   expect(digest(items)).toBe(digest(before.items));
   await archive('demo-of-etcd', 'etcd-plain', 'plain');
   await archive('demo-of-etcd', 'etcd-first');
-
-  // A new write gets a higher revision than all restored ones.
-  const more = await onCluster(kubectl, 'demo-restored', (target) => writeData(target, 'more', 10));
-  expect(more.revision).toBeGreaterThan(written.revision);
-}, 420_000);
-
-test('a restored cluster survives the loss of all its pods at once, although its archive is gone', async () => {
-  const before = await onCluster(kubectl, 'demo-restored', readData);
-  await kubectl.run(['delete', 'raftsnapshotstore', 'backups']);
-  const pods = await kubectl.list(
-    'pods',
-    '-l',
-    'raftsman.dev/cluster=demo-restored,app.kubernetes.io/component=member',
-  );
-  const uids = new Set(pods.map((pod) => pod.metadata.uid));
-  await kubectl.run(['delete', 'pod', '--grace-period=0', '--force', ...pods.map((pod) => pod.metadata.name)]);
-  await kubectl.until('three new pods', 60_000, async () => {
-    const now = await kubectl.list(
-      'pods',
-      '-l',
-      'raftsman.dev/cluster=demo-restored,app.kubernetes.io/component=member',
-    );
-    return now.filter((pod) => !uids.has(pod.metadata.uid)).length === 3 && now.length === 3;
-  });
-  await ready(kubectl, 'demo-restored');
-  const after = await onCluster(kubectl, 'demo-restored', readData);
-  expect(digest(after.items)).toBe(digest(before.items));
-}, 240_000);
+});
 
 test('only the bucket is left: the commands of the page bring clusters of both engines back in a new Kubernetes', async () => {
-  const there = new Kubectl({
+  there = new Kubectl({
     kubectl: await tool('kubectl'),
     kubeconfig: (await anew).kubeconfig,
     namespace: kubectl.namespace,
@@ -186,5 +146,25 @@ test('only the bucket is left: the commands of the page bring clusters of both e
       await there.untilCondition('raftrestore', name, { type: 'Complete', status: 'True' }, 120_000);
     expect(digest((await onCluster(there, name, readData)).items)).toBe(archived);
   }
+  const { revision, keys: count, hash } = taken.status!;
+  const restored = { revision: restoredRevision(Number(revision)), keys: count, hash };
+  expect((await there.get('raftrestore', 'demo'))?.status?.['restored']).toMatchObject(restored);
+  const more = await onCluster(there, 'demo', (target) => writeData(target, 'more', 10));
+  expect(more.revision).toBeGreaterThan(restored.revision);
   await removed;
-}, 300_000);
+});
+
+test('a restored cluster survives the loss of all its pods at once, although its archive is gone', async () => {
+  const before = await onCluster(there, 'demo', readData);
+  await there.run(['delete', 'raftsnapshotstore', 'backups']);
+  const pods = await there.list('pods', '-l', 'raftsman.dev/cluster=demo,app.kubernetes.io/component=member');
+  const uids = new Set(pods.map((pod) => pod.metadata.uid));
+  await there.run(['delete', 'pod', '--grace-period=0', '--force', ...pods.map((pod) => pod.metadata.name)]);
+  await there.until('three new pods', 60_000, async () => {
+    const now = await there.list('pods', '-l', 'raftsman.dev/cluster=demo,app.kubernetes.io/component=member');
+    return now.filter((pod) => !uids.has(pod.metadata.uid)).length === 3 && now.length === 3;
+  });
+  await ready(there, 'demo');
+  const after = await onCluster(there, 'demo', readData);
+  expect(digest(after.items)).toBe(digest(before.items));
+});

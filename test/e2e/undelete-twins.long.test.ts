@@ -101,7 +101,7 @@ spec:
   user = await newPluginUser(kubectl);
   const twin = kubectl.in('e2e-twin');
   unharmed = await work(twin, await open(twin));
-}, 900_000);
+});
 
 afterAll(async () => {
   user?.reader.leave();
@@ -185,4 +185,4 @@ webhooks:
   expect(await kubectl.get('validatingwebhookconfiguration', 'hooked')).toBeUndefined();
   await user.type(`${said.match(/(?<=kubectl raftsman )undelete .*configuration\/hooked.*/)![0]} --yes`);
   expect(await run(kubectl, `delete ${name} namespace/e2e-hooked`)).toContain('"hooked" deleted');
-}, 900_000);
+});

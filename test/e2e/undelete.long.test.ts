@@ -2,21 +2,27 @@
  * A namespace is deleted on a real node, and comes back while Kubernetes keeps running. The stories go on from each other. They run on a
  * Kubernetes that keeps its state in an etcd, and on one that keeps it in the embedded engine.
  */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { Cluster } from '../../hack/kubernetes/cluster.ts';
 import { ownStorage } from '../../hack/kubernetes/own-storage.ts';
-import { CONTROL_PLANE, readStorageAccess } from '../../hack/kubernetes/storage-access.ts';
+import { CONTROL_PLANE, readStorageAccess, type StorageAccess } from '../../hack/kubernetes/storage-access.ts';
 import type { RaftRestore } from '../../src/api/restore.ts';
+import { patientClient } from '../etcd/client.ts';
 import { patienceMs } from '../setup/until.ts';
 import { newKubernetes } from './anew.ts';
+import { isCompacted, policyWithChanges, untilArchived, watchArchiving } from './archiving.ts';
 import { install, operatorReady, systemNamespace } from './install.ts';
 import { Kubectl } from './kubectl.ts';
-import { helm, kubeconfig, localName, removeNamespace } from './namespace.ts';
+import { example, helm, kubeconfig, localName, removeNamespace } from './namespace.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
 import { image } from './setup.ts';
 import { deleteShop, openShop, readShop, SECRET_VALUE, SHOP_OBJECTS, type ShopState } from './shop.ts';
+import type { Target } from './target.ts';
 
 const namespace = 'e2e-undelete';
+const laterShop = 'e2e-later-shop';
 
 describe.each(['Etcd', 'Embedded'] as const)('a Kubernetes in %s', (engine) => {
   let second: Cluster | undefined;
@@ -25,13 +31,14 @@ describe.each(['Etcd', 'Embedded'] as const)('a Kubernetes in %s', (engine) => {
   let user: PluginUser;
   let before: ShopState;
   let said: string;
+  let storage: StorageAccess;
 
   beforeAll(async () => {
     if (engine === 'Embedded') second = await newKubernetes({ storage: ownStorage });
     const access = { kubeconfig: second?.kubeconfig ?? kubeconfig() };
     kubectl = new Kubectl({ ...access, kubectl: process.env['RAFTSMAN_E2E_KUBECTL']!, namespace });
     if (second) await install({ ...access, helm: helm(), kubectl, image }, patienceMs);
-    const storage = readStorageAccess(second?.name ?? localName());
+    storage = readStorageAccess(second?.name ?? localName());
     expect(storage.engine).toBe(engine);
     await kubectl.run(['create', 'namespace', namespace]);
     await kubectl.apply(storage.manifest);
@@ -42,7 +49,7 @@ describe.each(['Etcd', 'Embedded'] as const)('a Kubernetes in %s', (engine) => {
   afterAll(async () => {
     user?.reader.leave();
     if (engine === 'Embedded') return second?.stop();
-    await kubectl.run(['delete', 'namespace', shop.namespace, '--ignore-not-found']);
+    await kubectl.run(['delete', 'namespace', shop.namespace, laterShop, '--ignore-not-found']);
     await removeNamespace(kubectl);
   }, patienceMs);
 
@@ -98,7 +105,41 @@ describe.each(['Etcd', 'Embedded'] as const)('a Kubernetes in %s', (engine) => {
     expect(told).toMatch(new RegExp(`written +${SHOP_OBJECTS}$`, 'm'));
     expect(await readShop(shop)).toEqual(before);
   });
+
+  test('a namespace that no snapshot has, and whose deletion is compacted, comes back from archived changes', async () => {
+    await kubectl.apply(example('store-s3.yaml', { 'prefix: demo': `prefix: ${namespace}` }));
+    await kubectl.apply(policyWithChanges(CONTROL_PLANE, 2));
+    await untilArchived(kubectl, CONTROL_PLANE);
+    const snapshots = await kubectl.run(['get', 'raftsnapshots', '--output=name']);
+    const later = kubectl.in(laterShop);
+    const opened = await openShop(later, image);
+    await deleteShop(later);
+    const revision = Number(
+      await kubectl.run(['create', 'configmap', 'written-last', '--output=jsonpath={.metadata.resourceVersion}']),
+    );
+    const pod = await watchArchiving(kubectl, CONTROL_PLANE);
+    await pod.untilStored(revision).finally(pod.close);
+    // kube-apiserver would compact this revision five to ten minutes later.
+    const target = targetOf(storage);
+    const client = patientClient({ endpoints: [target.url], tls: target.tls });
+    await client.compact(revision, true).finally(() => client.close());
+    expect(await isCompacted(target, revision - 1)).toBe(true);
+    expect(await kubectl.run(['get', 'raftsnapshots', '--output=name'])).toBe(snapshots);
+
+    // Only pods reach this store, so the plugin cannot list the deletion. It must say how to go on.
+    expect(await user.type(`undelete ${CONTROL_PLANE}`)).toMatch(/are compacted\. .*looks in the archived changes/);
+    const told = await user.type(`undelete ${CONTROL_PLANE} namespace/${laterShop} --yes`);
+    expect(told).toMatch(new RegExp(`written +${SHOP_OBJECTS}$`, 'm'));
+    expect(await readShop(later)).toEqual(opened);
+    expect(await kubectl.get('configmap', 'written-last')).toBeDefined();
+    expect((await untilArchived(kubectl, CONTROL_PLANE)).gaps).toBe(0);
+  });
 });
+
+function targetOf({ url, tlsFolder }: StorageAccess): Target {
+  const read = (file: string) => readFileSync(join(tlsFolder, file));
+  return { url, tls: { ca: read('ca.crt'), cert: read('tls.crt'), key: read('tls.key') } };
+}
 
 /** All answers of the web UI that can mention the restore. */
 async function readWebUi(system: Kubectl): Promise<string> {

@@ -38,6 +38,6 @@ describe.each([
   test('root with micromamba gets the whole demo, and all keys come back', async () => {
     copyFileSync(which('micromamba')!, join(folder, 'usr/local/bin/micromamba'));
     const said = await runInDebian(folder, 'root', `trap '${make} down' EXIT; ${make} demo DEMO=whole`);
-    expect(said).toMatch(/its operator runs.*undelete brought back.*All 1,800 keys are back/s);
+    expect(said).toMatch(/its operator runs.*undelete brought back its 30 objects.*All 1,800 keys are back/s);
   });
 });
