@@ -11,7 +11,7 @@ import { checkAll, type Part, type Sandbox, startPart } from './sandbox.ts';
 import { prepareStorageAccess } from './storage-access.ts';
 
 /** The storage of kube-apiserver: a server that speaks etcd's protocol. */
-export interface Storage {
+interface Storage {
   /** As seen from the cluster's processes. */
   readonly endpoints: readonly string[];
   /** More flags for kube-apiserver. */
@@ -89,12 +89,7 @@ export const controllersReady = (api: Api, parts: readonly Part[], progress: Pro
     ),
   );
 
-export async function startEtcd(
-  sandbox: Sandbox,
-  folder: string,
-  programs: Programs,
-  addresses: Addresses,
-): Promise<Storage> {
+async function startEtcd(sandbox: Sandbox, folder: string, programs: Programs, addresses: Addresses): Promise<Storage> {
   const local = 'http://127.0.0.1:2379';
   const { url, storageFlags } = prepareStorageAccess(folder, addresses, 'Etcd');
   const etcd = startPart(sandbox, folder, 'etcd', [
