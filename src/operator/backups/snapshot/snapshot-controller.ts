@@ -128,6 +128,7 @@ function observe(
     ...jobs,
     snapshot,
     cluster,
+    restores: views.restores.cache.byIndex('target', keyBeside(snapshot, spec.clusterName)),
     urls: cluster && isExternal(cluster) ? external.urls(cluster) : undefined,
     // Only a Job that is created now takes them along.
     revisions: jobs.jobs.length > 0 || ended ? [] : revisions.of(cluster),

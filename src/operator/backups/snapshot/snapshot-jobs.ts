@@ -13,6 +13,7 @@ import { jobManifest } from '../../resources/jobs/job-manifest.ts';
 import { SNAPSHOT } from '../../resources/labels.ts';
 import { archiveKey, jobNames } from '../../resources/names.ts';
 import { isAsMade } from '../../resources/outcome.ts';
+import { pastRestores } from '../../resources/replacement/kept-aside.ts';
 import { keyOfArchive } from '../store/archive-ownership.ts';
 import type { CopySource } from './snapshot-obstacles.ts';
 import type { SnapshotObserved } from './snapshot-types.ts';
@@ -38,9 +39,12 @@ function lockArguments({ spec: { lockDays } }: Live<RaftSnapshot>): string[] {
 }
 
 /** The first history of a cluster that began empty continues none. */
-function descentArguments({ cluster }: SnapshotObserved): string[] {
-  if (cluster === undefined || (cluster.status?.lineage === undefined && !isRestored(cluster))) return [];
-  return [`--created-at=${cluster.metadata.creationTimestamp}`, ...(isRestored(cluster) ? ['--restored'] : [])];
+function descentArguments({ cluster, restores = [] }: SnapshotObserved): string[] {
+  if (cluster === undefined) return [];
+  // The cluster's status lists a restore only a moment after its end, and a script takes a snapshot at once.
+  const restored = isRestored(cluster) || (!isExternal(cluster) && pastRestores({ cluster, restores }) !== undefined);
+  if (cluster.status?.lineage === undefined && !restored) return [];
+  return [`--created-at=${cluster.metadata.creationTimestamp}`, ...(restored ? ['--restored'] : [])];
 }
 
 export function saveJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>): Manifest {

@@ -1,6 +1,7 @@
 /** The input and the output of a snapshot's plan. */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import type { RevisionSample } from '../../../api/compaction.ts';
+import type { RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshot, RaftSnapshotStatus } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { JobProgress } from '../../../archives/contract/job-result.ts';
@@ -12,6 +13,8 @@ import type { Plan } from '../../runtime/carry-out.ts';
 export interface SnapshotObserved extends JobsObserved {
   readonly snapshot: Live<RaftSnapshot>;
   readonly cluster?: Live<AnyCluster>;
+  /** The restores into that cluster. */
+  readonly restores?: readonly Live<RaftRestore>[];
   /** The addresses of the members, if the cluster is external. */
   readonly urls?: readonly string[];
   /** Which revision the cluster has reached at what time. */

@@ -19,6 +19,7 @@ import {
   jobPod,
   now,
   ownerOf,
+  restoreOf,
   settings,
   snapshotOf,
   storeOf,
@@ -44,6 +45,17 @@ const without = <K extends keyof SnapshotObserved>(field: K): SnapshotObserved =
   const { [field]: _, ...rest } = look();
   return rest as unknown as SnapshotObserved;
 };
+
+test.each([
+  ['has succeeded', { step: 'Opening', undoUntil: '2026-12-22T00:00:00Z' }, true],
+  ['has failed', { step: 'Returning' }, false],
+] as const)('the store learns whether a restore %s, before the cluster’s status says so', (_, end, isRestored) => {
+  const time = now.toISOString();
+  const replacement = { ...end, since: time, lineage: { number: 2 }, before: { lineage: 1, revision: 70 } };
+  const restores = [restoreOf({ snapshotName: 'old' }, { startTime: time, completionTime: time, replacement })];
+  const [job] = jobs(look({ cluster: clusterOf('c', {}, { ...formedStatus, lineage: 2 }), restores }));
+  expect(JSON.stringify(job).includes('--restored')).toBe(isRestored);
+});
 
 describe('a snapshot that cannot be taken yet waits, with what to do', () => {
   const forming = clusterOf('c', {}, { ...formedStatus, formed: false });
