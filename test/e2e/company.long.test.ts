@@ -65,7 +65,8 @@ async function type(block: string): Promise<string> {
   const lines = block.split('\n');
   const docker = lines.filter((line) => line.startsWith('docker '));
   for (const line of docker) {
-    const built = /^docker build -t (\S+) \.$/.exec(line)?.[1];
+    // A reader names the platform of the nodes. Here that is this machine's, which is the default.
+    const built = /^docker build --platform linux\/\w+ -t (\S+) \.$/.exec(line)?.[1];
     const pushed = /^docker push (\S+)$/.exec(line)?.[1];
     if (built) await buildImage({ file: join(clone, 'Dockerfile'), tag: built }, progress);
     else if (pushed) await pushImage(pushed, pushedTo, progress);

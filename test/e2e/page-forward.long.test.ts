@@ -29,7 +29,7 @@ afterAll(async () => {
 });
 
 test('the page comes through a port-forward, with only the rights of the chart’s Roles', async () => {
-  // Other tests use the real Service meanwhile. A copy of type ExternalName selects the same pods, but its Endpoints stay empty.
+  // Later tests need the real Service. A copy of type ExternalName selects the same pods, but its Endpoints stay empty.
   const copy = (what: string, more = '') =>
     reader.type(
       `kubectl get ${HOME} ${what} -o yaml | sed -e 's/raftsman-page/cut-page/' -e '/ uid:/d' ${more} | kubectl create -f -`,

@@ -1,4 +1,4 @@
-/** The node that the tests share, for etcds that the operator does not run, on the node or beside it. */
+/** This worker's node, for etcds that the operator does not run, on the node or beside it. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { type Addresses, addressesOf } from '../../../hack/kubernetes/addresses.ts';
