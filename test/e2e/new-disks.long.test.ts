@@ -18,7 +18,7 @@ import { example, localName, newNamespace, removeNamespace } from './namespace.t
 import { localValues, release } from './operator.ts';
 import { commandsOf, pageOf } from './pages.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
-import { bringReleased } from './released.ts';
+import { bringReleased, type Released } from './released.ts';
 import { expectData, keepPods, runRestore, writeBatch } from './restoring.ts';
 import { underClients } from './service-clients.ts';
 import { image, imageArchive } from './setup.ts';
@@ -27,6 +27,12 @@ const [changeStorage, moveMember] = commandsOf(pageOf('docs/run/disks.md'), 'New
 const engines = ['Embedded', 'Etcd'];
 let kubectl: Kubectl;
 let user: PluginUser;
+let old: Released;
+
+// A new machine builds this image, which takes minutes.
+beforeAll(async () => {
+  old = await bringReleased({ version: '0.3.0-changes', commit: 'a3100798' });
+});
 
 beforeAll(async () => {
   kubectl = await newNamespace('e2e-new-disks');
@@ -227,7 +233,6 @@ test('a member leaves a cordoned node with local disks, and only once', async ()
 });
 
 test('0.3.0 makes the clusters whole in the middle of it, and an upgrade continues', async () => {
-  const old = await bringReleased({ version: '0.3.0-changes', commit: 'a3100798' });
   await using embedded = await create('back-embedded', 'Embedded', 3);
   await using etcd = await create('back-etcd', 'Etcd', 1);
   const both = [

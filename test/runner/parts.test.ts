@@ -40,6 +40,7 @@ test('a run records the times of files that passed whole, and forgets deleted fi
 test.each([
   ['timed', 64, 256, 1],
   ['flows', 64, 256, 4],
+  ['flows', 2, 256, 2],
   ['stories', 8, 12, 2],
   ['stories', 2, 4, 1],
 ] as const)('the suite %s with %i cores and %i GiB runs %i files at once', (suite, cores, gibibytes, workers) => {

@@ -24,7 +24,8 @@ export function countWorkers(suite: Suite, cores: number, memoryBytes: number): 
   if (suite === 'timed') return 1;
   if (suite === 'quick') return cores;
   if (suite === 'processes' || suite === 'long') return cores + 2;
-  return Math.max(1, Math.min(cores + 1, 4, Math.floor(memoryBytes / BYTES_OF_NODE)));
+  // Pods and their clients never rest. More nodes than cores starve the tests' own commands, such as the build of an image.
+  return Math.max(1, Math.min(cores, 4, Math.floor(memoryBytes / BYTES_OF_NODE)));
 }
 
 /** Beside the units, `make test` has a few real cases of each kind. */
