@@ -19,11 +19,11 @@ export type Suite = (typeof suiteNames)[number];
 /** A node with its pods, and the second Kubernetes that some files start. */
 const BYTES_OF_NODE = 5 * 2 ** 30;
 
-/** How many files of a suite run side by side. Tests with processes wait much of their time, so they get more workers than there are cores. */
+/** How many files of a suite run side by side. Tests with processes wait much of their time, so they get one more worker than there are cores. */
 export function countWorkers(suite: Suite, cores: number, memoryBytes: number): number {
   if (suite === 'timed') return 1;
   if (suite === 'quick') return cores;
-  if (suite === 'processes' || suite === 'long') return cores + 2;
+  if (suite === 'processes' || suite === 'long') return cores + 1;
   // Pods and their clients never rest. More nodes than cores starve the tests' own commands, such as the build of an image.
   return Math.max(1, Math.min(cores, 4, Math.floor(memoryBytes / BYTES_OF_NODE)));
 }

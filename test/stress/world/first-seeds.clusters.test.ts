@@ -17,10 +17,10 @@ describe('the operator in a simulated Kubernetes', () => {
     expect(await runSeeds(36, 5)).toEqual(reports.slice(35));
   });
 
-  test('keeps them with the seeds that have found rare faults', async () => {
-    const seeds = [450, 1375, 1382, 2468, 2618, 2664, 2970, 3398, 3503, 4213, 4228, 4406, 4584];
-    for (const seed of seeds) expectNoFailures(await runSeeds(seed, 1));
-  });
+  test.each([450, 1375, 1382, 2468, 2618, 2664, 2970, 3398, 3503, 4213, 4228, 4406, 4584])(
+    'keeps them with seed %i, which has found a rare fault',
+    async (seed) => expectNoFailures(await runSeeds(seed, 1)),
+  );
 
   test('a deed that does not exist is refused with those that do', async () => {
     const { code, out } = await runMain('--only', 'moments');

@@ -7,7 +7,7 @@ import type { Report } from './main.ts';
 import { expectNoFailures, runSeeds } from './process.ts';
 
 const SEEDS = 1_000;
-const IN_ONE_TEST = 200;
+const IN_ONE_TEST = 100;
 
 const choicesOf = (schema: unknown) => (schema as { readonly enum: readonly string[] }).enum;
 
