@@ -138,13 +138,16 @@ test('an alert for a bucket that refuses writes', async () => {
   const anywhere = { op: 'add', path: '/spec/template/spec/tolerations', value: tolerations };
   const firing = async () => (await prometheus!.alerts()).filter(({ state }) => state === 'firing');
   const listFiring = async () =>
-    (await firing()).map(({ labels }) => `${labels['alertname']} ${labels['raftcluster']}`).join();
+    (await firing())
+      .map(({ labels }) => `${labels['alertname']} ${labels['raftcluster']}`)
+      .sort()
+      .join();
   const untilFiring = (wanted: string) =>
     kubectl.until(`exactly the alerts "${wanted}"`, 60_000, async () => (await listFiring()) === wanted, listFiring);
-  // The restored cluster has no backup.
-  await untilFiring('RaftClusterNeedsYou demo-restored');
+  // The restored cluster has no backup, and this Kubernetes has one node.
+  await untilFiring('RaftClusterNeedsYou demo-restored,RaftMajorityOnOneNode demo,RaftMajorityOnOneNode demo-restored');
   await type('kubectl delete raftcluster demo-restored');
-  await untilFiring('');
+  await untilFiring('RaftMajorityOnOneNode demo');
   await kubectl.in('s3').run(['patch', 'deployment', 's3', '--type=json', '-p', JSON.stringify([s3, anywhere])]);
   const alert = await kubectl.until(
     'an alert',
@@ -152,7 +155,9 @@ test('an alert for a bucket that refuses writes', async () => {
     // With the chart's waiting times, RaftClusterNeedsYou comes an hour later.
     async () =>
       (await firing()).find(
-        ({ labels }) => labels['namespace'] === 'default' && labels['alertname'] !== 'RaftClusterNeedsYou',
+        ({ labels }) =>
+          labels['namespace'] === 'default' &&
+          !['RaftClusterNeedsYou', 'RaftMajorityOnOneNode'].includes(labels['alertname']!),
       ),
     () => kubectl.run(['describe', 'raftsnapshotpolicy,raftsnapshotstore,raftsnapshot']),
   );
