@@ -213,6 +213,8 @@ const rare = [
   'get secrets.',
   'patch secrets.',
   'update secrets.',
+  // for a new CA of cert-manager, as in test/e2e/cert-manager.long.test.ts
+  'patch certificates/status.cert-manager.io',
 ];
 
 describe('what the chart grants', () => {
