@@ -48,8 +48,13 @@ export interface ContainerState {
   };
 }
 
+export interface Scheduling {
+  readonly nodeSelector?: Readonly<Record<string, string>>;
+  readonly tolerations?: readonly (Partial<Taint> & { readonly operator?: string })[];
+}
+
 export interface Pod extends KubeObject {
-  readonly spec: {
+  readonly spec: Scheduling & {
     readonly nodeName?: string;
     readonly containers?: readonly {
       readonly name?: string;

@@ -3,8 +3,9 @@ import type { RaftCluster } from '../../api/cluster.ts';
 import type { Node, PersistentVolume } from '../../kube/kinds.ts';
 import { quantity } from '../../kube/quantity.ts';
 import { diskOf } from '../../operator/resources/names.ts';
+import { acceptsPod, ZONE_LABEL } from './nodes.ts';
 
-const zoneOf = ({ metadata }: Node) => metadata.labels?.['topology.kubernetes.io/zone'];
+const zoneOf = ({ metadata }: Node) => metadata.labels?.[ZONE_LABEL];
 
 export function hasOnePlace(
   cluster: RaftCluster,
@@ -17,23 +18,15 @@ export function hasOnePlace(
   const spare = listSpareVolumes(cluster, member, volumes);
   // Without spare volumes, a provisioner has to make one.
   const hasVolume = (node: Node) => spare.length === 0 || spare.some((volume) => isOn(volume, node));
-  const free = nodes.filter((node) => !taken.includes(node) && takesMembers(cluster, node) && hasVolume(node));
+  const free = nodes.filter(
+    (node) => !taken.includes(node) && acceptsPod(node, cluster.spec.podTemplate) && hasVolume(node),
+  );
   const inEmptyZones = free.filter((node) => !taken.some((other) => zoneOf(other) === zoneOf(node)));
   const best = inEmptyZones.length > 0 ? inEmptyZones : free;
   if (spare.filter((volume) => best.some((node) => isOn(volume, node))).length === 1) return true;
   // The extra member's own rule would send the member to a worse node. Without such a node, the operator makes room.
   const rules = cluster.spec.podTemplate?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   return Boolean(rules?.length) && best.length === 1 && membersOn(best[0]!).length === 0 && free.length > 1;
-}
-
-/** A node that is cordoned or not ready has a taint. */
-function takesMembers({ spec: { podTemplate } }: RaftCluster, { metadata, spec }: Node): boolean {
-  const { nodeSelector = {}, tolerations = [] } = podTemplate ?? {};
-  const taints = spec?.taints?.filter(({ effect }) => effect !== 'PreferNoSchedule') ?? [];
-  return (
-    Object.entries(nodeSelector).every(([label, value]) => metadata.labels?.[label] === value) &&
-    taints.every((taint) => tolerations.some(({ key }) => !key || key === taint.key))
-  );
 }
 
 /** Provisioners pin a volume with the operator `In`. */

@@ -5,11 +5,13 @@ import { replace } from '../../../src/tools/plugin/replace.ts';
 import type { Session } from '../../../src/tools/plugin/session.ts';
 import { clusterOf } from '../../operator/resources/objects.ts';
 
-/** Each word is a node and its zone. `!`: cordoned. */
+/** Each word is a node and its zone. `!`: cordoned. `*`: has the taint `dedicated`. */
 const parseNodes = (words: string) =>
-  words.split(' ').map(([name, zone, isCordoned]) => ({
+  words.split(' ').map(([name, zone, mark]) => ({
     metadata: { name, labels: { name, 'topology.kubernetes.io/zone': zone } },
-    spec: { taints: isCordoned && [{ key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }] },
+    spec: {
+      taints: mark && [{ key: mark === '*' ? 'dedicated' : 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }],
+    },
   }));
 
 /** Runs `replace c c-0` against a cluster on the nodes a, b and c, whose member is replaced at once. */
@@ -106,3 +108,13 @@ test.each<[string, string, string, object, boolean]>([
     expect(NO_EXTRA_MEMBER in annotations).toBe(!hasExtra);
   },
 );
+
+test.each([
+  [{ operator: 'Exists' }, true],
+  [{ operator: 'Exists', effect: 'NoExecute' }, false],
+  [{ operator: 'Equal', value: 'other' }, false],
+])('a tainted node is a second place only if the toleration matches: %j', async (toleration, hasExtra) => {
+  const podTemplate = { tolerations: [{ key: 'dedicated', ...toleration }] };
+  const { annotations } = await run({ nodes: 'a1! b1 c1 d1 e1*', podTemplate, volumes: [free('d'), free('e')] });
+  expect(NO_EXTRA_MEMBER in annotations).toBe(!hasExtra);
+});

@@ -3,8 +3,8 @@ import { hibernates, isExternal, type MemberStatus } from '../../../api/cluster.
 import { type Node, nodes as nodeKind, pods as podKind } from '../../../kube/kinds.ts';
 import { kubectlCommand, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { countSpare, groupByPlace, listVoters } from '../../../operator/overview/majority.ts';
+import { acceptsPod, ZONE_LABEL } from '../nodes.ts';
 import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
-import { acceptsPod, ZONE_LABEL } from './nodes.ts';
 
 const nameAll = (members: readonly MemberStatus[]) => joinNames(members.map(({ name }) => name));
 
@@ -79,7 +79,7 @@ function checkPlaces(
   if (members.length > spare) {
     const mover = members.findLast(({ role }) => role !== 'Leader') ?? members[0]!;
     const pod = facts.pods.find(({ metadata }) => metadata.name === mover.name);
-    const findOpen = (node: Node) => (acceptsPod(node, pod) && placeOf(node.metadata.name)) || [];
+    const findOpen = (node: Node) => (acceptsPod(node, pod?.spec) && placeOf(node.metadata.name)) || [];
     const usable = new Set([...places.map((place) => place.name), ...facts.nodes.flatMap(findOpen)]);
     const needed = Math.ceil(voters.length / spare);
     const seen = facts.hidden.has(nodeKind.plural)

@@ -1,16 +1,13 @@
 /** Where Kubernetes can run a member. Pure. */
-import type { Node, Pod, Taint } from '../../../kube/kinds.ts';
-
-interface Scheduling {
-  readonly nodeSelector?: Readonly<Record<string, string>>;
-  readonly tolerations?: readonly (Partial<Taint> & { readonly operator?: string })[];
-}
+import type { Node, Scheduling, Taint } from '../../kube/kinds.ts';
 
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
 /** By cordons, taints and the node selector. Affinities, free memory and volumes may rule out further nodes. */
-export function acceptsPod({ metadata, spec }: Node, pod: Pod | undefined): boolean {
-  const { nodeSelector = {}, tolerations = [] } = (pod?.spec ?? {}) as Scheduling;
+export function acceptsPod(
+  { metadata, spec }: Node,
+  { nodeSelector = {}, tolerations = [] }: Scheduling = {},
+): boolean {
   const isTolerated = (taint: Taint) =>
     tolerations.some(
       ({ key, operator, value = '', effect }) =>
