@@ -229,11 +229,7 @@ test.concurrent(
   kubeadm,
   patienceMs,
 );
-test.concurrent(
-  'a chart’s StatefulSet, with root’s password under the chart’s own key, and its clients move',
-  chart,
-  900_000,
-);
+test.concurrent('a chart’s StatefulSet, with root’s password under the chart’s own key, and its clients move', chart);
 test.concurrent('Kamaji: two Secrets, and users without passwords', kamaji, patienceMs);
 test.concurrent(
   'three machines: also their metrics, and a defragmentation of one after the other',

@@ -144,5 +144,4 @@ test.each([
       expect(seconds).toBeLessThanOrEqual(2 * EVERY_SECONDS);
     }
   },
-  900_000,
 );

@@ -163,7 +163,6 @@ test.each([
     }
     expect(await work(twin, file)).toEqual(unharmed);
   },
-  900_000,
 );
 
 test('a webhook without a pod stays out, and the printed command brings it later', async () => {

@@ -44,7 +44,7 @@ describe.each(['Etcd', 'Embedded'] as const)('a Kubernetes in %s', (engine) => {
     await kubectl.apply(storage.manifest);
     shop = kubectl.in('e2e-shop');
     [user, before] = await Promise.all([newPluginUser(kubectl), openShop(shop, image)]);
-  }, 900_000);
+  });
 
   afterAll(async () => {
     user?.reader.leave();

@@ -214,5 +214,4 @@ test.each(['Embedded', 'Etcd'])(
       await kubectl.run(['delete', 'raftcluster', name, '--wait=false']);
     }
   },
-  900_000,
 );

@@ -23,7 +23,7 @@ beforeAll(async () => {
     const names = [...stdout.matchAll(/^\s+--([a-z0-9-]+)/gm)].map(([, name]) => name!);
     listed.set(version, new Set(names.filter((name) => flagProblems([name], 'Etcd').length === 0)));
   }
-}, 900_000);
+});
 
 describe.each(versions)('flags for etcd %s', (text) => {
   const version = parseVersion(text)!;

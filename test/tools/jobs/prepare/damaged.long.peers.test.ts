@@ -117,7 +117,7 @@ describe.each(minors)('a member of etcd %s', (version) => {
     await delay(200);
     member.kill('SIGKILL');
     await once(member, 'exit');
-  }, 900_000);
+  });
 
   /** Copies the data for one test. */
   async function place(folder = join(area, `${version}-damaged`)): Promise<Place> {

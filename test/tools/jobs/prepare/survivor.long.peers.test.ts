@@ -103,7 +103,7 @@ describe.each(minors)('a member of etcd %s', (version) => {
     for (let at = 0; at < 100; at++) await put(`small/${at}`, bytes('x'.repeat(at * 20)));
     client.close();
     await kill(...names);
-  }, 900_000);
+  });
   afterAll(() => kill(...running.keys()));
 
   /** Copies the data of a member. */
