@@ -162,25 +162,31 @@ function hasGrown(
 }
 
 /**
- * Whether the file is no larger than before an earlier run defragmented it. Clients that compact by themselves fill and
- * free the same pages in turn, so another defragmentation would only stop the members again.
+ * Whether the file has only regained space that an earlier run freed. Clients that compact by themselves fill and free
+ * the same pages in turn, so another defragmentation would only stop the members again. It does help once the file holds
+ * clearly less data than that run left.
  */
 function hasGrownBack({ spec }: RaftCompactionPolicy, observed: SpaceObserved, fullest: MemberSpace): boolean {
   const { cluster, answers, compactions } = observed;
   if (deletesHistory(spec) || !countsFile(cluster) || isFull(answers)) return false;
-  const { countedBytes, quotaBytes } = fullest;
+  const { countedBytes, inUseBytes, quotaBytes } = fullest;
+  const minGrowth = quotaBytes * MIN_GROWTH_SHARE;
   return compactions
     .flatMap((run) => (run.spec.urgentBecause === undefined ? [] : (run.status?.members ?? [])))
     .filter(
       ({ result, sizeBytesBefore }) =>
         result === 'Defragmented' && sizeBytesBefore <= (quotaBytes / 100) * MAX_STEADY_PERCENT,
     )
-    .some(({ sizeBytesBefore }) => countedBytes <= sizeBytesBefore + quotaBytes * MIN_GROWTH_SHARE);
+    .filter(({ inUseBytesAfter = 0 }) => inUseBytesAfter - inUseBytes < (quotaBytes / 100) * MIN_FREE_PERCENT)
+    .some(
+      ({ sizeBytesBefore, sizeBytesAfter = 0 }) =>
+        countedBytes > sizeBytesAfter + minGrowth && countedBytes <= sizeBytesBefore + minGrowth,
+    );
 }
 
 const growsBack = (cluster: AnyCluster) => ({
   reason: 'FileGrowsBack',
-  message: `the file has grown back after a defragmentation. etcd reuses the free space in it, so the next one begins only if the file outgrows its earlier size. For more room, delete keys, let clients compact sooner, or ${raiseOf(cluster)}`,
+  message: `the file has grown back after a defragmentation. etcd reuses the free space in it, so the next one begins only if the file outgrows its earlier size, or holds less data. For more room, delete keys, let clients compact sooner, or ${raiseOf(cluster)}`,
 });
 
 /** Whether the members' answers may be from before the end of this run. */

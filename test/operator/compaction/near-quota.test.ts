@@ -244,11 +244,32 @@ test('a hundred clusters that pass the threshold together wake each policy once,
   await watching;
 });
 
+/** A policy that only defragments has shrunk the files from 88 % of the quota to `percent`. */
+function defragmentTo(percent: number, story = new Story({ keepRevisions: undefined })): Story {
+  story.pass(10, using(88, { sizeInUseBytes: percent * MiB }));
+  for (const member of story.runs.at(-1)!.status!.members!)
+    Object.assign(member, { result: 'Defragmented', sizeBytesAfter: percent * MiB });
+  return story.pass(120, using(percent));
+}
+
+test('a file that stays near the quota after a defragmentation has not grown back, and shrinks once clients free space', () => {
+  const story = defragmentTo(82);
+  expect(story.trouble).toMatch(/^DataFillQuota/);
+  const before = story.runs.length;
+  expect(story.pass(10, using(82, { sizeInUseBytes: 20 * MiB })).runs).toHaveLength(before + 1);
+});
+
+test('a file that has grown back is defragmented once more when clients free more space than before', () => {
+  const story = defragmentTo(72).pass(60, using(88, { sizeInUseBytes: 70 * MiB }));
+  expect([story.runs.length, story.trouble]).toEqual([1, expect.stringMatching(/^FileGrowsBack/)]);
+  defragmentTo(20, story);
+  expect([story.runs.length, story.trouble]).toEqual([2, undefined]);
+  for (const inUse of [88, 20, 50, 88, 20]) story.pass(300, using(88, { sizeInUseBytes: inUse * MiB }));
+  expect([story.runs.length, story.trouble]).toEqual([2, expect.stringMatching(/^FileGrowsBack/)]);
+});
+
 test('a file that only returns to its size before a defragmentation gets one steady warning, and no further run', () => {
-  const story = new Story({ keepRevisions: undefined }).pass(10, using(88, { sizeInUseBytes: 72 * MiB }));
-  for (const member of story.runs[0]!.status!.members!)
-    Object.assign(member, { result: 'Defragmented', sizeBytesAfter: 72 * MiB });
-  story.pass(120, using(72));
+  const story = defragmentTo(72);
   const troubles = new Set<string | undefined>();
   for (let n = 0; n < 60; n++)
     troubles.add(story.pass(10, using(88, { revision: 101 + n, sizeInUseBytes: (72 + (n % 3) * 6) * MiB })).trouble);
