@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
+import { compiled } from '../../setup/program.ts';
 import type { Report } from './main.ts';
 
 const main = join(import.meta.dirname, 'main.ts');
@@ -9,8 +10,11 @@ const main = join(import.meta.dirname, 'main.ts');
 /** Resolves to all that it has printed, also if it fails. */
 export function runMain(...args: string[]): Promise<{ readonly code: number; readonly out: string }> {
   return new Promise((resolve) => {
-    execFile(process.execPath, [main, ...args], { maxBuffer: 256 << 20 }, (error, stdout, stderr) =>
-      resolve({ code: Number(error?.code ?? 0), out: `${stdout}${stderr}` }),
+    execFile(
+      process.execPath,
+      [main, ...args],
+      { maxBuffer: 256 << 20, env: { ...process.env, ...compiled } },
+      (error, stdout, stderr) => resolve({ code: Number(error?.code ?? 0), out: `${stdout}${stderr}` }),
     );
   });
 }
