@@ -10,12 +10,15 @@ import { versions } from '../../hack/kubernetes/parts.ts';
 import { silent } from '../../hack/kubernetes/progress.ts';
 import { sizedStorageClass, storageClass } from '../../hack/kubernetes/storage.ts';
 import { apiVersion } from '../../src/api/meta.ts';
+import { ports } from '../../src/engines/member-flags.ts';
+import { countSamples, parseHistograms } from '../../src/tools/plugin/check/histograms.ts';
 import type { CheckReport } from '../../src/tools/plugin/check/report.ts';
 import { ZONE_LABEL } from '../../src/tools/plugin/nodes.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { policyWithChanges, untilArchived } from './archiving.ts';
 import { readData, writeData } from './data.ts';
+import type { Kubectl } from './kubectl.ts';
 import { LiveCluster, processesOf } from './live-cluster.ts';
 import { example, localName, newNamespace, removeNamespace } from './namespace.ts';
 import { newPluginUser } from './plugin-user.ts';
@@ -196,6 +199,13 @@ async function slowDisk(cluster: LiveCluster, member: string): Promise<Disposabl
   return { [Symbol.dispose]: () => limits.map((limit) => limit(0)) };
 }
 
+async function countSlowSyncs(kubectl: Kubectl, member: string): Promise<number> {
+  const path = `/api/v1/namespaces/${kubectl.namespace}/pods/${member}:${ports.metrics}/proxy/metrics`;
+  const metrics = await kubectl.run(['get', '--raw', path]);
+  const syncs = parseHistograms(metrics, 'etcd_disk_wal_fsync_duration_seconds').get('')!;
+  return countSamples(syncs) - syncs.find(([limit]) => limit > 0.05)![1];
+}
+
 test.each(engines)(
   '%s: only the member with a slow disk is named, with either right to its metrics',
   async (engine) => {
@@ -209,6 +219,11 @@ test.each(engines)(
     {
       using _ = await slowDisk(cluster, slowed);
       await until('the writes', () => putAt(cluster, url, 1500));
+      // On a fast machine, these writes end before the slow member has synced often.
+      await until(
+        'slow syncs',
+        async () => (await putAt(cluster, url, 10)) && (await countSlowSyncs(kubectl, slowed)) >= 5,
+      );
     }
     const expectNamed = ({ disks }: CheckReport['lines']) => {
       expect(disks).toMatchObject({ result: 'Problem', message: expect.stringContaining(slowed) });

@@ -14,6 +14,8 @@ const BAD_SYNC_MS = 50;
 const MIN_SYNCS = 100;
 /** Enough for a median. */
 const MIN_SAMPLES = 3;
+/** Fewer slow syncs may come from a single stall. */
+const MIN_SLOW_SYNCS = 5;
 
 const formatMs = (ms: number) => (ms < 1 ? 'under 1 ms' : `${Math.round(ms)} ms`);
 const formatPeriod = ({ startedAt }: MeasuredTimes, now: number) =>
@@ -33,13 +35,16 @@ function findUnmeasured({ cluster, times }: CheckFacts): CheckFinding | undefine
 function rateDisk(member: MeasuredTimes, now: number) {
   const { name, syncs, newSyncs } = member;
   const period = formatPeriod(member, now);
+  const count = countSamples(syncs);
   if (countSamples(newSyncs) >= MIN_SAMPLES && estimateQuantileMs(newSyncs, 0.5) > BAD_SYNC_MS)
     return [{ name, ms: estimateQuantileMs(newSyncs, 0.5), what: 'half of its syncs just now' }];
-  if (countSamples(syncs) >= MIN_SYNCS)
-    return [{ name, ms: estimateQuantileMs(syncs, 0.99), what: `1 in 100 syncs ${period}` }];
-  if (countSamples(syncs) >= MIN_SAMPLES && estimateQuantileMs(syncs, 0.5) > BAD_SYNC_MS)
+  if (count >= MIN_SYNCS) return [{ name, ms: estimateQuantileMs(syncs, 0.99), what: `1 in 100 syncs ${period}` }];
+  if (count >= MIN_SAMPLES && estimateQuantileMs(syncs, 0.5) > BAD_SYNC_MS)
     return [{ name, ms: estimateQuantileMs(syncs, 0.5), what: `half of its syncs ${period}` }];
-  return [];
+  if (count < MIN_SLOW_SYNCS) return [];
+  // A slow member puts many writes into each sync, so its earlier quick syncs stay the majority.
+  const ms = estimateQuantileMs(syncs, 1 - (MIN_SLOW_SYNCS - 0.5) / count);
+  return ms > BAD_SYNC_MS ? [{ name, ms, what: `${MIN_SLOW_SYNCS} of its ${count} syncs ${period}` }] : [];
 }
 
 export function checkDisks(facts: CheckFacts): CheckFinding {

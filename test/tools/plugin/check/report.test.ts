@@ -140,6 +140,7 @@ test('a cluster in good order gets a tick and one line for each question', () =>
 });
 
 const slow = { syncs: samples(1000, 128) };
+const slowAmongFew = (count: number) => ({ syncs: limits.map((limit) => [limit, limit >= 0.256 ? 20 : 20 - count]) });
 const withoutChanges = policy({ changes: undefined }, { changes: undefined });
 const secret = (name: string) => ({ s3: { credentialsSecret: { name } } });
 const volume = { volume: { claimName: 'archives' } };
@@ -243,6 +244,13 @@ const rows: [string, Change, keyof CheckReport['lines'], RegExp][] = [
   ['all are slow', { times: [slow, slow, slow] }, 'disks', /^Problem.*c-1 and c-2 are slow too.*storageClassName/],
   ['one is slow since today', { times: { 2: { newSyncs: samples(5, 256) } } }, 'disks', /^Problem c-2.*just now/],
   ['one is a little slow', { times: { 2: { syncs: samples(1000, 16) } } }, 'disks', /^Note c-2 took 16 ms/],
+  [
+    'one is too slow to sync often',
+    { times: { 2: slowAmongFew(5) } },
+    'disks',
+    /^Problem c-2 took 141 ms for 5 of its 20 syncs in/,
+  ],
+  ['idle after a slow start', { times: { 2: slowAmongFew(4) } }, 'disks', /^Unknown too few writes/],
   ['idle', { times: { 2: { syncs: samples(12, 1) } } }, 'disks', /^Unknown too few writes: c-2 synced 12 times/],
   ['no metrics of one', { times: { 2: { whyUnknown: 'why' } } }, 'disks', /^Unknown why/],
   ['no metrics of one', { times: { 2: { whyUnknown: 'why' } } }, 'network', /^Unknown why/],
