@@ -57,15 +57,11 @@ export function wayTo(
   return undefined;
 }
 
-/** The file itself, and all files that it imports directly or indirectly, as far as imports are `followed`. */
-export function neededBy(
-  from: string,
-  targets: ReadonlyMap<string, readonly string[]>,
-  followed: (file: string) => boolean,
-): ReadonlySet<string> {
+/** The file itself, and all files that it imports directly or indirectly. */
+export function neededBy(from: string, targets: ReadonlyMap<string, readonly string[]>): ReadonlySet<string> {
   const needed = new Set([from]);
   // The loop also visits files that are added meanwhile.
-  for (const file of needed) for (const target of targets.get(file) ?? []) if (followed(target)) needed.add(target);
+  for (const file of needed) for (const target of targets.get(file) ?? []) needed.add(target);
   return needed;
 }
 

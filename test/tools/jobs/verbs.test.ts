@@ -33,7 +33,7 @@ function listLoaded(file: string): readonly string[] {
     const eager = imports.filter(({ kind, external }) => kind === 'import-statement' && !external);
     return [name, eager.map(({ path }) => path)] as const;
   });
-  const loaded = neededBy(first, new Map(targets), () => true);
+  const loaded = neededBy(first, new Map(targets));
   return [...loaded].flatMap((name) => Object.keys(bundle.outputs[name]!.inputs));
 }
 
