@@ -74,6 +74,8 @@ export const families: Vocabulary['families'] = [
     codes: {
       STORE_SPEC_INVALID: "The store's spec cannot be used. Correct the field that the message names.",
       STORE_KEY_INVALID: 'The key is empty, is an absolute path, or leads out of the store.',
+      STORE_KEY_COLD:
+        'The file is in cold storage, such as Glacier or the archive tier of Azure. Thaw it there, and try again.',
       STORE_KEY_MISSING: 'The store has no file with this key. `raftsman archive list` shows its archives.',
       STORE_KEY_TAKEN: 'Another program has already written a file with this key. It was not overwritten.',
       STORE_KEY_ABSENT: 'The key that encrypts new archives is missing. Run the command in the message.',

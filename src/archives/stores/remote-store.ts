@@ -21,6 +21,7 @@ import { notLockableError, type StoreOperation, stoppedError } from './store-ope
 export interface ObjectHead {
   readonly sizeBytes: number;
   readonly etag?: string;
+  readonly isCold?: boolean;
   /** The `id` of the upload that wrote it, if the server keeps it. */
   readonly upload?: string | undefined;
 }
@@ -164,8 +165,8 @@ export abstract class RemoteStore implements Store {
     try {
       return await readFirst(key, this.readings(key), async (reading) => {
         const operation: StoreOperation = { verb: 'look up', key: reading, signal };
-        const { sizeBytes, etag } = await this.attempt(operation, () => this.readHead(operation));
-        return { key: reading, sizeBytes, etag };
+        const { sizeBytes, etag, isCold } = await this.attempt(operation, () => this.readHead(operation));
+        return { key: reading, sizeBytes, etag, ...(isCold && { isCold }) };
       });
     } catch (error) {
       if (isMissing(error)) return undefined;

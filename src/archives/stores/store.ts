@@ -17,6 +17,11 @@ export interface StoredObject {
   readonly etag?: string;
   /** When it was written, by the store's clock. Only `list` says it. */
   readonly modifiedAt?: Date;
+  /**
+   * It cannot be read until it is thawed, as in Glacier. `head` knows that. `list` also says it of objects that only may be cold, so ask
+   * `head` or read the object before you pass over it.
+   */
+  readonly isCold?: boolean;
 }
 
 export interface StoreCallOptions {
@@ -106,6 +111,8 @@ export type StoreErrorCode =
   /** Not a key: empty, absolute, or leaving the store. */
   | 'STORE_KEY_INVALID'
   | 'STORE_KEY_MISSING'
+  /** The object exists, but cannot be read until it is thawed. */
+  | 'STORE_KEY_COLD'
   /** The object was to be new, but another program has written it already. */
   | 'STORE_KEY_TAKEN'
   | 'STORE_BUCKET_MISSING'
@@ -160,3 +167,6 @@ export class StoreError extends Error {
     this.serverMessage = options.serverMessage ?? '';
   }
 }
+
+export const isColdError = (error: unknown): error is StoreError & { readonly code: 'STORE_KEY_COLD' } =>
+  error instanceof StoreError && error.code === 'STORE_KEY_COLD';

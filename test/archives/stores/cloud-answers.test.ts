@@ -157,7 +157,7 @@ describe.each(['azure', 'gcs'] as const)('spec.%s', (cloud) => {
 
 test.each([
   ['BlobImmutableDueToPolicy', 409, 'STORE_ACCESS_DENIED', 'an immutability policy of the container protects the blob'],
-  ['BlobArchived', 409, 'STORE_FAILED', 'rehydrate it'],
+  ['BlobArchived', 409, 'STORE_KEY_COLD', 'rehydrate it'],
   [
     'AuthenticationFailed',
     403,

@@ -78,8 +78,8 @@ export const known: Readonly<Record<string, readonly [StoreErrorCode, Advice]>> 
     'STORE_ACCESS_DENIED',
     () => 'another client has a lease on the blob or its container: break the lease first',
   ],
-  BlobArchived: ['STORE_FAILED', () => 'the blob is in the archive tier: rehydrate it, then try again'],
-  BlobBeingRehydrated: ['STORE_FAILED', () => 'the blob is being moved out of the archive tier: try again later'],
+  BlobArchived: ['STORE_KEY_COLD', () => 'the blob is in the archive tier: rehydrate it, then try again'],
+  BlobBeingRehydrated: ['STORE_KEY_COLD', () => 'the blob is being moved out of the archive tier: try again later'],
   InvalidBlockList: ['STORE_FAILED', () => 'another upload to the same name interfered: try again'],
 };
 

@@ -142,7 +142,8 @@ export class AzureStore extends RemoteStore {
         if (name === undefined || name.endsWith('/') || elementOf('hdi_isfolder', blob) === 'true') continue;
         const sizeBytes = Number(elementOf('Content-Length', blob) ?? 0);
         const modifiedAt = timeOf(elementOf('Last-Modified', blob));
-        yield { key: name.slice(this.root.length), sizeBytes, etag: elementOf('Etag', blob), modifiedAt };
+        const tier = describeTier(elementOf('AccessTier', blob));
+        yield { key: name.slice(this.root.length), sizeBytes, etag: elementOf('Etag', blob), modifiedAt, ...tier };
       }
       for (const [folder] of xml.matchAll(/<BlobPrefix>.*?<\/BlobPrefix>/gs))
         yield { key: (elementOf('Name', folder) ?? '').slice(this.root.length), sizeBytes: 0 };
@@ -166,7 +167,8 @@ export class AzureStore extends RemoteStore {
   protected async readHead(operation: StoreOperation): Promise<ObjectHead> {
     const { headers } = await this.#call(operation, { method: 'HEAD', blob: this.nameOf(operation.key) });
     const upload = headers[mark]?.toString();
-    return { sizeBytes: Number(headers['content-length'] ?? 0), etag: headers.etag, upload };
+    const tier = describeTier(headers['x-ms-access-tier']);
+    return { sizeBytes: Number(headers['content-length'] ?? 0), etag: headers.etag, upload, ...tier };
   }
 
   protected async remove(operation: StoreOperation): Promise<void> {
@@ -243,6 +245,9 @@ export class AzureStore extends RemoteStore {
     return this.#connection;
   }
 }
+
+/** A blob keeps the tier Archive until its rehydration has ended. Azure's tier "Cold" can be read at once. */
+const describeTier = (tier: unknown) => (tier === 'Archive' ? { isCold: true } : {});
 
 const withHeaders = (call: Call, more: Headers): Call => ({ ...call, headers: { ...call.headers, ...more } });
 

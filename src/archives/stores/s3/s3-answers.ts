@@ -64,7 +64,7 @@ const takenForBucket = of(
 const noKey = of('STORE_KEY_MISSING', 'there is no such object');
 const badKey = of('STORE_KEY_INVALID', '{server} cannot hold this key: make spec.s3.prefix shorter or simpler');
 const archived = of(
-  'STORE_FAILED',
+  'STORE_KEY_COLD',
   'the bucket keeps it in an archive such as Glacier; restore the object there, then try again',
 );
 export const busy = of('STORE_UNREACHABLE', '{server} is overloaded, also after several tries: try again later');

@@ -9,6 +9,7 @@ import { type ListOptions, type S3Credentials, type StoredObject, StoreError } f
 import { type Attempt, notLockableError, type StoreOperation, stoppedError } from '../store-operation.ts';
 import { readArchive } from '../store-transfer.ts';
 import { isDirectory, listable, openClient, type S3ClientOptions } from './s3-client.ts';
+import { isArchived, mayBeArchived } from './s3-cold.ts';
 import { isBroken, isLocked, serverOf, translateS3 } from './s3-errors.ts';
 import { patience, type SilenceLimits } from './s3-exchange.ts';
 import { endOfLock, isLeftOpen, isWithoutLock, lockFor } from './s3-lock.ts';
@@ -128,9 +129,16 @@ export class S3Store extends RemoteStore {
       const page = await this.#ask({ verb: 'list', key: prefix, signal }, ({ sdk, client }, options) =>
         client.send(new sdk.ListObjectsV2Command(asked), options),
       );
-      for (const { Key, Size, ETag, LastModified } of page.Contents ?? []) {
+      for (const { Key, Size, ETag, LastModified, StorageClass } of page.Contents ?? []) {
         if (Key === undefined || Key.endsWith('/') || !Key.startsWith(`${this.root}${prefix}`)) continue;
-        yield { key: Key.slice(this.root.length), sizeBytes: Size ?? 0, etag: ETag, modifiedAt: LastModified };
+        const isCold = mayBeArchived(StorageClass, LastModified);
+        yield {
+          key: Key.slice(this.root.length),
+          sizeBytes: Size ?? 0,
+          etag: ETag,
+          modifiedAt: LastModified,
+          ...(isCold && { isCold }),
+        };
       }
       for (const { Prefix: folder } of page.CommonPrefixes ?? [])
         if (isShallow && folder?.startsWith(`${this.root}${prefix}`))
@@ -173,17 +181,27 @@ export class S3Store extends RemoteStore {
 
   protected async readHead(operation: StoreOperation): Promise<ObjectHead> {
     try {
-      const {
-        ContentLength: sizeBytes = 0,
-        ETag,
-        Metadata,
-      } = await this.#ask(operation, ({ sdk, client }, options) =>
+      const head = await this.#ask(operation, ({ sdk, client }, options) =>
         client.send(new sdk.HeadObjectCommand(this.#object(operation)), options),
       );
-      return { sizeBytes, etag: expectField(ETag, 'ETag', serverOf(this.#spec)), upload: Metadata?.[mark] };
+      const { ContentLength: sizeBytes = 0, ETag, Metadata } = head;
+      const etag = expectField(ETag, 'ETag', serverOf(this.#spec));
+      const isCold = isArchived(head) && !(await this.#canRead(operation));
+      return { sizeBytes, etag, upload: Metadata?.[mark], ...(isCold && { isCold }) };
     } catch (error) {
       // An answer to HEAD has no body that says what is missing.
       throw await this.objectOrBucket(operation, error);
+    }
+  }
+
+  /** Other servers than AWS may use the name of a cold class for objects that they serve at once. */
+  async #canRead(operation: StoreOperation): Promise<boolean> {
+    try {
+      for await (const _ of (await this.read(operation, { range: 'bytes=0-0' })).chunks) break;
+      return true;
+    } catch (error) {
+      if (operation.signal?.aborted || (error as StoreError).code === 'STORE_UNREACHABLE') throw error;
+      return false;
     }
   }
 
