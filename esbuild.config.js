@@ -13,39 +13,35 @@ const outdir = process.argv[2] ?? 'dist';
 rmSync(outdir, { recursive: true, force: true });
 
 /**
- * What we never use of packages, and V8 would keep the text of. Of prom-client what programs of several processes and those that push need,
- * which would load six of Node's own modules, and what `measureProcess` does in its place; of fastify what checks and writes by schemas, logs,
- * tries requests without a server, checks the versions of plugins, and trusts proxies; and undici, with which
- * client-node would send requests of its own, and its class for every kind.
+ * Packages that our libraries import for features that we never use. An empty function replaces each, which keeps it
+ * out of the image. List only whole packages: an update may give a library's inner files another job.
  */
-const unused = [
-  'prom-client/lib/(cluster|pushgateway|metrics/eventLoopLag)',
-  '@fastify/(ajv-compiler|fast-json-stringify-compiler)/index',
-  'fastify/lib/logger-pino',
-  'light-my-request/index',
-  'semver/index',
-  '@fastify/proxy-addr/index',
-  'undici/index',
-  '@kubernetes/client-node/dist/gen/models/\\w+',
-  '@grpc/proto-loader/build/src/index',
-  // Members have a server of their own.
-  '@grpc/grpc-js/build/src/server(-credentials|-interceptors)?',
-  // Our channels have no service config, which could choose these.
-  '@grpc/grpc-js/build/src/load-balancer-(outlier-detection|weighted-round-robin)',
-  '@grpc/grpc-js/build/src/(orca|certificate-provider)',
-  // The AWS SDK would name a browser with it.
-  'bowser/src/bowser',
+const stubs = [
+  // fastify: schemas, its logger, requests without a server, versions of plugins, and trusted proxies.
+  '@fastify/ajv-compiler',
+  '@fastify/fast-json-stringify-compiler',
+  'pino',
+  'light-my-request',
+  'semver',
+  '@fastify/proxy-addr',
+  // client-node: requests, kubeconfigs and OIDC tokens, which `src/kube` handles itself.
+  'undici',
+  'js-yaml',
+  'openid-client',
+  // grpc-js: the definitions of channelz and of load reports.
+  '@grpc/proto-loader',
+  // The AWS SDK: the name of a browser.
+  'bowser',
 ];
-/** With these ES modules, client-node would read kubeconfigs and renew OIDC tokens. `src/kube` does both otherwise. */
-const unusedImports = /\/node_modules\/(js-yaml\/dist\/js-yaml\.mjs|openid-client\/build\/index\.js)$/;
-const fewerModules = {
-  name: 'fewer-modules',
-  setup({ onLoad }) {
-    onLoad({ filter: new RegExp(`/node_modules/(${unused.join('|')})\\.js$`) }, () => ({
-      // grpc-js calls `setup` of each load balancer.
-      contents: 'module.exports = () => {}; module.exports.setup = () => {};',
-    }));
-    onLoad({ filter: unusedImports }, () => ({ contents: 'export {};' }));
+const unmatchedStubs = new Set(stubs);
+const stubPackages = {
+  name: 'stub-packages',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: new RegExp(`^(${stubs.join('|')})$`) }, ({ path }) => {
+      unmatchedStubs.delete(path);
+      return { path, namespace: 'stub' };
+    });
+    onLoad({ filter: /.*/, namespace: 'stub' }, () => ({ contents: 'module.exports = () => {};' }));
   },
 };
 
@@ -72,7 +68,7 @@ const forNode = {
   // ES modules where a package has them: smaller chunks, and names that survive a lazy import.
   mainFields: ['module', 'main'],
   define: { RAFTSMAN_VERSION: JSON.stringify(version) },
-  plugins: [fewerModules, httpAsObject],
+  plugins: [stubPackages, httpAsObject],
   logLevel: 'warning',
 };
 
@@ -87,8 +83,6 @@ const program = build({
   outdir,
   outExtension: { '.js': '.mjs' },
   splitting: true,
-  // Makes the npm package a tenth smaller. The image keeps the names, for the stack traces in its logs.
-  minifyIdentifiers: process.env.npm_lifecycle_event === 'prepare',
   target: 'node26',
   format: 'esm',
   legalComments: 'linked',
@@ -140,6 +134,8 @@ const page = build({
 });
 
 const inputs = (await Promise.all([program, plugin, page])).flatMap(({ metafile }) => Object.keys(metafile.inputs));
+if (unmatchedStubs.size > 0)
+  throw new Error(`Nothing imports ${[...unmatchedStubs].join(', ')}. Update the list of stubs in esbuild.config.js`);
 chmodSync(pluginFile, 0o755);
 
 /** The folders of the packages of which something is in the bundle. */

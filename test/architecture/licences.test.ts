@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from '@jest/globals';
@@ -25,4 +25,16 @@ test('the image has the licences of the packages in it', async () => {
   const fastify = readFileSync(join(root, 'node_modules/fastify/LICENSE'), 'utf8');
   expect(text).toContain(fastify.trim());
   expect(text).toContain(readFileSync(join(root, 'src/archives/kubernetes/gen/LICENSE'), 'utf8').trim());
+  expect(text).not.toMatch(/^(undici|pino|js-yaml) \d/m);
+});
+
+test('the build fails if a stub matches no import', async () => {
+  const folder = newFolder();
+  for (const name of ['package.json', 'node_modules']) symlinkSync(join(root, name), join(folder, name));
+  const config = join(folder, 'build.mjs');
+  const text = readFileSync(join(root, 'esbuild.config.js'), 'utf8');
+  writeFileSync(config, text.replace('const stubs = [', "const stubs = ['left-pad',"));
+
+  const built = promisify(execFile)(process.execPath, [config, join(folder, 'dist')], { cwd: root });
+  await expect(built).rejects.toThrow('Nothing imports left-pad.');
 });

@@ -59,7 +59,7 @@ test('does not load Node’s web functions when a Job starts, which does not use
 });
 
 test('is small, and has JavaScript, its licences and no sources', () => {
-  expect(packed.size).toBeLessThan(2_000_000);
+  expect(packed.size).toBeLessThan(4_000_000);
   const paths = packed.files.map(({ path }) => path);
   const needed = ['bin/raftsman', 'dist/main.mjs', 'dist/THIRD-PARTY-LICENSES.txt', 'LICENSE'];
   expect(paths).toEqual(expect.arrayContaining(needed));
