@@ -11,6 +11,7 @@ const installByThemselves = [
   'release.long.test.ts',
   'upgrade.test.ts',
   'upgrade-restores.long.test.ts',
+  'upgrade-skipping.long.test.ts',
   'company.long.test.ts',
 ];
 

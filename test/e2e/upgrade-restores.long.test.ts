@@ -7,7 +7,7 @@ import type { Kubectl } from './kubectl.ts';
 import type { LiveCluster } from './live-cluster.ts';
 import { example, newNamespace, removeNamespace } from './namespace.ts';
 import { localValues, release, withoutRaftsman } from './operator.ts';
-import { beforeChanges, bringReleased, type Released, released } from './released.ts';
+import { beforeChanges, beforeInterim, bringReleased, type Released, released } from './released.ts';
 import { expectData, keepPods, newCluster, orderRestore, outcomeOf, runRestore, writeBatch } from './restoring.ts';
 import { image } from './setup.ts';
 import { onCluster } from './target.ts';
@@ -87,7 +87,7 @@ async function* story(type: string) {
   expect(digest((await onCluster(kubectl, copy, readData)).items)).toBe(last.digests[0]);
 }
 
-test.each([released, beforeChanges])(
+test.each([released, beforeInterim, beforeChanges])(
   'a restore that $version has begun is finished, its restores are undone, and $version then serves the same data',
   async (from) => {
     [old] = await Promise.all([bringReleased(from), withoutRaftsman()]);

@@ -1,0 +1,5 @@
+/** An upgrade that skips a release. */
+import { beforeInterim } from './released.ts';
+import { testUpgrade } from './upgrading.ts';
+
+testUpgrade(beforeInterim);
