@@ -134,7 +134,7 @@ test('the loss of a zone stops writes after a cross, and not after the printed s
     await cluster.calm(3);
     expect((await check(cluster)).zone).toEqual({
       result: 'Good',
-      message: 'clients keep writing: 3 members in 3 zones',
+      message: 'clients would keep writing: 3 members in 3 zones',
     });
   });
   await withoutZone((write) => until('a write without the zone', write));
@@ -166,6 +166,7 @@ test('after the loss of the namespace, the Secrets that were named restore every
     zone: { result: 'Unknown' },
     data: { result: 'Good', message: expect.stringMatching(/A restore test took \d+ /) },
     namespace: { secrets: expect.arrayContaining(['backup-keys']) },
+    kubernetes: { result: 'Note', message: expect.stringContaining('keeps them in this Kubernetes') },
     store: { result: 'Good' },
   });
   expect(await user.type('status embedded')).toMatch(

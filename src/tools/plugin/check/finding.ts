@@ -2,7 +2,9 @@
 import type { AnyCluster } from '../../../api/cluster.ts';
 import type { Node, Pod } from '../../../kube/kinds.ts';
 import type { Surroundings } from '../../../operator/overview/cluster-details.ts';
+import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
 import type { ClusterDetails } from '../../../operator/overview/shown.ts';
+import { FLEET } from '../../../operator/resources/labels.ts';
 import type { MemberTimes } from './member-times.ts';
 
 export interface CheckFacts {
@@ -42,6 +44,16 @@ export function findMissingRight(
 ): CheckFinding | undefined {
   const missing = kinds.map(({ plural }) => plural).filter((plural) => hidden.has(plural));
   return missing.length === 0 ? undefined : { result: 'Unknown', message: `you may not list ${joinNames(missing)}` };
+}
+
+export function adviseResuming(policy: Surroundings['policies'][number]): Pick<CheckFinding, 'advice' | 'command'> {
+  // A policy for many clusters would suspend its part again.
+  const name = policy.metadata.labels?.[FLEET] ?? policy.metadata.name;
+  const patch = kubectlCommand('patch', policy.kind, { ...namedAs(policy), name });
+  return {
+    advice: `resume policy ${name}, which is suspended:`,
+    command: `${patch} --type=merge -p '{"spec":{"suspend":false}}'`,
+  };
 }
 
 /** `a, b and c`. */

@@ -1,15 +1,16 @@
-/** Which data come back after the loss of all disks, the namespace or the bucket? Pure. */
+/** Which data come back after the loss of all disks, the namespace, Kubernetes or the bucket? Pure. */
 import { hibernates, productOf } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
-import { byPlace, placeOf, type RaftSnapshotStore } from '../../../api/store.ts';
+import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { isOverLimit } from '../../../operator/overview/changes-words.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { findBackupTrouble } from '../../../operator/overview/health.ts';
 import { fromNow, spanWords } from '../../../operator/overview/time-words.ts';
-import { isReadable } from '../../../operator/resources/stores/store-readiness.ts';
-import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
+import { asChecked, isReadable } from '../../../operator/resources/stores/store-readiness.ts';
+import { adviseResuming, type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
 import { listNeededSecrets } from './needed-secrets.ts';
+import { compareBuckets, locateStore } from './store-places.ts';
 
 /** A store that holds a good snapshot, and the time of its newest one. */
 interface Holder {
@@ -37,6 +38,17 @@ function listHolders({ details, around }: CheckFacts): Holder[] {
 const listFedStores = ({ policies }: CheckFacts['details']) =>
   policies.flatMap(({ isSuspended, stores }) => (isSuspended ? [] : stores));
 
+const listPolicies = ({ around }: CheckFacts) => around.policies.filter((one) => one.kind === 'RaftSnapshotPolicy');
+
+/** Whether new backups arrive in the store. A policy that names it may be failing. */
+function getsBackups(facts: CheckFacts, { metadata: { name } }: RaftSnapshotStore): boolean {
+  if (findBackupTrouble(facts.cluster, facts.around, facts.now)) return false;
+  return listPolicies(facts).some(({ spec, status }) => {
+    const copies = findCondition(status?.conditions, 'Copied')?.status === 'False' ? [] : (spec.copies ?? []);
+    return !spec.suspend && [spec, ...copies].some(({ storeName }) => storeName === name);
+  });
+}
+
 function withBackups(
   facts: CheckFacts,
   judge: (holders: readonly [Holder, ...Holder[]]) => CheckFinding,
@@ -44,8 +56,11 @@ function withBackups(
   const unseen = findMissingRight(facts, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore);
   if (unseen) return unseen;
   const all = listHolders(facts);
-  const [first, ...others] = all.filter(({ store }) => isReadable(store));
+  const [first, ...others] = all.filter(({ store }) => isReadable(asChecked(store)));
   if (first) return judge([first, ...others]);
+  const edited = all.find(({ store }) => isReadable(store))?.store.metadata.name;
+  if (edited)
+    return { result: 'Unknown', message: `the operator has not checked store ${edited} since it was changed` };
   if (all[0])
     return {
       result: 'Problem',
@@ -69,8 +84,8 @@ export const checkDiskLoss = (facts: CheckFacts): CheckFinding =>
     const newest = [...holders.map(({ time }) => time), (isArchived && changes.safeUntil) || ''].sort().at(-1)!;
     const loss =
       seconds === undefined
-        ? `you lose the writes since the backup of ${fromNow(newest, now)}${lastSnapshotNote ? `, ${lastSnapshotNote}` : ''}`
-        : `you lose ${spanWords(1000 * seconds)} of writes`;
+        ? `you would lose the writes since the backup of ${fromNow(newest, now)}${lastSnapshotNote ? `, ${lastSnapshotNote}` : ''}`
+        : `you would lose ${spanWords(1000 * seconds)} of writes`;
     const trouble = findBackupTrouble(cluster, around, now);
     if (trouble) return { result: 'Problem', message: `${loss}. ${trouble.title}`, command: trouble.command };
     if (changes && isOverLimit(changes))
@@ -86,46 +101,53 @@ export const checkDiskLoss = (facts: CheckFacts): CheckFinding =>
     const isScheduled = listFedStores(details).length > 0;
     if (seconds !== undefined || (isScheduled && (productOf(cluster) || hibernates(cluster))))
       return { result: 'Good', message };
-    const advice = isScheduled
-      ? 'with spec.changes in the policy, you lose only seconds'
-      : 'create a RaftSnapshotPolicy, or resume one';
-    return { result: 'Note', message, advice: isScheduled && changes ? undefined : advice };
+    if (isScheduled) {
+      const advice = changes ? undefined : 'with spec.changes in the policy, you would lose only seconds';
+      return { result: 'Note', message, advice };
+    }
+    const [suspended] = listPolicies(facts);
+    return {
+      result: 'Note',
+      message,
+      ...(suspended ? adviseResuming(suspended) : { advice: 'create a RaftSnapshotPolicy' }),
+    };
   });
 
-/** A claim is deleted with its namespace, and so is a server behind one of its Services. */
-function isInNamespace({ metadata, spec }: RaftSnapshotStore): boolean {
-  const { endpoint = '' } = spec[placeOf(spec)] as { readonly endpoint?: string };
-  return (
-    spec.volume !== undefined || new RegExp(`^https?://[^./]+\\.${metadata.namespace}(\\.svc\\b|[:/]|$)`).test(endpoint)
-  );
+const describeLostToo = ({ store }: Holder, place: string) => ({
+  message: `the backups would be lost too: store ${store.metadata.name} keeps them in this ${place}`,
+  advice: "back up to a bucket elsewhere, or name one in the policy's spec.copies",
+});
+
+function describeSurvivor(facts: CheckFacts, { store, time }: Holder): CheckFinding {
+  const isFed = getsBackups(facts, store);
+  const source = `store ${store.metadata.name} has ${isFed ? 'the backups' : `a snapshot of ${fromNow(time, facts.now)}`}`;
+  const secrets = listNeededSecrets(facts.cluster, store);
+  if (secrets.length === 0)
+    return { result: isFed ? 'Good' : 'Note', message: `${source}. You would need no Secret`, secrets };
+  const message = `${source}. You would also need the Secret${secrets.length === 1 ? '' : 's'} ${joinNames(secrets)}`;
+  return { result: 'Note', message, advice: 'keep copies outside this Kubernetes', secrets };
 }
 
 export const checkNamespaceLoss = (facts: CheckFacts): CheckFinding =>
   withBackups(facts, (holders) => {
-    const outside = holders.find(({ store }) => !isInNamespace(store));
-    if (!outside)
-      return {
-        result: 'Problem',
-        message: `the backups are lost too: store ${holders[0].store.metadata.name} keeps them in this namespace`,
-        advice: "back up to a bucket elsewhere, or name one in the policy's spec.copies",
-      };
-    const { store, time } = outside;
-    const isFed = listFedStores(facts.details).includes(store.metadata.name);
-    const source = `store ${store.metadata.name} has ${isFed ? 'the backups' : `a snapshot of ${fromNow(time, facts.now)}`}`;
-    const secrets = listNeededSecrets(facts.cluster, store);
-    if (secrets.length === 0)
-      return { result: isFed ? 'Good' : 'Note', message: `${source}. You need no Secret`, secrets };
-    const message = `${source}. You also need the Secret${secrets.length === 1 ? '' : 's'} ${joinNames(secrets)}`;
-    return { result: 'Note', message, advice: 'keep copies outside this Kubernetes', secrets };
+    const outside = holders.find(({ store }) => locateStore(store).site !== 'Namespace');
+    return outside
+      ? describeSurvivor(facts, outside)
+      : { result: 'Problem', ...describeLostToo(holders[0], 'namespace') };
   });
 
-/** Two stores with different prefixes may share it. */
-const identifyBucket = ({ spec }: RaftSnapshotStore): string =>
-  byPlace(spec, {
-    volume: ({ claimName }) => `volume ${claimName}`,
-    s3: ({ endpoint, bucket }) => `s3 ${endpoint} ${bucket}`,
-    azure: ({ endpoint, account, container }) => `azure ${endpoint} ${account} ${container}`,
-    gcs: ({ endpoint, bucket }) => `gcs ${endpoint} ${bucket}`,
+export const checkKubernetesLoss = (facts: CheckFacts): CheckFinding =>
+  withBackups(facts, (holders) => {
+    const outside = holders.find(({ store }) => ['Cloud', 'Elsewhere'].includes(locateStore(store).site));
+    if (outside) return describeSurvivor(facts, outside);
+    const unclear = holders.find(({ store }) => locateStore(store).site === 'Unclear')?.store.metadata.name;
+    if (unclear)
+      return {
+        result: 'Unknown',
+        message: `the address of store ${unclear} does not show whether its server runs in this Kubernetes`,
+      };
+    // Some sites have nothing but this Kubernetes, so it must not fail a pipeline for ever.
+    return { result: 'Note', ...describeLostToo(holders[0], 'Kubernetes') };
   });
 
 export const checkBucketLoss = (facts: CheckFacts): CheckFinding =>
@@ -139,12 +161,33 @@ export const checkBucketLoss = (facts: CheckFacts): CheckFinding =>
           command: kubectlCommand('describe', policy.kind, namedAs(policy)),
         };
     }
-    const second = others.find(({ store }) => identifyBucket(store) !== identifyBucket(first.store));
+    const own = first.store.metadata.name;
+    const different = others.find(({ store }) => compareBuckets(store, first.store) === 'Different');
+    const second = different ?? others.find(({ store }) => compareBuckets(store, first.store) === 'Unclear');
     const advice = "name a store with another bucket in the policy's spec.copies";
-    if (!second) return { result: 'Note', message: 'all backups are gone: no second bucket has a copy', advice };
+    if (!second) {
+      const message = first.store.spec.volume
+        ? `store ${own} has no bucket. Without its volume, all backups would be lost`
+        : 'all backups would be lost: no second bucket has a copy';
+      return { result: 'Note', message, advice };
+    }
     const { name } = second.store.metadata;
     const message = `store ${name} has a snapshot of ${fromNow(second.time, facts.now)}`;
-    return listFedStores(facts.details).includes(name)
-      ? { result: 'Good', message }
-      : { result: 'Note', message, advice };
+    if (!different)
+      return {
+        result: 'Note',
+        message: `${message}, but its bucket has the name of store ${own}'s, and may be the same`,
+        advice: 'make sure that the two endpoints are different servers',
+      };
+    if (getsBackups(facts, second.store)) return { result: 'Good', message };
+    if (listFedStores(facts.details).includes(name))
+      return {
+        result: 'Note',
+        message: `${message}, but newer backups are in doubt`,
+        command: pluginCommand('status', facts.details),
+      };
+    const suspended = listPolicies(facts).find(({ spec }) =>
+      [spec, ...(spec.copies ?? [])].some(({ storeName }) => storeName === name),
+    );
+    return { result: 'Note', message, ...(suspended ? adviseResuming(suspended) : { advice }) };
   });

@@ -14,7 +14,8 @@ function readVoters({ cluster, pods, hidden }: CheckFacts): readonly MemberStatu
   return listVoters(cluster).map((member) => {
     const pod = pods.find(({ metadata }) => metadata.name === member.name);
     const isReady = pod?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True');
-    return { ...member, ready: member.ready && isReady === true, node: pod?.spec.nodeName ?? member.node };
+    const stays = pod?.metadata.deletionTimestamp === undefined;
+    return { ...member, ready: member.ready && isReady === true && stays, node: pod?.spec.nodeName ?? member.node };
   });
 }
 
@@ -22,7 +23,7 @@ function describeAbsent({ details }: CheckFacts, voters: readonly MemberStatus[]
   const absent = voters.filter(({ ready }) => !ready);
   if (absent.every(({ state }) => state === 'Unseen'))
     return { result: 'Unknown', message: `the operator cannot reach ${nameAll(absent)}` };
-  const outcome = absent.length > countSpare(voters) ? 'writes have stopped already' : 'writes stop';
+  const outcome = absent.length > countSpare(voters) ? 'writes have stopped already' : 'writes would stop';
   const message = `${outcome}: ${nameAll(absent)} ${absent.length === 1 ? 'does' : 'do'} not serve`;
   return { result: 'Problem', message, command: pluginCommand('status', details) };
 }
@@ -35,7 +36,7 @@ export function checkMemberLoss(facts: CheckFacts): CheckFinding {
   if (voters.length < 3)
     return {
       result: 'Problem',
-      message: `writes stop: ${voters.length === 1 ? 'there is only one member' : 'two members need each other'}`,
+      message: `writes would stop: ${voters.length === 1 ? 'there is only one member' : 'two members need each other'}`,
       ...(isExternal(cluster)
         ? { advice: 'add members until there are three' }
         : { command: `${kubectlCommand('scale', cluster.kind, details)} --replicas=3` }),
@@ -45,7 +46,7 @@ export function checkMemberLoss(facts: CheckFacts): CheckFinding {
   const outage = details.troubles.find(({ isOutage }) => isOutage);
   return outage
     ? { result: 'Problem', message: `writes have stopped already. ${outage.title}`, command: outage.command }
-    : { result: 'Good', message: 'clients keep writing' };
+    : { result: 'Good', message: 'clients would keep writing' };
 }
 
 export function checkNodeLoss(facts: CheckFacts): CheckFinding {
@@ -60,7 +61,7 @@ export function checkZoneLoss(facts: CheckFacts): CheckFinding {
   const [first, ...others] = new Set(zones.values());
   // No step within this Kubernetes would help, so it must not fail a pipeline for ever.
   if (first && others.length === 0)
-    return { result: 'Note', message: `writes stop: all nodes of this Kubernetes are in ${first}` };
+    return { result: 'Note', message: `writes would stop: all nodes of this Kubernetes are in ${first}` };
   return findMissingRight(facts, nodeKind) ?? checkPlaces(facts, 'zone', (node) => zones.get(node));
 }
 
@@ -87,7 +88,7 @@ function checkPlaces(
       : `They can run ${preposition} ${usable.size}. Add more, then`;
     return {
       result: 'Problem',
-      message: `writes stop: ${nameAll(members)} are ${preposition} ${name}`,
+      message: `writes would stop: ${nameAll(members)} are ${preposition} ${name}`,
       advice: usable.size >= needed ? undefined : `members need ${needed} ${kind}s. ${seen} move a member:`,
       command: pluginCommand('replace', facts.details, mover.name),
     };
@@ -103,6 +104,6 @@ function checkPlaces(
   }
   return {
     result: 'Good',
-    message: `clients keep writing: ${serving.length} members ${preposition} ${places.length} ${kind}s`,
+    message: `clients would keep writing: ${serving.length} members ${preposition} ${places.length} ${kind}s`,
   };
 }

@@ -4,7 +4,7 @@ import type { Named } from '../../../operator/overview/shown.ts';
 import { counted } from '../../../operator/resources/units.ts';
 import { type Screen, type Tone, wrapped } from '../screen.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
-import { checkBucketLoss, checkDiskLoss, checkNamespaceLoss } from './lost-data.ts';
+import { checkBucketLoss, checkDiskLoss, checkKubernetesLoss, checkNamespaceLoss } from './lost-data.ts';
 import { checkMemberLoss, checkNodeLoss, checkZoneLoss } from './lost-members.ts';
 import { checkDisks, checkNetwork } from './speed.ts';
 import { checkCompaction, checkSize, checkStores } from './upkeep.ts';
@@ -23,6 +23,7 @@ export const checkLines = [
   { id: 'zone', part: LOSS, label: 'a zone', check: ifOwn(checkZoneLoss) },
   { id: 'data', part: LOSS, label: 'all disks', check: checkDiskLoss },
   { id: 'namespace', part: LOSS, label: 'the namespace', check: checkNamespaceLoss },
+  { id: 'kubernetes', part: LOSS, label: 'this Kubernetes', check: checkKubernetesLoss },
   { id: 'bucket', part: LOSS, label: 'the bucket', check: checkBucketLoss },
   { id: 'disks', part: FITNESS, label: 'disks', check: ifOwn(checkDisks) },
   { id: 'network', part: FITNESS, label: 'network', check: ifOwn(checkNetwork) },

@@ -56,6 +56,7 @@ type Change = Partial<
     Record<'member' | 'times', Record<number, Record<string, unknown>>> & {
       down: number[];
       unreadyPod: number;
+      leavingPod: number;
       node: Record<string, object>;
     }
 >;
@@ -102,7 +103,9 @@ function factsOf(change: Change = {}) {
     cluster,
     around,
     details: clusterDetails(cluster, around, now.getTime()),
-    pods: on.map((_, at) => memberPod('c', at, { ready: at !== change.unreadyPod })),
+    pods: on.map((_, at) =>
+      memberPod('c', at, { ready: at !== change.unreadyPod, deleting: at === change.leavingPod }),
+    ),
     nodes: hidden.includes('nodes') ? [] : nodes,
     times: members.map(
       ({ name }, at) => ({ name, ...(times?.[at]?.['whyUnknown'] ? {} : quick), ...times?.[at] }) as never,
@@ -120,11 +123,13 @@ test('a cluster in good order gets a tick and one line for each question', () =>
   expect(screenOf()).toMatchInlineSnapshot(`
 [
   "If you lose",
-  "  ✓ a member        clients keep writing",
-  "  ✓ a node          clients keep writing: 3 members on 3 nodes",
-  "  ✓ a zone          clients keep writing: 3 members in 3 zones",
-  "  ✓ all disks       you lose 4 seconds of writes. A restore test took 51 seconds, 8 minutes ago",
-  "  ✓ the namespace   store s has the backups. You need no Secret",
+  "  ✓ a member        clients would keep writing",
+  "  ✓ a node          clients would keep writing: 3 members on 3 nodes",
+  "  ✓ a zone          clients would keep writing: 3 members in 3 zones",
+  "  ✓ all disks       you would lose 4 seconds of writes. A restore test took 51 seconds, 8 minutes",
+  "                    ago",
+  "  ✓ the namespace   store s has the backups. You would need no Secret",
+  "  ✓ this Kubernetes the same",
   "  ✓ the bucket      store far has a snapshot of 10 minutes ago",
   "",
   "Is it fast and large enough?",
@@ -145,9 +150,101 @@ const withoutChanges = policy({ changes: undefined }, { changes: undefined });
 const secret = (name: string) => ({ s3: { credentialsSecret: { name } } });
 const volume = { volume: { claimName: 'archives' } };
 
-const rows: [string, Change, keyof CheckReport['lines'], RegExp][] = [
+const servedAt = (endpoint?: string, name = 's') => store(name, { s3: { bucket: 'one', endpoint } });
+const edited = <T extends { metadata: object }>(one: T, more: object = { generation: 2 }) => ({
+  ...one,
+  metadata: { ...one.metadata, ...more },
+});
+
+type Row = [string, Change, keyof CheckReport['lines'], RegExp];
+
+const oneBucket = [
+  ['http://s3.s3.svc:7070', 'http://s3.s3.svc:7070/'],
+  ['http://s3.s3.svc:7070', 'http://s3.s3.svc.cluster.local.:7070'],
+  ['http://s3.s3.svc:7070', 'http://s3.s3:7070'],
+  ['https://S3.example.org:443', 'http://s3.example.org'],
+  [undefined, 'https://s3.eu-west-1.amazonaws.com'],
+];
+
+const rows: Row[] = [
+  ...oneBucket.map(
+    ([a, b]): Row => [
+      `${b} is ${a ?? 'AWS'}`,
+      { stores: [servedAt(a), servedAt(b, 'far')] },
+      'bucket',
+      /^Note all backups would be lost/,
+    ],
+  ),
+  [
+    'one name on two hosts',
+    { stores: [servedAt('https://a.example.org'), servedAt('https://b.example.org', 'far')] },
+    'bucket',
+    /^Note store far.*may be the same/,
+  ],
+  [
+    'one name in two clouds',
+    { stores: [servedAt(), servedAt('https://storage.googleapis.com', 'far')] },
+    'bucket',
+    /^Good/,
+  ],
+  [
+    'a volume is no bucket',
+    { stores: [store('s', volume)] },
+    'bucket',
+    /^Note store s has no bucket. Without its volume, all backups would/,
+  ],
+  ...['http://minio:9000', 'http://minio-0.minio.default.svc', 'http://minio.Default'].map(
+    (at): Row => [`a server at ${at}`, { stores: [servedAt(at)] }, 'namespace', /^Problem/],
+  ),
+  ['a server in another namespace', { stores: [servedAt('http://s3.s3.svc:7070')] }, 'namespace', /^Good/],
+  [
+    'a server in another namespace',
+    { stores: [servedAt('http://s3.s3.svc:7070')] },
+    'kubernetes',
+    /^Note the backups would be lost too: store s keeps them in this Kubernetes/,
+  ],
+  ['a copy outside', { stores: [servedAt('http://s3.s3.svc:7070'), store('far')] }, 'kubernetes', /^Good store far/],
+  ...['http://s3.s3:7070', 'http://10.96.0.7', 'http://[fd00::7]', 'http://a:b'].map(
+    (at): Row => [`a server at ${at}`, { stores: [servedAt(at)] }, 'kubernetes', /^Unknown/],
+  ),
+  [
+    'the store was ready before an edit',
+    { stores: [edited(store('s'))] },
+    'data',
+    /^Unknown the operator has not checked store s/,
+  ],
+  [
+    'the only copy outside gets no new ones',
+    {
+      stores: [store('s', volume), store('far')],
+      policies: [policy({}, { conditions: [condition('Copied', 'False', 'CopiesFail')] })],
+    },
+    'namespace',
+    /^Note store far has a snapshot of 10 minutes ago/,
+  ],
+  [
+    'snapshots fail',
+    { status: { conditions: [condition('BackedUp', 'False', 'RunsFail')] } },
+    'bucket',
+    /^Note.*status c/,
+  ],
+  ...(['data', 'bucket'] as const).map(
+    (id): Row => [
+      'a suspended policy is named',
+      { policies: [edited(policy({ suspend: true }), { name: 'nightly' })] },
+      id,
+      /resume policy nightly.*patch raftsnapshotpolicy nightly -n default .*"suspend":false/,
+    ],
+  ),
+  [
+    'a suspended fleet',
+    { policies: [edited(policy({ suspend: true }), { labels: { 'raftsman.dev/fleet': 'all' } })] },
+    'data',
+    /patch raftsnapshotpolicy all /,
+  ],
+  ['a pod is being deleted', { leavingPod: 1 }, 'member', /^Problem writes would stop: c-1/],
   ['one member', { on: ['a1'] }, 'member', /^Problem.*only one member.*scale raftcluster c -n default --replicas=3/],
-  ['a member is down', { down: [1] }, 'zone', /^Problem writes stop: c-1 does not serve.*status c/],
+  ['a member is down', { down: [1] }, 'zone', /^Problem writes would stop: c-1 does not serve.*status c/],
   ['no operator has seen it yet', { unreadyPod: 1 }, 'member', /^Problem.*c-1 does not serve/],
   ['the majority is down', { down: [1, 2] }, 'member', /^Problem writes have stopped already: c-1 and c-2/],
   ['the operator cannot reach a member', { down: [1], member: { 1: { state: 'Unseen' } } }, 'member', /^Unknown/],
@@ -175,20 +272,20 @@ const rows: [string, Change, keyof CheckReport['lines'], RegExp][] = [
   ],
   ['five in three zones', { on: ['a1', 'a2', 'b1', 'b2', 'c1'] }, 'zone', /^Good.*5 members in 3 zones/],
   ['one of them is down', { on: ['a1', 'a2', 'b1', 'b2', 'c1'], down: [4] }, 'zone', /^Problem.*c-4 does not serve/],
-  ['a Kubernetes in one zone', { on: ['a1', 'a2', 'a3'] }, 'zone', /^Note writes stop: all nodes/],
+  ['a Kubernetes in one zone', { on: ['a1', 'a2', 'a3'] }, 'zone', /^Note writes would stop: all nodes/],
   ['no zones', { on: ['x1', 'x2', 'x3'] }, 'zone', /^Unknown node x1 has no label/],
   ['no right', { hidden: ['nodes'] }, 'zone', /^Unknown you may not list nodes/],
   ['no right for Nodes is needed', { hidden: ['nodes', 'pods'] }, 'node', /^Good/],
   ['no right', { hidden: ['raftsnapshots'], runs: [] }, 'data', /^Unknown you may not list raftsnapshots/],
   ['no snapshot', { runs: [] }, 'data', /^Problem there is no good snapshot.*snapshot c/],
-  ['no restore test', { runs: [snapshot('n')] }, 'data', /^Note you lose 4 seconds.*verify c/],
+  ['no restore test', { runs: [snapshot('n')] }, 'data', /^Note you would lose 4 seconds.*verify c/],
   ['only snapshots', { policies: [withoutChanges] }, 'data', /^Note.*backup of 10 minutes ago.*spec.changes/],
   ['a suspended policy', { policies: [policy({ suspend: true })] }, 'data', /^Note.*10 minutes ago.*resume/],
   [
     'no operator reports',
     { policies: [policy({}, { changes: { ...changes, updateTime: ago(7200) } })] },
     'data',
-    /^Problem you lose 2 hours/,
+    /^Problem you would lose 2 hours/,
   ],
   [
     'snapshots fail',
@@ -209,7 +306,7 @@ const rows: [string, Change, keyof CheckReport['lines'], RegExp][] = [
     'store',
     /^Unknown s and far: ready, but no operator/,
   ],
-  ['a volume', { stores: [store('s', volume)] }, 'namespace', /^Problem the backups are lost too/],
+  ['a volume', { stores: [store('s', volume)] }, 'namespace', /^Problem the backups would be lost too/],
   [
     'a server beside it',
     { stores: [store('s', { s3: { endpoint: 'http://minio.default.svc:9000' } })] },
@@ -222,12 +319,12 @@ const rows: [string, Change, keyof CheckReport['lines'], RegExp][] = [
     'namespace',
     /^Note store far.*Secret far-keys/,
   ],
-  ['the copy is not there yet', { runs: [snapshot('n')] }, 'bucket', /^Note all backups are gone/],
+  ['the copy is not there yet', { runs: [snapshot('n')] }, 'bucket', /^Note all backups would be lost/],
   [
     'two prefixes of one bucket',
     { stores: [store('s'), store('far', { s3: { bucket: 's', prefix: 'b' } })] },
     'bucket',
-    /^Note all backups are gone/,
+    /^Note all backups would be lost/,
   ],
   [
     'copies fail',
@@ -318,7 +415,8 @@ test.each(rows.map(([name, change, id, expected]) => ({ name, change, id, expect
     const { result, message, advice, command } = lines[id]!;
     expect([result, message, advice, command].join(' ')).toMatch(expected);
     expect(Object.values(lines).filter((one) => one.result === 'Problem' && !one.advice && !one.command)).toEqual([]);
-    expect(screenOf(change).filter((line) => line.length > 100)).toEqual([]);
+    // A command stays on one line, so that it can be copied.
+    expect(screenOf(change).filter((line) => line.length > 100 && !/^ +kubectl patch /.test(line))).toEqual([]);
   },
 );
 
@@ -348,7 +446,7 @@ test('it names every Secret without which a restore would not start, and no othe
 });
 
 test('an external etcd and a product get the lines that apply', () => {
-  const common = ['member', 'data', 'namespace', 'bucket'];
+  const common = ['member', 'data', 'namespace', 'kubernetes', 'bucket'];
   expect(Object.keys(linesOf({ external: { engine: 'Etcd' } }))).toEqual([...common, 'compaction', 'store']);
   const ofVault = linesOf({ external: { engine: 'Vault', secretNames: ['token'] }, policies: [withoutChanges] });
   expect(Object.keys(ofVault)).toEqual([...common, 'store']);
