@@ -3,7 +3,7 @@
 import type { RevisionTime } from '../../base/revision-times.ts';
 import type { Moment } from '../format/moment.ts';
 import { ArchiveError } from '../format/types.ts';
-import { type Store, StoreError } from '../stores/store.ts';
+import { isColdError, type Store, StoreError } from '../stores/store.ts';
 import { coverRevisions, findRunFrom, findRuns } from './change-chain.ts';
 import { isMarker } from './change-keys.ts';
 import {
@@ -49,7 +49,7 @@ const toSamples = (objects: readonly StoredChanges[]): RevisionTime[] =>
     .filter((one) => isMarker(one) && one.safeUntil > 0)
     .map(({ safeUntil, last }) => ({ time: safeUntil, revision: last }));
 
-/** Iterate it once. If an object is gone or bad, others with its revisions take its place. Throws `MissingChanges` if there are none. */
+/** Iterate it once. If an object is gone, bad or cold, others with its revisions take its place. Throws `MissingChanges` or `STORE_KEY_COLD` if there are none. */
 export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
   /** Granted seconds, of the objects that were read so far. */
   readonly leases = new Map<bigint, number>();
@@ -60,6 +60,8 @@ export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
   readonly #options: RangeOptions;
   /** Why objects cannot be used, by their keys. */
   readonly #bad = new Map<string, string>();
+  /** The last object that was found in cold storage. */
+  #cold: Pick<StoredChanges, 'key' | 'last'> | undefined;
   #reached: number;
 
   constructor(store: ReadingStore, folder: string, options: RangeOptions) {
@@ -108,7 +110,7 @@ export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
           opening.catch(() => {});
           underWay.push(opening);
         }
-        const opened = await underWay.shift()!.catch((error: unknown) => this.#noteBad(key, error));
+        const opened = await underWay.shift()!.catch((error: unknown) => this.#noteBad(key, last, error));
         if (opened === undefined) return;
         yield* this.#readObject(opened);
       }
@@ -141,16 +143,24 @@ export class ChangeRange implements AsyncIterable<readonly ChangeEntry[]> {
   }
 
   /** Throws errors that another object would only hide: those of the store, and of the keys. */
-  #noteBad(key: string, error: unknown): undefined {
-    if (error instanceof StoreError && error.code === 'STORE_KEY_MISSING') this.#bad.set(key, `${key} is gone`);
+  #noteBad(key: string, last: number, error: unknown): undefined {
+    if (isColdError(error)) {
+      this.#cold = { key, last };
+      this.#bad.set(key, `${key} is in cold storage`);
+    } else if (error instanceof StoreError && error.code === 'STORE_KEY_MISSING') this.#bad.set(key, `${key} is gone`);
     else if (error instanceof ArchiveError && !/^ARCHIVE_(READ_FAILED|KEY_)/.test(error.code))
       this.#bad.set(key, `${key} cannot be used: ${error.message}`);
     else throw error;
   }
 
-  #toMissing(objects: readonly StoredChanges[]): MissingChanges {
+  #toMissing(objects: readonly StoredChanges[]): MissingChanges | StoreError {
     const run = findRunFrom(findRuns(objects), this.#reached);
     const revision = run?.last ?? this.#reached;
+    if (this.#cold !== undefined && this.#cold.last > revision)
+      return new StoreError(
+        'STORE_KEY_COLD',
+        `"${this.#cold.key}" is in cold storage. Thaw it in the bucket, with the later objects of its folder up to revision ${this.#options.until}, and try again`,
+      );
     const time = run?.safeUntil || this.times.findLast((one) => one.revision === revision)?.time;
     const cause = [...this.#bad.values()].at(-1);
     const reason = `the archived changes in ${this.#folder} lack revision ${revision + 1}${cause ? `: ${cause}` : ''}`;

@@ -7,10 +7,12 @@ import { eachChangeObject, listFolders } from '../changes/list-changes.ts';
 import { isTaken, timesIn } from '../format/check.ts';
 import { readMeta } from '../format/file.ts';
 import { ArchiveError, type Keys } from '../format/types.ts';
+import type { MomentPlan } from '../state/open-history.ts';
+import { newestIsCold } from '../stores/cold-objects.ts';
 import { type HistoryOrigin, readOrigins } from '../stores/history-origins.ts';
-import { type Store, StoreError } from '../stores/store.ts';
+import { isColdError, type Store, type StoredObject, StoreError } from '../stores/store.ts';
 import { type KnownArchive, survey } from '../stores/survey-archives.ts';
-import { type Candidate, type ClusterHistory, type Folder, groupHistories } from './histories.ts';
+import { type Candidate, type ClusterHistory, clusterIdIn, type Folder, groupHistories } from './histories.ts';
 import { isBadArchive, MAX_SEEN, newestFirst } from './newest-first.ts';
 
 export interface PastOptions {
@@ -24,11 +26,19 @@ export interface PastOptions {
 /** How far the clocks of the pods that take snapshots and archive changes may be apart. */
 export const CLOCKS_APART_MS = 600_000;
 
+/** A snapshot or an origin in cold storage, of which only the list tells anything. */
+interface ColdObject {
+  readonly key: string;
+  readonly time: number;
+}
+
 export interface ClusterPast {
   /** The newest first. */
   readonly histories: readonly ClusterHistory[];
   /** What a user has to know about any moment that is found. */
   readonly notes: readonly string[];
+  /** They are in none of the histories. The newest first. */
+  readonly cold?: readonly ColdObject[];
   reach(folder: Folder, from: RevisionTime, isEnough?: ReachOptions['isEnough']): Promise<Reach>;
 }
 
@@ -37,18 +47,26 @@ export async function readPast(store: Store, prefix: string, options: PastOption
   const { signal } = options;
   const changes = toChangesPrefix(prefix);
   const notes: string[] = [];
-  const snapshots = await readSnapshots(store, prefix, options, notes);
+  const cold: ColdObject[] = [];
+  const snapshots = await readSnapshots(store, prefix, options, notes, cold);
+  const onCold = (id: string, { key, modifiedAt }: StoredObject) => {
+    // Until a history has a snapshot, only its origin tells that a restore has given up earlier data.
+    if (!snapshots.some(({ clusterId }) => clusterId === clusterIdIn({ id })))
+      cold.push({ key, time: modifiedAt?.getTime() ?? 0 });
+  };
   let [folders, origins]: [Folder[], ReadonlyMap<string, HistoryOrigin>] = [[], new Map()];
   try {
     [folders, origins] = await Promise.all([
       readFolders(store, changes, snapshots, signal),
-      readOrigins(store, changes, { signal }),
+      readOrigins(store, changes, { signal, onCold }),
     ]);
   } catch (error) {
     // A user who archives no changes may have granted only the namespace's own prefix.
     if (!(error instanceof StoreError && error.code === 'STORE_ACCESS_DENIED')) throw error;
     notes.push(`the credentials may not list ${changes}, so archived changes were not looked for`);
   }
+  cold.sort((a, b) => b.time - a.time);
+  if (cold[0]) notes.push(`objects in cold storage were left out, such as ${cold[0].key}`);
   const guessed = groupHistories(snapshots, folders, origins);
   if (guessed.length > 1)
     for (const [at, folder] of folders.entries()) {
@@ -59,12 +77,32 @@ export async function readPast(store: Store, prefix: string, options: PastOption
   return {
     histories: guessed.length > 1 ? groupHistories(snapshots, folders, origins) : guessed,
     notes,
+    cold,
     reach: ({ folder }, { revision }, isEnough) => findReach(store, folder, revision, { isEnough, signal }),
   };
 }
 
 export const findHistoryOf = ({ histories }: ClusterPast, key: string): ClusterHistory | undefined =>
   histories.find(({ snapshots }) => snapshots.some((one) => one.key === key));
+
+/**
+ * For a user who wants the newest data up to `notAfter`. Throws `STORE_KEY_COLD` if an object in cold storage may have newer ones than the plan.
+ * `clusterId`: the history that the user has named.
+ */
+export function expectNoNewerCold(
+  past: ClusterPast,
+  { objects: [key], changes }: MomentPlan,
+  clusterId: string | undefined,
+  notAfter = Number.POSITIVE_INFINITY,
+): void {
+  const base = findHistoryOf(past, key)?.snapshots.find((one) => one.key === key);
+  if (base === undefined) return;
+  const reached = (changes?.objects ?? []).reduce((latest, one) => Math.max(latest, one.safeUntil), base.time);
+  const successors = clusterId === undefined ? [] : past.histories.filter(({ first }) => first.time > reached);
+  const end = Math.min(notAfter, ...successors.map(({ first }) => first.time));
+  const newer = past.cold?.find(({ time }) => reached < time && time <= end);
+  if (newer) throw newestIsCold(newer.key);
+}
 
 async function readFolders(
   store: Store,
@@ -111,6 +149,7 @@ async function readSnapshots(
   prefix: string,
   options: PastOptions,
   notes: string[],
+  cold: ColdObject[],
 ): Promise<Candidate[]> {
   const { signal, skipsEncrypted } = options;
   const snapshots: Candidate[] = [];
@@ -121,7 +160,8 @@ async function readSnapshots(
       const candidate = await readCandidate(store, known, options);
       if (candidate !== undefined) snapshots.push(candidate);
     } catch (error) {
-      if (isBadArchive(error)) continue;
+      if (isColdError(error)) cold.push({ key: known.held.key, time: known.held.takenAt.getTime() });
+      if (isColdError(error) || isBadArchive(error)) continue;
       const isSealed = error instanceof ArchiveError && error.code.startsWith('ARCHIVE_KEY_');
       // An older archive would hide that the key of the newest one is missing.
       if (!isSealed || (snapshots.length === 0 && !skipsEncrypted)) throw error;
@@ -152,6 +192,7 @@ async function readCandidate(
       givenUpBy,
       keys: facts?.keys,
       descent: facts?.descent,
+      isCold: held.isCold,
     };
   // Archives have no facts beside them if the credentials may not write or read those.
   const meta = await readMeta((await store.get(key, { signal })).chunks, keys);

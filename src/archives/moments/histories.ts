@@ -16,6 +16,7 @@ export interface Candidate extends RevisionTime {
   /** As the facts beside it say. */
   readonly givenUpBy?: string | undefined;
   readonly descent?: Descent | undefined;
+  readonly isCold?: boolean | undefined;
 }
 
 /** A folder of changes that has objects. */

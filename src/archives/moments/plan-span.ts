@@ -1,11 +1,14 @@
 /** Plans the histories that a user looks at without naming one moment. Unlike the moment `last`, they skip nothing, and take the newest history if two fit. */
 
+import { coverRevisions } from '../changes/change-chain.ts';
+import type { StoredChanges } from '../changes/list-changes.ts';
 import { formatMoment } from '../changes/nearest-moments.ts';
 import type { MomentPlan } from '../state/open-history.ts';
+import { findCold } from '../stores/cold-objects.ts';
 import type { Store } from '../stores/store.ts';
 import { survey } from '../stores/survey-archives.ts';
 import { chooseHistory, findNamed, type HistoryHints } from './choose-history.ts';
-import { type ClusterPast, findHistoryOf, type PastOptions, readPast } from './cluster-past.ts';
+import { type ClusterPast, expectNoNewerCold, findHistoryOf, type PastOptions, readPast } from './cluster-past.ts';
 import type { Candidate, ClusterHistory } from './histories.ts';
 import { findEnd, planBehind } from './plans.ts';
 
@@ -43,8 +46,13 @@ export async function planSpan(
   const { folder, snapshots } = past.histories[0] ?? {};
   if (!named && until === undefined && folder && snapshots?.length === 0)
     notes.push(`no snapshot leads to the newest changes, in ${folder.folder}`);
-  if (history && (others.length > 0 || past.histories.some((one) => one.folder)))
-    return planWithin(past, history, { since, until }, notes);
+  if (history && (others.length > 0 || past.histories.some((one) => one.folder))) {
+    const plan = await planWithin(past, history, { since, until }, notes, (objects) =>
+      findCold(store, objects, { signal: options.signal }),
+    );
+    if (until === undefined) expectNoNewerCold(past, plan, options.clusterId);
+    return plan;
+  }
   const [newest] = (await survey(store, { prefix, max: 1, signal: options.signal })).newest;
   return newest && { objects: [newest.key], notes };
 }
@@ -79,6 +87,7 @@ async function planWithin(
   { snapshots, folder }: ClusterHistory,
   { since, until }: Span,
   notes: string[],
+  selectCold: (objects: readonly StoredChanges[]) => Promise<StoredChanges[]>,
 ): Promise<MomentPlan> {
   if (folder === undefined)
     return { objects: [(snapshots.findLast((one) => until && !isBefore(one, until)) ?? snapshots[0]!).key], notes };
@@ -100,17 +109,27 @@ async function planWithin(
     const all = downTo(since);
     const { revision } = base;
     const older = all.slice(known.length).filter((one) => one.revision <= revision);
-    // From the oldest on, and past each gap.
+    let coldKey: string | undefined;
+    // From the oldest on, and past each gap and each cold object.
     for (let from = 0; older.length > 0; ) {
       const candidate = older.pop()!;
       if (candidate.revision < from) continue;
       const its = await past.reach(folder, candidate, (some) => some.last >= last);
       from = its.last + 1;
       if (its.last < last) continue;
+      const cold = (await selectCold(coverRevisions(its.objects, candidate.revision, last) ?? [])).at(-1);
+      if (cold || candidate.isCold) {
+        [from, coldKey] = [cold?.last ?? 0, (cold ?? candidate).key];
+        continue;
+      }
       [base, reach] = [candidate, its];
       break;
     }
-    if (!isBefore(base, since) && all.at(-1) !== base)
+    if (coldKey !== undefined)
+      notes.push(
+        `these changes begin at ${formatMoment(base)}. To see earlier ones, thaw the objects in cold storage, such as ${coldKey}`,
+      );
+    else if (!isBefore(base, since) && all.at(-1) !== base)
       notes.push(
         `these changes are unbroken from ${formatMoment(base)} on. To see earlier ones, add --until with an earlier time`,
       );

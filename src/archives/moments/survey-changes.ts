@@ -4,6 +4,7 @@ import type { RevisionTime } from '../../base/revision-times.ts';
 import { findGaps, findRuns, type Gap } from '../changes/change-chain.ts';
 import { listChanges, listNames } from '../changes/list-changes.ts';
 import { changesRoot } from '../stores/archive-key.ts';
+import { findCold } from '../stores/cold-objects.ts';
 import type { Store } from '../stores/store.ts';
 import { type PastOptions, readPast } from './cluster-past.ts';
 
@@ -25,6 +26,8 @@ export interface SurveyedFolder {
   readonly cluster: string;
   /** The oldest first. */
   readonly runs: readonly SurveyedRun[];
+  /** How many objects are in cold storage, if any. They are in no run. */
+  readonly coldObjects?: number;
 }
 
 interface Wanted {
@@ -47,8 +50,10 @@ export async function* surveyChanges(
       const { histories } = await readPast(store, `${namespace}/${cluster}/`, options);
       for (const { folder, snapshots } of histories.toReversed()) {
         if (folder === undefined) continue;
-        const bases = snapshots.toReversed();
-        const runs = findRuns(await listChanges(store, folder.folder, { signal }));
+        const bases = snapshots.filter(({ isCold }) => !isCold).reverse();
+        const listed = await listChanges(store, folder.folder, { signal });
+        const cold = new Set(await findCold(store, listed, { signal }));
+        const runs = findRuns(listed.filter((one) => !cold.has(one)));
         const gaps = findGaps(runs).map((gap) => ({
           ...gap,
           isClosed: bases.some(
@@ -60,6 +65,7 @@ export async function* surveyChanges(
           folder: folder.folder,
           namespace,
           cluster,
+          ...(cold.size > 0 && { coldObjects: cold.size }),
           runs: runs.map(({ objects, ...run }, at) => {
             const base = bases.find(({ revision }) => run.first <= revision + 1 && revision <= run.last);
             return {

@@ -4,7 +4,8 @@ import { describeNearest, MissingChanges } from '../changes/nearest-moments.ts';
 import { type Moment, momentMissing } from '../format/moment.ts';
 import { ArchiveError } from '../format/types.ts';
 import type { MomentPlan } from '../state/open-history.ts';
-import type { Store } from '../stores/store.ts';
+import { newestIsCold } from '../stores/cold-objects.ts';
+import { isColdError, type Store, type StoreError } from '../stores/store.ts';
 import {
   type ChosenHistory,
   chooseHistory,
@@ -12,7 +13,7 @@ import {
   type HistoryHints,
   refuseBetween,
 } from './choose-history.ts';
-import { type ClusterPast, type PastOptions, readPast } from './cluster-past.ts';
+import { type ClusterPast, expectNoNewerCold, type PastOptions, readPast } from './cluster-past.ts';
 import { narrowMoment } from './find-moment.ts';
 import { idOfFolder } from './histories.ts';
 import { isBadArchive, MAX_READ } from './newest-first.ts';
@@ -31,24 +32,43 @@ type Attempt<T> = (plan: MomentPlan, moment: Moment) => Promise<T>;
 /**
  * `attempt` opens the history of a plan, and looks for the moment that it is given. If it finds that the archive is bad or lacks the moment, the
  * next plan is tried. `refusals` says why, for the plans before the one that served, and what else is in doubt. Throws `ARCHIVE_MOMENT_MISSING`
- * if none serves, and `ARCHIVE_HISTORY_AMBIGUOUS` if the moment may be in two histories.
+ * if none serves, and `ARCHIVE_HISTORY_AMBIGUOUS` if the moment may be in two histories. Throws `STORE_KEY_COLD` if it needs a cold object.
  */
 export async function tryPlans<T>(
   archives: ClusterArchives,
   moment: Moment,
   attempt: Attempt<T>,
 ): Promise<{ readonly found: T; readonly refusals: readonly string[] }> {
+  const past = await readPast(archives.store, archives.prefix, archives);
+  try {
+    return await tryHistories(past, archives, moment, attempt);
+  } catch (error) {
+    const { cold = [] } = past;
+    if (cold.length === 0 || !(error instanceof ArchiveError && error.code === 'ARCHIVE_MOMENT_MISSING')) throw error;
+    const { key } = cold.find(({ time }) => moment.kind !== 'time' || time <= moment.time) ?? cold.at(-1)!;
+    throw momentMissing(
+      `the moment may need objects in cold storage, such as "${key}": thaw them in the bucket, and try again. Without them, ${error.message}`,
+    );
+  }
+}
+
+async function tryHistories<T>(past: ClusterPast, archives: ClusterArchives, moment: Moment, attempt: Attempt<T>) {
   const { store, prefix } = archives;
-  const past = await readPast(store, prefix, archives);
   const { histories } = past;
   if (histories.every(({ snapshots }) => snapshots.length === 0))
     throw momentMissing(`${store.location} has no archive of ${prefix.slice(0, -1)}`);
   const chosen = chooseHistory(histories, moment, archives);
   if (moment.kind === 'last' && archives.safe) await expectListed(past, archives.safe, archives.clusterId);
   const { history, revision } = chosen[0]!;
+  // A restore has chosen that revision, but a cold snapshot may have what clients wrote afterwards.
+  const afterRestore = past.cold?.find(({ time }) => revision !== undefined && time >= histories[0]!.first.time);
+  if (afterRestore) throw newestIsCold(afterRestore.key);
   const wanted: Moment = revision === undefined ? moment : { kind: 'revision', revision };
   try {
-    return await tryInTurn(planEach(past, chosen, wanted, archives), wanted, attempt);
+    return await tryInTurn(planEach(past, chosen, wanted, archives), wanted, (plan, narrowed) => {
+      if (wanted.kind === 'last') expectNoNewerCold(past, plan, archives.clusterId);
+      return attempt(plan, narrowed);
+    });
   } catch (error) {
     const isMissing = error instanceof ArchiveError && error.code === 'ARCHIVE_MOMENT_MISSING';
     if (!isMissing || histories.length === 1 || chosen.length > 1) throw error;
@@ -99,15 +119,20 @@ async function tryInTurn<T>(plans: Plans, moment: Moment, attempt: Attempt<T>) {
   const refusals: string[] = [];
   let wanted = moment;
   let missing: MissingChanges | undefined;
+  let cold: StoreError | undefined;
   let next = await plans.next();
   for (; next.done !== true; next = await plans.next()) {
     const plan = next.value;
     // It needs the same revision.
     if (missing !== undefined && plan.changes?.folder === missing.folder) continue;
+    // Another snapshot alone has older data.
+    if (cold !== undefined && moment.kind === 'last' && plan.changes === undefined) continue;
     try {
       return { found: await attempt(plan, wanted), refusals: [...refusals, ...(plan.notes ?? [])] };
     } catch (error) {
-      if (!isBadArchive(error)) throw error;
+      // The next plan would find an earlier deletion.
+      if (isColdError(error) && moment.kind !== 'beforeDeletion') cold ??= error;
+      else if (!isBadArchive(error)) throw error;
       // Any other plan would end earlier, or find an earlier deletion.
       if (error instanceof MissingChanges && (moment.kind === 'last' || moment.kind === 'beforeDeletion')) throw error;
       if (error instanceof MissingChanges) missing = error;
@@ -117,6 +142,7 @@ async function tryInTurn<T>(plans: Plans, moment: Moment, attempt: Attempt<T>) {
         error instanceof MissingChanges ? error.reason : `${plan.objects[0]}: ${error.message}`;
     }
   }
+  if (cold !== undefined) throw cold;
   const shortfall = next.value;
   if (shortfall?.reason === undefined && missing === undefined)
     throw momentMissing(

@@ -122,9 +122,10 @@ async function readOverlap(store: ReadingStore, folder: string, options: RangeOp
     for await (const changes of new ChangeRange(store, folder, options))
       for (const change of changes) overlap.push(change);
   } catch (error) {
-    // The moment does not need that object. It is older than the snapshot, and may have a key that was replaced since.
+    // The moment does not need that object. It is older than the snapshot, and may be cold or have a key that was replaced since.
     const isSealed = error instanceof ArchiveError && error.code.startsWith('ARCHIVE_KEY_');
-    if (!(error instanceof MissingChanges || isSealed)) throw error;
+    const isCold = (error as { readonly code?: string }).code === 'STORE_KEY_COLD';
+    if (!(error instanceof MissingChanges || isSealed || isCold)) throw error;
   }
   return overlap;
 }

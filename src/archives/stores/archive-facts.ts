@@ -6,7 +6,7 @@ import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { count, flag, text, time } from '../../api/schema.ts';
 import { archiveFacts } from '../../api/snapshot.ts';
-import { type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
+import { isColdError, type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
 
 /** Increase it when an existing field changes its meaning. A new field needs no new version, since older readers leave it out. */
 const version = 1;
@@ -73,11 +73,16 @@ function pickDefined<T extends object>(fields: object, value: T): T {
   ) as T;
 }
 
-/** Undefined if there are no facts about this very archive, or the credentials may not read them. */
+export interface NoteOptions extends StoreCallOptions {
+  /** Called for a file in cold storage, which otherwise counts as missing. */
+  readonly onCold?: (error: StoreError) => void;
+}
+
+/** Undefined if there are no facts about this very archive, or they cannot be read. */
 export async function readFacts(
   store: Store,
   { key, sizeBytes }: Pick<StoredObject, 'key' | 'sizeBytes'>,
-  options: StoreCallOptions = {},
+  options: NoteOptions = {},
 ): Promise<ArchiveFacts | undefined> {
   const name = keyOfFacts(key);
   if (name === undefined) return undefined;
@@ -85,11 +90,11 @@ export async function readFacts(
   return facts?.sizeBytes === sizeBytes ? facts : undefined;
 }
 
-/** The text of a small file. Undefined if it is missing or too large, or if the credentials may not read it. */
+/** The text of a small file. Undefined if it is missing, cold or too large, or if the credentials may not read it. */
 export async function readNote(
   store: Pick<Store, 'get'>,
   key: string,
-  options: StoreCallOptions,
+  { onCold, ...options }: NoteOptions,
 ): Promise<string | undefined> {
   const chunks: Uint8Array[] = [];
   let length = 0;
@@ -102,7 +107,9 @@ export async function readNote(
   } catch (error) {
     if (error instanceof StoreError && (error.code === 'STORE_KEY_MISSING' || error.code === 'STORE_ACCESS_DENIED'))
       return undefined;
-    throw error;
+    if (!isColdError(error)) throw error;
+    onCold?.(error);
+    return undefined;
   }
   return Buffer.concat(chunks).toString();
 }

@@ -7,7 +7,7 @@ import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { count, text, time } from '../../api/schema.ts';
 import { readNote, writeNote } from './archive-facts.ts';
-import type { Store, StoreCallOptions } from './store.ts';
+import type { Store, StoreCallOptions, StoredObject } from './store.ts';
 import { listOnce } from './survey-archives.ts';
 
 const id = Type.String({ pattern: '^[0-9A-Za-z]{1,64}(-[0-9]{1,14})?$' });
@@ -48,16 +48,23 @@ export function writeOrigin(
   return writeNote(store, `${prefix}${origin.id}.origin-${hash('sha256', json).slice(0, 8)}.json`, json, options);
 }
 
+interface OriginOptions extends StoreCallOptions {
+  /** Called for each origin that is left out because it is in cold storage. */
+  readonly onCold?: (id: string, object: StoredObject) => void;
+}
+
 /** By ID. Of several, the latest counts: a pod may have ended before it stored the first changes of its folder. */
 export async function readOrigins(
   store: Pick<Store, 'get' | 'list' | 'location'>,
   prefix: string,
-  options: StoreCallOptions = {},
+  { onCold, ...options }: OriginOptions = {},
 ): Promise<ReadonlyMap<string, HistoryOrigin>> {
   const origins: HistoryOrigin[] = [];
-  for await (const { key } of listOnce(store, prefix, { ...options, isShallow: true })) {
+  for await (const object of listOnce(store, prefix, { ...options, isShallow: true })) {
+    const { key } = object;
     if (!/\.origin-[0-9a-f]{8}\.json$/.test(key)) continue;
-    const origin = parseOrigin((await readNote(store, key, options)) ?? '');
+    const noteCold = () => onCold?.(key.slice(prefix.length, key.lastIndexOf('.origin-')), object);
+    const origin = parseOrigin((await readNote(store, key, { ...options, onCold: noteCold })) ?? '');
     if (origin !== undefined) origins.push(origin);
   }
   return new Map(origins.sort((a, b) => Date.parse(a.time) - Date.parse(b.time)).map((one) => [one.id, one]));

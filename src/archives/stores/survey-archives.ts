@@ -3,9 +3,17 @@
 import { DAY_MS } from '../../base/time-units.ts';
 import { type ArchiveFacts, isKeyOfFacts, readFacts } from './archive-facts.ts';
 import { isKeyOfChanges } from './archive-key.ts';
+import { confirmCold } from './cold-objects.ts';
 import { describeForeignObject } from './foreign-archives.ts';
 import { timeOf } from './parse-answers.ts';
-import { type ListOptions, type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
+import {
+  isColdError,
+  type ListOptions,
+  type Store,
+  type StoreCallOptions,
+  type StoredObject,
+  StoreError,
+} from './store.ts';
 
 /** An archive of a RaftSnapshot. */
 export interface HeldArchive extends StoredObject {
@@ -127,19 +135,26 @@ export interface KnownArchive {
   readonly stranger?: string;
 }
 
-/** Adds to each archive what its facts say, in the same order. Facts have the time to the second. */
+/** Adds to each archive what its facts say, in the same order. Facts have the time to the second. `isCold` is confirmed. */
 export async function* withFacts(
   store: Store,
   archives: readonly HeldArchive[],
   options: StoreCallOptions = {},
 ): AsyncGenerator<KnownArchive> {
   for (let at = 0; at < archives.length; at += atOnce)
-    yield* await Promise.all(
-      archives.slice(at, at + atOnce).map(async (held) => {
-        const facts = await readFacts(store, held, options);
-        if (facts) return { held: { ...held, takenAt: timeOf(facts.createdAt) ?? held.takenAt }, facts };
-        const stranger = await describeForeignObject(store, held, options);
-        return { held, ...(stranger ? { stranger } : {}) };
-      }),
-    );
+    yield* await Promise.all(archives.slice(at, at + atOnce).map((held) => readKnown(store, held, options)));
+}
+
+async function readKnown(store: Store, listed: HeldArchive, options: StoreCallOptions): Promise<KnownArchive> {
+  const held = listed.isCold ? { ...listed, isCold: await confirmCold(store, listed, options) } : listed;
+  const facts = await readFacts(store, held, options);
+  if (facts) return { held: { ...held, takenAt: timeOf(facts.createdAt) ?? held.takenAt }, facts };
+  if (held.isCold) return { held };
+  try {
+    const stranger = await describeForeignObject(store, held, options);
+    return { held, ...(stranger ? { stranger } : {}) };
+  } catch (error) {
+    if (isColdError(error)) return { held: { ...held, isCold: true } };
+    throw error;
+  }
 }

@@ -96,8 +96,10 @@ async function writeJson(
   write(`${JSON.stringify({ location, count, bytes, others }).slice(0, -1)},"archives":[`);
   let comma = '\n';
   for await (const { held, facts, stranger } of archives) {
-    const { key, namespace, cluster, snapshot, sizeBytes, takenAt } = held;
-    write(`${comma}${JSON.stringify({ ...facts, stranger, key, namespace, cluster, snapshot, sizeBytes, takenAt })}`);
+    const { key, namespace, cluster, snapshot, sizeBytes, takenAt, isCold } = held;
+    write(
+      `${comma}${JSON.stringify({ ...facts, stranger, key, namespace, cluster, snapshot, sizeBytes, takenAt, isCold })}`,
+    );
     comma = ',\n';
   }
   const times = ['safeUntil', 'time', 'from', 'until'];
@@ -128,7 +130,12 @@ async function writeTable(
     const { revision = '-', keys = '-', engine = '-', verification } = facts;
     const cells = [timestamp(held.takenAt), formatBytes(held.sizeBytes), revision, keys, engine];
     const proven = verification ? timestamp(new Date(verification.time)) : '-';
-    row([...cells.map(String), proven], `${held.key}${stranger ? ` (not by Raftsman: ${stranger})` : ''}`);
+    const remark = stranger
+      ? ` (not by Raftsman: ${stranger})`
+      : held.isCold
+        ? ' (cold: thaw it before a restore)'
+        : '';
+    row([...cells.map(String), proven], `${held.key}${remark}`);
     if (!stranger) own.push(one);
   }
   const of = cluster === undefined ? (namespace === undefined ? '' : ` of namespace ${namespace}`) : ` of ${cluster}`;
@@ -196,13 +203,15 @@ function writeChanges(folders: readonly SurveyedFolder[], isIdGiven: boolean, wr
       if (earliest)
         advice = `clusterName: ${cluster}${needsId ? `, clusterId: "${basename(folder)}"` : ''}, revision: ${last}`;
     }
+  for (const { folder, coldObjects } of folders)
+    if (coldObjects) write(`Objects in cold storage are left out until you thaw them: ${coldObjects} in ${folder}\n`);
   return (
     advice &&
     `\nTo restore a moment, name its revision or time:\n  spec: {source: {moment: {storeName: NAME, ${advice}}}, target: …}\n`
   );
 }
 
-function formatBytes(bytes: number): string {
+export function formatBytes(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const unit = Math.min(units.length - 1, bytes < 1 ? 0 : Math.floor(Math.log2(bytes) / 10));
   return `${(bytes / 1024 ** unit).toFixed(unit === 0 ? 0 : 1)} ${units[unit]}`;

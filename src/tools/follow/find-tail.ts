@@ -3,7 +3,7 @@ import { formatFolder, isMarker, parseFolder } from '../../archives/changes/chan
 import { readChanges } from '../../archives/changes/change-object.ts';
 import { listChanges, listFolders } from '../../archives/changes/list-changes.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
-import { StoreError } from '../../archives/stores/store.ts';
+import { isColdError, StoreError } from '../../archives/stores/store.ts';
 import type { Log } from '../../base/log.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import type { Position } from '../../engines/change-feed.ts';
@@ -74,9 +74,9 @@ async function readEnd(
       await object.close();
     }
   } catch (error) {
-    if (!(error instanceof ArchiveError)) throw error;
+    if (!(error instanceof ArchiveError || isColdError(error))) throw error;
     if (error.cause instanceof StoreError) throw error.cause;
-    // A bad object must not keep all later changes out of the store.
+    // A bad or cold object must not keep all later changes out of the store.
     log.warn('the last archived changes cannot be read, so they are not compared with the cluster', { key, error });
     return { witnesses: [], notes: {} };
   }

@@ -8,8 +8,9 @@ import {
   findGivingUp,
   type HistoryHints,
 } from '../../archives/moments/choose-history.ts';
-import { type ClusterPast, findHistoryOf, readPast } from '../../archives/moments/cluster-past.ts';
+import { type ClusterPast, expectNoNewerCold, findHistoryOf, readPast } from '../../archives/moments/cluster-past.ts';
 import { isBadArchive, MARGIN_MS, MAX_READ, MAX_SEEN, newestFirst } from '../../archives/moments/newest-first.ts';
+import { newestIsCold } from '../../archives/stores/cold-objects.ts';
 import { survey } from '../../archives/stores/survey-archives.ts';
 import { givenUpBy } from '../../base/given-up.ts';
 import type { Log } from '../../base/log.ts';
@@ -36,6 +37,8 @@ export async function findNewest(
   const latest = notAfter?.getTime() ?? Number.POSITIVE_INFINITY;
   // Vault, Nomad and Consul have no revisions, which tell whether one history continues another.
   const past = isProduct(engine) ? undefined : await readPast(store, prefix, { ...work, skipsEncrypted: true });
+  const [cold] = past?.cold ?? [];
+  if (cold && past?.histories.every(({ snapshots }) => snapshots.length === 0)) throw newestIsCold(cold.key);
   const chosen = past?.histories.length
     ? chooseHistory(past.histories, { kind: 'newest', notAfter: latest }, wanted)
     : [];
@@ -64,9 +67,13 @@ export async function findNewest(
     ...notes,
   ];
   for await (const { held, facts, stranger } of newestFirst(store, found.newest, { signal })) {
-    if (facts && held.takenAt.getTime() > latest) continue;
+    if ((facts || held.isCold) && held.takenAt.getTime() > latest) continue;
     if (facts && skipIfGivenUp(held.key, facts)) continue;
+    // Without revisions, nothing but its facts tells whose archive it is.
+    if (held.isCold && !facts && !past) throw newestIsCold(held.key);
     if (isOfOther(held.key, facts?.clusterId)) continue;
+    // Without its facts, it may well be proven.
+    if (held.isCold && (!proven || !facts || facts.verification)) throw newestIsCold(held.key);
     if (proven && !facts?.verification) {
       unproven += 1;
       continue;
@@ -76,6 +83,7 @@ export async function findNewest(
       notes.push(`${held.key} is bad: ${stranger}`);
       continue;
     }
+    if (past) expectNoNewerCold(past, { objects: [held.key] }, wanted.clusterId, latest);
     try {
       // An archive that was never unpacked since it was written may be bad even if its checksum is right. It would then hide
       // the good one before it.
@@ -102,6 +110,7 @@ export async function findNewest(
         );
     }
   }
+  if (cold && cold.time <= latest) throw newestIsCold(cold.key);
   return { key: '', notes: describeSkipped() };
 }
 

@@ -24,7 +24,11 @@ export async function noteFacts(
   const facts = { ...result, ...more, checksum: inHex(result.checksum) };
   const write = async () => {
     // The archive does not say that a restore gave it up, nor what it descends from. So a proof must keep those notes.
-    const before = more.verification && (await readFacts(store, { key, sizeBytes: facts.sizeBytes }, { signal }));
+    const onCold = (error: Error) => {
+      throw error;
+    };
+    const before =
+      more.verification && (await readFacts(store, { key, sizeBytes: facts.sizeBytes }, { signal, onCold }));
     await writeFacts(store, key, { descent: before?.descent, ...facts, givenUpBy: before?.givenUpBy }, { signal });
   };
   await write().catch((error: unknown) => {

@@ -7,7 +7,7 @@ import { ArchiveError, type Keys } from '../../../archives/format/types.ts';
 import { planSpan, type Span } from '../../../archives/moments/plan-span.ts';
 import { type OpenedHistory, openHistory } from '../../../archives/state/open-history.ts';
 import { openStore } from '../../../archives/stores/open-store.ts';
-import { type Environment, type Store, StoreError } from '../../../archives/stores/store.ts';
+import { type Environment, isColdError, type Store, StoreError } from '../../../archives/stores/store.ts';
 import { secretOf } from '../../../archives/stores/store-secret.ts';
 import { parseStoreSpec } from '../../../archives/stores/store-spec.ts';
 import { configMaps, secrets } from '../../../kube/kinds.ts';
@@ -49,7 +49,7 @@ export async function readStoreHistory(
     return { ...opened, clusterId: expectEngine(opened.summary.meta, 'Etcd').clusterId };
   } catch (error) {
     screen.endProgress();
-    if (error instanceof ArchiveError) throw new Failure(`store ${storeName}: ${error.message}`);
+    if (error instanceof ArchiveError || isColdError(error)) throw new Failure(`store ${storeName}: ${error.message}`);
     if (signal.aborted || !(error instanceof StoreError || isForbidden(error))) throw error;
     const source = `--store STORE.yaml --cluster ${namespace}/${cluster}${clusterId ? ` --cluster-id ${clusterId}` : ''}`;
     throw new Failure(

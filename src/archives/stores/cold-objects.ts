@@ -1,0 +1,43 @@
+/** Confirms which objects are in cold storage, since a list also names some that can be read. */
+import { type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
+
+type Listed = Pick<StoredObject, 'key' | 'isCold'>;
+
+const atOnce = 16;
+
+/** Makes a request only if the list has called the object cold. */
+export async function confirmCold(
+  store: Pick<Store, 'head'>,
+  { key, isCold }: Listed,
+  options: StoreCallOptions,
+): Promise<boolean> {
+  if (isCold !== true) return false;
+  try {
+    return (await store.head(key, options))?.isCold === true;
+  } catch (error) {
+    // With credentials that may only list, the list counts.
+    if (error instanceof StoreError && error.code === 'STORE_ACCESS_DENIED') return true;
+    throw error;
+  }
+}
+
+export async function findCold<T extends Listed>(
+  store: Pick<Store, 'head'>,
+  listed: readonly T[],
+  options: StoreCallOptions,
+): Promise<T[]> {
+  const left = listed.filter(({ isCold }) => isCold);
+  const cold: T[] = [];
+  while (left.length > 0) {
+    const some = left.splice(0, atOnce);
+    const answers = await Promise.all(some.map((one) => confirmCold(store, one, options)));
+    cold.push(...some.filter((_, at) => answers[at]));
+  }
+  return cold;
+}
+
+export const newestIsCold = (key: string): StoreError =>
+  new StoreError(
+    'STORE_KEY_COLD',
+    `the newest data may need "${key}", which is in cold storage. Thaw it in the bucket and try again. For older data, name a revision or an archive: raftsman archive list shows them`,
+  );
