@@ -97,6 +97,8 @@ const clusterSchema = Type.Object({
   waitingBytes: count,
   /** How far the pod's clock is ahead of the store's, or behind it if negative. Absent below 30 s. Moments by time are off by that much. */
   clockAheadSeconds: Type.Optional(Type.Number()),
+  /** A folder under the cluster's name that another writer continues. */
+  foreignFolder: Type.Optional(Type.String()),
   copies: Type.Optional(Type.Array(copySchema)),
 });
 export type ClusterReport = Type.Static<typeof clusterSchema>;

@@ -59,7 +59,7 @@ function describeNeed({ anyMomentSince }: ClusterReport): string {
 function judgeArchiving(
   situation: Situation,
   { job }: Follower,
-  { copies = [], clockAheadSeconds, undated, wantsSnapshotFor }: ClusterReport,
+  { copies = [], clockAheadSeconds, undated, wantsSnapshotFor, foreignFolder }: ClusterReport,
 ): ChangesVerdict {
   const { observed, wanted } = situation;
   const names = wanted.policies.map(({ metadata }) => metadata.name);
@@ -79,6 +79,10 @@ function judgeArchiving(
   if (outdated?.reason === 'JobNotStarting') {
     const message = `Job "${job.metadata.name}" archives changes with earlier settings, because ${outdated.message}. If there is room for only one pod, delete Job "${job.metadata.name}"`;
     return { status: 'True', reason: 'JobOutdated', message };
+  }
+  if (foreignFolder !== undefined) {
+    const message = `${usual}. Another cluster of the same name writes to ${inShort(foreignFolder)}, so restores may take its data, and earlier histories do not expire: give the store of each Kubernetes cluster its own prefix`;
+    return { status: 'True', reason: 'PrefixShared', message };
   }
   const stores = readCopyStoreNames(job);
   const [trouble] = wanted.copies.flatMap(({ storeName }) => {

@@ -23,7 +23,7 @@ import { agreesWithWitnesses } from './witnesses.ts';
 export interface FollowerOptions {
   readonly cluster: FollowedCluster;
   readonly home: KeptStore;
-  readonly keeping: Pick<Keeping, 'noteStored' | 'report'>;
+  readonly keeping: Pick<Keeping, 'noteStored' | 'noteFull' | 'report'>;
   readonly spool: SpoolFolder;
   readonly clock: StoreClock;
   readonly shared: Shared;
@@ -72,6 +72,7 @@ export class Follower {
       signal: giveUp,
       log,
       onStored: (object, since) => this.#noteStored(object, since),
+      onFull: () => options.keeping.noteFull(this.#ledger?.folder),
     });
   }
 

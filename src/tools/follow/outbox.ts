@@ -23,6 +23,8 @@ export interface OutboxOptions {
   readonly log: Log;
   /** `since`: when the first try began. */
   readonly onStored: (object: Delivered, since: number) => void;
+  /** Called after each try that found no room. */
+  readonly onFull?: () => void;
 }
 
 /** A request that hangs would hold up all later objects. Each try that ends for this reason doubles the time of the next. */
@@ -78,6 +80,7 @@ export class Outbox {
         const trouble = describeTrouble(error);
         if (trouble.code !== this.trouble?.code) log.warn('the store fails: changes wait', { ...trouble });
         this.trouble = trouble;
+        if (trouble.code === 'STORE_FULL') this.#options.onFull?.();
       }
       signal.addEventListener('abort', wake);
       await this.#changed.until(() => signal.aborted, computePauseMs(failures, longestPauseMs));

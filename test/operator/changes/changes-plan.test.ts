@@ -288,6 +288,14 @@ describe('the status', () => {
     });
   });
 
+  test('another writer under the same name is a warning', () => {
+    expect(plan(running([report({ foreignFolder: 'default.changes/c/beef/' })])).condition).toMatchObject({
+      status: 'True',
+      reason: 'PrefixShared',
+      message: expect.stringMatching(/c\/beef\/.*its own prefix/),
+    });
+  });
+
   test("the risk does not depend on the pod's clock", () => {
     const { changes, condition } = plan(running([report({ safeUntil: ago(-300), clockAheadSeconds: 300 })]));
     expect([changes?.atRiskSeconds, condition?.message]).toEqual([4, expect.stringContaining('set that clock')]);

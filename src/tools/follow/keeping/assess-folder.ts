@@ -82,7 +82,7 @@ function findOpenGap({ newest, until: from }: Span, lastRun: Run, bases: readonl
 }
 
 /**
- * The snapshots of the folder's history. An etcd that its owner restores may keep its ID, and use revisions again.
+ * The snapshots of the folder's history, without cold ones. An etcd that its owner restores may keep its ID, and use revisions again.
  * `originTime`: when such a further history began, if the store tells it.
  */
 export function selectBases(
@@ -110,7 +110,7 @@ export function selectBases(
     beginning === 1 ||
     (takenAt > earlierEnd && (originTime === undefined ? revision <= reached : takenAt >= originTime));
   return bases.filter(
-    (base) => base.clusterId === clusterId && isLater(base) && base.takenAt <= end && !isRefuted(base),
+    (base) => base.clusterId === clusterId && !base.isCold && isLater(base) && base.takenAt <= end && !isRefuted(base),
   );
 }
 

@@ -18,6 +18,7 @@ const MAX_WAITING = 100;
 const codes: Readonly<Record<UnreadableReason, string>> = {
   damaged: 'ARCHIVE_CHANGES_INVALID',
   sealed: 'ARCHIVE_KEY_MISSING',
+  cold: 'STORE_KEY_COLD',
   newer: 'ARCHIVE_VERSION_UNSUPPORTED',
 };
 
@@ -71,6 +72,8 @@ export class CopyKeeper {
     const onCopyError = (error: unknown) => {
       this.#forgetWaiting();
       this.#failure = (error as { readonly code?: string }).code ?? 'STORE_FAILED';
+      this.#keeper.isFull = this.#failure === 'STORE_FULL';
+      if (this.#keeper.isFull) this.#tidying.wake();
       log.warn('changes cannot be copied', { store, error });
     };
     await Promise.all([
@@ -103,6 +106,7 @@ export class CopyKeeper {
     }
     if (this.#areOriginsDue) await this.#copyOrigins(signal);
     this.#failure = undefined;
+    this.#keeper.isFull = false;
     return this.#comparedAt === undefined ? 0 : Math.min(HOUR_MS, this.#comparedAt + HOUR_MS - now());
   }
 
@@ -113,7 +117,8 @@ export class CopyKeeper {
     this.#comparedAt = now();
     await store.check({ signal, first: true, within: prefix.slice(0, prefix.indexOf('/') + 1) });
     const [home, copy] = [await this.#home.list(signal), await this.#keeper.list(signal)];
-    const missing = planCopies(home, { ...copy, keepDays, bases: await this.#keeper.bases.list(signal) }, now());
+    const own = { ...home, objects: this.#home.withoutForeign(home.objects) };
+    const missing = planCopies(own, { ...copy, keepDays, bases: await this.#keeper.bases.list(signal) }, now());
     this.#reached = new Map();
     for (const object of copy.objects) this.#noteReached(object);
     this.#skipped = undefined;
@@ -128,9 +133,13 @@ export class CopyKeeper {
     this.#areOriginsDue = false;
     const origins = await readOrigins(this.#homeStore, prefix, { signal });
     if (origins.size === 0) return;
-    const copied = [...(await readOrigins(store, prefix, { signal })).values()].map(formatOrigin);
+    const cold = new Set<string>();
+    const copied = [...(await readOrigins(store, prefix, { signal, onCold: (id) => cold.add(id) })).values()].map(
+      formatOrigin,
+    );
     for (const origin of origins.values())
-      if (!copied.includes(formatOrigin(origin))) await writeOrigin(store, prefix, origin, { signal });
+      if (!cold.has(origin.id) && !copied.includes(formatOrigin(origin)))
+        await writeOrigin(store, prefix, origin, { signal });
   }
 
   async #copyOne(object: StoredChanges, signal: AbortSignal): Promise<void> {

@@ -17,7 +17,7 @@ import { assessNotes } from './assess-notes.ts';
 import { CopyKeeper, type CopyStore } from './copy-keeper.ts';
 import type { KeptStore } from './kept-store.ts';
 import type { Base } from './list-bases.ts';
-import type { ClusterHoldings } from './plan-keeping.ts';
+import { type ClusterHoldings, findForeignFolders } from './plan-keeping.ts';
 import { Rounds } from './rounds.ts';
 import { StoreKeeper } from './store-keeper.ts';
 
@@ -45,6 +45,7 @@ export type KeepingReport = Pick<
   | 'isOutgrown'
   | 'undated'
   | 'copies'
+  | 'foreignFolder'
 >;
 
 /** How often the store is listed while the cluster's data change. At rest, it is once an hour. */
@@ -63,6 +64,9 @@ export class Keeping {
   readonly #awaitingBase: Rounds;
   /** The folder that the follower writes to. */
   #folder: string | undefined;
+  /** The same for a pod that has found the store full from its start. Empty if it could not even begin a folder. */
+  #refusedFolder: string | undefined;
+  #foreignFolder: string | undefined;
   /** What each folder has. Undefined until the store has been listed. */
   #folders: Map<string, Link[]> | undefined;
   #bases: readonly Base[] = [];
@@ -89,7 +93,14 @@ export class Keeping {
 
   constructor(options: KeepingOptions) {
     const { prefix, home, copies = [], heldFolders, log, clock = keepAliveClock } = options;
-    const shared = { prefix, heldFolders, log, now: () => clock.now() };
+    const shared = {
+      prefix,
+      heldFolders,
+      log,
+      now: () => clock.now(),
+      monotonic: () => clock.monotonic(),
+      ownFolder: () => this.#folder ?? this.#refusedFolder,
+    };
     this.#options = options;
     this.#clock = clock;
     this.#home = new StoreKeeper(home, shared);
@@ -104,10 +115,19 @@ export class Keeping {
     if (name === undefined) throw new RangeError(`"${key}" is no key of changes`);
     this.#noted = condenseLinks([...(name.folder === this.#folder ? this.#noted : []), name]);
     this.#folder = name.folder;
+    this.#home.isFull = false;
     this.#hasChanged ||= !isMarker(name);
     this.#folders?.set(name.folder, condenseLinks([...(this.#folders.get(name.folder) ?? []), name]));
     this.#assess();
     for (const copy of this.#copies) copy.noteStored({ ...name, key, sizeBytes });
+  }
+
+  /** The store has no room for the follower's next object. */
+  noteFull(folder = ''): void {
+    this.#refusedFolder = folder;
+    if (this.#home.isFull) return;
+    this.#home.isFull = true;
+    this.#keeping.wake();
   }
 
   /** A snapshot was taken or deleted. */
@@ -147,6 +167,7 @@ export class Keeping {
         undated: shorten(undated).map(({ from, until }) => ({ from: format(from), until: format(until) })),
       }),
       ...(anyMomentSince !== undefined && { anyMomentSince: format(anyMomentSince) }),
+      ...(this.#foreignFolder !== undefined && { foreignFolder: this.#foreignFolder }),
       gapCount: gaps.length,
       gaps: gaps.slice(-MAX_GAPS).map((gap) => ({ ...gap, from: format(gap.from), until: format(gap.until) })),
       ...(needsSnapshotAfter !== undefined && needsSnapshotAfter === this.#need?.revision && { needsSnapshotAfter }),
@@ -158,8 +179,8 @@ export class Keeping {
     const now = this.#clock.now();
     const isFirst = this.#listedAt === undefined;
     const keyChanges = [...this.#keyChanges];
-    if (!this.#hasChanged && keyChanges.length === 0 && Math.abs(now - (this.#listedAt ?? 0)) < HOUR_MS - MINUTE_MS)
-      return BUSY_MS;
+    const isDue = this.#hasChanged || this.#home.isFull || keyChanges.length > 0;
+    if (!isDue && Math.abs(now - (this.#listedAt ?? 0)) < HOUR_MS - MINUTE_MS) return BUSY_MS;
     this.#noted = this.#noted.slice(-1).map(markEnd);
     const holdings = await this.#home.list(signal);
     await this.#listBases(
@@ -171,11 +192,14 @@ export class Keeping {
     const isBusy = this.#hasChanged;
     [this.#listedAt, this.#hasChanged] = [now, false];
     this.#takeList(holdings);
+    [this.#foreignFolder] = findForeignFolders(holdings.objects, this.#folder);
     const unreadable = new Set(holdings.objects.filter((one) => isUnreadable(holdings, one)));
-    await this.#home.tidy(holdings.objects, this.#bases, signal);
+    const left = await this.#home.tidy(holdings.objects, this.#bases, signal);
     // Tidying reads objects, and may have found damaged ones.
     if (holdings.objects.some((one) => unreadable.has(one) || isUnreadable(holdings, one)))
       this.#takeList(await this.#home.list(signal));
+    // Moments whose changes have just expired are no longer offered.
+    else this.#takeList({ ...holdings, objects: left });
     if (isBusy) await this.#listAsRestore(signal);
     // Spreads the clusters of a pod over the time.
     return isFirst ? (0.5 + Math.random()) * BUSY_MS : BUSY_MS;
@@ -231,12 +255,14 @@ export class Keeping {
   #takeList(holdings: ClusterHoldings): void {
     const { objects, troubles } = holdings;
     const whole = objects.filter((one) => !isUnreadable(holdings, one));
-    // Without an old key, the moments only begin later.
-    const lacksKey = objects.some(({ key, folder }) => folder === this.#folder && troubles.get(key) === 'sealed');
+    // Without an old key, or with old objects in cold storage, the moments only begin later.
+    const beginsLater = objects.some(
+      ({ key, folder }) => folder === this.#folder && ['sealed', 'cold'].includes(troubles.get(key) ?? ''),
+    );
     const folders = new Map<string, readonly Link[]>(Map.groupBy(whole, ({ folder }: StoredChanges) => folder));
     if (this.#folder !== undefined)
       folders.set(this.#folder, [
-        ...(lacksKey ? [] : this.#markBeginning()),
+        ...(beginsLater ? [] : this.#markBeginning()),
         ...(folders.get(this.#folder) ?? []),
         ...this.#noted,
       ]);
@@ -306,6 +332,6 @@ const shorten = (all: readonly Stretch[]): Stretch[] =>
   all.slice(-MAX_GAPS).map((one, at) => (at === 0 ? { ...one, from: all[0]!.from } : one));
 
 const isUnreadable = ({ troubles }: ClusterHoldings, { key }: StoredChanges): boolean =>
-  troubles.get(key) === 'damaged' || troubles.get(key) === 'sealed';
+  troubles.has(key) && troubles.get(key) !== 'newer';
 
 const isFurther = (folder: string): boolean => parseFolder(folder)?.beginning !== 1;

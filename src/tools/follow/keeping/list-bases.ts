@@ -4,8 +4,9 @@ import { readMeta } from '../../../archives/format/file.ts';
 import type { Keys } from '../../../archives/format/types.ts';
 import { isBadArchive } from '../../../archives/moments/newest-first.ts';
 import { readFacts } from '../../../archives/stores/archive-facts.ts';
+import { confirmCold } from '../../../archives/stores/cold-objects.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
-import { type Store, StoreError } from '../../../archives/stores/store.ts';
+import { isColdError, type Store, StoreError } from '../../../archives/stores/store.ts';
 import { type HeldArchive, survey } from '../../../archives/stores/survey-archives.ts';
 import type { Stretch } from '../history-notes.ts';
 import { findDated } from './assess-notes.ts';
@@ -21,6 +22,8 @@ export interface Base {
   readonly takenAt: number;
   /** By the store's clock. */
   readonly writtenAt: number;
+  /** No moment builds on it until it is thawed. If its facts are cold too, `clusterId` is empty and only its times are known. */
+  readonly isCold?: boolean;
   /** Whether its beginning can be read with the present keys. Undefined if that was not tried. */
   readonly opens?: boolean;
   /** The stretches whose times it has, if it opens. */
@@ -53,15 +56,27 @@ export class BaseList {
   async list(signal: AbortSignal, isNeeded: (base: Base) => boolean = () => false): Promise<Base[]> {
     const { newest } = await survey(this.#store, { prefix: this.#prefix, max: Number.MAX_SAFE_INTEGER, signal });
     const found = new Map<string, Base | undefined>();
+    const bases: Base[] = [];
     for (const held of newest) {
       const id = `${held.key} ${held.sizeBytes}`;
-      let base = this.#known.has(id) ? this.#known.get(id) : await this.#read(held, signal);
-      if (base && base.opens === undefined && isNeeded(base)) base = { ...base, ...(await this.#open(held, signal)) };
+      let base = this.#known.get(id);
+      try {
+        if (!this.#known.has(id)) base = await this.#read(held, signal);
+      } catch (error) {
+        if (!isColdError(error)) throw error;
+        bases.push(describeUnknown(held));
+        continue;
+      }
+      // It may freeze or thaw at any time, so this is not remembered.
+      const isCold = base && isNeeded(base) ? await confirmCold(this.#store, held, { signal }) : held.isCold;
+      if (base && !isCold && base.opens === undefined && isNeeded(base))
+        base = { ...base, ...(await this.#open(held, signal)) };
       this.#known.set(id, base);
       found.set(id, base);
+      if (base) bases.push(isCold ? { ...base, isCold } : base);
     }
     this.#known = found;
-    return [...found.values()].filter((base) => base !== undefined);
+    return bases;
   }
 
   async #read(held: HeldArchive, signal: AbortSignal): Promise<Base | undefined> {
@@ -101,4 +116,15 @@ export class BaseList {
       throw error;
     }
   }
+}
+
+function describeUnknown({ takenAt, modifiedAt = takenAt }: HeldArchive): Base {
+  return {
+    clusterId: '',
+    revision: 0,
+    oldest: 0,
+    takenAt: takenAt.getTime(),
+    writtenAt: modifiedAt.getTime(),
+    isCold: true,
+  };
 }

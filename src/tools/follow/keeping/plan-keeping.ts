@@ -12,8 +12,8 @@ import { type KeepingRules, lockMergedUntil, lockSmallUntil } from './kept-store
 import type { Base } from './list-bases.ts';
 import { isMerged, LAST_GENERATION, readGeneration } from './merged-names.ts';
 
-/** Why an object cannot be read. `sealed`: its encryption key is missing. `newer`: a later release has written it. */
-export type UnreadableReason = 'damaged' | 'sealed' | 'newer';
+/** Why an object cannot be read. `sealed`: its encryption key is missing. `newer`: a later release has written it. `cold`: it has to be thawed. */
+export type UnreadableReason = 'damaged' | 'sealed' | 'newer' | 'cold';
 
 /** What a store has of one cluster. */
 export interface ClusterHoldings {
@@ -25,6 +25,10 @@ export interface ClusterHoldings {
 export interface ExpiryRules extends KeepingRules {
   /** A restore reads these folders. */
   readonly heldFolders?: readonly string[] | undefined;
+  /** The folder that this pod writes to. Any other may have another writer. Without it, all folders count as this pod's. */
+  readonly ownFolder?: string | undefined;
+  /** Only for a full store: at least this long has passed since its last write, by a clock that cannot be set. */
+  readonly fullForMs?: number | undefined;
 }
 
 /** Small objects of one hour whose revisions follow one another. */
@@ -88,34 +92,97 @@ export function planExpiry(
   now: number,
 ): StoredChanges[] {
   // If the pod's clock runs ahead, the store's own dates still tell how old an object is.
-  const present = Math.min(
-    now,
-    objects.reduce((latest, one) => Math.max(latest, findWrittenAt(one)), 0),
-  );
-  const horizon = present - rules.keepDays * DAY_MS - SKEW_MS;
-  // A policy keeps one snapshot of each day. The base that it keeps can be a day older than the best one that exists now.
-  const isOld = (one: StoredChanges) => Math.max(one.safeUntil, findWrittenAt(one)) < horizon - DAY_MS;
+  const lastWrite = findLastWrite(objects);
+  const { heldFolders, ownFolder, fullForMs } = rules;
+  // Beside another writer, nothing tells whose the earlier histories are.
+  const isShared = findOverlapping(objects, ownFolder).length > 0;
   return [...Map.groupBy(objects, ({ folder }) => folder)]
-    .filter(([folder]) => !rules.heldFolders?.includes(folder))
-    .flatMap(([folder, all]) => {
-      const old = all.filter(isOld);
-      const cut = old.length === all.length ? Number.POSITIVE_INFINITY : findCut(folder, bases, horizon);
-      return old.filter(({ last }) => last <= cut);
+    .filter(([folder]) => !heldFolders?.includes(folder) && (!isShared || folder === ownFolder))
+    .flatMap(([, all]) => {
+      const expired = findExpired(all, bases, rules, Math.min(now, lastWrite));
+      if (fullForMs === undefined) return expired;
+      const since = findExpired(all, bases, rules, Math.min(now, lastWrite + fullForMs));
+      const superseded = findSuperseded(all, bases);
+      return [...new Set([...expired, ...since.filter(({ last }) => last <= superseded)])];
     })
     .filter((one) => troubles.get(one.key) !== 'newer' && mayDelete(one, rules, now))
     .sort((a, b) => a.safeUntil - b.safeUntil || a.last - b.last);
+}
+
+/** By the store's clock. */
+export const findLastWrite = (objects: readonly StoredChanges[]): number =>
+  objects.reduce((latest, one) => Math.max(latest, findWrittenAt(one)), 0);
+
+/** `all`: the objects of one folder. */
+function findExpired(
+  all: readonly StoredChanges[],
+  bases: readonly Base[],
+  rules: ExpiryRules,
+  present: number,
+): StoredChanges[] {
+  const { folder } = all[0]!;
+  const { keepDays, ownFolder = folder } = rules;
+  const horizon = present - keepDays * DAY_MS - SKEW_MS;
+  // A policy keeps one snapshot of each day. The base that it keeps can be a day older than the best one that exists now.
+  const old = all.filter((one) => Math.max(one.safeUntil, findWrittenAt(one)) < horizon - DAY_MS);
+  if (old.length === all.length) return old;
+  // Other folders expire only whole, so one that another writer continues never does.
+  if (folder !== ownFolder) return [];
+  const cut = findCut(all, bases, horizon);
+  return old.filter(({ last }) => last <= cut);
+}
+
+/** The cluster's last moment needs no change of this folder up to the returned revision. */
+function findSuperseded(all: readonly StoredChanges[], bases: readonly Base[]): number {
+  const [newest] = bases
+    .filter(({ isCold, opens }) => !isCold && opens !== false)
+    .sort((a, b) => b.takenAt - a.takenAt);
+  if (newest === undefined) return 0;
+  if (newest.clusterId === parseFolder(all[0]!.folder)?.clusterId) return newest.revision;
+  return newest.takenAt > findEnd(all) ? Number.POSITIVE_INFINITY : 0;
+}
+
+/** A merge writes later than the follower did, and a pod's clock may be ahead. So the earlier of both times counts. */
+const findEnd = (objects: readonly StoredChanges[]): number =>
+  objects.reduce((latest, one) => Math.max(latest, Math.min(one.safeUntil, findWrittenAt(one))), 0);
+
+/** The other folders that went on after this one had begun. The histories of a single cluster follow one another. */
+function findOverlapping(objects: readonly StoredChanges[], ownFolder: string | undefined) {
+  const began = objects
+    .filter(({ folder }) => folder === ownFolder)
+    .reduce((first, one) => Math.min(first, findWrittenAt(one)), Number.POSITIVE_INFINITY);
+  return [...Map.groupBy(objects, ({ folder }) => folder)]
+    .map(([folder, all]) => ({ folder, end: findEnd(all) }))
+    .filter(({ folder, end }) => folder !== ownFolder && end > began + SKEW_MS);
+}
+
+/** The folders that another writer still continues, such as a cluster of the same name in another Kubernetes cluster. */
+export function findForeignFolders(objects: readonly StoredChanges[], ownFolder: string | undefined): string[] {
+  const since = findEnd(objects) - SKEW_MS;
+  return findOverlapping(objects, ownFolder).flatMap(({ folder, end }) => (end >= since ? [folder] : []));
 }
 
 /**
  * The revision of the base for the oldest moments that are kept. It is chosen by its time: a snapshot with a higher revision may be of an
  * earlier history under the same ID.
  */
-function findCut(folder: string, bases: readonly Base[], horizon: number): number {
-  const clusterId = parseFolder(folder)?.clusterId;
+function findCut(all: readonly StoredChanges[], bases: readonly Base[], horizon: number): number {
+  const clusterId = parseFolder(all[0]!.folder)?.clusterId;
   const own = bases.filter((base) => base.clusterId === clusterId).sort((a, b) => a.takenAt - b.takenAt);
-  const base = own.findLast(({ takenAt, writtenAt }) => Math.max(takenAt, writtenAt) <= horizon);
+  const isBefore = ({ takenAt, writtenAt }: Base) => Math.max(takenAt, writtenAt) <= horizon;
+  const base = own.findLast(isBefore);
+  if (base !== undefined) return base.revision;
   // Changes that no snapshot comes before can never be restored.
-  return base?.revision ?? Math.min(...own.map(({ revision }) => revision));
+  const first = Math.min(...own.map(({ revision }) => revision));
+  // But a cold snapshot of an unknown revision may be thawed, and then needs the changes since its time.
+  const unknown = bases.filter((one) => one.clusterId === '').sort((a, b) => a.takenAt - b.takenAt);
+  const cold = unknown.findLast(isBefore) ?? unknown[0];
+  if (cold === undefined) return first;
+  const earlier = all.filter((one) => findWrittenAt(one) < cold.takenAt - SKEW_MS);
+  return Math.min(
+    first,
+    earlier.reduce((highest, { last }) => Math.max(highest, last), 0),
+  );
 }
 
 /** The objects of `home` that a store for copies lacks, the oldest first. `bases` and `keepDays` are those of that store. */

@@ -6,7 +6,8 @@ import { openChanges } from '../../../archives/changes/read-range.ts';
 import { readMeta } from '../../../archives/format/file.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
 import { isBadArchive } from '../../../archives/moments/newest-first.ts';
-import { type Store, StoreError } from '../../../archives/stores/store.ts';
+import { findCold } from '../../../archives/stores/cold-objects.ts';
+import { isColdError, type Store, StoreError } from '../../../archives/stores/store.ts';
 import type { Log } from '../../../base/log.ts';
 import { isSealed, type Joined, joinObjects } from './join-objects.ts';
 import { type KeptStore, lockMergedUntil, lockSmallUntil } from './kept-store.ts';
@@ -14,6 +15,8 @@ import { type Base, BaseList } from './list-bases.ts';
 import { drawMergedRandom, isMerged } from './merged-names.ts';
 import {
   type ClusterHoldings,
+  findForeignFolders,
+  findLastWrite,
   type Merge,
   planExpiry,
   planMerges,
@@ -28,6 +31,10 @@ export interface KeeperOptions {
   readonly heldFolders?: readonly string[] | undefined;
   readonly log: Log;
   now(): number;
+  /** As that of `Clock`. */
+  monotonic?(): number;
+  /** The folder that the follower writes to. Nothing expires while it is not known. */
+  ownFolder?(): string | undefined;
   /** As for `joinObjects`. */
   readonly maxBytes?: number | undefined;
 }
@@ -43,6 +50,10 @@ const isAway = (error: unknown): boolean => error instanceof StoreError && error
 export class StoreKeeper {
   readonly bases: BaseList;
   readonly troubles = new Map<string, UnreadableReason>();
+  /** The last write found no room. */
+  isFull = false;
+  /** The store's newest date, and when a list first had it. */
+  #lastWrite = { time: 0, seenAt: 0 };
   readonly #kept: KeptStore;
   readonly #options: KeeperOptions;
   readonly #log: Log;
@@ -61,15 +72,29 @@ export class StoreKeeper {
     const keys = new Set(objects.map(({ key }) => key));
     for (const key of this.#merged) if (!keys.has(key)) this.#merged.delete(key);
     for (const key of this.troubles.keys()) if (!keys.has(key)) this.troubles.delete(key);
+    const untroubled = objects.filter(({ key }) => !this.troubles.has(key));
+    for (const { key } of await findCold(this.#kept.store, untroubled, { signal })) this.troubles.set(key, 'cold');
+    const time = findLastWrite(objects);
+    if (time !== this.#lastWrite.time) this.#lastWrite = { time, seenAt: this.#monotonic() };
     return { objects, troubles: this.troubles };
   }
 
-  /** Deletes first, since a full store can take no merged object. Only logs its errors: no change is at risk until the next round. */
-  async tidy(listed: readonly StoredChanges[], bases: readonly Base[], signal: AbortSignal): Promise<void> {
-    const objects = new Set(listed);
+  /** Another writer has its own keys and locks, so its objects are neither merged nor copied. */
+  withoutForeign(objects: readonly StoredChanges[]): StoredChanges[] {
+    const foreign = findForeignFolders(objects, this.#options.ownFolder?.());
+    return objects.filter(({ folder }) => !foreign.includes(folder));
+  }
+
+  /**
+   * Deletes first, since a full store can take no merged object. Only logs its errors: no change is at risk until the next round. Resolves to
+   * the listed objects that have not expired.
+   */
+  async tidy(listed: readonly StoredChanges[], bases: readonly Base[], signal: AbortSignal): Promise<StoredChanges[]> {
+    const unexpired = new Set(listed);
+    const objects = new Set(this.withoutForeign(listed));
     const parts = {
       'unreadable changes cannot be read again': () => this.#lookAgain(objects, signal),
-      'expired changes cannot be deleted': () => this.#expire(objects, bases, signal),
+      'expired changes cannot be deleted': () => this.#expire(unexpired, objects, bases, signal),
       'small objects cannot be deleted after their merge': () => this.#replace(objects, signal),
       'changes cannot be merged': () => this.#merge(objects, signal),
     };
@@ -78,8 +103,9 @@ export class StoreKeeper {
         await part();
       } catch (error) {
         if (!signal.aborted) this.#log.warn(failure, { error });
-        if (signal.aborted || isAway(error)) return;
+        if (signal.aborted || isAway(error)) break;
       }
+    return [...unexpired];
   }
 
   /** Verifies an object. Undefined if it is gone, or cannot be read: then `troubles` says why. */
@@ -92,6 +118,10 @@ export class StoreKeeper {
     } catch (error) {
       const cause = error instanceof ArchiveError && error.code === 'ARCHIVE_READ_FAILED' ? error.cause : error;
       if (cause instanceof StoreError && cause.code === 'STORE_KEY_MISSING') return undefined;
+      if (isColdError(cause)) {
+        this.troubles.set(key, 'cold');
+        return undefined;
+      }
       if (cause !== error || !(error instanceof ArchiveError)) throw cause ?? error;
       const trouble = error.code === 'ARCHIVE_VERSION_UNSUPPORTED' ? 'newer' : isSealed(error) ? 'sealed' : 'damaged';
       if (this.troubles.get(key) !== trouble) this.#log.warn('an object of changes cannot be read', { key, error });
@@ -125,20 +155,29 @@ export class StoreKeeper {
     return isMerged(object) ? this.#takeTurn(copy) : copy();
   }
 
-  /** An encryption key may have been added since, or the damage was on the way from the store. */
+  /** An encryption key may have been added since, the object was thawed, or the damage was on the way from the store. */
   async #lookAgain(objects: ReadonlySet<StoredChanges>, signal: AbortSignal): Promise<void> {
-    for (const trouble of ['damaged', 'sealed'] as const) {
+    for (const trouble of ['damaged', 'sealed', 'cold'] as const) {
       const troubled = [...objects].filter(({ key }) => this.troubles.get(key) === trouble);
       // Many objects have the same trouble when a key is missing, so the newest stands for the others.
       for (const object of troubled.reverse()) if (!(await this.#isGood(object, signal))) break;
     }
   }
 
-  async #expire(objects: Set<StoredChanges>, bases: readonly Base[], signal: AbortSignal): Promise<void> {
-    const rules = { ...this.#kept, heldFolders: this.#options.heldFolders };
+  async #expire(
+    listed: Set<StoredChanges>,
+    objects: Set<StoredChanges>,
+    bases: readonly Base[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const ownFolder = this.#options.ownFolder?.();
+    if (this.#options.ownFolder && ownFolder === undefined) return;
+    const fullForMs = this.isFull ? this.#monotonic() - this.#lastWrite.seenAt : undefined;
+    const rules = { ...this.#kept, heldFolders: this.#options.heldFolders, ownFolder, fullForMs };
     const refusals: unknown[] = [];
-    for (const object of planExpiry(this.#hold(objects), bases, rules, this.#options.now())) {
+    for (const object of planExpiry(this.#hold(listed), bases, rules, this.#options.now())) {
       if (!(await this.#isNewer(object, signal))) await this.#delete(objects, object, refusals, signal);
+      if (!objects.has(object)) listed.delete(object);
       if (refusals.length === MAX_REFUSALS) break;
     }
     if (refusals.length > 0) throw refusals[0];
@@ -248,7 +287,11 @@ export class StoreKeeper {
     return this.troubles.get(object.key) === 'newer';
   }
 
-  #hold(objects: ReadonlySet<StoredChanges>): ClusterHoldings {
+  #monotonic(): number {
+    return this.#options.monotonic?.() ?? performance.now();
+  }
+
+  #hold(objects: Iterable<StoredChanges>): ClusterHoldings {
     return { objects: [...objects], troubles: this.troubles };
   }
 

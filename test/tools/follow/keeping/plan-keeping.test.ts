@@ -126,6 +126,26 @@ describe('expiry', () => {
     expect(plan(days(12), daily, {}, day(400))).toBe('1-10 11-20 21-30');
   });
 
+  test.each([
+    ['for as long as it has been full, whatever the clock says', daily, 1, '1-10 11-20 21-30 31-40'],
+    ['up to what the last moment needs', daily.slice(0, 3), 30, '1-10 11-20'],
+    ['not in favour of a cold snapshot', [daily[0]!, { ...daily[8]!, isCold: true }], 30, ''],
+    ['not without a snapshot', [], 30, '1-10 11-20 21-30'],
+  ])('changes age on a full store: %s', (_, bases, full, expected) =>
+    expect(plan(days(12), bases, { fullForMs: full * DAY_MS }, day(400))).toBe(expected),
+  );
+
+  test('a cold snapshot with cold facts keeps the changes behind it', () => {
+    expect(plan(days(12), [baseOf(0, day(1.5), { clusterId: '', isCold: true }), daily[8]!])).toBe('1-10');
+  });
+
+  test("another writer's history stays from the first minute, and then its earlier ones too", () => {
+    const ownFolder = `${prefix}c2/`;
+    const own = (n: number) => objectOf(2, 2, day(n), { folder: ownFolder });
+    expect(plan([...days(12), own(12)], daily, { ownFolder })).toBe('');
+    expect(plan([...days(12), ...days(1, { folder: `${prefix}c0/` }), own(11)], daily, { ownFolder })).toBe('');
+  });
+
   test('an object of a newer format stays', () => {
     const objects = days(12);
     expect(ranges(planExpiry(held(objects, [objects[1]!, 'newer']), daily, week, day(12)))).toBe('1-10 21-30');

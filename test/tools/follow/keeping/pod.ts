@@ -17,9 +17,9 @@ const keep = (one: TestStore, more: Partial<KeptStore> = {}): KeptStore => ({
   ...more,
 });
 
-export function beginPod() {
+export function beginPod(real?: KeptStore['store']) {
   const clock = new TestClock();
-  const [home, copy] = [new TestStore(clock), new TestStore(clock)];
+  const [home, copy] = [new TestStore(clock, real), new TestStore(clock)];
   let keeping: Keeping;
   return {
     clock,

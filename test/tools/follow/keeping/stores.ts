@@ -10,7 +10,7 @@ import type { Keys, Packing, TakenFacts } from '../../../../src/archives/format/
 import { verifyArchive } from '../../../../src/archives/format/verify.ts';
 import { writeArchive } from '../../../../src/archives/format/write.ts';
 import { writeFacts } from '../../../../src/archives/stores/archive-facts.ts';
-import type { Store } from '../../../../src/archives/stores/store.ts';
+import { type Store, StoreError } from '../../../../src/archives/stores/store.ts';
 import { VolumeStore } from '../../../../src/archives/stores/volume/volume.ts';
 import type { Clock } from '../../../../src/base/clock.ts';
 import type { RevisionTimes } from '../../../../src/base/revision-times.ts';
@@ -66,6 +66,9 @@ export class TestStore {
   onCall: (verb: Verb, key: string) => void | Promise<void> = () => {};
   /** Runs after a put through `store`. */
   onPut: (key: string) => void | Promise<void> = () => {};
+  /** As in S3, lists call these objects cold also once they are thawed. */
+  isCold: (key: string) => boolean = () => false;
+  isThawed = false;
   packing: Packing = {};
   readonly real: Store;
   readonly store: Store;
@@ -80,15 +83,20 @@ export class TestStore {
       return this.onCall(verb, key);
     };
     const dates = this.#dates;
+    const mark = (key: string) => (this.isCold(key) ? { isCold: true } : {});
     this.store = {
       location: real.location,
       readings: (key) => real.readings(key),
-      head: (...args) => real.head(...args),
+      head: async (key, options) => {
+        const found = await real.head(key, options);
+        return found && !this.isThawed ? { ...found, ...mark(key) } : found;
+      },
       confirmLock: (...args) => real.confirmLock(...args),
       check: (options) => real.check(options),
       close: () => real.close(),
       get: async (key, options) => {
         await call('get', key);
+        if (this.isCold(key) && !this.isThawed) throw new StoreError('STORE_KEY_COLD', `${key} is cold`);
         return real.get(key, options);
       },
       delete: async (key, options) => {
@@ -104,7 +112,8 @@ export class TestStore {
       },
       async *list(within, options) {
         await call('list', within);
-        for await (const one of real.list(within, options)) yield { ...one, modifiedAt: dates.get(one.key) };
+        for await (const one of real.list(within, options))
+          yield { ...one, ...mark(one.key), modifiedAt: dates.get(one.key) };
       },
     };
   }
