@@ -18,7 +18,15 @@ import {
   type UsageCommand,
 } from './history-flags.ts';
 import type { ListCommand } from './list.ts';
-import { type MembersNamed, parseClusterId, parseMembers, parsePlace, type TypedPlace } from './source-flags.ts';
+import {
+  type HistorySource,
+  type MembersNamed,
+  parseClusterId,
+  parseMembers,
+  parsePlace,
+  parseSource,
+  type TypedPlace,
+} from './source-flags.ts';
 
 /** How many archives `list` shows. People do not read longer lists. */
 export const lastByDefault = 100;
@@ -37,11 +45,21 @@ export interface SaveCommand extends MembersNamed {
   readonly isStale: boolean;
 }
 
+export interface DeleteChangesCommand {
+  readonly verb: 'delete-changes';
+  readonly source: Extract<HistorySource, { kind: 'cluster' }>;
+  readonly keys: string | undefined;
+  /** Also the changes that the last moment needs. */
+  readonly force: boolean;
+  readonly yes: boolean;
+}
+
 export type ArchiveCommand =
   | { readonly verb: 'help' }
   | SaveCommand
   | { readonly verb: 'inspect' | 'verify'; readonly place: TypedPlace; readonly keys: string | undefined }
   | ListCommand
+  | DeleteChangesCommand
   | LogCommand
   | GetCommand
   | DiffCommand
@@ -82,6 +100,8 @@ export function parseArchiveCommand(argv: readonly string[]): ArchiveCommand {
     }
     case 'list':
       return parseList(values, rest);
+    case 'delete-changes':
+      return parseDeleteChanges(values, rest);
     case 'log':
       return parseLog(values, rest, Date.now());
     case 'get':
@@ -140,6 +160,15 @@ function parseList(values: FlagValues, [more]: readonly string[]): ListCommand {
     last: Number(last),
     json: parseOutput(output, ['json']) === 'json',
   };
+}
+
+function parseDeleteChanges(values: FlagValues, rest: readonly string[]): DeleteChangesCommand {
+  const verb = 'delete-changes';
+  const { cluster, key, keys, force = false, yes = false } = values;
+  const source = cluster && key === undefined && rest.length === 0 ? parseSource(verb, values, rest) : undefined;
+  if (source?.kind !== 'cluster')
+    throw new UsageError(`${verb} needs --store and --cluster NAMESPACE/NAME, and takes no FILE or --key`);
+  return { verb, source, keys, force, yes };
 }
 
 function parseSourceKind(from: string | undefined): SourceKind | undefined {

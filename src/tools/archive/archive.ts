@@ -98,6 +98,8 @@ async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSigna
       return;
     case 'list':
       return (await import('./list.ts')).list(command, io.env, { write: io.stdout, note: noteTo(io) }, signal);
+    case 'delete-changes':
+      return (await import('./delete-changes.ts')).deleteChanges(command, io, signal);
     case 'log':
       return (await import('./history/log.ts')).log(command, io, signal);
     case 'get':

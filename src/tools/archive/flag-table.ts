@@ -63,6 +63,7 @@ const own = {
   'put-back': [...ofSelection, 'at', 'until', 'into', 'into-tls-dir', 'into-user', 'mode', 'undo', 'yes'],
   usage: [...ofMembers, 'cluster-id', 'prefix', 'at', 'output'],
   export: ['cluster', 'cluster-id', 'at', 'to', 'force', 'with-history'],
+  'delete-changes': ['cluster', 'cluster-id', 'force', 'yes'],
   convert: ['from', 'compression', 'key-id'],
 } satisfies Record<string, readonly (keyof typeof flags)[]>;
 

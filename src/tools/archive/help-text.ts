@@ -14,6 +14,7 @@ export const helpText = `usage: raftsman archive save    --endpoints URL[,URL...
        raftsman archive usage   FILE [--prefix KEY] [--at WHEN] [-o json]
        raftsman archive put-back FILE WHAT [--at WHEN] [--mode MODE] --into URL[,URL...] [--yes]
        raftsman archive export  FILE [--at WHEN] --to FILE
+       raftsman archive delete-changes --store store.yaml --cluster NAMESPACE/NAME [--force] [--yes]
 
 To read or write an archive in a store, use --store store.yaml --key KEY instead of FILE. log, get, diff, usage and put-back also read
 --store store.yaml --cluster NAMESPACE/NAME (its snapshots and archived changes), and
@@ -38,6 +39,8 @@ export take last: the newest moment, without writes that a restore has given up.
   usage     show what fills the database: bytes, keys and writes by prefix, or by kind and namespace. No value is shown
   put-back  write keys or deleted objects of a moment into a running cluster. Without --yes, it only shows what it would write
   export    write a moment as a snapshot file of etcd, for etcdutl snapshot restore, k3s or Talos
+  delete-changes   verify the last moment of each history, and delete the archived changes that it does not need. Snapshots
+            stay. Without --yes, it only shows what it would delete
   convert   make an archive of a snapshot that another program took. SOURCE is one of:
               etcd        a file of etcdctl snapshot save, from etcd or from Raftsman's own engine, also as etcd-druid, k3s,
                           RKE2 and kops store it (gzip, zlib, lzw, zip, zstd); or the data folder of an etcd that is stopped.
@@ -72,7 +75,7 @@ also accept an object of archived changes.
                              single key file, or the manifest of their Secret. save encrypts with them. (default: the Secret that
                              the store names, if --store has it too)
   --key-id ID                save, convert: the key in --keys to encrypt the new archive with
-  --force                    save, export: replace an existing archive or file
+  --force                    save, export: replace an existing archive or file. delete-changes: delete all changes
   --to FILE                  export: the file to write. It is not encrypted
   --with-history             export: also the values that archived changes have replaced. The file may then exceed etcd's quota
   --from KIND                convert: the kind of SOURCE: etcd, goraft, hashicorp or snap (default: detected)
@@ -96,7 +99,7 @@ also accept an object of archived changes.
   --mode MODE                put-back, for keys: Missing creates what is gone (default). Overwrite also resets changed keys.
                              Exact also deletes keys that were created since
   --undo REVISION            put-back, for keys: undo an earlier run, which has printed this command
-  -y, --yes                  put-back: write
+  -y, --yes                  put-back: write. delete-changes: delete
   --what KIND[,KIND]         log: put or delete (default: both)
 
 exit status: 0 the archive is good, or the command succeeded; 1 it failed; 2 wrong usage

@@ -192,7 +192,10 @@ describe('raftsman archive', () => {
 
   test('gives status 2 for wrong usage, with the flag in one line', async () => {
     for (const [argv, message] of [
-      [[], 'no command given: use save, inspect, verify, list, log, get, diff, put-back, usage, export or convert'],
+      [
+        [],
+        'no command given: use save, inspect, verify, list, log, get, diff, put-back, usage, export, delete-changes or convert',
+      ],
       [['restore'], 'unknown command "restore"'],
       [['save', 'x'], 'save needs --endpoints'],
       [['save', '--endpoints', 'http://a'], 'save needs a FILE'],
