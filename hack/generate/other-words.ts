@@ -2,14 +2,14 @@
 
 const groups = {
   'types and values of conditions': `Available BackedUp CertificatesReady Copied Degraded Deleting Progressing Ready Reconciling Stalled
-    Undersized UsersReady Verified True False Unknown`,
+    Stored Undersized UsersReady Verified True False Unknown`,
   'our kinds, and values of their fields': `RaftCluster RaftCompaction RaftRestore RaftSnapshot RaftSnapshotPolicy RaftSnapshotStore Allow
     Awaited Candidate CannotStart CertManager Checksum Consul Dead Defragmented Delete DiskSpace Done Embedded Etcd Follower Hung Ignored Leader
     Learner Learning Lost Managed Memory Missing OwnNamespace Owned PodRefused Proven PutBack Retain Returned Secrets Serving Skipped Slow
     Stuck Unproven Unseen Update Vault`,
   'states and causes that reach no status': `Any Assigned Beginning ClusterDeleted ClusterRecovered Labelled MomentGone MomentInFuture
     NothingToUndo Rechecking Reviving TargetExists Uninitialized Unusable Usable
-    Kept Trusting Switching Issuing Following Hashing Users Times Size RestartNeeded BackendNotReady`,
+    Kept Trusting Switching Issuing Following Hashing Users Times Size RestartNeeded BackendNotReady Good Unconfirmed Cold Bad`,
   'verdicts on archived changes': 'Damaged Different Equal NoBase NoChanges',
   'reasons of events': `AddingMember AlarmEnded AlarmStands ArchiveLeft ArchiveProven ArchivesElsewhere ArchivesFound CertificateAuthority ChangesFound
     CertificatesRenewed Compacted CompactionCompleted CompactionReturned CompactionScheduled CompactionStarted Created DowngradeCancelled
@@ -19,7 +19,7 @@ const groups = {
     RestoreMayNeedYou RestoreRejected RestoreReturned RestoreStarted RestoreTakesCopy RestoreVerified RootPasswordSet SnapshotCompleted
     SnapshotFound SnapshotRejected SnapshotReturned SnapshotScheduled SnapshotStarted StoreReady StoreUnavailable TakesWrites
     TakingSnapshot UnknownProof UserAdded UsersDisabled UsersEnabled
-    ChangesGap ChangesStopped`,
+    ArchiveBack ChangesGap ChangesStopped`,
   'actions of events': `AddMember CheckStore Compact CompareData CreateMembers Defragment DeleteArchive Disarm Downgrade FormCluster KeepOff
     LetIn MoveLeader NoteArchive Open PromoteMember Prove ReadSpec Recover RemoveMember RenewCertificates RenewDisk ReturnRecords RotateCA
     Scale Schedule SetRootPassword TakeSnapshot TurnUsersOff TurnUsersOn VerifyArchive WatchCertificates WatchMembers WatchUsers
@@ -36,7 +36,7 @@ const groups = {
     KUBECTL_KUBERC KUBERNETES_SERVICE_HOST NODE_EXTRA_CA_CERTS NOTIFY_SOCKET NO_PROXY PROXY_ADDR SKIP_VERIFY SRV_LOOKUP SSL_CERT_FILE
     TLS_SERVER_NAME TOKEN_PATH UV_THREADPOOL_SIZE`,
   'words of Node.js, libraries and protocols': `ERR_* TLS_AES_* TLS_CHACHA20_* ABORT_ERR EAI_AGAIN QUOTE_DOUBLE RST_STREAM WHEN_REQUIRED
-    WINDOW_UPDATE`,
+    WINDOW_UPDATE INTELLIGENT_TIERING DEEP_ARCHIVE`,
 };
 
 export const others: readonly string[] = Object.values(groups).flatMap((words) => words.split(/\s+/));

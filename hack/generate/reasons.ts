@@ -105,6 +105,8 @@ export const reasons: Vocabulary['reasons'] = {
       'Kubernetes refuses an object that the operator creates, often because of a quota or an admission webhook. The message quotes Kubernetes. Fix that, and the operator tries again.',
   },
   'RaftCluster: `BackedUp`': {
+    BackupLost:
+      'The newest archive is [missing or cold](../back-up/missing-archives.md), and has no copy. The policy takes another snapshot.',
     SnapshotsGood: "The last snapshot of each of the cluster's policies was good.",
   },
   'RaftCluster: `BackedUp`; RaftSnapshotPolicy: `Copied`': {
@@ -237,12 +239,23 @@ export const reasons: Vocabulary['reasons'] = {
       'No member reports a quota, so `spec.nearQuota` acts only on the alarm. Let the operator read `/metrics` of etcd.',
     NearQuotaIgnored: 'An older policy watches this quota, or the product has none. Remove `spec.nearQuota`.',
   },
+  'RaftSnapshot: `Stored`, `Verified`; RaftSnapshotPolicy: `Copied`': {
+    ArchiveMissing:
+      'The archive is no longer in the store. See [the runbook](../operations/alerts.md#raftarchivemissing).',
+  },
+  'RaftSnapshot: `Stored`': {
+    ArchiveCold: 'The archive is in [cold storage](../back-up/missing-archives.md). Thaw it before a restore.',
+    ArchiveUnconfirmed:
+      "The store refuses to tell whether it has the archive. Allow the store's credentials to list and read.",
+  },
   'RaftSnapshotPolicy: `ChangesArchived`': {
     Archiving: 'Changes reach the store as `spec.changes` asks.',
     NotCopied:
       'Changes are archived, but a store of `spec.copies` does not get them. Fix the store that the message names.',
     JobOutdated:
       'Changes are archived with earlier settings, because the new Job does not start. The message says why.',
+    PrefixShared:
+      'Changes are archived, but another cluster of the same name writes below the same prefix. Give each Kubernetes cluster its own prefix.',
     Starting: 'The cluster or the Job that archives its changes is starting. Wait.',
     NeedsSnapshot:
       'The changes have no snapshot to build on: at their beginning, after a gap, or after it or its key was deleted. The policy takes one.',
@@ -298,8 +311,6 @@ export const reasons: Vocabulary['reasons'] = {
     ProofRefused:
       'Kubernetes refuses the Job or the RaftRestore of the verification. The message quotes its answer. The operator tries again.',
     ArchiveDamaged: 'The archive is damaged. Do not rely on it: take a new snapshot.',
-    ArchiveMissing:
-      'The archive is no longer in the store. Take a new snapshot, and find out what deletes from the store.',
     ArchiveChanged:
       'The archive is not the one that was written. Take a new snapshot, and find out what writes to the store.',
     DataDiffer: 'The restored data differ from what the archive records. Do not rely on it: take a new snapshot.',

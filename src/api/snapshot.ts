@@ -9,6 +9,12 @@ import { snapshotProofs } from './verification.ts';
 /** Longest name of a RaftSnapshot or RaftRestore: leaves eleven characters for what is appended to name its Jobs. */
 export const maxRunName = 52;
 
+/**
+ * The type of a snapshot's condition: what its store last said of the archive. A snapshot has it only while the archive is missing or cold,
+ * or while the store refuses to tell.
+ */
+export const STORED = 'Stored';
+
 const another = 'create another RaftSnapshot instead';
 
 export const deletionPolicy = (path: string, byDefault: 'Retain' | 'Delete', description: string, advice?: string) =>
@@ -115,7 +121,7 @@ export const snapshotStatus = Type.Object(
     ...archiveFacts,
     keptFor: Type.Optional(
       text(
-        'Why its policy keeps this snapshot, such as "last,daily". last, hourly, daily, weekly, monthly and yearly are fields of the retention. moments: archived changes build on it. interim: it keeps the restores of a busy cluster short. proven: it was the last one to be verified. earlier: it is the last one of an earlier cluster with the same name. in-use: it is being restored or copied. locked: the store has locked it. undated: its time is in the future. dry-run: only retention.dryRun keeps it.',
+        'Why its policy keeps this snapshot, such as "last,daily". last, hourly, daily, weekly, monthly and yearly are fields of the retention. moments: archived changes build on it. interim: it keeps the restores of a busy cluster short. proven: it was the last one to be verified. earlier: it is the last one of an earlier cluster with the same name. in-use: it is being restored or copied. locked: the store has locked it. undated: its time is in the future. missing: its archive is lost, and it stays until you delete it. cold: its archive is in cold storage, and has not expired. dry-run: only retention.dryRun keeps it.',
         128,
       ),
     ),

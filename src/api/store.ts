@@ -135,7 +135,12 @@ export const storeStatus = Type.Object(
       Type.Object(
         {
           count: count('The number of archives.'),
-          bytes: count('The total size of the archives, in bytes.'),
+          bytes: count('The total size of the archives and the archived changes, in bytes.'),
+          changesBytes: Type.Optional(
+            count(
+              'The part of that size that archived changes take. It is updated when it is off by 5 % and by 64 KiB.',
+            ),
+          ),
           newestTime: Type.Optional(time('The time when the newest archive was taken.')),
         },
         {

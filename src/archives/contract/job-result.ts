@@ -241,6 +241,8 @@ export interface DeleteResult {
   readonly notes?: readonly string[];
   /** For `check`. */
   readonly contents?: PackedContents;
+  /** Set by `check --archives`: what `packPresence` gives. */
+  readonly presence?: string;
   /** For `check --trial`. */
   readonly trial?: TrialResult;
 }
@@ -285,7 +287,7 @@ export function parseOutcome(message: string | undefined): JobOutcome | undefine
   if ('putBack' in value) return parsePutBack(key, value);
   const checksum = value['changes' in value ? 'baseChecksum' : 'checksum'];
   if (checksum === undefined) {
-    const { contents, trial } = value;
+    const { contents, presence, trial } = value;
     const moment = momentIn(value);
     if (moment.recordsHash !== undefined)
       return { key, ...(moment as MomentFacts), ...pickNumbers(value, ['lineage', 'stateBytes']), ...notesIn(value) };
@@ -293,6 +295,7 @@ export function parseOutcome(message: string | undefined): JobOutcome | undefine
       key,
       ...notesIn(value),
       ...(contents === undefined ? {} : { contents: contents as PackedContents }),
+      ...(typeof presence === 'string' && { presence }),
       ...(trial === undefined ? {} : { trial: trial as TrialResult }),
     };
   }

@@ -39,6 +39,7 @@ export const jobFlags = {
   safe: { type: 'string' },
   origin: { type: 'string' },
   'earlier-than': { type: 'string' },
+  archives: { type: 'string' },
   trial: { type: 'string' },
   note: { type: 'string' },
   rebuild: { type: 'boolean' },
@@ -272,10 +273,11 @@ const rows = {
     permanentCodes: 'all',
     deadlineSeconds: ARCHIVE_DEADLINE_SECONDS,
     required: [],
-    optional: ['prefix', 'earlier-than', 'trial'],
+    optional: ['prefix', 'earlier-than', 'archives', 'trial'],
     help: `test whether the store exists and accepts the credentials, and whether a volume is writable
              --prefix PREFIX            the prefix of the keys to use and to count
              --earlier-than TIME        also list archives that were taken before this time (RFC 3339)
+             --archives KEYS            also tell which of these archives are missing or cold: a JSON list, deflated, in Base64
              --trial ID                 also try how the server behaves, with two small objects named after ID`,
   },
   compare: {

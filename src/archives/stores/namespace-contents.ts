@@ -1,7 +1,16 @@
-/** Counts the archives of one namespace in a store, and finds those that were taken before a given time. */
+/** Counts the archives and changes of one namespace in a store, and finds the archives that were taken before a given time. */
 
-import type { Store } from './store.ts';
-import { type HeldArchive, type KnownArchive, type SurveyOptions, survey, withFacts } from './survey-archives.ts';
+import { changesRoot } from './archive-key.ts';
+import { confirmPresence, type ExpectedArchive, isDenied, type Presence, readPresence } from './archive-presence.ts';
+import { type Store, type StoreCallOptions, StoreError } from './store.ts';
+import {
+  type HeldArchive,
+  type KnownArchive,
+  listOnce,
+  type SurveyOptions,
+  survey,
+  withFacts,
+} from './survey-archives.ts';
 
 /** How many earlier archives are returned at most: of one cluster, and of all clusters together. Each cluster gets at least one. */
 const MAX_OF_EACH = 30;
@@ -15,6 +24,8 @@ export interface Earlier extends KnownArchive {
 export interface Contents {
   readonly count: number;
   readonly bytes: number;
+  /** The size of the archived changes, which `bytes` leaves out. Absent if they were not measured. */
+  readonly changesBytes?: number | undefined;
   /** When the newest was taken. */
   readonly newest?: Date;
   /** Pages of the list: what another look costs. */
@@ -23,11 +34,63 @@ export interface Contents {
   readonly earlier?: readonly Earlier[];
 }
 
-/** `before`: also returns archives that were taken before this time. */
+interface ContentsOptions extends Pick<SurveyOptions, 'only' | 'signal'> {
+  /** Also returns archives that were taken before this time. */
+  readonly before?: Date | undefined;
+}
+
+export interface Inventory {
+  /** Absent if the credentials may not list. */
+  readonly contents?: Contents;
+  /** In the order of the expected archives. */
+  readonly presence: readonly Presence[];
+}
+
+/** Counts the archives, and compares the same list with those that are expected. */
+export async function takeInventory(
+  store: Store,
+  namespace: string,
+  expected: readonly ExpectedArchive[],
+  { only = () => true, ...options }: ContentsOptions,
+): Promise<Inventory> {
+  const listed = new Map(expected.map(({ key }): [string, Presence] => [key, 'Missing']));
+  const note = (held: HeldArchive) => {
+    if (listed.has(held.key)) listed.set(held.key, readPresence(held));
+    return only(held);
+  };
+  try {
+    const contents = await contentsOf(store, namespace, { ...options, only: note });
+    return { contents, presence: await confirmPresence(store, expected, listed, { signal: options.signal }) };
+  } catch (error) {
+    if (!isDenied(error)) throw error;
+    return { presence: expected.map(() => 'Unknown') };
+  }
+}
+
+/** Undefined if the list fails: credentials may be limited to the archives, whose count must not depend on this one. */
+export async function measureChanges(
+  store: Store,
+  namespace: string,
+  options: StoreCallOptions,
+): Promise<{ readonly bytes: number; readonly objects: number } | undefined> {
+  const root = changesRoot(namespace);
+  let [bytes, objects] = [0, 0];
+  try {
+    for await (const { key, sizeBytes } of listOnce(store, root, options)) {
+      objects += 1;
+      if (key.startsWith(root) && Number.isSafeInteger(sizeBytes) && sizeBytes > 0) bytes += sizeBytes;
+    }
+  } catch (error) {
+    if (error instanceof StoreError) return undefined;
+    throw error;
+  }
+  return { bytes, objects };
+}
+
 export async function contentsOf(
   store: Store,
   namespace: string,
-  { before, only, signal }: Pick<SurveyOptions, 'only' | 'signal'> & { readonly before?: Date | undefined },
+  { before, only, signal }: ContentsOptions,
 ): Promise<Contents> {
   const isEarlier = ({ takenAt }: HeldArchive) => before !== undefined && takenAt < before;
   const { count, bytes, pages, newest } = await survey(store, {

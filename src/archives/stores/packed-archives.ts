@@ -1,6 +1,7 @@
-/** Packs archives with their facts into the short message that a Job can leave at its end. */
+/** Packs archives into the little room of a Job's arguments, and of the message that it leaves at its end. */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { type ArchiveFacts, factsText, parseFacts } from './archive-facts.ts';
+import { type Presence, presences } from './archive-presence.ts';
 import type { Contents, Earlier } from './namespace-contents.ts';
 import { timeOf } from './parse-answers.ts';
 import { heldAs } from './survey-archives.ts';
@@ -11,31 +12,38 @@ const room = 3000;
 export interface PackedContents {
   readonly count: number;
   readonly bytes: number;
+  readonly changesBytes?: number | undefined;
   readonly pages: number;
   /** RFC 3339. */
   readonly newest?: string;
   readonly earlier?: string;
 }
 
-export function packContents({ count, bytes, pages, newest, earlier }: Contents): PackedContents {
+/** `taken`: how many characters of the room the message needs for other archives. */
+export function packContents(
+  { count, bytes, changesBytes, pages, newest, earlier }: Contents,
+  taken = 0,
+): PackedContents {
   return {
     count,
     bytes,
+    changesBytes,
     pages,
     ...(newest ? { newest: newest.toISOString() } : {}),
-    ...(earlier ? { earlier: pack(earlier, room) } : {}),
+    ...(earlier ? { earlier: pack(earlier, room - taken) } : {}),
   };
 }
 
 /** Undefined for anything that `packContents` does not write. */
 export function unpacked(contents: Partial<PackedContents> | undefined): Contents | undefined {
-  const { count, bytes, pages, newest, earlier } = contents ?? {};
+  const { count, bytes, changesBytes, pages, newest, earlier } = contents ?? {};
   if (!isCount(count) || !isCount(bytes) || !isCount(pages)) return undefined;
   const at = timeOf(typeof newest === 'string' ? newest : undefined);
   return {
     count,
     bytes,
     pages,
+    ...(isCount(changesBytes) && { changesBytes }),
     ...(at ? { newest: at } : {}),
     ...(typeof earlier === 'string' ? { earlier: unpack(earlier) } : {}),
   };
@@ -47,6 +55,40 @@ function isCount(value: unknown): value is number {
 
 /** Most bytes that a text may unpack to, whatever is in it. */
 const MAX_BYTES = 1024 * 1024;
+/** The presence of this many archives fits into `room`, however mixed it is. */
+const MAX_EXPECTED = 4000;
+/** Linux allows 128 KiB for one argument. */
+const MAX_ARGUMENT = 100_000;
+
+const deflate = (list: readonly unknown[]): string =>
+  deflateRawSync(JSON.stringify(list), { level: 9 }).toString('base64');
+
+/** Empty for a text that `deflate` has not written. */
+function inflate(text: string): readonly unknown[] {
+  try {
+    const list: unknown = JSON.parse(
+      inflateRawSync(Buffer.from(text, 'base64'), { maxOutputLength: MAX_BYTES }).toString(),
+    );
+    return Array.isArray(list) ? list : [];
+  } catch {
+    return [];
+  }
+}
+
+/** Packs as many of the first keys as one Job can look for. */
+export function packKeys(keys: readonly string[]): string {
+  for (let count = MAX_EXPECTED; ; count = Math.floor(count * 0.8)) {
+    const text = deflate(keys.slice(0, count).sort());
+    if (text.length <= MAX_ARGUMENT) return text;
+  }
+}
+
+export const unpackKeys = (text: string): string[] => inflate(text).filter((key) => typeof key === 'string');
+
+export const packPresence = (all: readonly Presence[]): string => deflate(all.map((one) => presences.indexOf(one)));
+
+export const unpackPresence = (text: string): Presence[] =>
+  inflate(text).map((at) => (isCount(at) && presences[at]) || 'Unknown');
 
 /**
  * Packs as many of the newest archives as fit into `room` characters. Of each it keeps what a list needs: the rest is in the archive
@@ -61,7 +103,7 @@ export function pack(archives: readonly Earlier[], room: number): string {
       ...(facts ? [factsText(shorten(facts)).trimEnd()] : []),
       ...(facts && changes ? [changes.revision, changes.safeUntil] : []),
     ]);
-    const text = deflateRawSync(JSON.stringify(rows), { level: 9 }).toString('base64');
+    const text = deflate(rows);
     if (text.length <= room || kept.length === 0) return text;
   }
 }
@@ -72,13 +114,7 @@ function shorten({ sizeBytes, revision, keys, engine, engineVersion, clusterId, 
 
 /** Leaves out anything that `pack` does not write. */
 export function unpack(text: string): readonly Earlier[] {
-  let rows: unknown;
-  try {
-    rows = JSON.parse(inflateRawSync(Buffer.from(text, 'base64'), { maxOutputLength: MAX_BYTES }).toString());
-  } catch {
-    return [];
-  }
-  return (Array.isArray(rows) ? rows : []).flatMap((row: unknown) => {
+  return inflate(text).flatMap((row: unknown) => {
     const [key, sizeBytes, seconds, facts, revision, safeUntil] = Array.isArray(row) ? (row as unknown[]) : [];
     if (typeof key !== 'string' || typeof sizeBytes !== 'number' || typeof seconds !== 'number') return [];
     const held = heldAs({ key, sizeBytes });

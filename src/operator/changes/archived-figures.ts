@@ -7,6 +7,7 @@ import { parseFolder } from '../../archives/changes/change-keys.ts';
 import type { ClusterReport } from '../../archives/contract/follow-report.ts';
 import { timeOf } from '../../archives/stores/parse-answers.ts';
 import { keyOf } from '../../kube/objects.ts';
+import { limitMoments } from '../resources/restorable.ts';
 import type { Recorded } from '../resources/stores/archived-changes.ts';
 import type { ChangesObserved } from './changes-types.ts';
 import type { Follower } from './followers.ts';
@@ -58,7 +59,7 @@ export function recordCluster(
   const known = { storeName, policies: policies.map(({ metadata }) => metadata.name), everySeconds, job, report };
   // A pod that has just begun counts the risk from its own beginning, and knows no gaps yet.
   if (follower === undefined || report?.safeUntil === undefined || report.state === 'Starting')
-    return { ...known, ...pickFigures(before), riskSince: before.riskSince };
+    return { ...known, ...limitMoments(pickFigures(before), observed.snapshotsOf(name)), riskSince: before.riskSince };
   const figures = readFigures(report);
   // The store has a mark of a cluster at rest only every few minutes. The pod before knew better.
   if (

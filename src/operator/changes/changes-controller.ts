@@ -2,7 +2,7 @@
 import { CHANGES_ARCHIVED } from '../../api/changes.ts';
 import { type AnyCluster, isExternal } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
-import { raftCluster, raftRestore, raftSnapshotPolicy, raftSnapshotStore } from '../../api/kinds.ts';
+import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../api/kinds.ts';
 import { isFleet, type RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { type FollowReport, parseFollowReport, REPORT_PATH } from '../../archives/contract/follow-report.ts';
@@ -14,6 +14,7 @@ import { anyCluster, byLabel, type Dependencies, selections } from '../resources
 import { runningPods } from '../resources/jobs/job-state.ts';
 import { CHANGES, isMember } from '../resources/labels.ts';
 import { PodRefusals, withoutPods } from '../resources/refused-pods.ts';
+import { isAbsent, isSound } from '../resources/restorable.ts';
 import { carryOut } from '../runtime/carry-out.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { Polls, type Question } from '../runtime/polls.ts';
@@ -84,6 +85,7 @@ export function changesController(deps: Dependencies): ChangesController {
         policies.flatMap(({ spec }) => spec.clusterName ?? []),
         (name) => observeCluster(deps, beside(name)),
       ),
+      snapshotsOf: (cluster) => listSnapshots(deps, key, cluster),
       restores: storeNames.flatMap((name) => views.restores.byIndex('store', beside(name))),
       networkPolicy: views.networkPolicies.get(beside(nameNetworkPolicy(storeName))),
       jobs: own,
@@ -198,13 +200,17 @@ export function changesController(deps: Dependencies): ChangesController {
   };
 }
 
-/** Changes when a snapshot of the cluster begins, ends, or is gone with its archive. The pod then looks at the store at once. */
-function stampSnapshots({ views }: Dependencies, store: Key, cluster: string): string {
+function listSnapshots({ views }: Dependencies, store: Key, cluster: string) {
   const { namespace, name } = refOf(store);
-  const own = views.snapshots.cache
+  return views.snapshots.cache
     .byIndex('cluster', keyOf({ namespace, name: cluster }))
     .filter(({ spec }) => spec.storeName === name);
-  return hashOf(own.map(({ metadata, status }) => `${metadata.uid} ${status?.completionTime}`).sort()).slice(0, 16);
+}
+
+/** Changes when a snapshot of the cluster begins or ends, or its archive goes or returns. The pod then looks at the store at once. */
+function stampSnapshots(deps: Dependencies, store: Key, cluster: string): string {
+  const own = listSnapshots(deps, store, cluster);
+  return hashOf(own.map((one) => `${one.metadata.uid} ${one.status?.completionTime} ${isAbsent(one)}`).sort());
 }
 
 /** Whether the policy has `spec.changes`, or its status still tells of them. */
@@ -251,6 +257,13 @@ function listWatches({ namespace, views }: Dependencies): readonly Watch[] {
       selector: own,
       keys: (cluster) => views.policies.cache.byIndex('cluster', keyOf(cluster)).flatMap(ofPolicy),
       changed: (before, after) => describeStage(before) !== describeStage(after),
+    }),
+    watch({
+      kind: raftSnapshot,
+      selector: own,
+      keys: (snapshot) =>
+        views.policies.cache.byIndex('cluster', keyBeside(snapshot, snapshot.spec.clusterName)).flatMap(ofPolicy),
+      changed: (before, after) => isSound(before) !== isSound(after),
     }),
     watch({
       kind: raftRestore,

@@ -1,8 +1,9 @@
 /** Plans the Jobs that archive changes into one store, and the status of the policies that ask for them. Pure. */
 import { findCondition } from '../../api/conditions.ts';
 import { type Key, keyOf, type Manifest } from '../../kube/objects.ts';
+import { limitMoments } from '../resources/restorable.ts';
 import { measureRisk, type Recorded } from '../resources/stores/archived-changes.ts';
-import { storeFor } from '../resources/stores/store-readiness.ts';
+import { isFull, storeFor, whyUnprotected } from '../resources/stores/store-readiness.ts';
 import { chooseFollower, pickFigures, readOwnStatus, recordCluster } from './archived-figures.ts';
 import { planRemoval, planStatus } from './changes-status.ts';
 import type { ChangesAction, ChangesObserved, ChangesPlan } from './changes-types.ts';
@@ -23,8 +24,10 @@ export function planChanges(observed: ChangesObserved, now: Date): ChangesPlan {
   const possible = found.reason === 'StoreNotFound' ? [] : wanted.filter(({ obstacle }) => obstacle === undefined);
   const all = listFollowers(observed, now);
   const denied = all.filter((one) => needsNewCredentials(observed, one, now)).map((one) => one.job);
+  // Only a Job with a lower `keepDays` can make room in a full store.
+  const isOnlyFull = 'store' in found && isFull(found.store) && whyUnprotected(found.store) === undefined;
   const job =
-    found.reason === undefined && possible.length > 0
+    'store' in found && (found.reason === undefined || isOnlyFull) && possible.length > 0
       ? makeFollowJob(observed, found.store, possible, denied)
       : undefined;
   const isWanted = (one: Follower) => Number(one.job.metadata.name === job?.metadata.name);
@@ -93,7 +96,7 @@ function planCluster(
 
 /** The status of policies that have nothing to archive now. Their last figures stay, since their changes do. */
 function planResting(
-  { namespace, policies, clusters, recorded }: ChangesObserved,
+  { namespace, policies, clusters, recorded, snapshotsOf }: ChangesObserved,
   now: Date,
 ): readonly ChangesAction[] {
   return policies.flatMap((policy) => {
@@ -102,7 +105,9 @@ function planResting(
     if (spec.changes === undefined) return planRemoval(policy);
     const verdict = findReasonToRest(policy, clusters.get(spec.clusterName));
     const last = recorded.get(keyOf({ namespace, name: spec.clusterName })) ?? readOwnStatus(policy);
-    return verdict ? planStatus(policy, verdict, pickFigures(last), now) : [];
+    return verdict
+      ? planStatus(policy, verdict, limitMoments(pickFigures(last), snapshotsOf(spec.clusterName)), now)
+      : [];
   });
 }
 

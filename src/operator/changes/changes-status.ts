@@ -67,7 +67,7 @@ function pickNews({ conditions, changes = {} }: RaftSnapshotPolicyStatus = {}): 
     clusterId,
     job,
     gaps,
-    lastGaps?.at(-1)?.afterRevision,
+    lastGaps?.map(({ afterRevision, nextRevision }) => [afterRevision, nextRevision]),
     has,
   ];
 }

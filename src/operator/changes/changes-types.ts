@@ -2,6 +2,7 @@
 import type { AnyCluster } from '../../api/cluster.ts';
 import type { RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/policy.ts';
 import type { RaftRestore } from '../../api/restore.ts';
+import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import type { FollowReport } from '../../archives/contract/follow-report.ts';
 import type { EventInput } from '../../kube/contract.ts';
@@ -20,6 +21,8 @@ export interface ChangesObserved extends JobsObserved {
   readonly policies: readonly Live<RaftSnapshotPolicy>[];
   /** The clusters of these policies, by their names, as far as they exist. */
   readonly clusters: ReadonlyMap<string, ObservedCluster>;
+  /** The snapshots of a cluster in this store. */
+  snapshotsOf(cluster: string): readonly RaftSnapshot[];
   /** The restores that read from these stores. */
   readonly restores: readonly RaftRestore[];
   readonly networkPolicy?: Live | undefined;

@@ -1,10 +1,11 @@
 /** Decides when a policy takes a snapshot outside of its schedule, because its archived changes need one. Pure. */
 import { CHANGES_ARCHIVED } from '../../api/changes.ts';
-import { findCondition, isTrue } from '../../api/conditions.ts';
+import { findCondition } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
+import { isSound } from '../resources/restorable.ts';
 
 const [MIN_PAUSE_MS, MAX_PAUSE_MS] = [MINUTE_MS, 60 * MINUTE_MS];
 /** The pod finds a new archive in the store within this time. */
@@ -36,8 +37,9 @@ export function planSnapshotForChanges(
   const { needsSnapshotAfter, wantsSnapshotFor, clusterId, historyId = clusterId } = changes;
   const { status: holds, reason, lastTransitionTime = '' } = findCondition(status?.conditions, CHANGES_ARCHIVED) ?? {};
   const complete = runs
+    .filter(isSound)
     .flatMap((run) => run.status ?? [])
-    .filter((run) => isTrue(run.conditions, 'Complete') && run.clusterId === clusterId);
+    .filter((run) => run.clusterId === clusterId);
   // Changes may begin on an earlier snapshot, which retention does not know as their base. And a silent pod cannot ask for one.
   const isFirst = series === undefined && (holds === 'True' || reason === 'PodNotAnswering');
   if (needsSnapshotAfter !== undefined || isFirst) {

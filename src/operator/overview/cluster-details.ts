@@ -142,9 +142,9 @@ function findRestoreTest(
 
 function formatRestores(
   cluster: AnyCluster,
-  { name, outcome, verified }: SnapshotRow,
+  { name, restoresFrom }: SnapshotRow,
 ): Pick<SnapshotRow, 'restoreCommand' | 'putBackCommands'> {
-  if (outcome !== 'Succeeded' || verified?.outcome === 'Failed') return { restoreCommand: undefined };
+  if (restoresFrom.length === 0) return { restoreCommand: undefined };
   // The operator cannot replace the data of an etcd that it does not run.
   const into = isExternal(cluster) && !productOf(cluster) ? ' --into restored --size 10Gi' : '';
   const named = namedAs(cluster);

@@ -4,10 +4,12 @@ import { type AnyCluster, hibernates, type RaftClusterStatus } from '../../api/c
 import { deletesHistory } from '../../api/compaction.ts';
 import { type Condition, findCondition, upTo } from '../../api/conditions.ts';
 import { findIgnoredInCluster, findIgnoredInPolicy, type IgnoredSetting } from '../../api/ignored-settings.ts';
-import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { type RaftSnapshot, STORED } from '../../api/snapshot.ts';
 import { findFailedProof } from '../../api/verification.ts';
 import { allowTimeFor } from '../../base/time-for-data.ts';
+import { BACKUP_LOST } from '../resources/cluster-backups.ts';
 import { FLEET, isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
+import { judgeArchive, newestFirst } from '../resources/restorable.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut, splitOffCommand } from './cluster-state.ts';
 import { findMemberTrouble, isBelowQuota } from './member-troubles.ts';
 import { limitsMs, Patience } from './patience.ts';
@@ -60,8 +62,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
     findSizeTrouble(cluster),
     describeIgnored(cluster, findIgnoredInCluster(cluster)),
     ...ofRuns.filter((trouble) => !isOfSnapshot(trouble)),
-    backups.trouble,
-    findBadArchive(runs),
+    ...listBackupTroubles(cluster, runs, backups.trouble),
     ...ofRuns.filter(isOfSnapshot),
     ...policies.map((policy) => findPolicyTrouble(cluster, policy) ?? findChangesTrouble(cluster, policy, patience)),
     ...policies.map((policy) => describeIgnored(policy, findIgnoredInPolicy(policy, cluster))),
@@ -71,7 +72,7 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
     ...ofSpec,
     ofMembers === undefined && ofSpec.length === 0 ? findStandstill(cluster, patience) : undefined,
     // Runs and backups wait for a cluster that is down, and would only repeat its trouble.
-    ...(ofMembers?.isOutage ? [findBadArchive(runs)] : lesser),
+    ...(ofMembers?.isOutage ? listBackupTroubles(cluster, runs) : lesser),
   ].filter((trouble) => trouble !== undefined);
   const all = recorded.trouble && !ofMembers ? [recorded.trouble, ...found] : found;
   // Ten snapshots that wait for one store are one trouble.
@@ -88,8 +89,7 @@ export function findBackupTrouble(cluster: AnyCluster, related: Related, now: nu
   const { runs, policies } = selectOwn(cluster, related);
   const open = runs.filter((run) => outcomeOf(run) === 'Running');
   return (
-    judgeBackups(cluster, open, patience, {}).trouble ??
-    findBadArchive(runs) ??
+    listBackupTroubles(cluster, runs, judgeBackups(cluster, open, patience, {}).trouble).find(Boolean) ??
     policies.map((policy) => findChangesTrouble(cluster, policy, patience)).find(Boolean)
   );
 }
@@ -124,7 +124,11 @@ export function changesHealth(before: Run, after: Run, now: number): boolean {
   const [was, is] = [before, after].map((run) => {
     const patience = new Patience(now);
     const trouble = outcomeOf(run) === 'Running' ? findRunTrouble(run, patience) : findBadArchive([run]);
-    return { summary: `${outcomeOf(run)} ${trouble?.title}`, endsAt: patience.endsAt ?? Number.POSITIVE_INFINITY };
+    const archive = run.kind === 'RaftSnapshot' && judgeArchive(run);
+    return {
+      summary: `${outcomeOf(run)} ${archive} ${trouble?.title}`,
+      endsAt: patience.endsAt ?? Number.POSITIVE_INFINITY,
+    };
   });
   return was!.summary !== is!.summary || is!.endsAt < was!.endsAt;
 }
@@ -248,6 +252,12 @@ function judgeBackups(
   const warning = (title: string, message: string, command = pluginCommand('snapshot', named), about?: string) => ({
     trouble: { isOutage: false, title, message, command, ...(about && { about }) },
   });
+  if (backedUp?.reason === BACKUP_LOST)
+    return warning(
+      lastSnapshot ? 'The newest backup cannot be restored' : 'No backup can be restored',
+      backedUp.message,
+      pluginCommand('snapshots', named),
+    );
   // A policy needs a moment to see that the cluster has formed.
   if (backedUp?.status === 'False' && backedUp.reason !== 'ClusterNotReady')
     return warning(
@@ -274,13 +284,36 @@ function judgeBackups(
   return warning(lack, `${last}. Take one now${schedule}`);
 }
 
+/** A bad archive explains why a backup lacks, so it comes first unless the policy has a trouble of its own. */
+function listBackupTroubles(cluster: AnyCluster, runs: readonly Run[], lack?: ShownTrouble) {
+  const isFailing = findCondition(cluster.status?.conditions, 'BackedUp')?.status === 'False';
+  const bad = findBadArchive(runs);
+  return [...(isFailing ? [lack, bad] : [bad, lack]), findMissingArchives(cluster, runs)];
+}
+
+/** Newer snapshots do not end this trouble: what has deleted one archive may delete the next. */
+function findMissingArchives(cluster: AnyCluster, runs: readonly Run[]): ShownTrouble | undefined {
+  const missing = runs
+    .filter((run): run is RaftSnapshot => run.kind === 'RaftSnapshot' && judgeArchive(run) === 'Missing')
+    .sort((a, b) => newestFirst(a, b) || byWeight(a, b));
+  const [newest] = missing;
+  return (
+    newest && {
+      isOutage: false,
+      title: missing.length === 1 ? 'An archive is missing' : `${missing.length} archives are missing`,
+      message: `RaftSnapshot "${newest.metadata.name}": ${findCondition(newest.status?.conditions, STORED)?.message}`,
+      command: pluginCommand('snapshots', namedAs(cluster)),
+      about: nameWithKind(newest),
+    }
+  );
+}
+
 /** The status of a cluster does not say that one of its archives has failed verification. */
 function findBadArchive(runs: readonly Run[]): ShownTrouble | undefined {
   const findFailure = ({ status }: Run) => findFailedProof(status?.conditions);
-  const ended = ({ status }: RaftSnapshot) => status?.completionTime ?? '';
   const [newest] = runs
     .filter((run): run is RaftSnapshot => run.kind === 'RaftSnapshot' && findFailure(run) !== undefined)
-    .sort((a, b) => ended(b).localeCompare(ended(a)) || byWeight(a, b));
+    .sort((a, b) => newestFirst(a, b) || byWeight(a, b));
   return (
     newest && {
       isOutage: false,
@@ -351,7 +384,8 @@ function findPolicyTrouble({ status }: AnyCluster, policy: Policy): ShownTrouble
     return undefined;
   const isTold =
     policy.kind === 'RaftSnapshotPolicy' && findCondition(status?.conditions, 'BackedUp')?.status === 'False';
-  if (isTold || policy.spec.suspend || problem.reason in spaceTitles) return undefined;
+  if (isTold || problem.reason === 'ArchiveMissing' || policy.spec.suspend || problem.reason in spaceTitles)
+    return undefined;
   return {
     isOutage: false,
     title: `Policy ${policy.metadata.name}: ${spelledOut(problem.reason).toLowerCase()}`,

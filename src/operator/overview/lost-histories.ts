@@ -4,6 +4,7 @@ import { isTrue } from '../../api/conditions.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { isRestored } from '../resources/cluster-backups.ts';
 import { TAKEN_AT } from '../resources/labels.ts';
+import { isSound } from '../resources/restorable.ts';
 import { counted } from '../resources/units.ts';
 import { namedAs, pluginCommand } from './cluster-state.ts';
 import { quoteWord } from './context-flag.ts';
@@ -46,7 +47,7 @@ export function listLostHistories(
   snapshots: readonly RaftSnapshot[],
   changesStore: string | undefined,
 ): LostHistoryRow[] {
-  const lost = listLost(cluster, snapshots);
+  const lost = listLost(cluster, snapshots).filter(isSound);
   const into = isExternal(cluster) ? ' --into restored --size 10Gi' : '';
   return [...new Set(lost.map(({ status }) => status!.clusterId!))]
     .flatMap((clusterId) => {

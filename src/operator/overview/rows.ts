@@ -5,9 +5,10 @@ import { fillNearQuota, type RaftCompactionPolicy } from '../../api/compaction.t
 import { type Condition, findCondition, isTrue } from '../../api/conditions.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
 import { isPutBack, type RaftRestore } from '../../api/restore.ts';
-import type { RaftSnapshot } from '../../api/snapshot.ts';
+import { type RaftSnapshot, STORED } from '../../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore } from '../../api/store.ts';
 import { TAKEN_AT } from '../resources/labels.ts';
+import { findRestorable, judgeArchive } from '../resources/restorable.ts';
 import { describePart } from '../resources/restored-part.ts';
 import { counted } from '../resources/units.ts';
 import { findPause } from './changes-row.ts';
@@ -90,6 +91,8 @@ function snapshotRow(snapshot: RaftSnapshot, copies: readonly RaftSnapshot[]): S
   const { metadata, spec, status } = snapshot;
   const { outcome, message, time, isWaiting } = runRow(snapshot);
   const verified = findCondition(status?.conditions, 'Verified');
+  const stored = findCondition(status?.conditions, STORED);
+  const sources = findRestorable([snapshot, ...copies]).get(snapshot) ?? [];
   const takenAt = metadata.annotations?.[TAKEN_AT] ?? '';
   return {
     ...namedAs(snapshot),
@@ -97,7 +100,10 @@ function snapshotRow(snapshot: RaftSnapshot, copies: readonly RaftSnapshot[]): S
     isWaiting,
     time: Number.isNaN(Date.parse(takenAt)) ? time : takenAt,
     store: spec.storeName,
-    message: outcome !== 'Succeeded' ? message : verified?.status === 'False' ? verified.message : undefined,
+    message:
+      outcome !== 'Succeeded'
+        ? message
+        : (stored?.status === 'False' || verified?.status !== 'False' ? stored : verified)?.message,
     revision: status?.revision,
     keys: status?.keys,
     sizeBytes: status?.sizeBytes,
@@ -108,7 +114,13 @@ function snapshotRow(snapshot: RaftSnapshot, copies: readonly RaftSnapshot[]): S
       mode: status?.verification?.mode,
       time: status?.verification?.time,
     },
-    copies: copies.map((copy) => ({ store: copy.spec.storeName, outcome: outcomeOf(copy) })),
+    archive: judgeArchive(snapshot),
+    restoresFrom: sources.map((one) => one.spec.storeName),
+    copies: copies.map((copy) => ({
+      store: copy.spec.storeName,
+      outcome: outcomeOf(copy),
+      archive: judgeArchive(copy),
+    })),
   };
 }
 
@@ -173,6 +185,7 @@ export function storeRow(store: RaftSnapshotStore): StoreRow {
     isEncrypted: spec.encryption !== undefined,
     archives: status?.archives?.count,
     bytes: status?.archives?.bytes,
+    changesBytes: status?.archives?.changesBytes,
     newest: status?.archives?.newestTime,
     problem: ready?.status === 'True' ? undefined : (ready?.message ?? 'the operator has not checked it yet'),
   };

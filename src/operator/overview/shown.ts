@@ -1,6 +1,8 @@
 /**
  * What people are shown of Raftsman's objects, by the page and by `kubectl raftsman`. This is also the JSON of both. Times are RFC 3339.
  */
+
+import type { ArchiveState } from '../resources/restorable.ts';
 import { fromNow } from './time-words.ts';
 
 /** The states of a cluster, the one that matters most first. */
@@ -120,7 +122,11 @@ export interface SnapshotRow extends Named {
   /** It is of an earlier cluster with this name, which the present one does not continue. */
   readonly isOfLostHistory?: boolean;
   readonly verified?: { readonly outcome: RunOutcome; readonly mode?: string; readonly time?: string };
-  readonly copies: readonly { readonly store: string; readonly outcome: RunOutcome }[];
+  /** The state of its own archive, once it is complete. */
+  readonly archive?: ArchiveState;
+  /** The stores from which it can be restored now. */
+  readonly restoresFrom: readonly string[];
+  readonly copies: readonly { readonly store: string; readonly outcome: RunOutcome; readonly archive?: ArchiveState }[];
 }
 
 /** The backups of an earlier cluster with this name, which the present one does not continue. */
@@ -182,6 +188,8 @@ export interface StoreRow extends Named {
   /** As the operator has counted them in the store itself. */
   readonly archives?: number;
   readonly bytes?: number;
+  /** The part of `bytes` that archived changes take. */
+  readonly changesBytes?: number;
   readonly newest?: string;
   readonly problem?: string;
 }
@@ -207,12 +215,18 @@ const keptWords: Readonly<Record<string, string>> = {
   'in-use': 'in use',
   locked: 'locked by the store',
   undated: 'its time is in the future',
+  missing: 'record of a loss',
+  cold: 'not expired',
   'dry-run': 'retention is a dry run',
 };
 
 /** Why the retention keeps a snapshot. `hourly` and its kin need no other words. */
 export const describeKept = ({ keptFor }: SnapshotRow): string =>
   keptFor.map((rule) => keptWords[rule] ?? rule).join(', ');
+
+/** `missing` or `cold`, if the store does not give out the archive. */
+export const describeAbsence = ({ archive }: Pick<SnapshotRow, 'archive'>): string | undefined =>
+  archive === 'Missing' || archive === 'Cold' ? archive.toLowerCase() : undefined;
 
 export interface RestoreTestRow {
   readonly lastPassed?: string;

@@ -1,12 +1,13 @@
 /** What a RaftCluster's status says of its snapshots, and of the policies that take them. Pure. */
 import type { AnyCluster, RaftClusterStatus } from '../../api/cluster.ts';
-import { type Explanation, findCondition, isTrue, type Observation } from '../../api/conditions.ts';
+import { type Explanation, findCondition, type Observation } from '../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { timestamp } from '../../api/timestamp.ts';
 import { givenUpBy, restoresOf } from '../../base/given-up.ts';
 import type { Live } from '../../kube/objects.ts';
 import { latestDue, nextAfter, readSchedule, ScheduleError } from '../schedule/index.ts';
+import { findRestorable, isAbsent, judgeArchive, newestFirst } from './restorable.ts';
 
 interface Observed {
   readonly cluster: Live<AnyCluster>;
@@ -21,7 +22,7 @@ function policiesOf({ cluster, policies }: Observed): readonly Live<RaftSnapshot
 }
 
 /**
- * The newest good snapshot of this very cluster. One of an earlier cluster with the same name does not protect it. If policies take
+ * The newest snapshot of this very cluster that restores. One of an earlier cluster with the same name does not protect it. If policies take
  * snapshots, only those in the policies' stores count: one made by hand in another store would hide that the policies' own have stopped.
  */
 export function lastSnapshot(observed: Observed, clusterId: string | undefined): RaftClusterStatus['lastSnapshot'] {
@@ -33,14 +34,14 @@ export function lastSnapshot(observed: Observed, clusterId: string | undefined):
   const isOfOwnPast = ({ status }: RaftSnapshot) =>
     cluster.status?.lineage !== undefined &&
     Date.parse(status?.startTime ?? '') >= Date.parse(cluster.metadata.creationTimestamp);
-  const own = snapshots
-    .filter(({ spec, status }) => spec.clusterName === cluster.metadata.name && isTrue(status?.conditions, 'Complete'))
+  const own = [...findRestorable(snapshots).keys()]
+    .filter(({ spec }) => spec.clusterName === cluster.metadata.name)
     // A copy does not count: its data are as old as the first archive, which does.
     .filter(({ spec }) => spec.copyOf === undefined)
     .filter(({ spec }) => stores.size === 0 || stores.has(spec.storeName))
     .filter((snapshot) => !isOfOtherData(snapshot) || isOfOwnPast(snapshot))
     .filter(({ status }) => status?.completionTime !== undefined)
-    .sort((a, b) => (a.status!.completionTime! < b.status!.completionTime! ? 1 : -1));
+    .sort(newestFirst);
   // Users restore this snapshot after a loss, and must not get back what they have just taken out.
   const restores = restoresOf(cluster);
   const newest = own.find(({ status }) => !givenUpBy(restores, { ...status, createdAt: status?.startTime })) ?? own[0];
@@ -80,13 +81,32 @@ export function backedUp(observed: Observed, clusterId: string | undefined, now:
   const policies = policiesOf(observed).filter(({ spec }) => !spec.suspend);
   if (policies.length === 0) return undefined;
   const outcomes = policies.map((policy) => {
-    const outcome = outcomeOf(policy, lastSnapshot({ ...observed, policies: [policy] }, clusterId), now);
+    const last = lastSnapshot({ ...observed, policies: [policy] }, clusterId);
+    const byRuns = outcomeOf(policy, last, now);
+    const outcome = (byRuns.status !== 'False' && findLoss(policy, observed.snapshots, last)) || byRuns;
     return { ...outcome, message: `RaftSnapshotPolicy "${policy.metadata.name}": ${outcome.message}` };
   });
   const status =
     (['False', 'Unknown'] as const).find((one) => outcomes.some((outcome) => outcome.status === one)) ?? 'True';
   const all = outcomes.filter((outcome) => outcome.status === status);
   return { type: 'BackedUp', status, reason: all[0]!.reason, message: all.map(({ message }) => message).join('; ') };
+}
+
+export const BACKUP_LOST = 'BackupLost';
+
+/** A snapshot that has succeeded protects the cluster only while its store gives out the archive. */
+function findLoss(
+  { spec }: RaftSnapshotPolicy,
+  snapshots: readonly RaftSnapshot[],
+  last: RaftClusterStatus['lastSnapshot'],
+): Omit<Observation, 'type'> | undefined {
+  const [lost] = snapshots
+    .filter((one) => one.spec.clusterName === spec.clusterName && one.spec.storeName === spec.storeName)
+    .filter((one) => isAbsent(one) && one.spec.copyOf === undefined)
+    .sort(newestFirst);
+  if (lost === undefined || (lost.status?.completionTime ?? '') <= (last?.time ?? '')) return undefined;
+  const message = `the archive of the newest snapshot, ${lost.metadata.name}, is ${judgeArchive(lost)!.toLowerCase()}. The policy takes another while the cluster runs`;
+  return { status: 'False', reason: BACKUP_LOST, message };
 }
 
 function outcomeOf(

@@ -37,6 +37,8 @@ export const INTERIM = 'raftsman.dev/interim';
 export const SCHEDULED_AT = 'raftsman.dev/scheduled-at';
 /** Set by users on a RaftSnapshot: whenever the value changes, the archive is proven. The first word says how. */
 export const VERIFY = 'raftsman.dev/verify';
+/** Set by users on a RaftSnapshotStore: whenever the value changes, the operator checks the store and its archives. */
+export const CHECK = 'raftsman.dev/check';
 /** On a cluster that a RaftRestore created: the UID of that restore. No restore has created a cluster without it. */
 export const RESTORE_UID = 'raftsman.dev/restore-uid';
 /** On disks and the configuration: the initial-cluster token under which the data on them was first written. */

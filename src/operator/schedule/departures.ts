@@ -16,10 +16,12 @@ export function expired<T extends Kept>(snapshots: readonly T[], retention: Rete
  * last good one. Interim snapshots make room too.
  */
 export function expiredForRoom<T extends Kept>(snapshots: readonly T[], retention: Retention, now: Date): readonly T[] {
-  const good = [...judge(snapshots, retention, now).keys()].filter(({ outcome }) => outcome === 'succeeded');
+  const today = judge(snapshots, retention, now);
+  const good = [...today.keys()].filter(({ outcome, absence }) => outcome === 'succeeded' && absence === undefined);
   const newest = [good[0], good.find(({ isInterim }) => !isInterim)];
   const judged = [...judge(snapshots, retention, now, [now])].map(
-    ([one, reasons]) => [one, reasons.filter((why) => why !== 'interim')] as const,
+    // A missing or cold archive takes no room that a new one could use.
+    ([one, reasons]) => [one, one.absence ? today.get(one)! : reasons.filter((why) => why !== 'interim')] as const,
   );
   return goesOf(new Map(judged)).filter((one) => !newest.includes(one));
 }

@@ -7,8 +7,10 @@ import type { Zone } from './zone.ts';
 
 export interface Kept {
   readonly name: string;
-  /** `succeeded`: good. `spoilt`: it was good, but a proof has found it bad. `ended`: failed or rejected. `active`: not ended yet. */
+  /** `succeeded`: good. `spoilt`: it was good, but is bad or absent now. `ended`: failed or rejected. `active`: not ended yet. */
   readonly outcome: 'succeeded' | 'spoilt' | 'ended' | 'active';
+  /** Why its store does not give out its archive. It is still good if a copy restores, but no moment builds on it. */
+  readonly absence?: 'missing' | 'cold' | undefined;
   /** When it was complete or, if it is not, created. Snapshots are in the order of this time. */
   readonly at: Date;
   /**
@@ -65,7 +67,7 @@ export function ageless(retention: Retention): Retention {
  * `interim`: it is one of the newest interim snapshots. `proven`: it is the last proven one. `earlier`:
  * it is the last good one of an earlier cluster of that name. `in-use`, `locked`: it cannot be deleted. `undated`: a clock
  * that was ahead has dated it, so its place in the order is unknown. `failed`: for people to look at. `running`: it has not
- * ended.
+ * ended. `missing`: it shows a loss. `cold`: the rules would keep it if it could be read.
  */
 type Reason =
   | 'last'
@@ -78,6 +80,8 @@ type Reason =
   | 'locked'
   | 'undated'
   | 'failed'
+  | 'missing'
+  | 'cold'
   | 'running';
 
 /** The reasons of each snapshot, newest first. A snapshot without a reason is deleted. Those whose deletion has begun are left out. */
@@ -89,13 +93,38 @@ export type Judged<T extends Kept> = ReadonlyMap<T, readonly Reason[]>;
  *
  * Some snapshots always have a reason: the last good one, the last proven one, those that are in use or locked, and those
  * that run. Failed snapshots never take the place of a good one. Nor do spoilt ones; but they stay as long as they would as
- * good ones, since a proof that errs must not cost an archive.
+ * good ones, since a proof that errs must not cost an archive. An absent archive costs no other snapshot its place.
  */
 export function judge<T extends Kept>(
   snapshots: readonly T[],
   retention: Retention,
   now: Date,
   coming: readonly Date[] = [],
+): Judged<T> {
+  const judged = judgeAsFound(snapshots, retention, now, coming);
+  if (snapshots.every(({ absence }) => absence === undefined)) return judged;
+  const twins = new Map(
+    snapshots.map((one): [T, Kept] => [one, one.absence ? { ...one, outcome: 'succeeded', absence: undefined } : one]),
+  );
+  const asPresent = judgeAsFound([...twins.values()], retention, now, coming);
+  let overdue = 0;
+  const amend = (one: T, reasons: readonly Reason[]): readonly Reason[] => {
+    const found = [...new Set([...reasons, ...asPresent.get(twins.get(one)!)!])];
+    if (one.absence === undefined) return found;
+    if (found.length === 0) return one.absence === 'missing' && ++overdue <= MAX_MISSING ? ['missing'] : [];
+    return one.outcome === 'succeeded' ? found : [one.absence];
+  };
+  return new Map([...judged].map(([one, reasons]) => [one, amend(one, reasons)]));
+}
+
+/** How many records of missing archives outlive the rules. A lifecycle rule would otherwise add one with each snapshot, for ever. */
+export const MAX_MISSING = 100;
+
+function judgeAsFound<T extends Kept>(
+  snapshots: readonly T[],
+  retention: Retention,
+  now: Date,
+  coming: readonly Date[],
 ): Judged<T> {
   const standing = snapshots.filter(({ deleting }) => !deleting).sort(newestFirst);
   const isUndated = ({ at }: Kept) => isAhead(at, now);
@@ -155,6 +184,8 @@ function guardsOf(newestFirst: readonly Kept[], { last }: Retention, now: Date):
 
 const MAX_INTERIM = 3;
 
+const isPresent = ({ absence }: Kept): boolean => absence === undefined;
+
 /** The reasons that rules and limits give to good snapshots, newest first. Snapshots that have to be deleted are left out. */
 function reasonsOf(
   all: readonly Kept[],
@@ -168,7 +199,7 @@ function reasonsOf(
   const keep = (one: Kept, why: Reason) => reasons.set(one, [...(reasons.get(one) ?? []), why]);
   for (const one of good.slice(0, Math.max(1, wholeNumber(retention.last)))) keep(one, 'last');
   for (const rule of periodRules) for (const one of newestOfPeriods(good, rule, retention)) keep(one, rule);
-  for (const one of listBasesOfMoments(good, retention, now)) keep(one, 'moments');
+  for (const one of listBasesOfMoments(good.filter(isPresent), retention, now)) keep(one, 'moments');
 
   const [newest] = good;
   const isOld = ({ at }: Kept) => now.getTime() - at.getTime() >= maxAgeDays * DAY_MS;
@@ -185,16 +216,28 @@ function reasonsOf(
 
   // Interim snapshots get the room that is left. Without the newest of all, the policy would take the next at once.
   const start = now.getTime() - (retention.momentDays ?? 0) * DAY_MS;
-  const afterGaps = listFirstAfterGaps(all, retention);
+  const present = all.filter(isPresent);
+  const afterGaps = listFirstAfterGaps(present, retention);
+  const cuts = listPossibleCuts(present, retention, now);
   for (const [place, one] of all.filter(({ isInterim }) => isInterim).entries()) {
     const { at, sizeBytes = 0 } = one;
-    const isBase = (one.isBase === true || afterGaps.includes(one)) && at.getTime() > start - DAY_MS;
+    const isBase =
+      cuts.includes(one) || ((one.isBase === true || afterGaps.includes(one)) && at.getTime() > start - DAY_MS);
     const isWanted = isBase || (place < MAX_INTERIM && at.getTime() > start);
     if (one !== all[0] && (!isWanted || isOld(one) || total + sizeBytes > maxTotalBytes)) continue;
     keep(one, isBase ? 'moments' : 'interim');
     total += sizeBytes;
   }
   return reasons;
+}
+
+/** The follower deletes the changes before the newest snapshot that is older than the window, whatever its kind. */
+function listPossibleCuts(present: readonly Kept[], { momentDays }: Retention, now: Date): readonly Kept[] {
+  const listUntil = (time: number) => present.filter(({ at }) => at.getTime() <= time);
+  if (momentDays === undefined || present[0] === undefined) return [];
+  // Without a clock, all that is known of the window is that it has at least a day.
+  if (momentDays === Number.POSITIVE_INFINITY) return listUntil(present[0].at.getTime() - DAY_MS);
+  return listUntil(now.getTime() - momentDays * DAY_MS).slice(0, 1);
 }
 
 /**

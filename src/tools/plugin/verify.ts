@@ -1,5 +1,5 @@
 /** `verify`: asks the operator for a restore test of one snapshot, and waits for the result. */
-import { findCondition, isTrue } from '../../api/conditions.ts';
+import { findCondition } from '../../api/conditions.ts';
 import { raftSnapshot } from '../../api/kinds.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { findFailedProof } from '../../api/verification.ts';
@@ -7,6 +7,7 @@ import { pause, systemClock } from '../../base/clock.ts';
 import { kubectlCommand, namedAs, pluginCommand, spelledOut } from '../../operator/overview/cluster-state.ts';
 import { snapshotRows } from '../../operator/overview/rows.ts';
 import { VERIFY } from '../../operator/resources/labels.ts';
+import { isAbsent, judgeArchive } from '../../operator/resources/restorable.ts';
 import { UsageError } from './flags/flag.ts';
 import type { PluginCommand } from './flags/plugin-flags.ts';
 import { wrapped } from './screen.ts';
@@ -47,8 +48,8 @@ async function chooseSnapshot(session: Session, cluster: string, name: string | 
   const [newest] = snapshotRows(
     items
       .filter(({ spec }) => spec.clusterName === cluster && spec.storeName === (flags.store ?? spec.storeName))
-      .filter(({ metadata }) => metadata.name === (name ?? metadata.name) && !metadata.deletionTimestamp)
-      .filter(({ status }) => isTrue(status?.conditions, 'Complete')),
+      .filter(({ metadata }) => metadata.name === (name ?? metadata.name))
+      .filter((one) => judgeArchive(one) !== undefined && (name !== undefined || !isAbsent(one))),
   );
   if (newest) return newest.name;
   await session.cluster(cluster);

@@ -3,7 +3,7 @@ import type { ClusterReport } from '../../../src/archives/contract/follow-report
 import { systemClock } from '../../../src/base/clock.ts';
 import type { ChangesObserved } from '../../../src/operator/changes/changes-types.ts';
 import { ArchivedChanges } from '../../../src/operator/resources/stores/archived-changes.ts';
-import { clusterOf, completeJob, formedStatus, now, settings, storeOf } from '../resources/objects.ts';
+import { clusterOf, completeJob, condition, formedStatus, now, settings, storeOf } from '../resources/objects.ts';
 import {
   ago,
   change,
@@ -388,4 +388,19 @@ test('the risk in memory grows between plans, and that of the better store count
   expect(changes.of('default/c')?.atRiskSeconds).toBe(34);
   changes.record('default/s', new Map());
   expect(changes.inStores('default/c').map(({ atRiskSeconds }) => atRiskSeconds)).toEqual([230]);
+});
+
+test('a full store gets a Job, so that a lower keepDays can make room', () => {
+  const full = { ...storeOf(), status: { conditions: [condition('Ready', 'False', 'Full')] } };
+  expect(plan(observe(withStores(full))).created).toBeDefined();
+});
+
+test('a suspended policy offers no moment once its store has lost the snapshots', () => {
+  const following = settle(start(observe(), [report()]));
+  const policies = following.policies.map((one) => ({ ...one, spec: { ...one.spec, suspend: true } }));
+  expect(plan({ ...following, policies }).changes?.anyMomentSince).toBe(ago(3600));
+  expect(plan({ ...following, policies, snapshotsOf: () => [] }).changes).toMatchObject({
+    archivedRevision: 40,
+    anyMomentSince: undefined,
+  });
 });

@@ -10,6 +10,7 @@ import { planChanges } from '../../../src/operator/changes/changes-plan.ts';
 import type { ChangesObserved, ObservedCluster } from '../../../src/operator/changes/changes-types.ts';
 import {
   clusterOf,
+  condition,
   formedStatus,
   jobPod,
   meta,
@@ -17,6 +18,7 @@ import {
   now,
   policyOf,
   settings,
+  snapshotOf,
   storeOf,
 } from '../resources/objects.ts';
 
@@ -48,6 +50,18 @@ export const withStores = (...all: readonly ReturnType<typeof storeOf>[]) => ({
   stores: new Map(all.map((one) => [one.metadata.name, one])),
 });
 
+const base = snapshotOf(
+  'base',
+  {},
+  {
+    conditions: [condition('Complete', 'True', 'Succeeded')],
+    clusterId: 'cafe',
+    revision: 1,
+    startTime: ago(3605),
+    completionTime: ago(3595),
+  },
+);
+
 export function observe(more: Partial<ChangesObserved> = {}): ChangesObserved {
   return {
     namespace,
@@ -56,6 +70,7 @@ export function observe(more: Partial<ChangesObserved> = {}): ChangesObserved {
     ...withClusters(cluster()),
     policies: [policy()],
     restores: [],
+    snapshotsOf: () => [base],
     jobs: [],
     pods: [],
     answers: new Map(),

@@ -62,6 +62,10 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Verified")].status
           description: "Whether the archive was verified successfully after it was taken. Unknown: the verification is not
             finished."
+        - name: Problem
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Stored")].reason
+          description: Set if the archive is missing or cold, or if its store refuses to tell.
         - name: Copy-Of
           type: string
           jsonPath: .spec.copyOf
@@ -371,7 +375,9 @@ spec:
                     are fields of the retention. moments: archived changes build on it. interim: it keeps the restores
                     of a busy cluster short. proven: it was the last one to be verified. earlier: it is the last one of
                     an earlier cluster with the same name. in-use: it is being restored or copied. locked: the store has
-                    locked it. undated: its time is in the future. dry-run: only retention.dryRun keeps it.'
+                    locked it. undated: its time is in the future. missing: its archive is lost, and it stays until you
+                    delete it. cold: its archive is in cold storage, and has not expired. dry-run: only retention.dryRun
+                    keeps it.'
                   type: string
                   maxLength: 128
                 givenUpBy:

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "470"
+    raftsman.dev/extent: "471"
 spec:
   group: raftsman.dev
   names:
@@ -58,12 +58,17 @@ spec:
         - name: Bytes
           type: integer
           jsonPath: .status.archives.bytes
-          description: The total size of these archives, in bytes.
+          description: The size of these archives and of archived changes, in bytes.
           priority: 1
         - name: Endpoint
           type: string
           jsonPath: .spec.s3.endpoint
           description: The URL of the S3 server.
+          priority: 1
+        - name: Changes
+          type: integer
+          jsonPath: .status.archives.changesBytes
+          description: The size of archived changes, in bytes.
           priority: 1
       schema:
         openAPIV3Schema:
@@ -2248,7 +2253,13 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                     bytes:
-                      description: The total size of the archives, in bytes.
+                      description: The total size of the archives and the archived changes, in bytes.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    changesBytes:
+                      description: The part of that size that archived changes take. It is updated when it is off by 5 % and by 64 KiB.
                       type: integer
                       format: int64
                       minimum: 0

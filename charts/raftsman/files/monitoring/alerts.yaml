@@ -207,6 +207,16 @@ groups:
           summary: "{{ $value }} archives of RaftSnapshotPolicy {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.policy }} have failed verification"
           description: They were complete when they were written. The condition Verified or ChangesVerified of their RaftSnapshots says what differs.
           runbook_url: docs/operations/alerts.md#raftarchivedamaged
+      - alert: RaftArchiveMissing
+        expr: max by (namespace, exported_namespace, raftcluster) (raftsman_archives_missing) > 0
+        for: 5m
+        keep_firing_for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} archives of RaftCluster {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.raftcluster }} are no longer in their store"
+          description: Raftsman has not deleted them. The condition Stored of their RaftSnapshots names each archive.
+          runbook_url: docs/operations/alerts.md#raftarchivemissing
       - alert: RaftProofOverdue
         expr: time() - max by (namespace, exported_namespace, policy, raftcluster) (raftsman_snapshot_policy_proof_due_timestamp_seconds) > 21600
         for: 15m

@@ -5,6 +5,8 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { PolicyProofs } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { INTERIM } from '../../resources/labels.ts';
+import { isAbsent, newestFirst } from '../../resources/restorable.ts';
 import { isAhead, latestDue, nextAfter, nthAfter, parseSchedule, ScheduleError } from '../../schedule/index.ts';
 import { hasArchive, markWanted, VERIFIED } from '../proof/proof-status.ts';
 import type { PolicyObserved, Step } from './policy-types.ts';
@@ -57,11 +59,17 @@ function dueOf({ spec, status }: Live<RaftSnapshotPolicy>, now: Date): Due {
   }
 }
 
+/** A busy cluster gets hundreds of interim snapshots a day, so these are verified only at the times of a schedule. */
+export function isProvable({ spec }: RaftSnapshotPolicy, snapshot: Live<RaftSnapshot>): boolean {
+  const isLeftOut = spec.verification?.schedule === undefined && snapshot.metadata.annotations?.[INTERIM] !== undefined;
+  return hasArchive(snapshot) && !isAbsent(snapshot) && !isLeftOut;
+}
+
 function nextOf(policy: Live<RaftSnapshotPolicy>, all: readonly Live<RaftSnapshot>[]): Live<RaftSnapshot> | undefined {
   const { spec } = policy;
   const here = all
     .filter((one) => one.spec.clusterName === spec.clusterName && one.spec.storeName === spec.storeName)
-    .filter(hasArchive)
+    .filter((one) => isProvable(policy, one))
     .sort(newestFirst);
   const verdict = ({ status }: Live<RaftSnapshot>) => findCondition(status?.conditions, VERIFIED)?.status;
   if (here.some((one) => verdict(one) === 'Unknown')) return undefined;
@@ -84,11 +92,6 @@ export function dueByNumber({ spec }: RaftSnapshotPolicy, last: Date, until: Dat
     if (!(error instanceof ScheduleError)) throw error;
     return undefined;
   }
-}
-
-function newestFirst(one: Live<RaftSnapshot>, other: Live<RaftSnapshot>): number {
-  const [a, b] = [one, other].map(({ status }) => status?.completionTime ?? '') as [string, string];
-  return a < b ? 1 : a > b ? -1 : 0;
 }
 
 /** When an archive of the policy's cluster was last proven good. The policy keeps this time after the snapshot is deleted. */

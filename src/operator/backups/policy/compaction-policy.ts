@@ -32,7 +32,7 @@ export const compactionRuns: RunKind<RaftCompactionPolicy, RaftCompaction> = {
   scheduledReason: 'CompactionScheduled',
   lastName: 'lastCompactionName',
   retention: ({ spec }) => ({ last: spec.successfulHistoryLimit, failed: spec.failedHistoryLimit }),
-  kept: keptRun,
+  kept: () => keptRun,
   make: ({ metadata, spec }, name, scheduled, now) => ({
     apiVersion,
     kind: 'RaftCompaction',

@@ -9,6 +9,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import { BASE, CLUSTER, COPIED_BY, INTERIM, MANAGED_BY, SCHEDULED_AT, TAKEN_AT } from '../../resources/labels.ts';
+import { isSound, judgeArchive } from '../../resources/restorable.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { ageless, goesOf, judge, type Kept, type Retention, ScheduleError } from '../../schedule/index.ts';
 import { keptOf, rulesOf } from './kept-runs.ts';
@@ -80,7 +81,11 @@ function planStore(
 
   const running = own.find((copy) => !hasEnded(copy) && copy.metadata.deletionTimestamp === undefined);
   const failed = due.map(copyOf).find((copy) => copy !== undefined);
-  let trouble = obstacles.get(storeName) ?? troubleWith(running) ?? troubleWith(failed);
+  let trouble =
+    obstacles.get(storeName) ??
+    troubleWith(running) ??
+    troubleWith(failed) ??
+    describeLoss(runs.filter(isSound).map(copyOf));
   const missing = due.length + (running ? 1 : 0);
   // One at a time: the newest is worth most, and a store that has just come back is not overloaded.
   if (running) return { actions, trouble, isThere, missing };
@@ -126,10 +131,13 @@ function dueOf(
   rules: Retention,
   now: Date,
 ): readonly Snapshot[] {
-  const there = own.filter(good).map((copy) => keptCopy(copy));
+  // Absent copies keep their places here. Otherwise a store that freezes its objects would get the same old copies again and again.
+  const there = own.filter(good).map((copy): Kept => {
+    const { absence, ...kept } = keptCopy(copy);
+    return absence ? { ...kept, outcome: 'succeeded' } : kept;
+  });
   const wanted = taken
-    .filter((first) => good(first) && first.metadata.deletionTimestamp === undefined)
-    .filter(({ status }) => findCondition(status?.conditions, 'Verified')?.status !== 'False')
+    .filter(isSound)
     .filter((first) => {
       const copy = copyOf(first);
       return copy === undefined || (hasEnded(copy) && !good(copy));
@@ -163,6 +171,14 @@ function troubleWith(copy: Snapshot | undefined): Explanation | undefined {
   const complete = findCondition(copy?.status?.conditions, 'Complete');
   if (!copy || !complete || complete.status === 'True' || goesOn.has(complete.reason)) return undefined;
   return reportFailure(`RaftSnapshot "${copy.metadata.name}": ${complete.message}`);
+}
+
+/** `copies`: those whose originals can be copied again. */
+function describeLoss(copies: readonly (Snapshot | undefined)[]): Explanation | undefined {
+  const lost = copies.find((copy) => copy && judgeArchive(copy) === 'Missing');
+  if (lost === undefined) return undefined;
+  const message = `RaftSnapshotStore "${lost.spec.storeName}" no longer has the archive of RaftSnapshot "${lost.metadata.name}": delete that RaftSnapshot, and the policy makes the copy again`;
+  return { reason: 'ArchiveMissing', message };
 }
 
 function withoutCopies({ status }: Live<RaftSnapshotPolicy>): Step['status'] {

@@ -11,6 +11,7 @@ import { revisionStep } from '../../../base/lineage.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { BASE, INTERIM, SCHEDULED_AT } from '../../resources/labels.ts';
+import { type ArchiveState, isSound, judgeArchive } from '../../resources/restorable.ts';
 import { isAhead, type Kept, periodRules, type Retention, zoneOf } from '../../schedule/index.ts';
 import { good, hasEnded } from './policy-failures.ts';
 
@@ -42,7 +43,11 @@ export function keptRun(run: Live<ScheduledRun>): Kept {
   };
 }
 
-export function keptOf(snapshot: Live<RaftSnapshot>): Kept {
+const absences: Partial<Record<ArchiveState, Kept['absence']>> = { Missing: 'missing', Cold: 'cold' };
+
+/** `restores`: whether its own archive or a copy does. */
+export function keptOf(snapshot: Live<RaftSnapshot>, restores = isSound(snapshot)): Kept {
+  const state = judgeArchive(snapshot);
   const { metadata, status } = snapshot;
   const run = keptRun(snapshot);
   const { lockedUntil } = (status ?? {}) as { readonly lockedUntil?: string };
@@ -52,7 +57,8 @@ export function keptOf(snapshot: Live<RaftSnapshot>): Kept {
   return {
     ...run,
     at,
-    outcome: run.outcome === 'succeeded' && proof === 'False' ? 'spoilt' : run.outcome,
+    outcome: state !== undefined && !restores ? 'spoilt' : run.outcome,
+    absence: state && absences[state],
     due: due && isAhead(due, at) ? undefined : due,
     sizeBytes: status?.sizeBytes,
     of: status?.clusterId,

@@ -43,7 +43,10 @@ export interface PolicyControllerOptions<P extends ScheduledPolicy, R extends Sc
   look(
     policy: Live<P>,
     made: readonly Live<R>[],
-  ): Pick<PolicyObserved<P, R>, 'obstacle' | 'needed' | 'full' | 'copies' | 'restoredClusterId' | 'space'>;
+  ): Pick<
+    PolicyObserved<P, R>,
+    'obstacle' | 'ofCluster' | 'needed' | 'full' | 'copies' | 'restoredClusterId' | 'space'
+  >;
   /** Called before a run is deleted, so that what belongs to the run is deleted too. */
   hold?(run: Live<R>): Promise<unknown>;
   /** The queue in which runs wait for those of other policies. */
@@ -298,5 +301,12 @@ function refusedMs({ status }: ScheduledPolicy, now: number): number {
 function stage({ metadata, status }: Live<ScheduledRun>): string {
   const held = findCondition(status?.conditions, 'Deleting')?.reason;
   const proven = findCondition(status?.conditions, 'Verified')?.status;
-  return [metadata.deletionTimestamp, status?.startTime, status?.completionTime, held, proven].join(' ');
+  return [
+    metadata.labels?.[POLICY],
+    metadata.deletionTimestamp,
+    status?.startTime,
+    status?.completionTime,
+    held,
+    proven,
+  ].join(' ');
 }

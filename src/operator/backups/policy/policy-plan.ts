@@ -91,7 +91,7 @@ function withExtraRun<P extends ScheduledPolicy, R extends ScheduledRun>(
 ): [PolicyView<P, R>, Decision] {
   const { kind, observed, now, last, steps } = view;
   const { policy, runs } = observed;
-  const extra = kind.extra?.(observed, now);
+  const extra = kind.extra?.(observed, now, countFailures(kind, observed, now));
   if (extra === undefined) return [view, decision];
   if (!extra.isDue) return [{ ...view, steps: [...steps, { status: extra.status }] }, decision];
   if (extra.notBefore && extra.notBefore > now)
@@ -232,17 +232,13 @@ function completePlan<P extends ScheduledPolicy, R extends ScheduledRun>(
   const undeletable = later.some(({ kind: what }) => what === 'delete') ? refused?.deletion : undefined;
   const running = runs.filter((one) => !hasEnded(one)).map(({ metadata }) => metadata.name);
   const active = ran ? [...new Set([...running.filter((name) => !ran.replaces.includes(name)), ran.name])] : running;
-  const failures = failuresOf(
-    policy.status,
-    runs.filter((one) => !kind.stays?.(one)),
-    now,
-  );
+  const failures = countFailures(kind, observed, now);
   const found: ScheduledPolicyStatus = Object.assign({}, policy.status, ...steps.map((step) => step.status));
   const status = policyStatus({
     policy: { ...policy, status: found },
     verdict,
     active,
-    runs,
+    runs: [...runs, ...(kind.standIns?.(observed) ?? [])],
     failures,
     now,
     trouble:
@@ -275,6 +271,15 @@ function completePlan<P extends ScheduledPolicy, R extends ScheduledRun>(
   return times.length === 0
     ? { actions: all }
     : { actions: all, requeueAfterMs: Math.min(LOOK_AGAIN_MS, Math.max(1, Math.min(...times))) };
+}
+
+function countFailures<P extends ScheduledPolicy, R extends ScheduledRun>(
+  kind: RunKind<P, R>,
+  observed: PolicyObserved<P, R>,
+  now: Date,
+): Failures<R> {
+  const own = observed.runs.filter((one) => !kind.stays?.(one));
+  return failuresOf(observed.policy.status, [...own, ...(kind.standIns?.(observed) ?? [])], now);
 }
 
 /** `run`: what one run is called. */

@@ -6,6 +6,7 @@ import type { EventInput } from '../../../kube/contract.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import type { SpaceObserved } from '../../compaction/near-quota-plan.ts';
 import type { Kept, Retention } from '../../schedule/index.ts';
+import type { Failures } from './policy-failures.ts';
 import type { PolicyVerdict } from './policy-status.ts';
 
 /** What a policy makes, and how many of these runs it keeps: the difference between one kind of policy and another. */
@@ -21,12 +22,14 @@ export interface RunKind<P extends ScheduledPolicy, R extends ScheduledRun> {
   retention(policy: Live<P>): Retention;
   /** Whether a run that has ended always stays, because no other object has its information. */
   stays?(run: Live<R>): boolean;
-  /** A run as retention sees it. */
-  kept(run: Live<R>): Kept;
+  /** Gives each run as retention sees it. */
+  kept(observed: PolicyObserved<P, R>): (run: Live<R>) => Kept;
+  /** Good runs of users that make up for the policy's failed ones. */
+  standIns?(observed: PolicyObserved<P, R>): readonly Live<R>[];
   /** For runs that tell users why they are kept. */
   readonly shown?: ShownRetention<P, R>;
   /** A run that the schedule does not ask for. */
-  extra?(observed: PolicyObserved<P, R>, now: Date): ExtraRun | undefined;
+  extra?(observed: PolicyObserved<P, R>, now: Date, failures: Failures<R>): ExtraRun | undefined;
   /** The steps of the plan that only this kind of policy has. `expired`: names of the runs that the plan deletes. */
   steps?(observed: PolicyObserved<P, R>, expired: ReadonlySet<string>, now: Date): readonly Step[];
 }
@@ -67,6 +70,8 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   readonly policy: Live<P>;
   /** The runs that this policy made. */
   readonly runs: readonly Live<R>[];
+  /** All runs of the policy's cluster, also those of users and of other policies. Default: `runs`. */
+  readonly ofCluster?: readonly Live<R>[];
   /** Why no run can be created at all. */
   readonly obstacle?: PolicyVerdict | undefined;
   /** How long the run that is due must let those of other policies go first, in milliseconds; undefined: it begins. */

@@ -87,26 +87,28 @@ function readRetention<P extends ScheduledPolicy, R extends ScheduledRun>(
 
 function listCandidates<P extends ScheduledPolicy, R extends ScheduledRun>(
   kind: RunKind<P, R>,
-  { runs, needed }: PolicyObserved<P, R>,
+  observed: PolicyObserved<P, R>,
 ): readonly Candidate<R>[] {
+  const { runs, needed } = observed;
+  const describe = kind.kept(observed);
   return runs
     .filter((run) => !kind.stays?.(run))
     .map((run) => {
-      const kept = kind.kept(run);
+      const kept = describe(run);
       return { ...kept, run, inUse: kept.inUse || needed?.has(kept.name) };
     });
 }
 
-/** Marks good runs only. The condition of the others says enough. */
+/** Marks good and absent runs only. The condition of the others says enough. */
 function marksOf<P extends ScheduledPolicy, R extends ScheduledRun>(
   shown: ShownRetention<P, R>,
   stay: readonly Candidate<R>[],
   retention: Retention,
   now: Date,
 ): readonly PolicyAction[] {
-  return [...judge(stay, retention, now)].flatMap(([{ run, outcome }, reasons]): PolicyAction[] => {
+  return [...judge(stay, retention, now)].flatMap(([{ run, outcome, absence }, reasons]): PolicyAction[] => {
     const keptFor = reasons.length > 0 ? reasons.join(',') : 'dry-run';
-    if (outcome !== 'succeeded' || shown.keptFor(run) === keptFor) return [];
+    if ((outcome !== 'succeeded' && absence === undefined) || shown.keptFor(run) === keptFor) return [];
     return [{ kind: 'keptFor', name: run.metadata.name, uid: run.metadata.uid, keptFor }];
   });
 }

@@ -1,5 +1,5 @@
 /** What a RaftSnapshotPolicy adds to a policy: it takes snapshots, copies them into other stores, and has archives verified. */
-import { CHANGES_ARCHIVED } from '../../../api/changes.ts';
+import { CHANGES_ARCHIVED, fillChangesDefaults } from '../../../api/changes.ts';
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { type Explanation, findCondition, isTrue } from '../../../api/conditions.ts';
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
@@ -9,11 +9,13 @@ import { storeNameIn } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
+import { DAY_MS } from '../../../base/time-units.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { planSnapshotForChanges } from '../../changes/snapshot-for-changes.ts';
 import { allClusters, anyCluster, byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
 import { BASE, CLUSTER, COPIED_BY, FLEET, INTERIM, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { MADE_AT } from '../../resources/outcome.ts';
+import { findRestorable, isSound, judgeArchive, newestFirst } from '../../resources/restorable.ts';
 import { isFull, readySince, storeFor } from '../../resources/stores/store-readiness.ts';
 import { type ControllerDefinition, type Watch, watch } from '../../runtime/runtime-types.ts';
 import { copiedBy, isBeingRestored } from '../snapshot/archive-readers.ts';
@@ -23,6 +25,7 @@ import { chooseArchive } from './choose-archive.ts';
 import { planCopies } from './copies-plan.ts';
 import { FleetQueues, waitOf, wokenBy } from './fleet-queue.ts';
 import { keptOf, rulesOf } from './kept-runs.ts';
+import { listStandIns, planMakeUp } from './make-up.ts';
 import { clusterWatch, findPolicyObstacle, policyController } from './policy-controller.ts';
 import { no, type PolicyVerdict } from './policy-status.ts';
 import type { ExtraRun, ObservedCopies, PolicyObserved, RunKind } from './policy-types.ts';
@@ -34,13 +37,19 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   retention: (policy) => rulesOf(policy.spec.retention, policy),
   /** The message of a rejected snapshot has the keys of archives with its name. No other object has them any more. */
   stays: ({ status }) => findCondition(status?.conditions, 'Complete')?.reason === 'Rejected',
-  kept: keptOf,
+  kept: ({ runs, ofCluster = [] }) => {
+    const restorable = findRestorable([...runs, ...ofCluster.filter(({ spec }) => spec.copyOf !== undefined)]);
+    return (run) => keptOf(run, restorable.has(run));
+  },
+  standIns: listStandIns,
   shown: {
     // Retention rules that this operator does not know may keep snapshots that the others would delete.
     isDryRun: ({ metadata, spec }) => spec.retention.dryRun === true || metadata.unknownFields !== undefined,
     keptFor: ({ status }) => status?.keptFor,
   },
-  extra: (observed, now) => snapshotAfterRestore(observed) ?? snapshotForChanges(observed, now),
+  extra: (observed, now, failures) =>
+    snapshotAfterRestore(observed) ??
+    chooseExtra(planMakeUp(observed, now, failures), snapshotForChanges(observed, now)),
   steps: (observed, expired, now) => [
     planCopies(observed, expired, now),
     chooseArchive(observed, now),
@@ -122,6 +131,33 @@ function snapshotForChanges(
   return due && { ...due, isDue: true, annotations: { [due.isInterim ? INTERIM : BASE]: 'true' } };
 }
 
+/** One snapshot serves both needs, so the earlier one is taken. But an interim one does not make up for a scheduled one. */
+function chooseExtra(makeUp: ExtraRun | undefined, forChanges: ExtraRun | undefined): ExtraRun | undefined {
+  if (!makeUp || !forChanges) return makeUp ?? forChanges;
+  const isEarlier = (forChanges.notBefore?.getTime() ?? 0) <= (makeUp.notBefore?.getTime() ?? 0);
+  return isEarlier && !(INTERIM in forChanges.annotations) ? forChanges : makeUp;
+}
+
+/**
+ * The snapshots on which the oldest moments of the cluster's other policies build. The follower cuts changes at any snapshot in its store,
+ * also at one of a policy that knows nothing of them.
+ */
+export function listBasesOfOthers(
+  policy: RaftSnapshotPolicy,
+  policies: readonly RaftSnapshotPolicy[],
+  ofCluster: readonly Live<RaftSnapshot>[],
+  now: number,
+): Live<RaftSnapshot>[] {
+  return policies.flatMap(({ metadata, spec: { changes, storeName } }) => {
+    if (changes === undefined || metadata.name === policy.metadata.name) return [];
+    const start = timestamp(new Date(now - fillChangesDefaults(changes).keepDays * DAY_MS));
+    return ofCluster
+      .filter((one) => one.spec.storeName === storeName && isSound(one) && (one.status?.completionTime ?? '') <= start)
+      .sort(newestFirst)
+      .slice(0, 1);
+  });
+}
+
 function restoredIdOf(cluster: Live<AnyCluster> | undefined): string | undefined {
   const { lineage, operation, conditions, clusterId } = cluster?.status ?? {};
   return lineage !== undefined && operation === undefined && isTrue(conditions, 'Available') ? clusterId : undefined;
@@ -169,7 +205,7 @@ function copiesObstacle(
 
 function stageOfCopy({ metadata, status }: Live<RaftSnapshot>): string {
   const reason = findCondition(status?.conditions, 'Complete')?.reason;
-  return [metadata.deletionTimestamp, status?.completionTime, reason].join(' ');
+  return [metadata.labels?.[COPIED_BY], metadata.deletionTimestamp, status?.completionTime, reason].join(' ');
 }
 
 export function snapshotPolicyController(deps: Dependencies): ControllerDefinition<RaftSnapshotPolicy> {
@@ -246,6 +282,13 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
       changed: (before, after) => stageOfCopy(before) !== stageOfCopy(after),
     }),
     watch({
+      kind: raftSnapshot,
+      selector: own,
+      keys: (snapshot) =>
+        views.policies.cache.byIndex('cluster', keyBeside(snapshot, snapshot.spec.clusterName)).map(keyOf),
+      changed: (before, after) => judgeArchive(before) !== judgeArchive(after),
+    }),
+    watch({
       // A snapshot has ended: the next in the queue begins at once.
       kind: raftSnapshot,
       selector: own,
@@ -283,9 +326,15 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
       const others = cluster ? (store ? undefined : views.stores.cache.list()) : allClusters(views);
       const obstacle = snapshotObstacle(policy, cluster, store, others);
       const copies = copiesOf(policy);
-      const needed = [...made, ...copies.made].filter(isNeeded);
+      const clusterKey = keyBeside(policy, policy.spec.clusterName);
+      const ofCluster = views.snapshots.byIndex('cluster', clusterKey);
+      const needed = [
+        ...[...made, ...copies.made].filter(isNeeded),
+        ...listBasesOfOthers(policy, views.policies.byIndex('cluster', clusterKey), ofCluster, deps.clock.now()),
+      ];
       return {
         obstacle,
+        ofCluster,
         copies,
         needed: new Set(needed.map(({ metadata }) => metadata.name)),
         full: wantsRoom(policy, store, made, obstacle),

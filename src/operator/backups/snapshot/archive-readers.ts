@@ -5,6 +5,7 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
 import type { Views } from '../../resources/dependencies.ts';
 import { isReading } from '../../resources/outcome.ts';
+import { isSound, newestFirst } from '../../resources/restorable.ts';
 
 /** Whether a restore reads the snapshot's archive, or is about to. */
 export function isBeingRestored({ restores, snapshots }: Views, key: Key): boolean {
@@ -36,10 +37,10 @@ export function copiedBy({ snapshots }: Views, first: Key): readonly string[] {
     .map(({ metadata }) => metadata.name);
 }
 
-/** The good copies of a snapshot, the newest first. The snapshot itself may be deleted. */
+/** The complete copies of a snapshot, in the order in which a restore tries them. The snapshot itself may be deleted. */
 export function goodCopies({ snapshots }: Views, first: Key): readonly Live<RaftSnapshot>[] {
   return snapshots
     .byIndex('copyOf', first)
     .filter(({ metadata, status }) => isTrue(status?.conditions, 'Complete') && !metadata.deletionTimestamp)
-    .sort((a, b) => (a.status!.completionTime! < b.status!.completionTime! ? 1 : -1));
+    .sort((a, b) => Number(isSound(b)) - Number(isSound(a)) || newestFirst(a, b));
 }

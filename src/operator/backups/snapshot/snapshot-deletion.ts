@@ -11,6 +11,7 @@ import type { Live } from '../../../kube/objects.ts';
 import { cureOf, currentJob, isAtWork, remedy } from '../../resources/jobs/job-state.ts';
 import { jobNames } from '../../resources/names.ts';
 import { notFound } from '../../resources/not-found.ts';
+import { isMarkedMissing } from '../../resources/restorable.ts';
 import { isFull, isUsable, readySince, whyNotReady } from '../../resources/stores/store-readiness.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { nextTry } from '../../runtime/retry.ts';
@@ -36,7 +37,8 @@ export function planDeletion(observed: SnapshotObserved, now: Date): SnapshotPla
   const isOther = (pod: Live<Pod>) => pod.metadata.ownerReferences?.some(({ uid }) => uid !== removal?.metadata.uid);
   if (observed.pods.some((pod) => isOther(pod) && isAtWork(pod, now))) return { actions: [] };
   const key = snapshot.status?.key;
-  if (key === undefined) return { actions: [{ kind: 'removeFinalizer' }] };
+  // A user who accepts a loss does not mean to delete an archive that has come back since.
+  if (key === undefined || isMarkedMissing(snapshot)) return { actions: [{ kind: 'removeFinalizer' }] };
   const unknown = snapshot.metadata.unknownFields ?? store?.metadata.unknownFields;
   if (unknown !== undefined) {
     const message = `archive "${key}" stays until this operator knows all fields that may protect it: ${unknown}. ${wayOut(observed)}`;

@@ -10,6 +10,7 @@ import { type Live, type Manifest, type OwnerReference, ownedBy } from '../../..
 import { clientUrls } from '../../resources/client-urls.ts';
 import { isRestored } from '../../resources/cluster-backups.ts';
 import { jobManifest } from '../../resources/jobs/job-manifest.ts';
+import { argumentsOf } from '../../resources/jobs/job-state.ts';
 import { SNAPSHOT } from '../../resources/labels.ts';
 import { archiveKey, jobNames } from '../../resources/names.ts';
 import { isAsMade } from '../../resources/outcome.ts';
@@ -118,11 +119,6 @@ export function noteJob(observed: SnapshotObserved, store: Live<RaftSnapshotStor
 export function givenUpIn(noting: Live<Job>): string | undefined {
   const facts = argumentsOf(noting).find((argument) => argument.startsWith('--facts='));
   return parseFacts(facts?.slice('--facts='.length) ?? '')?.givenUpBy || undefined;
-}
-
-function argumentsOf({ spec }: Live<Job>): readonly string[] {
-  const { containers = [] } = (spec['template'] as { spec?: { containers?: { args?: string[] }[] } })?.spec ?? {};
-  return containers[0]?.args ?? [];
 }
 
 /** `owner`: the snapshot, unless that is deleted. */

@@ -156,7 +156,7 @@ function takenAt({ snapshot, first }: SnapshotObserved): string | undefined {
 function start(observed: SnapshotObserved, now: Date): SnapshotPlan {
   const { snapshot, refused } = observed;
   const work = workOf(observed, now);
-  if ('failure' in work) return fail(observed, work.failure, now);
+  if ('failure' in work) return fail(observed, work.failure, now, { code: work.code });
   if ('reason' in work) {
     const { lookAgainMs } = work;
     const plan = planCondition(observed, work.reason, work.message, now);
@@ -177,7 +177,7 @@ function start(observed: SnapshotObserved, now: Date): SnapshotPlan {
   });
 }
 
-type Work = Missing | { readonly failure: string } | { readonly job: Manifest };
+type Work = Missing | { readonly failure: string; readonly code?: string } | { readonly job: Manifest };
 
 function workOf(observed: SnapshotObserved, now: Date): Work {
   return observed.snapshot.spec.copyOf === undefined ? prepareSave(observed) : prepareCopy(observed, now);
@@ -207,12 +207,13 @@ function prepareCopy(observed: SnapshotObserved, now: Date): Work {
 }
 
 /** Checked before anything is read. Only the bucket's answer to the first archive tells whether it has Object Lock. */
-function lockFault({ snapshot, store }: SnapshotObserved): { readonly failure: string } | undefined {
+function lockFault({ snapshot, store }: SnapshotObserved): Work | undefined {
   const { lockDays, storeName } = snapshot.spec;
   if (lockDays === undefined || store?.spec.volume === undefined) return undefined;
   const cure = 'name a store with a bucket that has object lock, or leave out lockDays';
   return {
     failure: `spec.lockDays: RaftSnapshotStore "${storeName}" is a volume, which cannot lock archives: ${cure}`,
+    code: 'STORE_NOT_LOCKABLE',
   };
 }
 

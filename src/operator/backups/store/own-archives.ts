@@ -7,6 +7,7 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
 import type { Views } from '../../resources/dependencies.ts';
+import { isMarkedMissing } from '../../resources/restorable.ts';
 import { keyOfArchive, ownsArchive } from './archive-ownership.ts';
 import type { Sums } from './store-plan.ts';
 
@@ -35,6 +36,8 @@ function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<Ra
     snapshots.flatMap((snapshot): [string, Own][] => {
       const { metadata, spec, status = {} } = snapshot;
       if (!isTrue(status.conditions, 'Complete') || status.key === undefined) return [];
+      // The count has left it out already.
+      if (isMarkedMissing(snapshot)) return [[metadata.uid, { isNew: false, sizeBytes: 0, takenAt: 0, stays: true }]];
       const stays = spec.deletionPolicy !== 'Delete' || !ownsArchive(snapshot, store);
       // The archive is about to be deleted, unless a condition says what holds it up.
       if (metadata.deletionTimestamp && !stays && !findCondition(status.conditions, 'Deleting')) return [];
@@ -97,6 +100,7 @@ export class HeldByStores {
 /** What an earlier operator has written into the status. */
 function readRecordedCounts({ status }: Live<RaftSnapshotStore>, own: OwnArchives): Counted | undefined {
   if (!status?.archives) return undefined;
-  const { newestTime, ...sums } = status.archives;
+  const { newestTime, count, bytes, changesBytes = 0 } = status.archives;
+  const sums = { count, bytes: bytes - changesBytes };
   return { sums: { ...sums, ...(newestTime === undefined ? {} : { newest: new Date(newestTime) }) }, own };
 }

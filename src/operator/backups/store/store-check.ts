@@ -3,8 +3,9 @@
  * not have and must not lend. Volumes are checked by a Job because the operator cannot mount them. Pure.
  */
 import { createHash } from 'node:crypto';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { unpacked } from '../../../archives/stores/packed-archives.ts';
+import { packKeys, unpacked, unpackKeys, unpackPresence } from '../../../archives/stores/packed-archives.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import {
   controllerOf,
@@ -16,8 +17,9 @@ import {
   ownedBy,
 } from '../../../kube/objects.ts';
 import { jobManifest } from '../../resources/jobs/job-manifest.ts';
-import type { JobState } from '../../resources/jobs/job-state.ts';
+import { argumentsOf, type JobState } from '../../resources/jobs/job-state.ts';
 import type { PodSettings } from '../../resources/pods/restricted.ts';
+import { listExpected, type Sightings } from './archive-marks.ts';
 import { awaitedSince } from './existing-archives.ts';
 import type { StoreFinding } from './store-plan.ts';
 
@@ -27,6 +29,7 @@ const DEADLINE_SECONDS = 600;
 const KEEP_SECONDS = 3600;
 
 const NAME_PREFIX = 'store-check-';
+const ARCHIVES_FLAG = '--archives=';
 
 /** Changes with the spec, and with `versions`, which are those of the objects that the store names. */
 export function hashStore({ metadata, spec }: Live<RaftSnapshotStore>, versions: string): string {
@@ -46,7 +49,14 @@ const hashIn = (name: string) => name.slice(NAME_PREFIX.length);
 export const needsTrial = ({ spec, status }: RaftSnapshotStore, name: string): boolean =>
   spec.volume === undefined && status?.trial?.id !== hashIn(name);
 
-export function checkJob(store: Live<RaftSnapshotStore>, name: string, settings: PodSettings): Manifest {
+/** `snapshots`: those of this store. */
+export function checkJob(
+  store: Live<RaftSnapshotStore>,
+  name: string,
+  settings: PodSettings,
+  snapshots: readonly RaftSnapshot[] = [],
+): Manifest {
+  const keys = listExpected(snapshots).map(({ key }) => key);
   const before = awaitedSince(store);
   const manifest = jobManifest({
     name,
@@ -59,6 +69,7 @@ export function checkJob(store: Live<RaftSnapshotStore>, name: string, settings:
     args: [
       `--prefix=${store.metadata.namespace}/`,
       ...(before ? [`--earlier-than=${before.toISOString()}`] : []),
+      ...(keys.length > 0 ? [ARCHIVES_FLAG + packKeys(keys)] : []),
       ...(needsTrial(store, name) ? [`--trial=${hashIn(name)}`] : []),
     ],
     store: store.spec,
@@ -78,7 +89,8 @@ export function checkedStore(job: Live<KubeObject>): readonly Key[] {
 }
 
 /** What the Job has found or, while it runs, what it waits for. */
-export function readCheck({ metadata }: Live<Job>, state: JobState, location: string): StoreFinding {
+export function readCheck(job: Live<Job>, state: JobState, location: string): StoreFinding {
+  const { metadata } = job;
   const name = `Job "${metadata.name}"`;
   switch (state.kind) {
     case 'succeeded':
@@ -87,6 +99,7 @@ export function readCheck({ metadata }: Live<Job>, state: JobState, location: st
         location,
         notes: state.result.notes ?? [],
         trial: 'trial' in state.result ? { ...state.result.trial, id: hashIn(metadata.name) } : undefined,
+        sightings: 'presence' in state.result ? readSightings(job, state.result.presence) : undefined,
         contents: 'contents' in state.result ? unpacked(state.result.contents) : undefined,
       };
     case 'lost':
@@ -108,4 +121,11 @@ export function readCheck({ metadata }: Live<Job>, state: JobState, location: st
     default:
       return { kind: 'checking', message: `${name} is checking ${location}` };
   }
+}
+
+/** The Job's own arguments tell which archives it has looked for: the snapshots may be others by now. */
+function readSightings(job: Live<Job>, packed = ''): Sightings | undefined {
+  const flag = argumentsOf(job).find((one) => one.startsWith(ARCHIVES_FLAG)) ?? '';
+  const [keys, presence] = [unpackKeys(flag.slice(ARCHIVES_FLAG.length)), unpackPresence(packed)];
+  return keys.length === presence.length ? { keys, presence } : undefined;
 }

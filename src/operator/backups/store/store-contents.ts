@@ -1,15 +1,17 @@
 /**
- * Counts the archives in buckets whose credentials the operator may use. It runs beside the checks. The more a bucket holds,
- * the less often it is counted.
+ * Counts the archives in buckets whose credentials the operator may use, and looks for those of RaftSnapshots. It runs beside the
+ * checks. The more a bucket holds, the less often it is counted.
  */
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts';
-import { type Contents, contentsOf } from '../../../archives/stores/namespace-contents.ts';
+import { type Contents, measureChanges, takeInventory } from '../../../archives/stores/namespace-contents.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import { type HeldArchive, heldAs } from '../../../archives/stores/survey-archives.ts';
+import { backoffMs } from '../../../base/backoff.ts';
 import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { Polls } from '../../runtime/polls.ts';
+import { listExpected, type Sightings } from './archive-marks.ts';
 import { keyOfArchive } from './archive-ownership.ts';
 import { awaitedSince } from './existing-archives.ts';
 import type { Counted, HeldByStores, OwnArchives } from './own-archives.ts';
@@ -20,7 +22,8 @@ import { openBucket } from './store-look.ts';
 const CONCURRENCY = 4;
 const TIMEOUT_MS = 600_000;
 const MIN_MS = 300_000;
-/** For each page of a thousand: no store is asked for more than 2,400 pages a day. */
+const PAGE_SIZE = 1000;
+/** No store is asked for more than 2,400 pages of archives a day, and as many of changes. */
 const PER_PAGE_MS = 36_000;
 const RETRY_MS = 1_200_000;
 
@@ -28,8 +31,10 @@ const RETRY_MS = 1_200_000;
 const MAX_SEEN = 1000;
 const MAX_NAMED = 5;
 
-export interface Count extends Counted {
-  readonly contents: Contents & { readonly elsewhere?: readonly string[] };
+export interface Count {
+  /** Absent if the credentials may not list. */
+  readonly counted?: Counted & { readonly contents: Contents & { readonly elsewhere?: readonly string[] } };
+  readonly sightings: Sightings;
 }
 
 export class ContentsPolls {
@@ -37,6 +42,8 @@ export class ContentsPolls {
   readonly #secrets: StoreSecrets;
   readonly #held: HeldByStores;
   readonly #polls: Polls<Count | undefined>;
+  /** Changes are many more objects than archives, so they have their own pace. `dueAt`: on the monotonic clock. */
+  readonly #changes = new Map<Key, { readonly generation?: number; readonly bytes?: number; readonly dueAt: number }>();
 
   constructor(deps: Dependencies, secrets: StoreSecrets, held: HeldByStores, wake: (key: Key) => void) {
     this.#deps = deps;
@@ -44,8 +51,11 @@ export class ContentsPolls {
     this.#held = held;
     this.#polls = new Polls({
       clock: deps.clock,
-      everyMs: ({ value, failures }) =>
-        failures > 0 ? RETRY_MS : Math.max(MIN_MS, (value?.contents.pages ?? 0) * PER_PAGE_MS),
+      everyMs: ({ value, failures }) => {
+        const usualMs = Math.max(MIN_MS, (value?.counted?.contents.pages ?? 0) * PER_PAGE_MS);
+        if (failures > 0) return backoffMs(usualMs, RETRY_MS, failures - 1);
+        return value && !value.counted ? RETRY_MS : usualMs;
+      },
       timeoutMs: TIMEOUT_MS,
       concurrency: CONCURRENCY,
       wake,
@@ -78,14 +88,35 @@ export class ContentsPolls {
     try {
       const own = this.#held.own(key, store);
       const only = (archive: HeldArchive) => !this.#isUnsettled(archive, store, own);
-      const archives = await contentsOf(opened, store.metadata.namespace ?? '', { before, only, signal });
-      const sums = await addEarlierChanges(opened, archives, { signal });
+      const expected = listExpected(this.#deps.views.snapshots.byIndex('store', key));
+      const { contents, presence } = await takeInventory(opened, store.metadata.namespace ?? '', expected, {
+        before,
+        only,
+        signal,
+      });
+      const sightings = { keys: expected.map((one) => one.key), presence };
+      if (contents === undefined) return { sightings };
+      const sums = await addEarlierChanges(opened, contents, { signal });
+      const changesBytes = await this.#measureChanges(store, opened, signal);
       const isEmpty = before !== undefined && sums.count === 0;
       const elsewhere = isEmpty ? await otherNamespaces(store, opened, signal) : [];
-      return { contents: { ...sums, elsewhere }, sums, own };
+      return { counted: { contents: { ...sums, changesBytes, elsewhere }, sums, own }, sightings };
     } finally {
       opened.close();
     }
+  }
+
+  async #measureChanges(
+    store: Live<RaftSnapshotStore>,
+    opened: Store,
+    signal: AbortSignal,
+  ): Promise<number | undefined> {
+    const { namespace = '', generation } = store.metadata;
+    const [last, now] = [this.#changes.get(keyOf(store)), this.#deps.clock.monotonic()];
+    if (last && last.generation === generation && now < last.dueAt) return last.bytes;
+    const { bytes, objects = 0 } = (await measureChanges(opened, namespace, { signal })) ?? {};
+    this.#changes.set(keyOf(store), { generation, bytes, dueAt: now + Math.floor(objects / PAGE_SIZE) * PER_PAGE_MS });
+    return bytes;
   }
 
   /** Whether an archive is just being written or deleted. Its RaftSnapshot will tell when that is done. */
@@ -97,6 +128,7 @@ export class ContentsPolls {
 
   forget(key: Key): void {
     this.#polls.ask(key, []);
+    this.#changes.delete(key);
   }
 
   close(): void {

@@ -1,12 +1,16 @@
-/** Reconciles RaftSnapshotStores: checks whether each can be used, and reports it. */
+/** Reconciles RaftSnapshotStores: checks whether each can be used and still has its archives, and reports it. */
 
+import { isTrue } from '../../../api/conditions.ts';
 import { raftRestore, raftSnapshot, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore, type RaftSnapshotStoreStatus } from '../../../api/store.ts';
 import { secretOf } from '../../../archives/stores/store-secret.ts';
+import { isNotFound } from '../../../kube/errors.ts';
 import { jobs } from '../../../kube/kinds.ts';
-import { type Key, type KubeObject, keyOf, type Live, type ResourceType } from '../../../kube/objects.ts';
+import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
 import { type Dependencies, selections } from '../../resources/dependencies.ts';
+import { CHECK } from '../../resources/labels.ts';
+import { isMarkedMissing } from '../../resources/restorable.ts';
 import { describeStoreAccess, trustOf } from '../../resources/stores/store-access.ts';
 import { isUsable } from '../../resources/stores/store-readiness.ts';
 import { counted } from '../../resources/units.ts';
@@ -21,6 +25,7 @@ import {
   watch,
 } from '../../runtime/runtime-types.ts';
 import { writeStatus } from '../../runtime/writes.ts';
+import { listExpected, planMarks, type Sightings } from './archive-marks.ts';
 import { keysReferences } from './encryption-keys.ts';
 import { awaitedSince, listEarlierChanges, returnRecords } from './existing-archives.ts';
 import { type Counted, HeldByStores } from './own-archives.ts';
@@ -30,7 +35,7 @@ import { ContentsPolls } from './store-contents.ts';
 import type { StoreSecrets } from './store-credentials.ts';
 import { addTrial, lookAt } from './store-look.ts';
 import { type JobInputs, type Looked, LooksByJob, type Report } from './store-look-by-job.ts';
-import { archivesOf, nextLookMs, ownPace, planStore, type StoreFinding } from './store-plan.ts';
+import { archivesOf, isPlaceGone, nextLookMs, ownPace, planStore, type StoreFinding } from './store-plan.ts';
 import { Awaited } from './waiting-for-store.ts';
 
 const STORE_CONTROLLER = 'store';
@@ -76,6 +81,8 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   const countedByJob = new WeakMap<object, Counted>();
   /** Stores that a snapshot has had trouble with since their last check. */
   const doubted = new Set<Key>();
+  /** What has last asked for a check of each store out of turn. */
+  const requests = new Map<Key, string>();
 
   async function reconcile(key: Key, context: ReconcileContext): Promise<ReconcileResult> {
     const store = views.stores.get(key);
@@ -83,6 +90,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       forget(key);
       return {};
     }
+    followRequests(key, store);
     const reference = referenceOf(store);
     const version = references.follow(
       key,
@@ -111,15 +119,36 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       return lookByJob(key, store, context, { volume: looked.finding.volume });
     byJob.leave(key);
     if (looked.finding.kind === 'ready') {
-      const counted = contents.of(key, store, version);
+      const { counted, sightings } = contents.of(key, store, version) ?? {};
       const sums = held.now(key, store, counted);
-      const finding = { ...looked.finding, contents: sums && { ...counted?.contents, ...sums } };
+      const finding = { ...looked.finding, sightings, contents: sums && { ...counted?.contents, ...sums } };
       await report(store, finding, looked, context);
       return {};
     }
+    // The store may come back with other contents.
+    contents.forget(key);
     if (awaited.isNewly(key)) statusPolls.refresh(key);
     await report(store, looked.finding, looked, context);
     return {};
+  }
+
+  /** A user asks by an annotation. A restore that has failed may have missed an archive. */
+  function followRequests(key: Key, { metadata }: Live<RaftSnapshotStore>): void {
+    const failures = views.restores
+      .byIndex('store', key)
+      .flatMap(({ status }) => (isTrue(status?.conditions, 'Failed') ? [status?.completionTime] : []));
+    const request = `${metadata.annotations?.[CHECK]} ${failures.sort().at(-1)}`;
+    if ((requests.get(key) ?? request) !== request) {
+      doubt(key);
+      contents.forget(key);
+    }
+    requests.set(key, request);
+  }
+
+  function doubt(key: Key): void {
+    byJob.doubt(key);
+    doubted.add(key);
+    statusPolls.refresh(key);
   }
 
   /** Between two checks, the RaftSnapshots tell which archives were written and deleted. */
@@ -132,7 +161,8 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     const result = await byJob.reconcile(key, store, context, found);
     const now = views.stores.get(key);
     const sums = now && held.now(key, now);
-    const status: RaftSnapshotStoreStatus | undefined = sums && { ...now?.status, archives: archivesOf(sums) };
+    const status: RaftSnapshotStoreStatus | undefined = now &&
+      sums && { ...now.status, archives: archivesOf(sums, now) };
     if (now && status && !same(status, now.status))
       await writeStatus(client, raftSnapshotStore, views.stores, now, status);
     return result;
@@ -162,6 +192,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
         written = await writeStatus(client, raftSnapshotStore, views.stores, written, action.status);
       else deps.events.record(written, action.event);
     }
+    await markSnapshots(store, finding, new Date(now));
     const { earlier, elsewhere = [] } = (finding.kind === 'ready' && finding.contents) || {};
     if (!earlier || awaitedSince(written) === undefined) return;
     const made = await returnRecords(deps, written, earlier, log);
@@ -186,6 +217,19 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     await writeStatus(client, raftSnapshotStore, views.stores, written, status);
   }
 
+  async function markSnapshots(store: Live<RaftSnapshotStore>, finding: StoreFinding, now: Date): Promise<void> {
+    const snapshots = views.snapshots.byIndex('store', keyOf(store));
+    const sightings = readSightings(finding, snapshots);
+    if (sightings === undefined) return;
+    for (const { snapshot, status, event } of planMarks(store, snapshots, sightings, now))
+      try {
+        await writeStatus(client, raftSnapshot, views.snapshots, snapshot, status);
+        if (event) deps.events.record(snapshot, event);
+      } catch (error) {
+        if (!isNotFound(error)) throw error;
+      }
+  }
+
   async function reportJob(...[store, finding, next, context]: Parameters<Report>): Promise<void> {
     const found = finding.kind === 'ready' ? finding.contents : undefined;
     if (!found) return report(store, finding, next, context);
@@ -201,21 +245,24 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     references.forget(key);
     statusPolls.ask(key, []);
     for (const memory of [byJob, awaited, contents, held]) memory.forget(key);
-    for (const memory of [lookedAt, doubted]) memory.delete(key);
+    for (const memory of [lookedAt, doubted, requests]) memory.delete(key);
   }
 
-  // A new object that needs a faulty store has it checked at once.
-  const watchExistence = <T extends KubeObject>(kind: ResourceType<T>, keys: (object: Live<T>) => readonly Key[]) =>
-    watch({ kind, selector: own, keys, changed: () => false });
   const isUsableNow = (key: Key): boolean => {
     const store = views.stores.get(key);
     return store !== undefined && isUsable(store);
   };
-  const summarizeArchive = ({ metadata, status }: Live<RaftSnapshot>) =>
-    `${status?.completionTime} ${metadata.deletionTimestamp}`;
+  const summarizeArchive = (snapshot: Live<RaftSnapshot>) =>
+    `${snapshot.status?.completionTime} ${snapshot.metadata.deletionTimestamp} ${isMarkedMissing(snapshot)}`;
   const watches: Watch[] = [
     { kind: jobs, selector: managed, keys: checkedStore },
-    watchExistence(raftSnapshot, (snapshot) => awaited.storesOf(snapshot).filter((key) => !isUsableNow(key))),
+    // A new object that needs a faulty store has it checked at once.
+    watch({
+      kind: raftSnapshot,
+      selector: own,
+      keys: (snapshot) => awaited.storesOf(snapshot).filter((key) => !isUsableNow(key)),
+      changed: () => false,
+    }),
     watch({
       kind: raftSnapshot,
       selector: own,
@@ -223,7 +270,12 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       changed: (before, after) => summarizeArchive(before) !== summarizeArchive(after),
       waitMs: SUMS_WAIT_MS,
     }),
-    watchExistence(raftRestore, (restore) => awaited.storeOf(restore)),
+    watch({
+      kind: raftRestore,
+      selector: own,
+      keys: (restore) => awaited.storeOf(restore),
+      changed: (before, after) => before.status?.completionTime !== after.status?.completionTime,
+    }),
   ];
   return {
     definition: {
@@ -236,9 +288,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     },
     recheck(snapshot) {
       for (const key of awaited.storesOf(snapshot)) {
-        byJob.doubt(key);
-        doubted.add(key);
-        statusPolls.refresh(key);
+        doubt(key);
         wake(key);
       }
     },
@@ -249,6 +299,13 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       byJob.close();
     },
   };
+}
+
+function readSightings(finding: StoreFinding, snapshots: readonly RaftSnapshot[]): Sightings | undefined {
+  if (finding.kind === 'ready') return finding.sightings;
+  if (!isPlaceGone(finding)) return undefined;
+  const keys = listExpected(snapshots).map(({ key }) => key);
+  return { keys, presence: keys.map(() => 'Missing') };
 }
 
 function trustReferences({ metadata: { namespace = '' }, spec }: Live<RaftSnapshotStore>): readonly Reference[] {

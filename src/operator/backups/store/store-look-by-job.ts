@@ -1,6 +1,6 @@
 /** Checks stores that only pods can check, by Jobs: one when the store or an object that it names changes, and then seldom. */
 
-import { findCondition, isTrue } from '../../../api/conditions.ts';
+import { findCondition } from '../../../api/conditions.ts';
 import { locationOf, type RaftSnapshotStore } from '../../../api/store.ts';
 import { jobs } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, keyOf, type Live, refOf } from '../../../kube/objects.ts';
@@ -37,8 +37,6 @@ interface LookedByJob extends Looked {
   readonly volume?: Volume;
   /** On the monotonic clock. */
   readonly dueAt: number;
-  /** A snapshot has had trouble with the store since. */
-  readonly doubted?: boolean;
 }
 
 export type Report = (
@@ -91,7 +89,7 @@ export class LooksByJob {
     const job = views.jobs.get(keyOf(ref));
     if (!job) {
       this.#refusedPods.of(key, []);
-      const waitMs = this.#waitMs(key, known, volume);
+      const waitMs = this.#waitMs(known, volume);
       const awaited = known && known.finding.kind !== 'ready' && this.#awaited.isNewly(key);
       if (known && waitMs > 0 && !awaited) {
         // The report on a working store also depends on which fields of its spec this operator knows.
@@ -99,7 +97,13 @@ export class LooksByJob {
         return { requeueAfterMs: waitMs };
       }
       try {
-        await createOnce(client, jobs, views.jobs, store, checkJob(store, of, settings));
+        await createOnce(
+          client,
+          jobs,
+          views.jobs,
+          store,
+          checkJob(store, of, settings, views.snapshots.byIndex('store', key)),
+        );
       } catch (error) {
         if (!isApiRefusal(error)) throw error;
         const message = `Kubernetes refuses the Job that would check ${locationOf(store)}: ${messageOf(error)}${cureOf(store.metadata.name)}`;
@@ -126,10 +130,10 @@ export class LooksByJob {
     return result;
   }
 
-  /** A snapshot has had trouble with the store: the next check is due at once. */
+  /** Makes the next check due at once. */
   doubt(key: Key): void {
     const known = this.#looked.get(key);
-    if (known) this.#looked.set(key, { ...known, doubted: true, dueAt: 0 });
+    if (known) this.#looked.set(key, { ...known, dueAt: 0 });
   }
 
   /** Forgets the results for a store that needs no Job, or not now. */
@@ -147,10 +151,9 @@ export class LooksByJob {
   }
 
   /** Milliseconds until the next check is due. */
-  #waitMs(key: Key, known: LookedByJob | undefined, volume: Volume | undefined): number {
+  #waitMs(known: LookedByJob | undefined, volume: Volume | undefined): number {
     if (known?.volume && volume && isAnother(known.volume, volume, known.finding.kind === 'ready')) return 0;
-    const due = (known?.dueAt ?? 0) - this.#deps.clock.monotonic();
-    return known?.doubted ? due : Math.max(due, this.#provenMs(key, known?.finding));
+    return (known?.dueAt ?? 0) - this.#deps.clock.monotonic();
   }
 
   /** After a restart, the status tells what was found last, so that not all working stores are checked again at once. */
@@ -160,19 +163,10 @@ export class LooksByJob {
     if (needsTrial(store, of)) return undefined;
     const { clock } = this.#deps;
     const finding = { kind: 'ready', location: locationOf(store), notes: notesOn(store) } as const;
-    const afterMs = jobPace.working;
+    // Each store keeps its own times, so that an operator that restarts often still gets to look.
+    const ageMs = Math.abs(clock.now() - Date.parse(ready.lastTransitionTime));
+    const afterMs = jobPace.working - (ageMs % jobPace.working);
     return { finding, failures: 0, afterMs, nextAt: clock.now() + afterMs, of, dueAt: clock.monotonic() + afterMs };
-  }
-
-  /** How long a working store needs no Job, because an archive was saved to it lately. */
-  #provenMs(key: Key, finding?: StoreFinding): number {
-    if (finding?.kind !== 'ready') return 0;
-    const { views, clock } = this.#deps;
-    const saved = views.snapshots.cache
-      .byIndex('store', key)
-      .filter(({ status }) => isTrue(status?.conditions, 'Complete'))
-      .map(({ status }) => Date.parse(status?.completionTime ?? ''));
-    return Math.max(0, ...saved.filter((at) => !Number.isNaN(at))) + jobPace.working - clock.now();
   }
 }
 

@@ -15,6 +15,7 @@ import type { Live } from '../../../kube/objects.ts';
 import { SPEC_NOT_KNOWN, whyUnprotected } from '../../resources/stores/store-readiness.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
+import type { Sightings } from './archive-marks.ts';
 import { isNew } from './existing-archives.ts';
 import type { SecretVerdict } from './store-credentials.ts';
 
@@ -25,7 +26,7 @@ export interface Volume {
 }
 
 /** What a store holds. */
-export type Sums = Pick<Contents, 'count' | 'bytes' | 'newest'>;
+export type Sums = Pick<Contents, 'count' | 'bytes' | 'changesBytes' | 'newest'>;
 
 /** The result of a check. */
 export type StoreFinding =
@@ -37,6 +38,7 @@ export type StoreFinding =
       readonly volume?: Volume;
       /** Set if this check has tried how the server behaves. */
       readonly trial?: StoreTrial | undefined;
+      readonly sightings?: Sightings | undefined;
       /** What the store holds, if it has been counted. */
       readonly contents?: Omit<Contents, 'pages'> & {
         /** Other namespaces with archives in the store, if this one has none. */
@@ -111,7 +113,7 @@ export function planStore(
     // Another spec may name another server.
     ...(store.status?.observedGeneration === generation ? store.status : untried),
     ...(finding.kind === 'ready' && finding.trial ? { trial: finding.trial } : {}),
-    ...(contents ? { archives: archivesOf(contents) } : {}),
+    ...(contents ? { archives: archivesOf(contents, store) } : {}),
     observedGeneration: generation,
     conditions: setUnfinished(
       setCondition(store.status?.conditions, ready, now),
@@ -132,9 +134,27 @@ export function planStore(
   return actions;
 }
 
-export function archivesOf({ count, bytes, newest }: Sums): RaftSnapshotStoreStatus['archives'] {
-  return { count, bytes, ...(newest ? { newestTime: timestamp(newest) } : {}) };
+/** Changes grow all the time, also those of a cluster at rest. A smaller difference is not worth a write. */
+const WORTH_WRITING = { share: 0.05, bytes: 64 * 1024 };
+
+export function archivesOf(sums: Sums, { status }: RaftSnapshotStore): RaftSnapshotStoreStatus['archives'] {
+  const shown = status?.archives?.changesBytes ?? 0;
+  const { count, bytes, newest, changesBytes: found = shown } = sums;
+  const isNear = Math.abs(found - shown) < Math.max(WORTH_WRITING.bytes, shown * WORTH_WRITING.share);
+  const changesBytes = isNear && found > 0 && shown > 0 ? shown : found;
+  return {
+    count,
+    bytes: bytes + changesBytes,
+    ...(changesBytes > 0 && { changesBytes }),
+    ...(newest ? { newestTime: timestamp(newest) } : {}),
+  };
 }
+
+/** Whether the bucket or the volume is known not to exist, and so has no archive. */
+export const isPlaceGone = (finding: StoreFinding): boolean =>
+  finding.kind === 'claimMissing' ||
+  finding.kind === 'claimLost' ||
+  (finding.kind === 'refused' && finding.code === 'STORE_BUCKET_MISSING');
 
 const reasons: Readonly<Record<string, string>> = {
   STORE_BUCKET_MISSING: 'BucketNotFound',

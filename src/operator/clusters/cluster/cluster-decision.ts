@@ -1,12 +1,12 @@
 /** Decides what the operator does to a cluster now: one thing at a time, and nothing if the cluster is blocked. Pure. */
 
 import type { QuorumLoss, RaftCluster } from '../../../api/cluster.ts';
-import { isTrue } from '../../../api/conditions.ts';
 import { knowsLeader } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import { LEADER, TEMPLATE } from '../../resources/labels.ts';
 import { diskOf } from '../../resources/names.ts';
 import { foreignLock } from '../../resources/replacement/lock.ts';
+import { isSound } from '../../resources/restorable.ts';
 import type { UsersReport } from '../../resources/users-state.ts';
 import { type ClusterFacts, objectsInput } from './cluster-facts.ts';
 import { recordIn, withoutOldMarks } from './cluster-lineage.ts';
@@ -97,7 +97,7 @@ function lossOf(
 ): QuorumLoss | undefined {
   if (cluster.spec.replicas === 0) return undefined;
   if (replacement?.lineage && proofOfQuorum(members) !== 'serves') return cluster.status?.quorumLoss;
-  const hasSnapshot = snapshots.some(({ status }) => isTrue(status?.conditions, 'Complete'));
+  const hasSnapshot = snapshots.some(isSound);
   return quorumLoss({ cluster, members, formed, voters, hasSnapshot, heard: lastHeard, now });
 }
 

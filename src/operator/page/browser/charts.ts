@@ -167,13 +167,13 @@ export function timeline(
   const band = ({ kind, title, fromMs, untilMs }: Period) =>
     svg`<rect class=${kind} x=${x(fromMs)} width="${Math.max(0.4, percent(untilMs) - percent(fromMs)).toFixed(2)}%" y=${kind === 'archived' ? 17 : 9} height=${kind === 'archived' ? 14 : 30}><title>${title}</title></rect>`;
   const hasKind = (kind: Period['kind']) => periods.some((one) => one.kind === kind);
-  const mark = ({ name, time, outcome, verified, copies }: SnapshotRow) => {
+  const mark = ({ name, time, outcome, verified, store, restoresFrom }: SnapshotRow) => {
     const at = x(age(time));
-    const isBad = outcome === 'Failed' || verified?.outcome === 'Failed';
+    const isBad = outcome !== 'Running' && restoresFrom.length === 0;
     return svg`<g><title>${name}, ${fromNow(time, now)}</title>
-      ${verified?.outcome === 'Succeeded' ? svg`<circle class="verified" cx=${at} cy="24" r="9" />` : nothing}
+      ${verified?.outcome === 'Succeeded' && !isBad ? svg`<circle class="verified" cx=${at} cy="24" r="9" />` : nothing}
       ${isBad ? svg`<text class="failed" x=${at} y="30">✕</text>` : svg`<circle class=${outcome === 'Running' ? 'due' : 'taken'} cx=${at} cy="24" r="5" />`}
-      ${copies.some((copy) => copy.outcome === 'Succeeded') ? svg`<circle class="copied" cx=${at} cy="43" r="3" />` : nothing}
+      ${restoresFrom.some((one) => one !== store) ? svg`<circle class="copied" cx=${at} cy="43" r="3" />` : nothing}
     </g>`;
   };
   const tick = (label: string, at: string) =>
@@ -187,7 +187,7 @@ export function timeline(
       ${next === undefined ? nothing : svg`<g><title>The next one, ${fromNow(next, now)}</title><circle class="due" cx="96%" cy="24" r="5" /></g>`}
     </svg>
     <figcaption class="legend">
-      <span class="taken">taken</span><span class="verified">verified</span><span class="copied">copied</span><span class="failed">failed</span><span class="due">due</span>${Object.entries(periodWords).map(([kind, words]) => (hasKind(kind as Period['kind']) ? html`<span class=${kind}>${words}</span>` : nothing))}
+      <span class="taken">taken</span><span class="verified">verified</span><span class="copied">copied</span><span class="failed">not restorable</span><span class="due">due</span>${Object.entries(periodWords).map(([kind, words]) => (hasKind(kind as Period['kind']) ? html`<span class=${kind}>${words}</span>` : nothing))}
     </figcaption>
   </figure>`;
 }

@@ -6,6 +6,7 @@ import type { Events, SampleHistory } from '../../overview/page-answers.ts';
 import {
   type ChangesRow,
   type ClusterDetails,
+  describeAbsence,
   describeKept,
   describeRestoreTest,
   type KeptAsideRow,
@@ -230,12 +231,17 @@ function snapshots(
 }
 
 function snapshotTable(label: string, rows: readonly SnapshotRow[], now: number): Shown {
-  const verified = ({ verified: verdict }: SnapshotRow) => {
+  const verified = ({ verified: verdict, archive }: SnapshotRow) => {
+    if (archive === 'Missing') return none;
     if (verdict?.outcome !== 'Succeeded') return verdict ? badge(verdict.outcome) : none;
     return html`${verdict.mode === 'Restore' ? 'Restored' : 'Read'} ${when(verdict.time, now)}`;
   };
-  const copy = ({ store, outcome }: SnapshotRow['copies'][number]) =>
-    outcome === 'Succeeded' ? store : `${store} (${outcome === 'Failed' ? 'failed' : 'copying'})`;
+  const place = ({ store, archive }: Pick<SnapshotRow, 'store' | 'archive'>) =>
+    archive === undefined || archive === 'Good' ? store : `${store} (${archive.toLowerCase()})`;
+  const copy = (one: SnapshotRow['copies'][number]) =>
+    one.outcome === 'Succeeded' ? place(one) : `${one.store} (${one.outcome === 'Failed' ? 'failed' : 'copying'})`;
+  const absence = (row: SnapshotRow) =>
+    describeAbsence(row) ? badge('Warning', `Archive ${describeAbsence(row)}`) : nothing;
   const result = ({ outcome, isWaiting, message, givenUpBy, isOfLostHistory }: SnapshotRow) =>
     html`${outcome === 'Succeeded' ? nothing : isWaiting ? badge('Warning', 'Waiting') : badge(outcome)}${remark(message ?? (givenUpBy && `Given up by restore ${givenUpBy}`))}${isOfLostHistory ? remark('Of a lost history') : nothing}`;
   const restore = ({ restoreCommand: line, putBackCommands: gentle = [] }: SnapshotRow) =>
@@ -248,7 +254,7 @@ function snapshotTable(label: string, rows: readonly SnapshotRow[], now: number)
     {
       title: 'Snapshot',
       is: 'prose',
-      cell: (row) => html`<span class="name">${row.name}</span>${result(row)}${restore(row)}`,
+      cell: (row) => html`<span class="name">${row.name}</span>${absence(row)}${result(row)}${restore(row)}`,
     },
     { title: 'Taken', cell: ({ outcome, time }) => (outcome === 'Running' ? 'not yet' : when(time, now)) },
     { title: 'Why it is kept', is: 'prose', cell: (row) => describeKept(row) || none },
@@ -256,7 +262,7 @@ function snapshotTable(label: string, rows: readonly SnapshotRow[], now: number)
     {
       title: 'Stores',
       is: 'wide prose',
-      cell: ({ outcome, store, copies }) => (outcome === 'Failed' ? none : [store, ...copies.map(copy)].join(', ')),
+      cell: (row) => (row.outcome === 'Failed' ? none : [place(row), ...row.copies.map(copy)].join(', ')),
     },
     { title: 'Revision', is: 'wide figure', cell: ({ revision }) => number(revision) },
     { title: 'Size', is: 'wide figure', cell: ({ sizeBytes }) => bytes(sizeBytes) },

@@ -294,3 +294,8 @@ export function expiries(jobs: readonly Live<Job>[], now: Date): ExpireJob[] {
       return { ...expiry, activeSeconds: Math.max(0, Math.ceil(ranMs / 1000)) + seconds };
     });
 }
+
+export function argumentsOf({ spec }: Live<Job>): readonly string[] {
+  const { containers = [] } = (spec['template'] as { spec?: { containers?: { args?: string[] }[] } })?.spec ?? {};
+  return containers[0]?.args ?? [];
+}

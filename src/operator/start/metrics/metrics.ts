@@ -19,6 +19,7 @@ import { changesRow } from '../../overview/changes-row.ts';
 import type { ChangesRow } from '../../overview/shown.ts';
 import type { Views } from '../../resources/dependencies.ts';
 import { isLasting } from '../../resources/labels.ts';
+import { type ArchiveState, judgeArchive } from '../../resources/restorable.ts';
 import type { Archived } from '../../resources/stores/archived-changes.ts';
 import type { Latest } from '../../runtime/latest.ts';
 import type { Cache } from '../../runtime/runtime-types.ts';
@@ -145,6 +146,13 @@ function registerArchives(registry: Registry, source: MetricsSource): void {
       return [{ namespace, store: name }, store] as const;
     });
   register(registry, stores, storeMeasures);
+  const archives = () => {
+    const all = own(source, source.views.snapshots).filter(isLasting);
+    return [...Map.groupBy(all, (one) => keyBeside(one, one.spec.clusterName)).values()].map(
+      (some) => [labelsOf(some[0]!, some[0]!.spec.clusterName), some.map(judgeArchive)] as const,
+    );
+  };
+  register(registry, archives, archiveMeasures);
   const restores = () =>
     lastRestores(own(source, source.views.restores).filter(isLasting)).map(
       (restore) => [labelsOf(restore, targetName(restore)), restore] as const,
@@ -241,6 +249,19 @@ const storeMeasures: readonly Measure<RaftSnapshotStore>[] = [
     name: 'raftsman_store_ready',
     help: '1 while the store can be used.',
     of: (store) => readCondition(store, 'Ready'),
+  },
+];
+
+const archiveMeasures: readonly Measure<readonly (ArchiveState | undefined)[]>[] = [
+  {
+    name: 'raftsman_archives_missing',
+    help: 'How many RaftSnapshots of a cluster name an archive that their store no longer has.',
+    of: (states) => states.filter((state) => state === 'Missing').length,
+  },
+  {
+    name: 'raftsman_archives_cold',
+    help: 'How many name an archive that must be thawed before a restore.',
+    of: (states) => states.filter((state) => state === 'Cold').length,
   },
 ];
 

@@ -6,9 +6,8 @@ import type { ScheduledPolicy, ScheduledRun } from '../../../api/scheduled.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { findFailedProof } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { dueByNumber } from '../../backups/policy/choose-archive.ts';
+import { dueByNumber, isProvable } from '../../backups/policy/choose-archive.ts';
 import { delayMsOf } from '../../backups/policy/delay.ts';
-import { hasArchive } from '../../backups/proof/proof-status.ts';
 import { nextAfter, parseSchedule, readSchedule, ScheduleError } from '../../schedule/index.ts';
 import { between, type Measure, readCondition, secondsOf } from './measures.ts';
 
@@ -142,7 +141,7 @@ function proofDue({ policy, snapshots }: MeasuredProofs): number | undefined {
   const last = status?.verification?.lastTime;
   // Without an archive there is nothing to prove. Other metrics report that.
   const ends = snapshots
-    .filter(hasArchive)
+    .filter((one) => isProvable(policy, one))
     .flatMap((one) => one.status?.completionTime ?? [])
     .sort();
   const [first] = ends;

@@ -1,8 +1,8 @@
 /** `raftsman job check`: tests whether the store exists, accepts the credentials and takes archives. */
 import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts';
 import type { DeleteResult } from '../../../archives/contract/job-result.ts';
-import { contentsOf } from '../../../archives/stores/namespace-contents.ts';
-import { packContents } from '../../../archives/stores/packed-archives.ts';
+import { measureChanges, takeInventory } from '../../../archives/stores/namespace-contents.ts';
+import { packContents, packPresence, unpackKeys } from '../../../archives/stores/packed-archives.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { StoreError } from '../../../archives/stores/store.ts';
 import { tryStore } from '../../../archives/stores/store-trial.ts';
@@ -17,28 +17,42 @@ export const run: RunVerb = (job) =>
       throw new StoreError('STORE_KEY_ABSENT', `spec.encryption: ${(error as Error).message}`);
     });
     const { prefix = '' } = given;
-    const result = await check({ ...work, prefix, before: timeOf(given['earlier-than']), log });
+    const archives = unpackKeys(given.archives ?? '');
+    const result = await check({ ...work, prefix, archives, before: timeOf(given['earlier-than']), log });
     const trial = given.trial && (await tryStore(work.store, prefix.replace(/\/$/, ''), given.trial, work.signal));
     return trial ? { ...result, trial } : result;
   });
 
-/** `notes`: what will not work. `contents`: what the store holds. */
-async function check(
-  work: Omit<ArchiveWork, 'key'> & { readonly prefix: string; readonly before?: Date | undefined; readonly log: Log },
-): Promise<DeleteResult> {
-  const { store, prefix, tracker, signal, before, log } = work;
+interface CheckWork extends Omit<ArchiveWork, 'key'> {
+  readonly prefix: string;
+  /** The archives that the store should have. */
+  readonly archives: readonly string[];
+  readonly before: Date | undefined;
+  readonly log: Log;
+}
+
+/** `notes`: what will not work. */
+async function check(work: CheckWork): Promise<DeleteResult> {
+  const { store, prefix, tracker, signal, log } = work;
   tracker.at('Checking', 0);
   const notes = await store.check({ signal, within: prefix, first: true, write: true, thorough: true });
-  const contents = prefix.endsWith('/')
-    ? await contentsOf(store, prefix.slice(0, -1), { before, signal })
-        .then((found) => addEarlierChanges(store, found, { signal }))
-        .catch((error: unknown) => {
-          log.warn('the store can be used, but its archives cannot be counted', { error });
-        })
+  const counted = prefix.endsWith('/')
+    ? await count(work, prefix.slice(0, -1)).catch((error: unknown) => {
+        log.warn('the store can be used, but its archives cannot be counted', { error });
+      })
     : undefined;
-  return {
-    key: '',
-    ...(notes.length === 0 ? {} : { notes }),
-    ...(contents ? { contents: packContents(contents) } : {}),
-  };
+  return { key: '', ...(notes.length === 0 ? {} : { notes }), ...counted };
+}
+
+async function count(
+  { store, archives, before, signal }: CheckWork,
+  namespace: string,
+): Promise<Pick<DeleteResult, 'contents' | 'presence'>> {
+  const expected = archives.map((key) => ({ key }));
+  const found = await takeInventory(store, namespace, expected, { before, signal });
+  const presence = archives.length === 0 ? undefined : packPresence(found.presence);
+  if (found.contents === undefined) return { presence };
+  const contents = await addEarlierChanges(store, found.contents, { signal });
+  const changes = await measureChanges(store, namespace, { signal });
+  return { contents: packContents({ ...contents, changesBytes: changes?.bytes }, presence?.length), presence };
 }

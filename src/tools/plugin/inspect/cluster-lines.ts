@@ -6,6 +6,7 @@ import {
   type ChangesRow,
   type ClusterDetails,
   type ClusterRow,
+  describeAbsence,
   describeKept,
   describeRestoreTest,
   describeState,
@@ -206,10 +207,14 @@ function changesLines(changes: ChangesRow, now: number, screen: Pick<Screen, 'co
   ];
 }
 
-export function describeOutcome({ outcome, isWaiting, verified, givenUpBy, isOfLostHistory }: SnapshotRow): string {
+export function describeOutcome(row: SnapshotRow): string {
+  const { outcome, isWaiting, verified, givenUpBy, isOfLostHistory, archive, restoresFrom } = row;
   if (isWaiting) return 'waiting';
   if (outcome !== 'Succeeded') return outcome.toLowerCase();
+  const absence = describeAbsence(row);
+  if (absence) return restoresFrom.length > 0 ? `${absence}, has a copy` : absence;
   if (givenUpBy !== undefined && verified?.outcome !== 'Failed') return 'given up';
   if (isOfLostHistory && verified?.outcome !== 'Failed') return 'lost history';
+  if (archive === 'Unconfirmed') return 'unconfirmed';
   return verified?.outcome === 'Succeeded' ? 'verified' : verified?.outcome === 'Failed' ? 'bad' : 'complete';
 }

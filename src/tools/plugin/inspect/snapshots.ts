@@ -1,7 +1,7 @@
 /** `snapshots`: all RaftSnapshots of a cluster, or of all clusters, the newest first. They outlive their cluster, so it need not exist. */
 
 import type { AnyCluster } from '../../../api/cluster.ts';
-import { raftCluster, raftSnapshot } from '../../../api/kinds.ts';
+import { raftCluster, raftSnapshot, raftSnapshotPolicy } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { isNotFound } from '../../../kube/errors.ts';
 import { keyBeside, keyOf } from '../../../kube/objects.ts';
@@ -9,7 +9,7 @@ import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { listLostHistories, markLost } from '../../../operator/overview/lost-histories.ts';
 import { formatPutBacks } from '../../../operator/overview/put-back-words.ts';
 import { snapshotRows } from '../../../operator/overview/rows.ts';
-import { describeKept, type SnapshotRow } from '../../../operator/overview/shown.ts';
+import { describeAbsence, describeKept, type SnapshotRow } from '../../../operator/overview/shown.ts';
 import { fromNow } from '../../../operator/overview/time-words.ts';
 import { isLasting } from '../../../operator/resources/labels.ts';
 import { counted, inUnits } from '../../../operator/resources/units.ts';
@@ -19,6 +19,7 @@ import type { PluginCommand } from '../flags/plugin-flags.ts';
 import type { Session } from '../session.ts';
 import { describeOutcome } from './cluster-lines.ts';
 import { describeEmptyList, formatList, type ListColumn, listSelected } from './lists.ts';
+import { adviseOnSnapshots } from './snapshot-advice.ts';
 
 type Row = SnapshotRow & { readonly cluster: string };
 
@@ -48,7 +49,10 @@ export async function snapshots(session: Session, { words: [name], flags }: Plug
     return listLostHistories(cluster, own, changes?.store);
   });
   for (const { message, command } of lost) screen.tell(message, command);
-  if (!screen.isTerminal) return;
+  const policies = await listSelected(session, ({ namespace }) => session.visible(raftSnapshotPolicy, { namespace }));
+  for (const own of groupByCluster(taken).values())
+    for (const { message, commands } of adviseOnSnapshots(own, policies)) screen.tell(message, ...commands);
+  if (!screen.isTerminal || rows.every(({ restoresFrom }) => restoresFrom.length === 0)) return;
   screen.tell('To put back only some keys or objects of one:', ...formatPutBacks(example, 'NAME'));
   screen.tell('To replace all data with it:', pluginCommand('restore', example, 'snapshot NAME'));
   if (changes?.anyMomentSince === undefined || lost.length > 0) return;
@@ -59,15 +63,19 @@ export async function snapshots(session: Session, { words: [name], flags }: Plug
   );
 }
 
-function listRows(all: readonly RaftSnapshot[], clusters: readonly AnyCluster[]): Row[] {
-  const living = new Map(clusters.map((one) => [keyOf(one), one]));
+function groupByCluster(all: readonly RaftSnapshot[]): Map<string, RaftSnapshot[]> {
   const byCluster = new Map<string, RaftSnapshot[]>();
   for (const one of all) {
     const key = keyBeside(one, one.spec.clusterName);
     if (!byCluster.has(key)) byCluster.set(key, []);
     byCluster.get(key)!.push(one);
   }
-  return [...byCluster]
+  return byCluster;
+}
+
+function listRows(all: readonly RaftSnapshot[], clusters: readonly AnyCluster[]): Row[] {
+  const living = new Map(clusters.map((one) => [keyOf(one), one]));
+  return [...groupByCluster(all)]
     .flatMap(([key, some]) =>
       markLost(living.get(key), some, snapshotRows(some)).map((row) => ({
         ...row,
@@ -91,7 +99,10 @@ function chooseColumns(now: number, namesCluster: boolean): ListColumn<Row>[] {
       head: 'COPIES',
       cell: ({ copies }) =>
         copies
-          .map(({ store, outcome }) => (outcome === 'Succeeded' ? store : `${store} (${outcome.toLowerCase()})`))
+          .map((copy) => {
+            const trouble = copy.outcome === 'Succeeded' ? describeAbsence(copy) : copy.outcome.toLowerCase();
+            return trouble ? `${copy.store} (${trouble})` : copy.store;
+          })
           .join(', '),
       isWide: true,
     },

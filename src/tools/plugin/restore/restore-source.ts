@@ -7,6 +7,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { snapshotRows } from '../../../operator/overview/rows.ts';
 import type { ChangesRow } from '../../../operator/overview/shown.ts';
 import { notFound } from '../../../operator/resources/not-found.ts';
+import { isAbsent } from '../../../operator/resources/restorable.ts';
 import { heldWords } from '../../../operator/resources/units.ts';
 import { findArchivedChanges } from '../changes-policy.ts';
 import { describeTime } from '../consent.ts';
@@ -126,6 +127,9 @@ async function snapshotNamed(session: Session, name: string, clusterName: string
   // The row of a copy has the time of its original.
   const { outcome, message, time } = snapshotRows([snapshot])[0]!;
   if (outcome === 'Failed') throw new Failure(`RaftSnapshot ${name} has failed, and has no archive: ${message}`);
+  // No refusal: the archive may have come back since the last check of its store.
+  if (isAbsent(snapshot))
+    session.screen.tell(`RaftSnapshot ${name}: ${message}. The restore looks again, and then tries its copies.`);
   const { spec, status = {} } = snapshot;
   const isOwn = spec.clusterName === clusterName;
   const held = heldWords(status);

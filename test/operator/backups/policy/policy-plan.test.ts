@@ -481,7 +481,8 @@ describe('runs that fail', () => {
   test('are counted before they are deleted', () => {
     const observed = look({ failedHistoryLimit: 0 }, ran('02:00:00'), { runs: [bad('f', '2026-11-21T01:00:00Z')] });
     const order = plan(observed, at('02:03:00')).actions.map(({ kind }) => kind);
-    expect(order).toEqual(['status', 'delete', 'event']);
+    // The first two are the retry.
+    expect(order).toEqual(['create', 'event', 'status', 'delete', 'event']);
     expect(statusOf(observed, at('02:03:00'))?.consecutiveFailures).toBe(1);
   });
 

@@ -7,6 +7,7 @@ import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
 import { externalStatus } from '../../../../src/operator/clusters/external/external-status.ts';
 import { recordHealth } from '../../../../src/operator/overview/health.ts';
 import { type Answers, seenIn } from '../../../../src/operator/resources/external-members/external-members.ts';
+import { marked } from '../../resources/backups.ts';
 import { clusterOf, condition, formedStatus, meta, policyOf, snapshotOf, storeOf } from '../../resources/objects.ts';
 
 export interface State {
@@ -314,6 +315,14 @@ export const stories: Readonly<Record<string, Story>> = {
       360: ['RaftArchiveDamaged'],
       390: ['RaftArchiveDamaged', 'RaftProofOverdue'],
     },
+  },
+  'an archive that its store has lost, until its record is deleted': {
+    states: {
+      0: but(archiveOf('a', 0, 'True')),
+      10: but(marked(archiveOf('a', 0, 'True'), 'Missing'), marked(archiveOf('b', 5, 'True'), 'Cold')),
+      30: but(marked(archiveOf('b', 5, 'True'), 'Cold')),
+    },
+    fires: { 9: [], 16: ['RaftArchiveMissing'], 29: ['RaftArchiveMissing'], 40: [] },
   },
   'compactions that fail': {
     states: { 0: but(compactionPolicy(1)), 10: but(compactionPolicy(2)) },

@@ -1,0 +1,46 @@
+/** Finds out whether a store still has the archives that RaftSnapshots name, and whether it gives them out. */
+import { type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
+
+/** `Cold`: it must be thawed before it can be read. `Unknown`: the store refuses to tell. */
+export const presences = ['Stored', 'Missing', 'Cold', 'Unknown'] as const;
+export type Presence = (typeof presences)[number];
+
+export interface ExpectedArchive {
+  readonly key: string;
+  /** An earlier result. While the list agrees with it, the object itself is not asked for again. */
+  readonly settled?: Presence | undefined;
+}
+
+const AT_ONCE = 16;
+
+export const readPresence = (object: StoredObject | undefined): Presence =>
+  object === undefined ? 'Missing' : object.isCold ? 'Cold' : 'Stored';
+
+export const isDenied = (error: unknown): boolean =>
+  error instanceof StoreError && error.code === 'STORE_ACCESS_DENIED';
+
+/**
+ * The presence of each archive, in the same order. A list can end early, and can call a thawed object cold. So only the answer for the
+ * object itself counts against an archive. Throws if the store gives no answer.
+ */
+export async function confirmPresence(
+  store: Pick<Store, 'head'>,
+  expected: readonly ExpectedArchive[],
+  listed: ReadonlyMap<string, Presence>,
+  options: StoreCallOptions,
+): Promise<Presence[]> {
+  const confirm = async ({ key, settled }: ExpectedArchive): Promise<Presence> => {
+    const inList = listed.get(key) ?? 'Missing';
+    if (inList === 'Stored' || inList === settled) return inList;
+    try {
+      return readPresence(await store.head(key, options));
+    } catch (error) {
+      if (!(error instanceof StoreError) || ['STORE_UNREACHABLE', 'STORE_ABORTED'].includes(error.code)) throw error;
+      return inList === 'Cold' ? 'Cold' : 'Unknown';
+    }
+  };
+  const found: Presence[] = [];
+  for (let at = 0; at < expected.length; at += AT_ONCE)
+    found.push(...(await Promise.all(expected.slice(at, at + AT_ONCE).map(confirm))));
+  return found;
+}

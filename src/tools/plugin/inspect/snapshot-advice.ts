@@ -1,0 +1,61 @@
+/** What `snapshots` says below its table about snapshots that need a person. Pure. */
+import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
+import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { keyBeside, keyOf } from '../../../kube/objects.ts';
+import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
+import { COPIED_BY, POLICY } from '../../../operator/resources/labels.ts';
+import { isSound, judgeArchive } from '../../../operator/resources/restorable.ts';
+import { counted } from '../../../operator/resources/units.ts';
+
+export interface Advice {
+  readonly message: string;
+  readonly commands: readonly string[];
+}
+
+/** `snapshots`: those of one cluster. */
+export function adviseOnSnapshots(
+  snapshots: readonly RaftSnapshot[],
+  policies: readonly RaftSnapshotPolicy[],
+): Advice[] {
+  return [...adviseOnMissing(snapshots), ...adviseOnOrphans(snapshots, policies)];
+}
+
+function adviseOnMissing(snapshots: readonly RaftSnapshot[]): Advice[] {
+  const missing = snapshots.filter((one) => judgeArchive(one) === 'Missing');
+  return [...new Set(missing.map(({ spec }) => spec.storeName))].map((store) => {
+    const own = missing.filter(({ spec }) => spec.storeName === store);
+    const name = own.map(({ metadata }) => metadata.name).join(' ');
+    return {
+      message: `Store ${store} lacks ${counted(own.length, 'archive')} of ${own[0]!.spec.clusterName}. Check its place and its lifecycle rules. An archive that you put back counts again. To accept the loss instead:`,
+      commands: [kubectlCommand('delete', 'RaftSnapshot', { ...namedAs(own[0]!), name })],
+    };
+  });
+}
+
+function adviseOnOrphans(snapshots: readonly RaftSnapshot[], policies: readonly RaftSnapshotPolicy[]): Advice[] {
+  const existing = new Set(policies.map((one) => keyOf(one)));
+  // `keptFor` shows a policy that the user may not list.
+  const unkept = snapshots.filter((one) => isSound(one) && one.status?.keptFor === undefined);
+  return [...new Set(unkept.flatMap(({ metadata }) => metadata.labels?.[POLICY] ?? []))].flatMap((former) => {
+    const own = unkept.filter(({ metadata }) => metadata.labels?.[POLICY] === former);
+    const first = own[0]!;
+    if (existing.has(keyBeside(first, former))) return [];
+    const { clusterName, storeName } = first.spec;
+    const heir = policies.find(
+      ({ metadata, spec }) =>
+        metadata.namespace === first.metadata.namespace &&
+        spec.clusterName === clusterName &&
+        spec.storeName === storeName,
+    )?.metadata.name;
+    const labels = [POLICY, COPIED_BY].filter((label) =>
+      snapshots.some(({ metadata }) => metadata.labels?.[label] === former),
+    );
+    return {
+      message: `Policy ${former} no longer exists, so no retention deletes its ${counted(own.length, 'snapshot')}. To let ${heir ? `policy ${heir}` : 'another policy'} keep and delete them by its rules:`,
+      commands: labels.map(
+        (label) =>
+          `kubectl label raftsnapshots -n ${first.metadata.namespace} -l ${label}=${former} ${label}=${heir ?? 'POLICY'} --overwrite`,
+      ),
+    };
+  });
+}

@@ -1,0 +1,38 @@
+/** Complete snapshots, and the marks that their store's controller gives them. */
+import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
+import type { Presence } from '../../../src/archives/stores/archive-presence.ts';
+import type { Live } from '../../../src/kube/objects.ts';
+import { planMarks } from '../../../src/operator/backups/store/archive-marks.ts';
+import { condition, formedStatus, now, snapshotOf, storeOf } from './objects.ts';
+
+export const hoursAgo = (hours: number): string => timestamp(new Date(now.getTime() - hours * 3_600_000));
+
+/** A snapshot of policy `p`, taken `hours` ago. */
+export function backup(name: string, hours: number, { spec = {}, status = {}, metadata = {} } = {}) {
+  const time = hoursAgo(hours);
+  return snapshotOf(
+    name,
+    spec,
+    {
+      conditions: [condition('Complete', 'True', 'Succeeded')],
+      startTime: time,
+      completionTime: time,
+      key: `default/c/${name}-0badcafe.snap`,
+      clusterId: formedStatus.clusterId,
+      ...status,
+    },
+    { creationTimestamp: time, labels: { 'raftsman.dev/policy': 'p' }, ...metadata },
+  );
+}
+
+export const copyOf = ({ metadata: { name } }: RaftSnapshot, hours: number) =>
+  backup(`${name}-far`, hours, {
+    spec: { storeName: 'far', copyOf: name },
+    metadata: { labels: { 'raftsman.dev/copied-by': 'p' } },
+  });
+
+export function marked(snapshot: Live<RaftSnapshot>, presence: Presence): Live<RaftSnapshot> {
+  const [mark] = planMarks(storeOf(), [snapshot], { keys: [snapshot.status!.key!], presence: [presence] }, now);
+  return mark ? { ...snapshot, status: mark.status } : snapshot;
+}
