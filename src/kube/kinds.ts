@@ -59,6 +59,7 @@ export interface Pod extends KubeObject {
     readonly containers?: readonly {
       readonly name?: string;
       readonly image?: string;
+      readonly args?: readonly string[];
       readonly resources?: { readonly limits?: Readonly<Record<string, string>> };
     }[];
   };

@@ -122,7 +122,7 @@ test('the loss of a zone stops writes after a cross, and not after the printed s
   const before = await each((cluster) => check(cluster));
   const crowded = { result: 'Problem', message: expect.stringMatching(/are in west-b$/) };
   for (const lines of before) expect(lines).toMatchObject({ node: { result: 'Good' }, zone: crowded });
-  expect(await type('check -A')).toMatch(/^e2e-check-zones\/etcd +zone,/m);
+  expect(await type('check -A')).toMatch(/^e2e-check-zones\/etcd +a zone;/m);
   await withoutZone(async (write, cluster) => {
     await cluster.until('to lose its majority', patienceMs, ({ status }) => status?.quorumLoss !== undefined);
     await expect(write()).rejects.toThrow();

@@ -1,6 +1,6 @@
 /** What `check` knows of a cluster, and one line of its answer. */
 import type { AnyCluster } from '../../../api/cluster.ts';
-import type { Node, Pod } from '../../../kube/kinds.ts';
+import type { Node, PersistentVolumeClaim, Pod, StorageClass } from '../../../kube/kinds.ts';
 import type { Surroundings } from '../../../operator/overview/cluster-details.ts';
 import { kubectlCommand, namedAs } from '../../../operator/overview/cluster-state.ts';
 import type { ClusterDetails } from '../../../operator/overview/shown.ts';
@@ -14,6 +14,8 @@ export interface CheckFacts {
   readonly details: ClusterDetails;
   /** The members' pods. */
   readonly pods: readonly Pod[];
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly storageClasses: readonly StorageClass[];
   readonly nodes: readonly Node[];
   readonly times: readonly MemberTimes[];
   /** The plurals of the kinds that the user may not list. */

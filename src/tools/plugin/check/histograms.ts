@@ -17,6 +17,9 @@ export function parseHistograms(text: string, name: string, label = ''): Map<str
   return found;
 }
 
+/** Enough for a median. */
+export const MIN_SAMPLES = 3;
+
 export const countSamples = (buckets: Buckets): number => buckets.at(-1)?.[1] ?? 0;
 
 /** The samples between two readings. A member that has restarted meanwhile counts from zero. */

@@ -6,8 +6,9 @@ import { type Screen, type Tone, wrapped } from '../screen.ts';
 import type { CheckFacts, CheckFinding } from './finding.ts';
 import { checkBucketLoss, checkDiskLoss, checkKubernetesLoss, checkNamespaceLoss } from './lost-data.ts';
 import { checkMemberLoss, checkNodeLoss, checkZoneLoss } from './lost-members.ts';
+import { checkSize } from './size.ts';
 import { checkDisks, checkNetwork } from './speed.ts';
-import { checkCompaction, checkSize, checkStores } from './upkeep.ts';
+import { checkCompaction, checkStores } from './upkeep.ts';
 
 /** For lines that need the pods of the members. */
 const ifOwn = (check: (facts: CheckFacts, cluster: RaftCluster) => CheckFinding | undefined) => (facts: CheckFacts) =>

@@ -1,57 +1,34 @@
-/** Do memory, volumes, compaction and stores keep the cluster running? Pure. */
-import { isExternal, productOf, quotaOf, type RaftCluster } from '../../../api/cluster.ts';
-import { deletesHistory, fillNearQuota } from '../../../api/compaction.ts';
+/** Do compaction and stores keep the cluster running? Pure. */
+import { isExternal, productOf } from '../../../api/cluster.ts';
+import { deletesHistory, fillNearQuota, type RaftCompactionPolicy } from '../../../api/compaction.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftCompactionPolicy, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { policyRow } from '../../../operator/overview/rows.ts';
-import { describeTimeLeft } from '../../../operator/overview/time-words.ts';
-import { sizeMember } from '../../../operator/resources/pods/sizing.ts';
+import { describeTimeLeft, fromNow } from '../../../operator/overview/time-words.ts';
 import { asChecked, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
-import { inUnits } from '../../../operator/resources/units.ts';
-import { type CheckFacts, type CheckFinding, findMissingRight, joinNames, pickWorst } from './finding.ts';
+import {
+  adviseResuming,
+  type CheckFacts,
+  type CheckFinding,
+  findMissingRight,
+  joinNames,
+  pickWorst,
+} from './finding.ts';
+import { advisePending, findUnseenPod, listRunning, readFlag } from './running-members.ts';
 
-export function checkSize(facts: CheckFacts, cluster: RaftCluster): CheckFinding {
-  const command = kubectlCommand('edit', cluster.kind, facts.details);
-  const undersized = findCondition(cluster.status?.conditions, 'Undersized');
-  if (undersized) return { result: 'Problem', message: undersized.message, command };
-  const { spec, status } = cluster;
-  // The operator may add a limit of its own, which only the pods show.
-  const pod = facts.pods.find(({ metadata }) => metadata.name === status?.members?.[0]?.name);
-  const limit =
-    spec.podTemplate?.resources?.limits?.['memory'] ?? pod?.spec.containers?.[0]?.resources?.limits?.['memory'];
-  const { memory, disk } = sizeMember({
-    ...spec,
-    podTemplate: { resources: { limits: limit ? { memory: limit } : {} } },
-  });
-  const quota = `the quota of ${inUnits(quotaOf(cluster))}`;
-  const setMemory = `spec.podTemplate.resources.limits.memory to ${memory.suggested}`;
-  const short = [
-    ...(memory.fits ? [] : [{ what: `${limit} of memory`, set: setMemory }]),
-    ...(disk.fits ? [] : [{ what: `a volume of ${spec.storage.size}`, set: `spec.storage.size to ${disk.suggested}` }]),
-  ];
-  if (short.length > 0)
-    return {
-      result: 'Problem',
-      message: `${joinNames(short.map(({ what }) => what))} cannot hold ${quota}`,
-      advice: `set ${joinNames(short.map(({ set }) => set))}, or lower spec.engine.quotaBytes`,
-    };
-  return limit === undefined
-    ? {
-        result: 'Note',
-        message: `the volume fits ${quota}, but spec sets no memory limit`,
-        advice: `set ${setMemory}, and request as much`,
-      }
-    : { result: 'Good', message: `fit ${quota}` };
-}
+const RETENTION_FLAG = 'auto-compaction-retention';
+/** Allows for other work on the cluster, and for a wrong clock. */
+const MAX_LATE_MS = 3_600_000;
+
+const guardsQuota = ({ spec }: RaftCompactionPolicy) => spec.nearQuota && deletesHistory(fillNearQuota(spec));
 
 export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
   const { cluster, around, details, now } = facts;
   if (productOf(cluster)) return undefined;
-  const policies = around.policies
-    .filter((one) => one.kind === 'RaftCompactionPolicy')
-    .filter(({ spec }) => !spec.suspend);
+  const all = around.policies.filter((one) => one.kind === 'RaftCompactionPolicy');
+  const policies = all.filter(({ spec }) => !spec.suspend);
   const failing = policies.map(policyRow).find(({ problem }) => problem !== undefined);
   if (failing)
     return {
@@ -62,26 +39,61 @@ export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
   const unseen = findMissingRight(facts, raftCompactionPolicy);
   if (unseen) return unseen;
   const [full] = describeTimeLeft(details.fullTime, now);
-  if (full && !policies.some(({ spec }) => spec.nearQuota && deletesHistory(fillNearQuota(spec))))
+  if (full && !policies.some(guardsQuota)) {
+    const suspended = all.find(guardsQuota);
+    const advice = 'set nearQuota in a RaftCompactionPolicy. To see what grows:';
     return {
       result: 'Problem',
-      message: `the database is ${full}`,
-      advice: 'set nearQuota in a RaftCompactionPolicy. To see what grows:',
-      command: pluginCommand('usage', details),
+      message: `the database would be ${full}`,
+      ...(suspended ? adviseResuming(suspended) : { advice, command: pluginCommand('usage', details) }),
     };
-  const deleting = policies.find(({ spec }) => deletesHistory(spec));
-  if (deleting && !findCondition(deleting.status?.conditions, 'Ready'))
-    return { result: 'Unknown', message: `no operator has looked at policy ${deleting.metadata.name} yet` };
-  if (deleting)
-    return { result: 'Good', message: `keeps ${policyRow(deleting).keeps.replaceAll('the history of ', '')}` };
-  const retention = isExternal(cluster) ? undefined : cluster.spec.engine.flags?.['auto-compaction-retention'];
-  if (Number.parseFloat(`${retention}`) > 0)
-    return { result: 'Good', message: `members keep ${retention}, by auto-compaction-retention` };
+  }
+  const ways = [
+    ...policies.filter(({ spec }) => deletesHistory(spec)).map((one) => checkPolicy(one, now)),
+    checkRetentionFlag(facts),
+  ];
+  const best = ways.find((one) => one?.result === 'Good') ?? ways[0];
+  if (best) return best;
+  const suspended = all.find(({ spec }) => deletesHistory(spec));
+  const advice = `unless ${isExternal(cluster) ? 'its members or ' : ''}clients compact, add a RaftCompactionPolicy with keepSeconds`;
   return {
     result: 'Note',
     message: 'no policy deletes history, so it may fill the quota',
-    advice: `unless ${isExternal(cluster) ? 'its members or ' : ''}clients compact, add a RaftCompactionPolicy with keepSeconds`,
+    ...(suspended ? adviseResuming(suspended) : { advice }),
   };
+}
+
+function checkPolicy(policy: RaftCompactionPolicy, now: number): CheckFinding {
+  const { name, keeps, next, lastSuccess } = policyRow(policy);
+  if (findCondition(policy.status?.conditions, 'Ready')?.observedGeneration !== policy.metadata.generation)
+    return { result: 'Unknown', message: `no operator has looked at the present spec of policy ${name} yet` };
+  if (next && now - Date.parse(next) > MAX_LATE_MS)
+    return {
+      result: 'Note',
+      message: `policy ${name} was due ${fromNow(next, now)}, and has not run`,
+      command: kubectlCommand('describe', policy.kind, namedAs(policy)),
+    };
+  const kept = keeps.replaceAll('the history of ', '');
+  if (lastSuccess) return { result: 'Good', message: `keeps ${kept}` };
+  return {
+    result: 'Unknown',
+    message: `policy ${name} has not compacted yet. It would keep ${kept}`,
+    advice: next && `check again after its next run, ${fromNow(next, now)}`,
+  };
+}
+
+function checkRetentionFlag(facts: CheckFacts): CheckFinding | undefined {
+  const { cluster } = facts;
+  const isOn = (retention = '') => Number.parseFloat(retention) > 0;
+  if (isExternal(cluster) || !isOn(cluster.spec.engine.flags?.[RETENTION_FLAG])) return undefined;
+  const unseen = findUnseenPod(facts);
+  if (unseen) return unseen;
+  const members = listRunning(facts);
+  const without = members.find((one) => !isOn(readFlag(one, RETENTION_FLAG)));
+  if (without)
+    return { result: 'Note', message: `${without.name} runs without ${RETENTION_FLAG}`, ...advisePending(facts) };
+  const kept = new Set(members.map((one) => readFlag(one, RETENTION_FLAG)));
+  return { result: 'Good', message: `members keep ${[...kept].join(' or ')}, by ${RETENTION_FLAG}` };
 }
 
 export function checkStores(facts: CheckFacts): CheckFinding | undefined {
@@ -124,8 +136,8 @@ function checkStore(store: RaftSnapshotStore): CheckFinding {
   const advice = 'use another server, or remove the cache or proxy in front of it';
   if (!lists) return { result: 'Problem', message: 'lists lack new objects, so a restore may miss backups', advice };
   if (!ranges)
-    return { result: 'Problem', message: 'it sends no ranges, so a broken download cannot continue', advice };
+    return { result: 'Problem', message: 'it sends no ranges, so a broken download would not continue', advice };
   if (!writeOnce)
-    return { result: 'Note', message: 'it ignores write-once, so a second writer can replace an archive' };
+    return { result: 'Note', message: 'it ignores write-once, so a second writer could replace an archive' };
   return { result: 'Good', message: 'lists, ranges and write-once work' };
 }

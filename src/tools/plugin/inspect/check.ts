@@ -1,7 +1,7 @@
 /** `check`: what a cluster would survive. It reads objects and the members' metrics, and changes nothing. */
 import { Readable } from 'node:stream';
 import { type AnyCluster, hibernates, isOwn } from '../../../api/cluster.ts';
-import { nodes as nodeKind, pods } from '../../../kube/kinds.ts';
+import { storageClasses as classKind, nodes as nodeKind, persistentVolumeClaims, pods } from '../../../kube/kinds.ts';
 import type { KubeObject } from '../../../kube/objects.ts';
 import { clusterDetails } from '../../../operator/overview/cluster-details.ts';
 import { namedAs } from '../../../operator/overview/cluster-state.ts';
@@ -11,11 +11,13 @@ import type { CheckFinding } from '../check/finding.ts';
 import { readMemberTimes } from '../check/member-times.ts';
 import { type CheckReport, checkCluster, checkLines, formatReport } from '../check/report.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
+import { explained, tabled } from '../screen.ts';
 import type { Session } from '../session.ts';
-import { describeEmptyList, formatList, listSelected } from './lists.ts';
+import { describeEmptyList, listSelected } from './lists.ts';
 import { surroundings } from './status.ts';
 
-const CLUSTERS_AT_ONCE = 16;
+/** Most of a cluster's time is a pause between two readings. */
+const CLUSTERS_AT_ONCE = 48;
 
 export async function checkClusters(session: Session, { words: [name] }: PluginCommand): Promise<number> {
   const { screen, flags } = session;
@@ -40,10 +42,14 @@ export async function gatherReports(session: Session, clusters: readonly AnyClus
     // A kubectl for each member of each cluster would take too long.
     return Promise.all(members.map(({ name }) => readMemberTimes(session, { ...namedAs(cluster), name }, isOne)));
   };
-  const [all, allPods, nodes, times] = await Promise.all([
+  const labelled = { ...where, labelSelector: isOne ? `${CLUSTER}=${clusters[0]!.metadata.name}` : CLUSTER };
+  const hasOwn = clusters.some(isOwn);
+  const [all, allPods, claims, nodes, storageClasses, times] = await Promise.all([
     surroundings(session, where),
-    session.visible(pods, { ...where, labelSelector: isOne ? `${CLUSTER}=${clusters[0]!.metadata.name}` : CLUSTER }),
-    clusters.some(isOwn) ? session.visible(nodeKind, { namespace: undefined }) : [],
+    session.visible(pods, labelled),
+    hasOwn ? session.visible(persistentVolumeClaims, labelled) : [],
+    hasOwn ? session.visible(nodeKind, { namespace: undefined }) : [],
+    hasOwn ? session.visible(classKind, { namespace: undefined }) : [],
     Readable.from(clusters).map(readTimes, { concurrency: CLUSTERS_AT_ONCE }).toArray(),
   ]);
   const { now, hidden } = session;
@@ -53,20 +59,44 @@ export async function gatherReports(session: Session, clusters: readonly AnyClus
     const own = selectOwn(cluster, { runs: keepNear(all.runs), policies: keepNear(all.policies) });
     const around = { ...own, stores: keepNear(all.stores) };
     const details = clusterDetails(cluster, around, now);
-    return checkCluster({ cluster, around, details, pods: keepNear(allPods), nodes, times: times[at], hidden, now });
+    return checkCluster({
+      cluster,
+      around,
+      details,
+      pods: keepNear(allPods),
+      claims: keepNear(claims),
+      nodes,
+      storageClasses,
+      times: times[at],
+      hidden,
+      now,
+    });
   });
   return reports.sort((a, b) => b.problems - a.problems);
 }
 
+const RESULT_COLUMNS = [
+  ['PROBLEMS', 'Problem'],
+  ['NOTES', 'Note'],
+  ['NOT KNOWN', 'Unknown'],
+] as const;
+
+/** A missing column would read as good news, so a narrow terminal gets some lines for each cluster instead. */
 function formatRows(session: Session, reports: readonly CheckReport[]): string[] {
   if (reports.length === 0) return describeEmptyList(session, 'RaftCluster');
-  const listWith =
-    (result: CheckFinding['result']) =>
-    ({ lines }: CheckReport) =>
-      checkLines.flatMap(({ id }) => (lines[id]?.result === result ? id : [])).join(',') || 'none';
-  return formatList(session, reports, [
-    { head: 'PROBLEMS', cell: listWith('Problem') },
-    { head: 'NOTES', cell: listWith('Note') },
-    { head: 'NOT KNOWN', cell: listWith('Unknown') },
-  ]);
+  const { screen, flags } = session;
+  const formatName = ({ namespace, name }: CheckReport) => (flags['all-namespaces'] ? `${namespace}/${name}` : name);
+  const listWith = ({ lines }: CheckReport, result: CheckFinding['result']) =>
+    checkLines.flatMap(({ id, label }) => (lines[id]?.result === result ? label : [])).join('; ') || 'none';
+  const rows = reports.map((one) => [formatName(one), ...RESULT_COLUMNS.map(([, result]) => listWith(one, result))]);
+  const table = tabled([['NAME', ...RESULT_COLUMNS.map(([head]) => head)], ...rows], Number.POSITIVE_INFINITY);
+  if (!screen.isTerminal || table.every(({ length }) => length <= screen.columns)) return table;
+  return reports.flatMap((one, at) => {
+    const cells = RESULT_COLUMNS.map(([head, result]) => [head, listWith(one, result)]);
+    return [
+      ...(at === 0 ? [] : ['']),
+      screen.toned('bold', formatName(one)),
+      ...explained(cells, screen.columns, '  '),
+    ];
+  });
 }

@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { raftCompactionPolicy, withDefaults } from '../../../../src/api/kinds.ts';
 import { apiVersion } from '../../../../src/api/meta.ts';
+import { extraFlags } from '../../../../src/engines/member-containers.ts';
 import { clusterDetails } from '../../../../src/operator/overview/cluster-details.ts';
 import { type CheckReport, checkCluster, formatReport } from '../../../../src/tools/plugin/check/report.ts';
 import {
@@ -40,13 +41,13 @@ const policy = (spec = {}, status = {}) =>
     { changes: {}, copies: [{ storeName: 'far' }], ...spec },
     { conditions: [ready, condition('ChangesArchived', 'True', 'Archiving')], changes, ...status },
   );
-const compaction = (spec: object = { keepSeconds: 3600, nearQuota: {} }, conditions = [ready]) =>
+const compaction = (spec: object = { keepSeconds: 3600, nearQuota: {} }, conditions = [ready], status = {}) =>
   withDefaults(raftCompactionPolicy, {
     apiVersion,
     kind: 'RaftCompactionPolicy',
     metadata: meta('tidy'),
     spec: { clusterName: 'c', schedule: '@hourly', ...spec },
-    status: { conditions },
+    status: { conditions, lastSuccessfulTime: ago(600), ...status },
   });
 
 type Change = Partial<
@@ -57,6 +58,9 @@ type Change = Partial<
       down: number[];
       unreadyPod: number;
       leavingPod: number;
+      /** What the last member has, whatever the spec says. */
+      last: { memory?: string | undefined; capacity?: string | undefined; args?: string[] };
+      mayGrow: boolean;
       node: Record<string, object>;
     }
 >;
@@ -97,15 +101,33 @@ function factsOf(change: Change = {}) {
     startedAt: Date.parse(ago(3 * 86_400)),
     syncs: samples(1000, 4),
     newSyncs: [],
-    roundTrips: new Map([['01a', samples(50, 2)]]),
+    roundTrips: new Map(members.map(({ id }) => [`0${id}`, samples(50, 2)])),
+    newRoundTrips: new Map(),
+    unreached: [],
   };
+  const running = on.map((_, at) => ({
+    memory: own.spec.podTemplate?.resources?.limits?.['memory'],
+    capacity: own.spec.storage.size,
+    args: extraFlags({ 'election-timeout': '1000', ...own.spec.engine.flags }),
+    ...(at === on.length - 1 && change.last),
+  }));
+  const pods = running.map(({ memory, args }, at) => ({
+    ...memberPod('c', at, { ready: at !== change.unreadyPod, deleting: at === change.leavingPod }),
+    spec: { containers: [{ args, resources: { limits: { ...(memory && { memory: `${memory}` }) } } }] },
+  }));
+  // The last claim is left from a member that was removed.
+  const claims = [...running, { capacity: '1Mi' }].map(({ capacity }, at) => ({
+    metadata: meta(`data-c-${at}`),
+    spec: { storageClassName: 'local' },
+    status: { capacity: { storage: capacity } },
+  }));
   return {
     cluster,
     around,
     details: clusterDetails(cluster, around, now.getTime()),
-    pods: on.map((_, at) =>
-      memberPod('c', at, { ready: at !== change.unreadyPod, deleting: at === change.leavingPod }),
-    ),
+    pods,
+    claims: claims as never,
+    storageClasses: [{ metadata: { name: 'local' }, allowVolumeExpansion: change.mayGrow ?? true }] as never,
     nodes: hidden.includes('nodes') ? [] : nodes,
     times: members.map(
       ({ name }, at) => ({ name, ...(times?.[at]?.['whyUnknown'] ? {} : quick), ...times?.[at] }) as never,
@@ -155,6 +177,11 @@ const edited = <T extends { metadata: object }>(one: T, more: object = { generat
   ...one,
   metadata: { ...one.metadata, ...more },
 });
+
+const etcd = { engine: { type: 'Etcd' } };
+const busy = { newSyncs: samples(20, 2) };
+const mixed = (...all: number[]) => limits.map((limit) => [limit, all.filter((ms) => ms / 1000 <= limit).length]);
+const tripsTo = (id: string, trips: number[][]) => ({ roundTrips: new Map([[id, trips]]) });
 
 type Row = [string, Change, keyof CheckReport['lines'], RegExp];
 
@@ -405,6 +432,124 @@ const rows: Row[] = [
     { stores: [store('s'), store('far', {}, { id: '1', message: 'denied' })] },
     'store',
     /^Unknown far:.*denied/,
+  ],
+  ['too slow for three syncs', { times: { 2: { newSyncs: samples(1, 600) } } }, 'disks', /^Problem c-2.*just now/],
+  [
+    'one stall among quick syncs',
+    { times: { 2: { newSyncs: mixed(1, 1, 1, 1, 600) } } },
+    'disks',
+    /^Note c-2 took 768 ms for one sync just now/,
+  ],
+  ['a little slow since today', { times: { 2: { newSyncs: samples(30, 32) } } }, 'disks', /^Note c-2.*just now/],
+  [
+    'a stall does not hide a slow disk',
+    { times: { 1: slow, 2: { newSyncs: mixed(1, 1, 600) } } },
+    'disks',
+    /^Problem c-1(?!.*c-2)/,
+  ],
+  ['only the others sync', { times: [busy, busy] }, 'disks', /^Unknown c-2 finished no sync/],
+  ['writes wait, and none syncs', { times: [{ hasWaitingWrites: true }] }, 'disks', /^Unknown c-0 finished no sync/],
+  ['all sync', { times: [busy, busy, busy] }, 'disks', /^Good/],
+  [
+    'a new cluster gets a step',
+    { times: { 2: { syncs: samples(12, 1) } } },
+    'disks',
+    /after 88 more writes.*connect c/,
+  ],
+  [
+    'every probe of a link failed',
+    { spec: etcd, times: [tripsTo('2a', samples(18, 0))] },
+    'network',
+    /^Unknown c-0 has not reached c-2/,
+  ],
+  [
+    'failed probes hide slow ones',
+    { spec: etcd, times: [tripsTo('2a', mixed(0, 0, 0, 0, 256, 256, 256))] },
+    'network',
+    /^Problem/,
+  ],
+  ['an embedded member records no failed probes', { times: [tripsTo('2a', samples(18, 0))] }, 'network', /^Good/],
+  ['a link has broken', { times: [{ unreached: ['2a'] }] }, 'network', /^Unknown c-0 has not reached c-2/],
+  ['a removed member is out of reach', { times: [{ unreached: ['ff'] }] }, 'network', /^Good/],
+  [
+    'one member has no samples',
+    { times: [tripsTo('1a', samples(50, 2)), tripsTo('0a', []), tripsTo('0a', [])] },
+    'network',
+    /^Unknown.*to c-2/,
+  ],
+  [
+    'slow since today',
+    { times: [{ newRoundTrips: new Map([['2a', samples(4, 256)]]) }] },
+    'network',
+    /^Problem.*just now/,
+  ],
+  [
+    'too slow for three trips',
+    { times: [{ newRoundTrips: new Map([['2a', samples(1, 600)]]) }] },
+    'network',
+    /^Note.*just now/,
+  ],
+  [
+    'only the spec has the longer timeout',
+    { spec: { engine: { embedded: { electionMilliseconds: 4000 } } }, times: [tripsTo('2a', samples(50, 256))] },
+    'network',
+    /^Problem.*status c/,
+  ],
+  ['no right', { hidden: ['pods'] }, 'network', /^Unknown you may not list pods/],
+  [
+    'a claim cannot follow the spec',
+    { last: { capacity: '1Gi' }, mayGrow: false },
+    'size',
+    /^Problem a volume of 1Gi.*cannot grow.*replace c -n default c-2$/,
+  ],
+  ['a claim has not grown yet', { last: { capacity: '1Gi' } }, 'size', /^Problem a volume of 1Gi.*status c/],
+  [
+    'a larger size would not be enough',
+    { spec: { storage: { size: '1Gi' } }, mayGrow: false },
+    'size',
+    /^Problem.*spec.storage.size to.*replace c/,
+  ],
+  ['a claim without a volume', { last: { capacity: undefined } }, 'size', /^Unknown c-2 has no volume/],
+  ['a pod has the old limit', { last: { memory: '128Mi' } }, 'size', /^Problem 128Mi of memory.*status c/],
+  ['a pod has no limit yet', { last: { memory: undefined } }, 'size', /^Note.*c-2 has no memory limit.*status c/],
+  [
+    'a pod has the old quota',
+    { last: { args: [`--quota-backend-bytes=${8 * 2 ** 30}`] } },
+    'size',
+    /^Problem.*quota of 8.0 GiB/,
+  ],
+  ['no right', { hidden: ['persistentvolumeclaims'] }, 'size', /^Unknown you may not list persistentvolumeclaims/],
+  ['hibernated', { on: [], spec: { replicas: 0 } }, 'size', /^Unknown the cluster hibernates/],
+  [
+    'a suspended policy is named',
+    { policies: [compaction({ keepSeconds: 60, suspend: true })] },
+    'compaction',
+    /^Note.*resume policy tidy.*patch raftcompactionpolicy tidy/,
+  ],
+  [
+    'it fills up while suspended',
+    { policies: [compaction({ keepSeconds: 60, nearQuota: {}, suspend: true })], status: { fullTime: ago(-3600) } },
+    'compaction',
+    /^Problem the database would be full.*resume policy tidy/,
+  ],
+  ['the policy was edited', { policies: [edited(compaction())] }, 'compaction', /^Unknown no operator has looked/],
+  [
+    'it has never run',
+    { policies: [compaction(undefined, [ready], { lastSuccessfulTime: undefined })] },
+    'compaction',
+    /^Unknown policy tidy has not compacted yet/,
+  ],
+  [
+    'it no longer runs',
+    { policies: [compaction(undefined, [ready], { nextScheduleTime: ago(7200) })] },
+    'compaction',
+    /^Note policy tidy was due 2 hours ago/,
+  ],
+  [
+    'only the spec has the flag',
+    { policies: [], spec: { engine: { flags: { 'auto-compaction-retention': '1h' } } }, last: { args: [] } },
+    'compaction',
+    /^Note c-2 runs without/,
   ],
 ];
 

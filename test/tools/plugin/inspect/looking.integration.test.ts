@@ -6,7 +6,15 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parse, parseAllDocuments } from 'yaml';
-import { configMaps, events, pods, secrets, services } from '../../../../src/kube/kinds.ts';
+import {
+  configMaps,
+  events,
+  persistentVolumeClaims,
+  persistentVolumes,
+  pods,
+  secrets,
+  services,
+} from '../../../../src/kube/kinds.ts';
 import { CLUSTER, followerLabels, PROOF } from '../../../../src/operator/resources/labels.ts';
 import { complete } from '../../../../src/tools/plugin/completion.ts';
 import { momentIn } from '../../../../src/tools/plugin/flags/moment-words.ts';
@@ -302,10 +310,43 @@ describe('check', () => {
     });
   });
 
+  test('a narrow terminal loses no column', async () => {
+    const { printed } = await typed('check', { columns: 80 });
+    expect(printed).toMatch(/^orders\n {2}PROBLEMS +a member;.*^ {2}NOT KNOWN +disks; network/ms);
+    expect(printed.split('\n').filter(({ length }) => length > 80)).toEqual([]);
+  });
+
+  test('it judges the volume that a member has', async () => {
+    const [name, capacity] = [`${here.namespace}-small`, { storage: '5Mi' }];
+    const common = { accessModes: ['ReadWriteOnce'], storageClassName: '' };
+    const volume = {
+      ...common,
+      capacity,
+      csi: { driver: 'none.invalid', volumeHandle: name },
+      claimRef: here.ref('data-orders-1'),
+    };
+    await server.client.create(persistentVolumes, {
+      apiVersion: 'v1',
+      kind: 'PersistentVolume',
+      metadata: { name },
+      spec: volume,
+    });
+    const spec = { ...common, volumeName: name, resources: { requests: capacity } };
+    await here.put(persistentVolumeClaims, 'data-orders-1', spec, undefined, { labels: { [CLUSTER]: 'orders' } });
+    await until(
+      'the claim to be bound',
+      async () => (await server.client.get(persistentVolumeClaims, here.ref('data-orders-1')))?.status?.capacity,
+    );
+    expect(JSON.parse((await typed('check orders -o json')).printed).lines.size).toMatchObject({
+      message: expect.stringContaining('a volume of 5Mi'),
+      command: expect.stringMatching(/replace orders .* orders-1$/),
+    });
+  });
+
   test('without a name, it lists the problems of each cluster that lasts', async () => {
     const { printed } = await typed('check');
     expect(printed).toMatch(
-      /^NAME +PROBLEMS +NOTES +NOT KNOWN\norders +member,node,zone,data,.* disks,network.*\norders-b +data,/,
+      /^NAME +PROBLEMS +NOTES +NOT KNOWN\norders +a member; a node; a zone; all disks;.* disks; network.*\norders-b +all disks;/,
     );
     expect(printed).not.toContain('throw-away');
   });
