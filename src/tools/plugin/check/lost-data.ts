@@ -16,22 +16,24 @@ import { compareBuckets, locateStore } from './store-places.ts';
 interface Holder {
   readonly store: RaftSnapshotStore;
   readonly time: string;
+  readonly isConfirmed: boolean;
 }
 
 /** The stores of policies come first, since they get the next backups too. */
 function listHolders({ details, around }: CheckFacts): Holder[] {
   const held = details.snapshots
-    .filter((one) => one.outcome === 'Succeeded' && one.verified?.outcome !== 'Failed' && !one.isOfLostHistory)
+    .filter((one) => !one.isOfLostHistory)
     .flatMap((one) =>
-      [one, ...one.copies].flatMap(({ store, outcome }) =>
-        outcome === 'Succeeded' ? [{ store, time: one.time }] : [],
-      ),
+      one.restoresFrom.map((store) => {
+        const { archive } = [one, ...one.copies].find((each) => each.store === store)!;
+        return { store, time: one.time, isConfirmed: archive === 'Good' };
+      }),
     );
   const names = new Set([details.changes?.store, ...listFedStores(details), ...held.map(({ store }) => store)]);
   return [...names].flatMap((name) => {
     const store = around.stores.find(({ metadata }) => metadata.name === name);
-    const time = held.find((one) => one.store === name)?.time;
-    return store && time ? [{ store, time }] : [];
+    const newest = held.find((one) => one.store === name);
+    return store && newest ? [{ ...newest, store }] : [];
   });
 }
 
@@ -57,7 +59,20 @@ function withBackups(
   if (unseen) return unseen;
   const all = listHolders(facts);
   const [first, ...others] = all.filter(({ store }) => isReadable(asChecked(store)));
-  if (first) return judge([first, ...others]);
+  if (first) {
+    const finding = judge([first, ...others]);
+    const silent = [first, ...others].find(({ isConfirmed }) => !isConfirmed);
+    if (silent === undefined || finding.result === 'Problem') return finding;
+    const [sure, ...more] = [first, ...others].filter(({ isConfirmed }) => isConfirmed);
+    // The answer holds if it does not rest on that store.
+    if (sure && judge([sure, ...more]).message === finding.message) return finding;
+    return {
+      result: 'Unknown',
+      message: `store ${silent.store.metadata.name} does not tell whether it still has the backups`,
+      advice: 'allow its credentials to list and read archives',
+      secrets: finding.secrets,
+    };
+  }
   const edited = all.find(({ store }) => isReadable(store))?.store.metadata.name;
   if (edited)
     return { result: 'Unknown', message: `the operator has not checked store ${edited} since it was changed` };

@@ -1,4 +1,6 @@
 /** Do compaction and stores keep the cluster running? Pure. */
+
+import { CHANGES_ARCHIVED } from '../../../api/changes.ts';
 import { isExternal, productOf } from '../../../api/cluster.ts';
 import { deletesHistory, fillNearQuota, type RaftCompactionPolicy } from '../../../api/compaction.ts';
 import { findCondition } from '../../../api/conditions.ts';
@@ -7,7 +9,9 @@ import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { policyRow } from '../../../operator/overview/rows.ts';
 import { describeTimeLeft, fromNow } from '../../../operator/overview/time-words.ts';
+import { judgeArchive, newestFirst } from '../../../operator/resources/restorable.ts';
 import { asChecked, whyNotReady } from '../../../operator/resources/stores/store-readiness.ts';
+import { counted, inUnits } from '../../../operator/resources/units.ts';
 import {
   adviseResuming,
   type CheckFacts,
@@ -101,7 +105,10 @@ export function checkStores(facts: CheckFacts): CheckFinding | undefined {
   const names = [...new Set([...policies.flatMap((one) => one.stores), ...stores.map(({ name }) => name)])];
   const findings = names.map((name) => {
     const store = facts.around.stores.find(({ metadata }) => metadata.name === name);
-    return { name, ...(store ? checkStore(asChecked(store)) : MISSING_STORE) };
+    return {
+      name,
+      ...(store ? pickWorst([checkStore(asChecked(store)), ...checkContents(facts, store)])! : MISSING_STORE),
+    };
   });
   const worst = pickWorst(
     findings.map(({ name: _, ...one }) => {
@@ -117,6 +124,39 @@ const MISSING_STORE = {
   message: 'it does not exist',
   advice: 'create it, or correct the policy',
 } as const;
+
+/** A store that passes its own small test may still refuse an archive, or have lost some. */
+function checkContents({ around, details }: CheckFacts, store: RaftSnapshotStore): CheckFinding[] {
+  const { name } = store.metadata;
+  const own = around.runs
+    .filter((run) => run.kind === 'RaftSnapshot')
+    .filter(({ spec }) => spec.storeName === name && spec.clusterName === details.name)
+    .sort(newestFirst);
+  const [missing, cold] = ['Missing', 'Cold'].map((state) => own.filter((one) => judgeArchive(one) === state).length);
+  const command = pluginCommand('snapshots', details);
+  const findings: CheckFinding[] = [];
+  if (own[0]?.status?.failureCode === 'STORE_FULL') {
+    const { changesBytes } = store.status?.archives ?? {};
+    findings.push({
+      result: 'Problem',
+      message: `it had no room for the last snapshot${changesBytes ? `. Archived changes take ${inUnits(changesBytes)}` : ''}`,
+      advice: `enlarge it, or lower the policy's retention${changesBytes ? ' and spec.changes.keepDays' : ''}`,
+    });
+  }
+  for (const policy of around.policies) {
+    const { reason, message = '' } = findCondition(policy.status?.conditions, CHANGES_ARCHIVED) ?? {};
+    if (reason === 'StoreAway' && policy.kind === 'RaftSnapshotPolicy' && policy.spec.storeName === name)
+      findings.push({ result: 'Problem', message });
+  }
+  if (missing) findings.push({ result: 'Problem', message: `it has lost ${counted(missing, 'archive')}`, command });
+  if (cold)
+    findings.push({
+      result: 'Note',
+      message: `it has ${counted(cold, 'archive')} in cold storage, which a restore would have to wait for`,
+      command,
+    });
+  return findings;
+}
 
 function checkStore(store: RaftSnapshotStore): CheckFinding {
   const ready = findCondition(store.status?.conditions, 'Ready');

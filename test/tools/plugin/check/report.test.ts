@@ -5,6 +5,7 @@ import { apiVersion } from '../../../../src/api/meta.ts';
 import { extraFlags } from '../../../../src/engines/member-containers.ts';
 import { clusterDetails } from '../../../../src/operator/overview/cluster-details.ts';
 import { type CheckReport, checkCluster, formatReport } from '../../../../src/tools/plugin/check/report.ts';
+import { marked } from '../../../operator/resources/backups.ts';
 import {
   clusterOf,
   condition,
@@ -612,4 +613,29 @@ test('a node or zone gets a tick exactly if a majority serves after each such lo
     expect(factsOf({ on }).details.crowding !== undefined).toBe(on.length >= 3 && !survives(2, []));
   };
   fc.assert(fc.property(nodes, fc.array(fc.nat(12), { maxLength: 2 }), holds), { seed: 1, numRuns: 300 });
+});
+
+const near = snapshot('n', {}, { ...tested, key: 'n' });
+const far = snapshot('copy', { copyOf: 'n', storeName: 'far' }, { key: 'copy' });
+const monthly = snapshot('monthly', {}, { key: 'monthly', completionTime: ago(40 * 86_400) });
+const noRoom = snapshot('full', {}, { conditions: [], completionTime: ago(9), failureCode: 'STORE_FULL' });
+
+test.each([
+  ['no archive is left', [marked(near, 'Missing')], 'Problem Problem Problem Problem', 'it has lost 1 archive'],
+  ['only the copy is left', [marked(near, 'Missing'), far], 'Problem Note Note Problem', 'store far has a snapshot'],
+  ['the copy is cold', [near, marked(far, 'Cold')], 'Good Good Note Note', 'no second bucket has a copy'],
+  ['an old archive is cold', [near, far, marked(monthly, 'Cold')], 'Good Good Good Note', '1 archive in cold storage'],
+  ['no store tells', [near, far].map((one) => marked(one, 'Unknown')), 'Unknown Unknown Unknown Good', 'does not tell'],
+  [
+    'the second store does not tell',
+    [near, marked(far, 'Unknown')],
+    'Good Good Unknown Good',
+    'store far does not tell',
+  ],
+  ['the last snapshot found no room', [near, far, noRoom], 'Good Good Good Problem', 'it had no room'],
+])('the lines on backups rest on what the stores have: %s', (_, runs, results, words) => {
+  const { data, namespace, bucket, store } = linesOf({ runs });
+  const lines = [data!, namespace!, bucket!, store!];
+  expect(lines.map(({ result }) => result).join(' ')).toBe(results);
+  expect(lines.map(({ message }) => message).join()).toContain(words);
 });
