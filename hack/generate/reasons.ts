@@ -110,6 +110,8 @@ export const reasons: Vocabulary['reasons'] = {
     SnapshotsGood: "The last snapshot of each of the cluster's policies was good.",
   },
   'RaftCluster: `BackedUp`; RaftSnapshotPolicy: `Copied`': {
+    NoSnapshotLeft:
+      "The policy's snapshots are deleted, bad, in another store, or of an earlier cluster. `kubectl raftsman snapshot` takes one now.",
     NoSnapshotYet: 'The policy has not taken its first snapshot yet. `kubectl raftsman snapshot` takes one now.',
   },
   'RaftCluster: `CertificatesReady`': {
@@ -254,6 +256,8 @@ export const reasons: Vocabulary['reasons'] = {
       'Changes are archived, but a store of `spec.copies` does not get them. Fix the store that the message names.',
     JobOutdated:
       'Changes are archived with earlier settings, because the new Job does not start. The message says why.',
+    ClockDiffers:
+      'Changes are archived with wrong times. Restore them by revision, and see [clocks](../run/clocks.md).',
     PrefixShared:
       'Changes are archived, but another cluster of the same name writes below the same prefix. Give each Kubernetes cluster its own prefix.',
     Starting: 'The cluster or the Job that archives its changes is starting. Wait.',

@@ -270,6 +270,12 @@ export const clusterStatus = Type.Object(
       listOf(memberStatus, { description: 'The members of the cluster.', maxItems: 32, keys: ['name'] }),
     ),
     quorumLoss: Type.Optional(quorumLoss),
+    operatorClockAheadSeconds: Type.Optional(
+      integer(
+        "How far the clock of the operator's node is ahead of the API server's, or behind it if negative. Absent below five seconds.",
+        { minimum: -(2 ** 31), maximum: 2 ** 31 - 1 },
+      ),
+    ),
     lastSnapshot: Type.Optional(
       Type.Object(
         {

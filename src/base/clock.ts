@@ -8,8 +8,15 @@ export interface Clock {
   after(milliseconds: number, wake: () => void): () => void;
 }
 
+let correction: { readonly aheadMs: number } = { aheadMs: 0 };
+
+/** From now on, the two clocks below tell another machine's time in this process. */
+export function correctClocks(difference: typeof correction): void {
+  correction = difference;
+}
+
 const createClock = ({ keepsAlive }: { readonly keepsAlive: boolean }): Clock => ({
-  now: () => Date.now(),
+  now: () => Date.now() - correction.aheadMs,
   monotonic: () => performance.now(),
   after(milliseconds, wake) {
     // setTimeout turns anything above 2^31-1 ms into 1 ms, so a longer wait is split.

@@ -13,7 +13,8 @@ const fingerprintMs = 600_000;
 export interface SnapshotArchiveOptions extends Packing {
   /** The cluster's name, for people. Empty when it is unknown. */
   readonly cluster: string;
-  readonly now: Date;
+  /** Default: when the member was asked. After a long wait for members, an earlier time would hide later writes. */
+  readonly now?: Date;
   /** When earlier revisions were reached. */
   readonly times?: RevisionTimes;
   readonly signal?: AbortSignal;
@@ -134,9 +135,10 @@ export async function snapshotArchive(
   endpoints: readonly Endpoint[],
   options: SnapshotArchiveOptions,
 ): Promise<SnapshotArchive> {
-  const { cluster, now, times = [], signal, onProgress, onSpooled, compression, key } = options;
+  const { cluster, times = [], signal, onProgress, onSpooled, compression, key } = options;
   const { snapshot, fingerprint } = await open(engine, endpoints, { signal, onSpooled }, options.onHashing);
   const { facts, begunAt, sizeBytes } = snapshot;
+  const { now = new Date(begunAt) } = options;
   const meta = {
     version: 1,
     id: `${facts.term}-${facts.index}-${now.getTime()}`,

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { type Clock, pause } from '../base/clock.ts';
+import { ClockDifference } from '../base/clock-difference.ts';
 import { version } from '../base/version.ts';
 import type { Credentials, KubeConnection } from './contract.ts';
 import { ApiError, type Status, TransportError } from './errors.ts';
@@ -51,7 +52,7 @@ export function createTransport(connection: KubeConnection & RequestSettings, cl
   const secure = connection.server.protocol === 'https:';
   let pool: { readonly digest: string; readonly agent: http.Agent } | undefined;
   let requests = 0;
-  let aheadMs = 0;
+  const difference = new ClockDifference(clock);
   let closed = false;
   /** How often the connection was told to forget its credentials. */
   let renewals = 0;
@@ -84,6 +85,7 @@ export function createTransport(connection: KubeConnection & RequestSettings, cl
     const payload = call.body === undefined ? undefined : Buffer.from(JSON.stringify(call.body));
     return await new Promise<IncomingMessage>((resolve, reject) => {
       requests++;
+      const askedAt = clock.monotonic();
       const request = (secure ? https : http).request(new URL(join(connection.server, call.path)), {
         method: call.method,
         agent: agentFor(credentials),
@@ -114,8 +116,7 @@ export function createTransport(connection: KubeConnection & RequestSettings, cl
       };
       request.once('response', (response) => {
         late();
-        const theirs = Date.parse(response.headers.date ?? '');
-        if (!Number.isNaN(theirs)) aheadMs = clock.now() - theirs;
+        difference.note(response.headers.date, askedAt);
         response.once('close', settled);
         resolve(response);
       });
@@ -190,7 +191,7 @@ export function createTransport(connection: KubeConnection & RequestSettings, cl
       return requests;
     },
     get aheadMs() {
-      return aheadMs;
+      return difference.aheadMs;
     },
     close() {
       closed = true;

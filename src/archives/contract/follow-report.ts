@@ -95,15 +95,21 @@ const clusterSchema = Type.Object({
   snapshotsStamp: Type.Optional(Type.String()),
   /** Received, and not in the store yet. */
   waitingBytes: count,
-  /** How far the pod's clock is ahead of the store's, or behind it if negative. Absent below 30 s. Moments by time are off by that much. */
+  /** How far the pod's clock is ahead of the store's, or behind it if negative. Absent below 30 s. */
   clockAheadSeconds: Type.Optional(Type.Number()),
+  /** Added by the operator: how far the times of changes are ahead of the API server's. Absent while they agree. */
+  datesAheadSeconds: Type.Optional(Type.Number()),
   /** A folder under the cluster's name that another writer continues. */
   foreignFolder: Type.Optional(Type.String()),
   copies: Type.Optional(Type.Array(copySchema)),
 });
 export type ClusterReport = Type.Static<typeof clusterSchema>;
 
-const reportSchema = Type.Object({ clusters: Type.Array(clusterSchema) });
+const reportSchema = Type.Object({
+  clusters: Type.Array(clusterSchema),
+  /** The time that a change would get now, in milliseconds. Absent before 0.6.0. */
+  now: Type.Optional(Type.Number()),
+});
 export type FollowReport = Type.Static<typeof reportSchema>;
 
 /** Reads an answer of `/changes`; undefined when it is none. */

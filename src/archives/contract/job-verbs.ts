@@ -81,6 +81,13 @@ export const moments = ['revision', 'time', 'before-deletion-of', 'last'] as con
 /** A whole archive of the largest embedded state takes minutes. */
 const ARCHIVE_DEADLINE_SECONDS = HOUR_SECONDS;
 
+/** The variable with the CA of the API server, from which a Job takes the time. */
+export const KUBERNETES_CA_VARIABLE = 'RAFTSMAN_KUBERNETES_CA';
+
+/** Whether a Job dates data, or compares a user's time with the present. */
+export const needsTime = (verb: string, args: readonly string[]): boolean =>
+  verb === 'save' || verb === 'follow' || args.some((one) => one.startsWith('--time='));
+
 export interface JobVerb {
   /** If it does not, its pod mounts the volume of a store read-only. */
   readonly writesStore: boolean | { readonly withFlag: Flag };

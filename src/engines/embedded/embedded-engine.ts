@@ -1,3 +1,4 @@
+import { systemClock } from '../../base/clock.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Fingerprint } from '../../base/fingerprint.ts';
 import { type VolumeReport, volumeReportFrom } from '../../base/lineage.ts';
@@ -47,7 +48,7 @@ export class EmbeddedEngine extends EtcdProtocol {
     const held = this.hold(endpoints);
     try {
       const stream = await held.client.snapshot({ signal });
-      const begunAt = Date.now();
+      const begunAt = systemClock.now();
       if (stream.metadata === undefined) {
         stream.close();
         throw new EngineError(

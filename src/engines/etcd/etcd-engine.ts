@@ -7,6 +7,7 @@ import type { DigestOptions } from '../../archives/state/digest/digest-file.ts';
 import { readBackendFacts, withEngineErrors } from '../../archives/state/etcd/backend-file.ts';
 import { openEtcdHistory } from '../../archives/state/etcd/etcd-history.ts';
 import { readHeldFacts } from '../../archives/state/etcd/users-and-alarms.ts';
+import { systemClock } from '../../base/clock.ts';
 import { writeAll } from '../../base/durable-files.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { EtcdError } from '../../etcd/errors.ts';
@@ -57,7 +58,7 @@ export class EtcdEngine extends EtcdProtocol {
       const spooled = await openNameless(spoolFolder);
       file = spooled;
       const stream = await held.client.snapshot(calls);
-      const begunAt = Date.now();
+      const begunAt = systemClock.now();
       if (stream.metadata !== undefined) {
         stream.close();
         throw new EngineError('ENGINE_MISTAKEN', `${endpoint.url} is a member of Raftsman's own engine, not an etcd`);

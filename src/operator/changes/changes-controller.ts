@@ -6,6 +6,7 @@ import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy, raftSnapsho
 import { isFleet, type RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { type FollowReport, parseFollowReport, REPORT_PATH } from '../../archives/contract/follow-report.ts';
+import { NOTABLE_SECONDS } from '../../base/clock-difference.ts';
 import { progressPort } from '../../engines/member-containers.ts';
 import { isConflict, isNotFound, namespaceEnds } from '../../kube/errors.ts';
 import { type Job, jobs, networkPolicies, type Pod, pods } from '../../kube/kinds.ts';
@@ -104,15 +105,17 @@ export function changesController(deps: Dependencies): ChangesController {
     if (ip === undefined) return [];
     const url = `http://${ip.includes(':') ? `[${ip}]` : ip}:${progressPort}${REPORT_PATH}`;
     const ask = async (signal: AbortSignal) => {
+      const askedAt = clock.now();
       const report = parseFollowReport(await deps.fetchProgress(url, signal, MAX_REPORT_BYTES));
       if (!report) throw new Error('its answer is no report');
+      const compared = compareClocks(report, askedAt, clock.now());
       const news = report.clusters.flatMap(({ name: cluster, snapshotsStamp: known }): [string, string][] => {
         const stamp = known === undefined ? undefined : stampSnapshots(deps, store, cluster);
         return stamp === undefined || stamp === known ? [] : [[cluster, stamp]];
       });
       if (news.length > 0)
         await deps.fetchProgress(`${url}?${new URLSearchParams(news.slice(0, MAX_STAMPS))}`, signal, MAX_REPORT_BYTES);
-      return report;
+      return compared;
     };
     return [{ id: name, of: url, ask }];
   }
@@ -198,6 +201,13 @@ export function changesController(deps: Dependencies): ChangesController {
       refusedPods.close();
     },
   };
+}
+
+/** The report was made between `from` and `until`. A pod that cannot reach the API server dates changes by its node's clock. */
+function compareClocks({ clusters, now }: FollowReport, from: number, until: number): FollowReport {
+  const seconds = now === undefined ? 0 : Math.round((now - Math.min(until, Math.max(from, now))) / 1000);
+  if (Math.abs(seconds) < NOTABLE_SECONDS) return { clusters };
+  return { clusters: clusters.map((one) => ({ ...one, datesAheadSeconds: seconds })) };
 }
 
 function listSnapshots({ views }: Dependencies, store: Key, cluster: string) {

@@ -2,6 +2,7 @@
 import { CHANGES_ARCHIVED } from '../../api/changes.ts';
 import { findCondition } from '../../api/conditions.ts';
 import type { ClusterReport } from '../../archives/contract/follow-report.ts';
+import { describeLead } from '../../base/clock-difference.ts';
 import { progressPort } from '../../engines/member-containers.ts';
 import type { Manifest } from '../../kube/objects.ts';
 import { cureOf } from '../resources/jobs/job-state.ts';
@@ -59,7 +60,7 @@ function describeNeed({ anyMomentSince }: ClusterReport): string {
 function judgeArchiving(
   situation: Situation,
   { job }: Follower,
-  { copies = [], clockAheadSeconds, undated, wantsSnapshotFor, foreignFolder }: ClusterReport,
+  { copies = [], clockAheadSeconds, datesAheadSeconds, undated, wantsSnapshotFor, foreignFolder }: ClusterReport,
 ): ChangesVerdict {
   const { observed, wanted } = situation;
   const names = wanted.policies.map(({ metadata }) => metadata.name);
@@ -75,6 +76,10 @@ function judgeArchiving(
     wantsSnapshotFor === 'Users' ? '. Users or roles have changed: a restore has them after the next snapshot' : '';
   const times = undated ? '. Moments in status.changes.undated can be restored only by revision' : '';
   const usual = `changes are archived in RaftSnapshotStore "${observed.storeName}" every ${wanted.everySeconds} s${shared}${clock}${users}${times}`;
+  if (datesAheadSeconds !== undefined) {
+    const message = `changes are archived with times that are ${describeLead(datesAheadSeconds)} the API server's, so restore them by revision. Set the clock of the node of Job "${job.metadata.name}", or let its pod reach the API server`;
+    return { status: 'True', reason: 'ClockDiffers', message };
+  }
   const outdated = situation.job?.metadata.name === job.metadata.name ? undefined : findJobObstacle(situation);
   if (outdated?.reason === 'JobNotStarting') {
     const message = `Job "${job.metadata.name}" archives changes with earlier settings, because ${outdated.message}. If there is room for only one pod, delete Job "${job.metadata.name}"`;

@@ -6,6 +6,7 @@ import { type Condition, findCondition, upTo } from '../../api/conditions.ts';
 import { findIgnoredInCluster, findIgnoredInPolicy, type IgnoredSetting } from '../../api/ignored-settings.ts';
 import { type RaftSnapshot, STORED } from '../../api/snapshot.ts';
 import { findFailedProof } from '../../api/verification.ts';
+import { NOTABLE_SECONDS } from '../../base/clock-difference.ts';
 import { allowTimeFor } from '../../base/time-for-data.ts';
 import { BACKUP_LOST } from '../resources/cluster-backups.ts';
 import { FLEET, isLasting, SKIP_SNAPSHOTS } from '../resources/labels.ts';
@@ -106,9 +107,15 @@ const kindsByWeight = ['RaftRecovery', 'RaftRestore', 'RaftCompaction', 'RaftSna
 const byWeight = (a: Run, b: Run) =>
   kindsByWeight.indexOf(a.kind) - kindsByWeight.indexOf(b.kind) || (a.metadata.name < b.metadata.name ? -1 : 1);
 
-/** `status` with the answer in it. `related` has to be complete. */
-export function recordHealth(cluster: AnyCluster, given: RaftClusterStatus, related: Related, now: number) {
-  const { health: _, ...status } = given;
+/** `status` with the answer in it. `related` has to be complete. `clockAheadMs`: of the operator's machine. */
+export function recordHealth(
+  cluster: AnyCluster,
+  given: RaftClusterStatus,
+  related: Related,
+  now: number,
+  clockAheadMs = 0,
+) {
+  const { health: _, operatorClockAheadSeconds: __, ...status } = given;
   const { state, summary, about, troubles, changesAt } = judgeCluster({ ...cluster, status }, related, now);
   const health: RaftClusterStatus['health'] = {
     state: state === 'Warning' ? 'NeedsYou' : state,
@@ -116,7 +123,12 @@ export function recordHealth(cluster: AnyCluster, given: RaftClusterStatus, rela
     ...(troubles[0] && { command: troubles[0].command }),
     ...(about !== undefined && { about }),
   };
-  return { status: { ...status, health }, changesAt };
+  const shown = cluster.status?.operatorClockAheadSeconds ?? 0;
+  // The measurement wavers, which is not worth a write.
+  const isNear = clockAheadMs !== 0 && Math.abs(clockAheadMs / 1000 - shown) < NOTABLE_SECONDS;
+  const seconds = isNear ? shown : Math.round(clockAheadMs / 1000);
+  const clock = Math.abs(seconds) >= NOTABLE_SECONDS && { operatorClockAheadSeconds: seconds };
+  return { status: { ...status, health, ...clock }, changesAt };
 }
 
 /** Whether a change of a run can change the answer for its cluster. The progress of a snapshot does not. */

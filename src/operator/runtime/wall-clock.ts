@@ -38,3 +38,11 @@ function everyMinute(tick: () => void): () => void {
 }
 
 export const wallClock: WallClock = { ...systemClock, everyMinute };
+
+/** The same clock with the API server's time. Kubernetes, Jobs and the plugin use that too, so a time means the same to all of them. */
+export const withServerTime = (clock: WallClock, client: { readonly aheadMs: number }): WallClock => ({
+  ...clock,
+  now: () => clock.now() - client.aheadMs,
+  monotonic: () => clock.monotonic(),
+  after: (milliseconds, wake) => clock.after(milliseconds, wake),
+});

@@ -49,7 +49,7 @@ import { predecessorEnded } from '../runtime/predecessor.ts';
 import { measureProcess } from '../runtime/process-metrics.ts';
 import { createResponsibility, type LeaseTimings } from '../runtime/responsibility.ts';
 import type { ControllerDefinition, LeaderOptions } from '../runtime/runtime-types.ts';
-import { type WallClock, wallClock } from '../runtime/wall-clock.ts';
+import { type WallClock, wallClock, withServerTime } from '../runtime/wall-clock.ts';
 import { tlsController } from '../tls/tls-controller.ts';
 import { type MetricsSource, registerMetrics } from './metrics/metrics.ts';
 import {
@@ -102,7 +102,8 @@ export interface Operator {
 }
 
 export async function createOperator(options: OperatorOptions): Promise<Operator> {
-  const { log, clock = wallClock, random, engine: open = openEngine, namespace, workers = 4 } = options;
+  const { log, random, engine: open = openEngine, namespace, workers = 4 } = options;
+  const clock = withServerTime(options.clock ?? wallClock, options.client);
   const { operator = 'raftsman' } = options.settings;
   const others = () =>
     (responsibility?.elsewhere() ?? []).map(([where, acts]) => ({ where: where || 'all namespaces', acts }));

@@ -49,7 +49,8 @@ export function tlsController(deps: Dependencies, wake: (key: Key) => void): Tls
       deps.certificates.forget(key);
       return {};
     }
-    const now = new Date(context.now);
+    // A certificate must be valid by both clocks: the operator's own connections go by that of its machine.
+    const now = new Date(context.now + Math.min(0, deps.client.aheadMs));
     const facts = rest.factsOf(cluster);
     const restMs = rest.leftMs(key, facts, now);
     if (restMs !== undefined) return { requeueAfterMs: restMs };

@@ -4,6 +4,7 @@ import { readChanges } from '../../archives/changes/change-object.ts';
 import { listChanges, listFolders } from '../../archives/changes/list-changes.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import { isColdError, StoreError } from '../../archives/stores/store.ts';
+import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import type { Position } from '../../engines/change-feed.ts';
@@ -43,7 +44,7 @@ export async function findTail(search: Search): Promise<Tail | undefined> {
       witnesses.push(...(await readEnd(search, key, MAX_WITNESSES - witnesses.length)).witnesses);
       reached = first;
     }
-    const now = Date.now();
+    const now = systemClock.now();
     return {
       clusterId,
       folder,

@@ -1,6 +1,7 @@
 /** Archives the changes of several clusters into one store. Each has a follower of its own, so that its trouble holds up no other. */
 import { setMaxListeners } from 'node:events';
 import { type FollowedCluster, type FollowReport, SPOOL_BYTES } from '../../archives/contract/follow-report.ts';
+import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { Follower } from './follower.ts';
 import { Keeping, type KeptStore, type KeyChange } from './keeping/keeping.ts';
@@ -87,7 +88,7 @@ export async function follow(options: FollowOptions): Promise<Following> {
   };
   if (options.home.keys) void watchKeys(options.home.keys, noteKeys, stop);
   return {
-    report: (stamps) => ({ clusters: running.map(({ report }) => report(stamps)) }),
+    report: (stamps) => ({ clusters: running.map(({ report }) => report(stamps)), now: systemClock.now() }),
     ended: Promise.all(running.map(({ ended }) => ended))
       .then((names) => names.flat())
       .finally(() => {

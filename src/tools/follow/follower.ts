@@ -1,6 +1,7 @@
 /** Archives the changes of one cluster: chooses the member, finds where to go on, and says how far it is. */
 import type { ClusterReport, FollowedCluster } from '../../archives/contract/follow-report.ts';
 import { writeOrigin } from '../../archives/stores/history-origins.ts';
+import { systemClock } from '../../base/clock.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Log } from '../../base/log.ts';
 import type { ChangeFeed, Position } from '../../engines/change-feed.ts';
@@ -42,7 +43,7 @@ const steadyMs = 5_000;
 /** Users and the log are read at least this often. */
 const INSPECT_MS = 30_000;
 
-const now = (): Instant => ({ time: Date.now(), at: performance.now() });
+const now = (): Instant => ({ time: systemClock.now(), at: performance.now() });
 
 export class Follower {
   readonly #options: FollowerOptions;
@@ -220,7 +221,7 @@ export class Follower {
   async #inspect(feed: ChangeFeed, ledger: Ledger): Promise<void> {
     try {
       const users = await feed.readUsers(this.#callMs);
-      ledger.notes = withUsers(ledger.notes, users, Date.now());
+      ledger.notes = withUsers(ledger.notes, users, systemClock.now());
     } finally {
       // The revision is read after the index, so that the surplus is never too high.
       const log = await feed.readLog(this.#callMs);
@@ -246,7 +247,7 @@ export class Follower {
     // Another pod may have stored later revisions meanwhile.
     const asked = now();
     const present = await this.#readPosition(feed);
-    const time = new Date().toISOString();
+    const time = new Date(systemClock.now()).toISOString();
     if (present.clusterId !== clusterId) throw otherHistoryError();
     const isSame =
       stored !== undefined && stored.folder !== known?.folder && (await this.#hasHistory(feed, present, stored));
@@ -259,7 +260,7 @@ export class Follower {
     }
     this.#archivedRevision = isSame ? tail.revision : undefined;
     if (known === undefined && tail.safeUntil > 0)
-      this.#safe = { time: tail.safeUntil, at: performance.now() - Math.max(0, Date.now() - tail.safeUntil) };
+      this.#safe = { time: tail.safeUntil, at: performance.now() - Math.max(0, systemClock.now() - tail.safeUntil) };
     this.#hasStored = false;
     this.#ledger = new Ledger(tail);
     // The cluster was quiet until now, also if it changes before the watch begins.
@@ -295,7 +296,7 @@ export class Follower {
   #noteStored({ key, sizeBytes, folder, last, safe }: Delivered, since: number): void {
     const { keeping, clock, stop } = this.#options;
     keeping.noteStored({ key, sizeBytes });
-    void clock.noteStored(key, since, Date.now(), stop);
+    void clock.noteStored(key, since, systemClock.now(), stop);
     if (folder !== this.#ledger?.folder) return;
     [this.#archivedRevision, this.#hasStored] = [last, true];
     if (safe !== undefined && safe.at > (this.#safe?.at ?? Number.NEGATIVE_INFINITY)) this.#safe = safe;

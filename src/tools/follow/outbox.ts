@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { formatChangeKey } from '../../archives/changes/change-keys.ts';
 import { type ChangeBatch, writeChanges } from '../../archives/changes/change-object.ts';
 import { type StoredObject, StoreError } from '../../archives/stores/store.ts';
+import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { type KeptStore, lockSmallUntil } from './keeping/keeping.ts';
 import type { Cut } from './ledger.ts';
@@ -116,7 +117,7 @@ export class Outbox {
   async #deliver(): Promise<void> {
     for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
       const { waiting, ...object } = next;
-      const since = Date.now();
+      const since = systemClock.now();
       await this.persist(async () => this.#put(object.key, await waiting.read()));
       await waiting.remove();
       this.#queue.shift();
@@ -133,7 +134,7 @@ export class Outbox {
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), withinMs);
     const signal = AbortSignal.any([ended, late.signal]);
-    const lockUntil = lockSmallUntil(home.lockDays, Date.now());
+    const lockUntil = lockSmallUntil(home.lockDays, systemClock.now());
     const began = performance.now();
     async function* source() {
       yield bytes;

@@ -1,4 +1,6 @@
 /** Follows a cluster through one watch of one member. */
+
+import { systemClock } from '../../base/clock.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { type ChangeFeed, type ChangeWatch, CompactedError } from '../../engines/change-feed.ts';
 import { LeaseTimes } from './lease-times.ts';
@@ -111,7 +113,7 @@ export class FollowSession {
         this.#skipTo(first - 1);
       }
       const before = ledger.bytes;
-      ledger.add(changes, Date.now());
+      ledger.add(changes, systemClock.now());
       shared.openBytes += ledger.bytes - before;
       for (const { lease } of changes) if (lease !== 0) this.#leases.note(BigInt(lease));
       onSafe();

@@ -1,4 +1,4 @@
-/** Compares the pod's clock with the store's. The times of changes are the pod's, so moments by time are wrong if its clock is. */
+/** Compares the clock that dates changes with the store's. A restore cannot tell which of the two was right. */
 import type { Store } from '../../archives/stores/store.ts';
 import type { Log } from '../../base/log.ts';
 
@@ -29,7 +29,7 @@ export class StoreClock {
         const seconds = Math.round((Math.min(until, Math.max(from, theirs)) - theirs) / 1000);
         this.aheadSeconds = Math.abs(seconds) < toleranceSeconds ? undefined : seconds;
         if (this.aheadSeconds !== undefined)
-          this.#log.warn("the clocks of this node and of the store differ: changes get this node's times", {
+          this.#log.warn("the store's clock differs from the one that dates changes", {
             aheadSeconds: seconds,
           });
       }

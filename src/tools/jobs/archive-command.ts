@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { exitStatus, isFailure, type JobFailure, type JobOutcome } from '../../archives/contract/job-result.ts';
-import { jobVerbs, type Verb } from '../../archives/contract/job-verbs.ts';
+import { jobVerbs, needsTime, type Verb } from '../../archives/contract/job-verbs.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import { openStore } from '../../archives/stores/open-store.ts';
 import { StoreError } from '../../archives/stores/store.ts';
@@ -49,6 +49,7 @@ export async function runArchiveJob(
     onLoaded();
     outcome = await runWithProgress(stop, env, log, async (tracker) => {
       log.info('job begins', { verb, key: given.key });
+      if (needsTime(verb, argv)) await (await import('./server-time.ts')).followServerTime(env, log, stop.signal);
       const done = await run({ given, env, open, tracker, signal: stop.signal, log });
       tracker.done();
       return done;

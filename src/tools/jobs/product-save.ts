@@ -3,6 +3,7 @@
 import type { ArchiveResult } from '../../archives/contract/job-result.ts';
 import type { Packing, VerifyOptions } from '../../archives/format/types.ts';
 import type { Store } from '../../archives/stores/store.ts';
+import { systemClock } from '../../base/clock.ts';
 import { archiveOfServers } from '../../engines/products/sent-archive.ts';
 import { toArchiveResult } from './archive-result.ts';
 import { expectStored } from './expect-stored.ts';
@@ -21,7 +22,7 @@ export async function saveOfServers(
     tracker.at('Saving', stateBytes, stateTotal);
   return withServers(expected.engine, given, (servers) =>
     archiveOfServers(servers, { key: sealWith, signal, onProgress, onNext: warnOfRetry(log) }, async (archive) => {
-      const createdAt = new Date().toISOString();
+      const createdAt = new Date(systemClock.now()).toISOString();
       const stored = await put(key, archive.chunks, { signal, lockUntil });
       const found = toArchiveResult(key, archive.summary());
       await expectStored(work, stored, found.sizeBytes);

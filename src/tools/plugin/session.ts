@@ -75,8 +75,7 @@ export class Session {
 
   /** Kubernetes' time, which objects have. The clock of this machine may be wrong. */
   get now(): number {
-    // The API server tells its time in whole seconds.
-    return Date.now() - (Math.abs(this.client.aheadMs) > 2_000 ? this.client.aheadMs : 0);
+    return Date.now() - this.client.aheadMs;
   }
 
   ref(name: string): Named {

@@ -64,6 +64,8 @@ export const patience: LeaseTimings = {
 
 interface GroundOptions {
   readonly withoutNode?: boolean;
+  /** The clock of the operator's node is wrong by this much. Without it, the operator takes `ground.clock` for the API server's time. */
+  readonly nodeAheadMs?: number;
   readonly podNetwork?: PodNetwork;
   /** Options that replace or complete the usual ones. */
   readonly operator?: Partial<OperatorOptions>;
@@ -137,7 +139,8 @@ async function ground(server: ApiServer, name: string, options: GroundOptions = 
   );
   const { client } = server;
   const clock = adjustableClock();
-  const operatorClient = createClient(server.connection);
+  clock.aheadMs = options.nodeAheadMs ?? 0;
+  const operatorClient = createClient(server.connection, options.nodeAheadMs ? { clock } : {});
   const node = standInNode(client, namespace, options.podNetwork);
   const log: Log = createLog({
     level: process.env['RAFTSMAN_TEST_LOG'] ? 'debug' : 'error',

@@ -36,7 +36,7 @@ interface Container {
     readonly value?: string;
     readonly valueFrom?: {
       readonly fieldRef?: { readonly fieldPath: string };
-      readonly configMapKeyRef?: { readonly name: string; readonly key: string };
+      readonly configMapKeyRef?: { readonly name: string; readonly key: string; readonly optional?: boolean };
       readonly secretKeyRef?: { readonly name: string; readonly key: string };
     };
   }[];
@@ -180,8 +180,8 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       }
       const from = valueFrom?.configMapKeyRef;
       if (!from) continue;
-      const map = await client.get(configMaps, { namespace, name: from.name });
-      environment[name] = map.data?.[from.key] ?? '';
+      const map = await client[from.optional ? 'find' : 'get'](configMaps, { namespace, name: from.name });
+      environment[name] = map?.data?.[from.key] ?? '';
     }
     for (const [inside, outside] of mountsOf(pod, container)) {
       if (inside === KEYS_FOLDER) environment['RAFTSMAN_STORE_KEYS'] = outside;

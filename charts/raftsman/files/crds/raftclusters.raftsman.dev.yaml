@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "671"
+    raftsman.dev/extent: "672"
 spec:
   group: raftsman.dev
   names:
@@ -3228,6 +3228,13 @@ spec:
                               the cluster goes on with these data alone. Absent: unknown."
                             type: string
                             format: date-time
+                operatorClockAheadSeconds:
+                  description: How far the clock of the operator's node is ahead of the API server's, or behind it if negative. Absent
+                    below five seconds.
+                  type: integer
+                  format: int32
+                  minimum: -2147483648
+                  maximum: 2147483647
                 lastSnapshot:
                   description: The last successful snapshot of this cluster. If the cluster has policies, only snapshots in their stores
                     count.

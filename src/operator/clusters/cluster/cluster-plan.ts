@@ -99,7 +99,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
   const { remembered, keeping } = remember(observed, facts, decision, now);
   const reported = statusOf(observed, facts, decision, remembered, now);
   const { related = { runs: [], policies: [] } } = observed;
-  const { status, changesAt } = recordHealth(cluster, reported.status, related, now.getTime());
+  const { status, changesAt } = recordHealth(cluster, reported.status, related, now.getTime(), observed.clockAheadMs);
   const report = { ...reported, status };
   const { toWrite, waitMs } = worthWriting(observed, report.status, now);
   const degraded = findCondition(status.conditions, 'Degraded')?.reason;

@@ -90,6 +90,7 @@ export function externalController(deps: Dependencies): ControllerDefinition<Ext
       reported,
       findRelated(views, key),
       now,
+      deps.client.aheadMs,
     );
     const { toWrite, waitMs } = worthWriting(written, status, new Date(now));
     const usualMs = twin === undefined ? CALM_MS : twin.isCertain ? TWIN_MS : UNCERTAIN_MS;

@@ -7,7 +7,13 @@ import { type AnyCluster, isExternal, type NewClusterSpec } from '../../../api/c
 import { isProduct } from '../../../api/external.ts';
 import type { PodTemplate } from '../../../api/pod.ts';
 import type { RaftSnapshotStoreSpec } from '../../../api/store.ts';
-import { jobVerbs, type Verb, writesStore } from '../../../archives/contract/job-verbs.ts';
+import {
+  jobVerbs,
+  KUBERNETES_CA_VARIABLE,
+  needsTime,
+  type Verb,
+  writesStore,
+} from '../../../archives/contract/job-verbs.ts';
 import { credentialKeys, productKeys } from '../../../engines/connection-credentials.ts';
 import { literal, progressPort } from '../../../engines/member-containers.ts';
 import { audience } from '../../../engines/products/product.ts';
@@ -46,6 +52,12 @@ const LOGIN_TOKEN = 'login-token';
 const [PROGRAM, UNSEAL] = [`${FOLDER}/server`, '/unseal'];
 /** Where a Job has the volume of a member. */
 const ASIDE = '/member';
+
+/** Kubernetes publishes it in every namespace. */
+const kubernetesCa = {
+  name: KUBERNETES_CA_VARIABLE,
+  valueFrom: { configMapKeyRef: { name: 'kube-root-ca.crt', key: 'ca.crt', optional: true } },
+};
 
 type Resources = NonNullable<PodTemplate['resources']>;
 
@@ -127,6 +139,7 @@ export function jobManifest(input: JobInput): Manifest {
       env: [
         ...(several ? listStoreVariables(several) : store ? storeEnvironment(store) : []),
         ...(BULK_VERBS.includes(verb) ? listBulkVariables(template, FOLDER) : []),
+        ...(needsTime(verb, input.args) ? [kubernetesCa] : []),
       ],
       ports: [{ name: 'progress', containerPort: progressPort }],
       terminationMessagePolicy: 'File',

@@ -38,7 +38,7 @@ export interface Remembered extends Replacers {
   readonly cluster: Live<RaftCluster>;
   /** The lineage of the cluster from now on. */
   readonly lineage: number | undefined;
-  /** By how much the operator's clock is ahead of the API server's. A time is over only by both. */
+  /** By how much the clock of the operator's machine is ahead of `now`, which is the API server's. A time is over only by both. */
   readonly clockAheadMs?: number | undefined;
   /** What the members were told so far. It counts for data that no record speaks of, as after an update from version 0.3. */
   readonly configured: Pick<ClusterConfig, 'keepAside' | 'keepAsideUntil'>;
@@ -57,7 +57,7 @@ export function keptAside(input: Remembered, now: Date): KeptAside[] | undefined
   const { cluster, lineage } = input;
   if (lineage === undefined) return undefined;
   const records = [...input.restores, ...input.recoveries].filter((record) => hasReplaced(cluster, record));
-  const surely = new Date(now.getTime() - Math.max(0, input.clockAheadMs ?? 0));
+  const surely = new Date(now.getTime() + Math.min(0, input.clockAheadMs ?? 0));
   return withNewEntries(input, records, now).flatMap((entry) => {
     const record = records.find(({ metadata }) => metadata.uid === entry.uid);
     const until = entry.until ?? (record && untilOf(record));

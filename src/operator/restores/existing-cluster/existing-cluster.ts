@@ -20,8 +20,6 @@ export interface ExistingFacts {
   readonly undone?: Live<RaftRestore> | undefined;
   /** The lineage that clients last had, if another restore is replacing it right now. */
   readonly replacedLineage?: number | undefined;
-  /** By how much the operator's clock is ahead of the API server's, which gives objects their time of creation. */
-  readonly clockAheadMs?: number;
   readonly recoveries?: readonly Live<RaftRecovery>[];
   /** The pods of the members. */
   readonly memberPods?: readonly Live<Pod>[];

@@ -92,7 +92,6 @@ export function inPlaceObserver(
         revisions: replacement ? [] : revisions.ofAllLineages(target),
         undone: undoOf === undefined ? undefined : views.restores.get(keyBeside(restore, undoOf)),
         replacedLineage: holder?.status?.completionTime ? undefined : holder?.status?.replacement?.before?.lineage,
-        clockAheadMs: deps.client.aheadMs,
         recoveries: views.recoveries.byIndex('cluster', keyOf(target)),
         memberPods: pods,
         volumes: volumesOf(restore, target, pods),

@@ -39,7 +39,7 @@ export function withoutCluster(restore: Live<RaftRestore>): Obstacle {
 /** Why the restore must never begin. */
 export function outdatedOrder(observed: WithCluster, now: Date): Obstacle | undefined {
   const { restore, target, recoveries = [] } = observed;
-  const creationTimestamp = orderedAt(observed);
+  const creationTimestamp = observed.restore.metadata.creationTimestamp;
   const { time } = restore.spec.source.moment ?? {};
   if (time !== undefined && Date.parse(time) > now.getTime() + AHEAD_MS)
     return {
@@ -91,26 +91,21 @@ function doubtOf(observed: WithCluster): string | undefined {
     return `RaftRestore "${last?.name}" has replaced the data of ${cluster} again after "${undoOf}". This one would take the cluster back to before both`;
   const undoesLast = last?.lineage === lineage && last === undone;
   // The operator may have seen this restore only after the other one had begun.
-  const isSame = lineage === status?.orderedFor?.lineage && (last?.time ?? '') <= orderedAt(observed);
+  const isSame =
+    lineage === status?.orderedFor?.lineage && (last?.time ?? '') <= observed.restore.metadata.creationTimestamp;
   if (isSame || undoesLast) return undefined;
   const by = last?.lineage === lineage ? `RaftRestore "${last.name}"` : 'another restore or a recovery';
   return `${by} has replaced the data of ${cluster} while this restore waited. This one would replace them again`;
 }
 
 /** Whether the cluster is so much newer than the restore that an earlier one of its name may have been meant. */
-function isLaterCluster({ restore, target, clockAheadMs = 0 }: WithCluster): boolean {
+function isLaterCluster({ restore, target }: WithCluster): boolean {
   const createdAt = Date.parse(target.metadata.creationTimestamp);
   // This is when an operator first looked at the restore. If that was before this cluster, it has found none.
   const { lastTransitionTime = '' } = findCondition(restore.status?.conditions, 'Complete') ?? {};
-  const lookedAt = Date.parse(lastTransitionTime) - clockAheadMs;
+  const lookedAt = Date.parse(lastTransitionTime);
   const askedAt = Date.parse(restore.metadata.creationTimestamp);
   // A late look proves nothing: a user may have deleted the cluster in between.
   const hadNone = lookedAt < createdAt && lookedAt - askedAt <= AT_ONCE_MS;
   return createdAt - askedAt > (hadNone ? TOGETHER_MS : AT_ONCE_MS);
-}
-
-/** When the restore was created, by the operator's clock. The API server tells its time in whole seconds, so a small difference is none. */
-function orderedAt({ restore, clockAheadMs = 0 }: WithCluster): string {
-  const aheadMs = Math.abs(clockAheadMs) > 1_000 ? clockAheadMs : 0;
-  return timestamp(new Date(Date.parse(restore.metadata.creationTimestamp) + aheadMs));
 }

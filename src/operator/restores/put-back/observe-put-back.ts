@@ -10,7 +10,7 @@ import { observeSafety } from '../source/safety-snapshot.ts';
 import type { PutBackFacts } from './put-back-types.ts';
 
 export function observePutBack(
-  { views, client }: Dependencies,
+  { views }: Dependencies,
   revisions: Pick<RevisionMemory, 'ofAllLineages'>,
   restore: Live<RaftRestore>,
   cluster: Live<AnyCluster>,
@@ -27,7 +27,6 @@ export function observePutBack(
     undoneSafety: undone && observeSafety(views, undone),
     // Only the search for a moment reads them, and there can be thousands.
     revisions: restore.status?.moment ? [] : revisions.ofAllLineages(cluster),
-    clockAheadMs: client.aheadMs,
     compactionPolicies: views.compactionPolicies.cache.byIndex('cluster', keyOf(cluster)),
   };
 }

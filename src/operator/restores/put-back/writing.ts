@@ -63,8 +63,7 @@ export function writePlan(putting: PutBackContext, putBack: PutBack, now: Date):
   if (!holdsLock(cluster, restore))
     return afterJobs(putting, { actions: [], requeueAfterMs: PUT_BACK_RECHECK_MS }, now);
   if (state.kind === 'starting') {
-    const leftMs =
-      Date.parse(job.metadata.creationTimestamp) + PUT_BACK_START_MS - now.getTime() + (putting.clockAheadMs ?? 0);
+    const leftMs = Date.parse(job.metadata.creationTimestamp) + PUT_BACK_START_MS - now.getTime();
     if (leftMs <= 0 || state.isCutOff)
       return tryAgain(putting, putBack, state.obstacle ?? 'the Job does not start', now);
     const { actions } = planProgress(putting, 'Writing', state.obstacle ?? WRITING, now, {});

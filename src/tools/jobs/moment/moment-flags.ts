@@ -5,13 +5,14 @@ import type { HistoryHints } from '../../../archives/moments/choose-history.ts';
 import { expectPast } from '../../../archives/moments/find-moment.ts';
 import type { ClusterArchives } from '../../../archives/moments/try-plans.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
+import { systemClock } from '../../../base/clock.ts';
 import { parseRestores } from '../../../base/given-up.ts';
 import type { JobFlags } from '../job-flags.ts';
 
 /** The flags have been checked: there is exactly one of them. Throws `ARCHIVE_MOMENT_MISSING` for a time in the future. */
 export function parseMoment(
   { revision, time: timeText, 'before-deletion-of': key }: JobFlags,
-  now = Date.now(),
+  now = systemClock.now(),
 ): Moment {
   if (revision !== undefined) return { kind: 'revision', revision: Number(revision) };
   if (timeText === undefined) return key === undefined ? { kind: 'last' } : { kind: 'beforeDeletion', key };

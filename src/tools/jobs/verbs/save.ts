@@ -47,7 +47,7 @@ async function save(
     }
     const endpoints = await readEndpoints(given);
     const engine = openEngine(type);
-    const taking = { engine, endpoints, cluster: given.cluster ?? '', now: new Date(), times: parseTimes(given) };
+    const taking = { engine, endpoints, cluster: given.cluster ?? '', times: parseTimes(given) };
     return saveOfMembers({ ...work, ...taking, packing, put })
       .catch((error: unknown) => {
         // In Raftsman's own clusters, the operator takes care of the rights.
@@ -70,7 +70,6 @@ async function saveOfMembers(
     readonly engine: Engine;
     readonly endpoints: readonly Endpoint[];
     readonly cluster: string;
-    readonly now: Date;
     /** When earlier revisions were reached. */
     readonly times?: RevisionTimes;
     readonly log: Log;
@@ -86,7 +85,6 @@ async function saveOfMembers(
   const options = {
     ...work.packing,
     cluster: work.cluster,
-    now: work.now,
     times: work.times,
     signal,
     onSpooled: (bytes: number, total: number) => {

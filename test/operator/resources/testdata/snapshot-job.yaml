@@ -14,7 +14,7 @@ metadata:
     raftsman.dev/snapshot: "n"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: dae75e2012fd26bc
+    raftsman.dev/runs: 68be041233483e3c
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -85,6 +85,12 @@ spec:
               valueFrom:
                 resourceFieldRef:
                   resource: limits.ephemeral-storage
+            - name: RAFTSMAN_KUBERNETES_CA
+              valueFrom:
+                configMapKeyRef:
+                  name: kube-root-ca.crt
+                  key: ca.crt
+                  optional: true
           ports:
             - name: progress
               containerPort: 8082

@@ -379,16 +379,6 @@ describe('a restore that has not begun', () => {
     expect(actionsOf(look({ restore, target: later }))[0]).toMatchObject({ kind });
   });
 
-  test('does not ask because the clock of the operator is ahead', () => {
-    const more = {
-      ...target({}, { ...replaced, pastRestores: [pastOf('other', moment, after)] }),
-      clockAheadMs: 2 * 3_600_000,
-    };
-    expect(actionsOf(look({ restore: restoreInto(moment, { ...verified, ...inSecond }), ...more }))).toMatchObject([
-      { kind: 'lock' },
-    ]);
-  });
-
   test('does not ask because of an earlier one with its name and another source', () => {
     const more = target({}, { ...replaced, pastRestores: [pastOf('r', { snapshotName: 'n' })] });
     expect(actionsOf(look({ restore: restoreInto(moment, { ...verified, ...inSecond }), ...more }))).toMatchObject([

@@ -639,3 +639,12 @@ test.each([
   expect(lines.map(({ result }) => result).join(' ')).toBe(results);
   expect(lines.map(({ message }) => message).join()).toContain(words);
 });
+
+test('a difference between clocks is named', () => {
+  expect(linesOf({ status: { operatorClockAheadSeconds: -120 } }).clocks).toMatchObject({
+    result: 'Note',
+    message: expect.stringContaining("120 s behind the API server's"),
+  });
+  const conditions = [ready, condition('ChangesArchived', 'True', 'ClockDiffers')];
+  expect(linesOf({ policies: [policy({}, { conditions })] }).clocks?.result).toBe('Problem');
+});

@@ -52,16 +52,15 @@ export interface NewDisks {
 
 /** `listed`: empty while no member tells the list. */
 export function planNewDisks(observed: ClusterObserved, listed: readonly ListedMember[], now: Date): NewDisks {
-  const { cluster, children, clockAheadMs = 0 } = observed;
+  const { cluster, children } = observed;
   const { replicas } = cluster.spec;
   const born = bornWith(children.statefulSet);
-  const serverNow = now.getTime() - Math.max(0, clockAheadMs);
   // A learner's disk may still be that of the member before it.
   const isDue = ({ id, disk }: ListedMember) =>
     disk !== undefined &&
     disk.metadata.deletionTimestamp === undefined &&
     (heldOn(disk)?.memberId ?? id) === id &&
-    isDueToGo(cluster, born, disk, serverNow);
+    isDueToGo(cluster, born, disk, now.getTime());
   const due = listed.filter((member) => member.ordinal < replicas && isDue(member));
   const left = due.map(({ name }) => name);
   const above = listed.find(({ ordinal }) => ordinal === replicas);
@@ -77,7 +76,7 @@ export function planNewDisks(observed: ClusterObserved, listed: readonly ListedM
     if (serves(marked) && listed.every((member) => member === unplaced || serves(member)))
       return { left, extra: marked, unplaced, goal: { size: replicas + 1 } };
   }
-  if (due.length === 0 && !hasChanged) return { left, extra: marked, before: reportOrders(observed, serverNow) };
+  if (due.length === 0 && !hasChanged) return { left, extra: marked, before: reportOrders(observed, now.getTime()) };
   // In a cluster of one, the extra member may have the only disk.
   const unusable = findUnusable(observed, marked ? [...due, marked] : due);
   if (unusable)
@@ -88,8 +87,8 @@ export function planNewDisks(observed: ClusterObserved, listed: readonly ListedM
 
   const before = renewTemplate(observed) ?? waitForTurn(observed);
   // Such a member is no copy, and no member can be added while it is down.
-  const broken = due.filter((member) => isOrderedAway(cluster, member.disk!, serverNow) && cannotRun(member, now));
-  const isWithout = forgoesExtra(observed, due, serverNow);
+  const broken = due.filter((member) => isOrderedAway(cluster, member.disk!, now.getTime()) && cannotRun(member, now));
+  const isWithout = forgoesExtra(observed, due, now.getTime());
   const hasExtra = above
     ? !isDue(above) && (above.votes || !isWithout)
     : !isWithout && !before && !unplaced && due.some((member) => member.votes && !broken.includes(member));

@@ -1,7 +1,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: s-changes-5a9947a0
+  name: s-changes-28aac443
   namespace: default
   labels:
     app.kubernetes.io/name: raftsman
@@ -16,7 +16,7 @@ metadata:
     changes.raftsman.dev/d: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 3d161b7402e0c82c
+    raftsman.dev/runs: f90f44648bc06ce7
     raftsman.dev/clusters: c,d
     raftsman.dev/copies: away/1
     raftsman.dev/attempt: "0"
@@ -125,6 +125,12 @@ spec:
               value: /target
             - name: TARGET_RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'
+            - name: RAFTSMAN_KUBERNETES_CA
+              valueFrom:
+                configMapKeyRef:
+                  name: kube-root-ca.crt
+                  key: ca.crt
+                  optional: true
             - name: MALLOC_MMAP_THRESHOLD_
               value: "16384"
             - name: MALLOC_TOP_PAD_

@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/version: VERSION
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: ec0b5bea92075efc
+    raftsman.dev/runs: ebe6c3e9d04d2283
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -55,6 +55,12 @@ spec:
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'
+            - name: RAFTSMAN_KUBERNETES_CA
+              valueFrom:
+                configMapKeyRef:
+                  name: kube-root-ca.crt
+                  key: ca.crt
+                  optional: true
           ports:
             - name: progress
               containerPort: 8082

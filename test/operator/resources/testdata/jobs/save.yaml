@@ -13,7 +13,7 @@ metadata:
     app.kubernetes.io/version: VERSION
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: f1fb838c637a4b4e
+    raftsman.dev/runs: e5ff61c1bdd1f270
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
@@ -78,6 +78,12 @@ spec:
               valueFrom:
                 resourceFieldRef:
                   resource: limits.ephemeral-storage
+            - name: RAFTSMAN_KUBERNETES_CA
+              valueFrom:
+                configMapKeyRef:
+                  name: kube-root-ca.crt
+                  key: ca.crt
+                  optional: true
           ports:
             - name: progress
               containerPort: 8082

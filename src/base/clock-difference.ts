@@ -1,0 +1,52 @@
+/** Finds how far this machine's clock is from a server's, by the header `Date` of its answers. */
+import type { Clock } from './clock.ts';
+
+/** The header has whole seconds, so a smaller difference counts as none. */
+const RESOLUTION_MS = 1_000;
+/** From this difference on, people are told of it. */
+export const NOTABLE_SECONDS = 5;
+
+type Readings = Pick<Clock, 'now' | 'monotonic'>;
+
+export class ClockDifference {
+  readonly #clock: Readings;
+  #aheadMs = 0;
+  /** The wall clock less the monotonic one, at the last answer. It changes when the clock is set. */
+  #origin: number;
+
+  constructor(clock: Readings) {
+    this.#clock = clock;
+    this.#origin = clock.now() - clock.monotonic();
+  }
+
+  /** How far the clock was set forward since the last answer. */
+  get jumpMs(): number {
+    const jumpMs = this.#clock.now() - this.#clock.monotonic() - this.#origin;
+    return Math.abs(jumpMs) < RESOLUTION_MS ? 0 : jumpMs;
+  }
+
+  /** Negative if this machine is behind. */
+  get aheadMs(): number {
+    const aheadMs = this.#estimate();
+    return Math.abs(aheadMs) < RESOLUTION_MS ? 0 : Math.round(aheadMs);
+  }
+
+  /** The estimate moves only as far as this answer contradicts it, so a slow answer changes nothing. `askedAt`: on the monotonic clock. */
+  note(date: string | undefined, askedAt: number): void {
+    const [now, monotonic] = [this.#clock.now(), this.#clock.monotonic()];
+    const most = now - Date.parse(date ?? '');
+    if (Number.isNaN(most)) return;
+    const least = most - RESOLUTION_MS - (monotonic - askedAt);
+    this.#aheadMs = Math.min(most, Math.max(least, this.#estimate()));
+    this.#origin = now - monotonic;
+  }
+
+  /** A jump forward may also mean that the machine has slept. So it counts only as far as it corrects a clock that was behind. */
+  #estimate(): number {
+    return this.#aheadMs + Math.min(this.jumpMs, Math.max(0, -this.#aheadMs));
+  }
+}
+
+/** Such as `120 s behind`. */
+export const describeLead = (seconds: number): string =>
+  `${Math.abs(seconds)} s ${seconds > 0 ? 'ahead of' : 'behind'}`;
