@@ -116,6 +116,13 @@ function outcomeOf(
 ): Omit<Observation, 'type'> {
   const good = { status: 'True', reason: 'SnapshotsGood' } as const;
   const trouble = troubleOf(policy);
+  // The archives of deleted RaftSnapshots may still be in the store, but nothing looks for them.
+  if (trouble === undefined && last === undefined)
+    return {
+      status: 'Unknown',
+      reason: 'NoSnapshotLeft',
+      message: 'its store has no good RaftSnapshot of this cluster',
+    };
   if (trouble === undefined) return { ...good, message: 'the last snapshot was good' };
   const { reason, message } = trouble;
   const { lastScheduleTime, nextScheduleTime, active = [] } = policy.status ?? {};

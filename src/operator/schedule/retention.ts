@@ -217,12 +217,12 @@ function reasonsOf(
   // Interim snapshots get the room that is left. Without the newest of all, the policy would take the next at once.
   const start = now.getTime() - (retention.momentDays ?? 0) * DAY_MS;
   const present = all.filter(isPresent);
-  const afterGaps = listFirstAfterGaps(present, retention);
+  const firstBases = listFirstBases(present, retention, start);
   const cuts = listPossibleCuts(present, retention, now);
   for (const [place, one] of all.filter(({ isInterim }) => isInterim).entries()) {
     const { at, sizeBytes = 0 } = one;
     const isBase =
-      cuts.includes(one) || ((one.isBase === true || afterGaps.includes(one)) && at.getTime() > start - DAY_MS);
+      cuts.includes(one) || ((one.isBase === true || firstBases.includes(one)) && at.getTime() > start - DAY_MS);
     const isWanted = isBase || (place < MAX_INTERIM && at.getTime() > start);
     if (one !== all[0] && (!isWanted || isOld(one) || total + sizeBytes > maxTotalBytes)) continue;
     keep(one, isBase ? 'moments' : 'interim');
@@ -250,19 +250,31 @@ function listBasesOfMoments(good: readonly Kept[], retention: Retention, now: Da
   if (momentDays === Number.POSITIVE_INFINITY) return good;
   const start = now.getTime() - momentDays * DAY_MS;
   const before = good.find(({ at }) => at.getTime() <= start);
-  const afterGaps = listFirstAfterGaps(good, retention);
+  const firstBases = listFirstBases(good, retention, start);
   const days = new Set<string>();
   return good.filter((one) => {
     const at = one.at.getTime();
     const day = `${Math.floor(at / DAY_MS)} ${one.of}`;
     const isNewestOfDay = at > start && !days.has(day);
     days.add(day);
-    return one === before || isNewestOfDay || ((one.isBase === true || afterGaps.includes(one)) && at > start - DAY_MS);
+    return (
+      one === before || isNewestOfDay || ((one.isBase === true || firstBases.includes(one)) && at > start - DAY_MS)
+    );
   });
 }
 
-const listFirstAfterGaps = (good: readonly Kept[], { gapEnds = [] }: Retention): readonly (Kept | undefined)[] =>
-  gapEnds.map(({ of, revision }) => good.findLast((one) => one.of === of && (one.revision ?? 0) >= revision));
+/** The first snapshot after each gap. And the oldest of each history within the window, since the base before it may be lost. */
+function listFirstBases(
+  good: readonly Kept[],
+  { gapEnds = [] }: Retention,
+  start: number,
+): readonly (Kept | undefined)[] {
+  const oldest = new Map(good.map((one) => [one.of, one]));
+  return [
+    ...gapEnds.map(({ of, revision }) => good.findLast((one) => one.of === of && (one.revision ?? 0) >= revision)),
+    ...[...oldest.values()].filter(({ of, at }) => of !== undefined && at.getTime() > start),
+  ];
+}
 
 /** The newest snapshot of each of the last periods that have one. Periods without a snapshot do not count. */
 function newestOfPeriods(good: readonly Kept[], rule: PeriodRule, { periods }: Retention): readonly Kept[] {

@@ -35,7 +35,7 @@ export async function deleteChanges(command: DeleteChangesCommand, io: Terminal,
       else say(`  ${base.key} is good, and has revision ${base.revision}.`);
       if (needed.length > 0) {
         const last = needed.reduce((highest, one) => Math.max(highest, one.last), 0);
-        const fate = force ? 'With --force, that moment is lost' : 'They stay unless you add --force';
+        const fate = force ? 'With --force, that moment is lost' : 'These changes stay unless you add --force';
         say(`  The last moment, revision ${last}, needs ${describe(needed)}. ${fate}.`);
       }
       for (const object of objects) if (force || !isNeeded(object)) due.push(object);

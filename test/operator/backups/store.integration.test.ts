@@ -10,6 +10,7 @@ import { factsText } from '../../../src/archives/stores/archive-facts.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { jobs, type Pod, persistentVolumeClaims, pods, secrets } from '../../../src/kube/kinds.ts';
 import { controllerOf } from '../../../src/kube/objects.ts';
+import { CHECK } from '../../../src/operator/resources/labels.ts';
 import { isReadable } from '../../../src/operator/resources/stores/store-readiness.ts';
 import { mountDisk } from '../../setup/mounts.ts';
 import { until } from '../../setup/until.ts';
@@ -300,8 +301,11 @@ describe('a store', () => {
       // A changed spec is checked at once.
       await client.patch(kinds.store, { namespace, name: 'own' }, { spec: { s3: { prefix: 'a' } } });
       await until(async () => (await checks()) === 1);
+      // A check that runs may have looked before a user asks for one, so another follows.
+      await client.patch(kinds.store, { namespace, name: 'own' }, { metadata: { annotations: { [CHECK]: 'now' } } });
       await end({ key: '' }, 0);
       await ground.condition(kinds.store, 'own', 'Ready', { status: 'True' });
+      await end({ key: '' }, 0);
       await until(async () => (await checks()) === 0);
       expect(asked).toBe(0);
     }));

@@ -54,6 +54,12 @@ test.each([
   expect(show(snapshots)).toEqual(shown);
 });
 
+test('a cluster whose RaftSnapshots were all deleted is not backed up', () => {
+  const policies = [policyOf({}, { lastSuccessfulTime: hoursAgo(1) })];
+  expect(backedUp({ cluster: clusterOf(), policies, snapshots: [] }, 'cafe', now)?.status).toBe('Unknown');
+  expect(show([])[0]).toBe('No backup');
+});
+
 describe('marks', () => {
   test.each(['Stored', 'Missing', 'Cold', 'Unknown'] as const)('a second %s writes nothing', (presence) => {
     expect(

@@ -344,7 +344,7 @@ describe('snapshots that archived changes build on', () => {
   test('the first one after a gap stays, even if it was taken before the gap was known', () => {
     const all = [10, 30, 40, 50].map((revision, at) => snapshot(`2026-12-20T0${at}:00Z`, { of: 'a', revision }));
     const gone = expired(all, { ...twoDays, gapEnds: [{ of: 'a', revision: 25 }] }, now);
-    expect(gone.map(({ revision }) => revision)).toEqual([10, 40]);
+    expect(gone.map(({ revision }) => revision)).toEqual([40]);
   });
 
   test('a limit on size removes them too, and a clock in doubt removes none', () => {

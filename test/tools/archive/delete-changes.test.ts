@@ -21,7 +21,10 @@ async function begin() {
 test('it deletes only with --yes, and the last moment only with --force', async () => {
   const { bucket, cluster, run } = await begin();
   expect(await run('--force')).toMatchObject({ left: [4, 5], out: expect.stringContaining('would delete 2 objects') });
-  expect(await run('--yes')).toMatchObject({ left: [5], out: expect.stringContaining('unless you add --force') });
+  expect(await run('--yes')).toMatchObject({
+    left: [5],
+    out: expect.stringContaining('changes stay unless you add --force'),
+  });
   expect(await find(bucket, last)).toMatchObject(whole(cluster, 5));
   expect(await run('--yes', '--force')).toMatchObject({ status: 0, left: [] });
   expect(await find(bucket, last)).toMatchObject(whole(cluster, 4));

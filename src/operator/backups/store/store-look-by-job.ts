@@ -58,6 +58,8 @@ export class LooksByJob {
   readonly #report: Report;
   readonly #refusedPods: PodRefusals;
   readonly #looked = new Map<Key, LookedByJob>();
+  /** Stores that were doubted after their last Job was created. That Job may have looked too early. */
+  readonly #doubted = new Set<Key>();
 
   constructor(deps: Dependencies, controller: string, awaited: Awaited, report: Report) {
     this.#deps = deps;
@@ -84,18 +86,19 @@ export class LooksByJob {
       const looked = { finding, failures, afterMs, nextAt: clock.now() + afterMs };
       this.#looked.set(key, { ...looked, of, volume, dueAt: clock.monotonic() + afterMs });
       await this.#report(store, finding, looked, context);
-      return { requeueAfterMs: afterMs };
+      return { requeueAfterMs: this.#doubted.has(key) ? JOB_POLL_MS : afterMs };
     };
     const job = views.jobs.get(keyOf(ref));
     if (!job) {
       this.#refusedPods.of(key, []);
-      const waitMs = this.#waitMs(known, volume);
+      const waitMs = this.#doubted.has(key) ? 0 : this.#waitMs(known, volume);
       const awaited = known && known.finding.kind !== 'ready' && this.#awaited.isNewly(key);
       if (known && waitMs > 0 && !awaited) {
         // The report on a working store also depends on which fields of its spec this operator knows.
         if (known.finding.kind === 'ready') await this.#report(store, known.finding, known, context);
         return { requeueAfterMs: waitMs };
       }
+      this.#doubted.delete(key);
       try {
         await createOnce(
           client,
@@ -130,8 +133,9 @@ export class LooksByJob {
     return result;
   }
 
-  /** Makes the next check due at once. */
+  /** Makes the next check due at once, or after the one that runs. */
   doubt(key: Key): void {
+    this.#doubted.add(key);
     const known = this.#looked.get(key);
     if (known) this.#looked.set(key, { ...known, dueAt: 0 });
   }
@@ -139,6 +143,7 @@ export class LooksByJob {
   /** Forgets the results for a store that needs no Job, or not now. */
   leave(key: Key): void {
     this.#looked.delete(key);
+    this.#doubted.delete(key);
   }
 
   forget(key: Key): void {

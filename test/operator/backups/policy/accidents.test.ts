@@ -179,6 +179,17 @@ describe('the snapshot at which the follower has cut the changes', () => {
   });
 });
 
+test.each([
+  ['an interim one on a full store', interim('first', 20), true],
+  ['one that is not the newest of its day', backup('first', 20), false],
+])('after the loss of a base, the oldest moments keep the next snapshot: %s', (_, first, full) => {
+  const options = { spec: { retention: { last: 1 }, changes: { keepDays: 2 } }, more: { full } };
+  const later = [first, backup('second', 19), backup('third', 1)];
+  expect(plan([a, ...later], options).deleted).toEqual(['first']);
+  expect(plan([gone(a), ...later], options).deleted).toEqual([]);
+  expect(plan(later, options).deleted).toEqual([]);
+});
+
 test('interim snapshots cause no verification', () => {
   const conditions = [...c.status!.conditions!, condition('Verified', 'True', 'Restored')];
   const options = { spec: { verification: {} } };

@@ -462,8 +462,10 @@ describe('a formed cluster', () => {
   });
 
   test('a cluster is backed up while its policies succeed, and the condition names the one that does not', () => {
-    const said = (...policies: ReturnType<typeof policyOf>[]) => conditionOf({ ...running(), policies }, 'BackedUp');
     const lastSuccessfulTime = '2026-11-21T00:00:00Z';
+    const done = { completionTime: lastSuccessfulTime, conditions: [condition('Complete', 'True', 'Succeeded')] };
+    const said = (...policies: ReturnType<typeof policyOf>[]) =>
+      conditionOf({ ...running({ snapshots: [snapshotOf('n', {}, done)] }), policies }, 'BackedUp');
     const inForce = condition('Ready', 'True', 'Scheduled', 'the next is due at noon');
     const named = (name: string, status: object, spec: object = {}) => policyOf(spec, status, { name });
     const good = named('good', { lastSuccessfulTime, conditions: [inForce] });
