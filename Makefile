@@ -26,7 +26,7 @@ SEED ?=
 MEMBERS ?=
 # What `test-clients` tries: ours, or `etcd` to test the tests. For `sizing`: Embedded or Etcd
 ENGINE ?=
-# How many seeds `sim` and `world` run: 2000 and 200 unless told
+# How many seeds `sim`, `world` and `year` run: 2000, 200 and 20 unless told
 SEEDS ?=
 # How much data the clusters of `disasters` have: a few keys unless told. For `sizing`: 1000
 MEGABYTES ?=
@@ -130,6 +130,9 @@ sim: $(INSTALLED) ## Whole clusters simulated, SEEDS=2000 of them or one SEED=, 
 world: $(INSTALLED) ## The operator in a simulated Kubernetes, with users and faults: SEEDS=200 grouped by what failed, or the story of one SEED=
 	@$(RUN) test/stress/world/main.ts $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),200)) $(ARGS)
 
+year: $(INSTALLED) ## A simulated year of backups, with stores that others change: SEEDS=20, or the story of one SEED=
+	@$(RUN) test/stress/year/main.ts $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),20)) $(ARGS)
+
 fuzz: $(INSTALLED) ## Changed inputs for every parser that is ours for MINUTES=10, guided by the branches that they reach (SEED= to repeat; ARGS='--only http2')
 	@$(RUN) test/stress/fuzz/main.ts --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(ARGS)
 
@@ -196,4 +199,4 @@ run: $(INSTALLED) ## The operator on the host against $$KUBECONFIG, with readabl
 	@$$($(RUN) hack/kubernetes/main.ts tool kubectl) apply --server-side -f crds/
 	@RAFTSMAN_IMAGE=$(IMAGE) bin/raftsman operator --leader-elect=false --log-format text $(ARGS)
 
-.PHONY: help demo down test test-processes test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters sizing torture sim world fuzz mutants bench lint format generate docs dist krew release-key release image etcd-image cluster-up cluster-down run
+.PHONY: help demo down test test-processes test-stories test-all test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients soak soak-kubernetes disasters sizing torture sim world year fuzz mutants bench lint format generate docs dist krew release-key release image etcd-image cluster-up cluster-down run

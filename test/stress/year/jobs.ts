@@ -1,0 +1,69 @@
+/** Stands in for the controller of snapshots and its Jobs, which take no time here. */
+import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
+import { DAY_MS } from '../../../src/base/time-units.ts';
+import type { Live } from '../../../src/kube/objects.ts';
+import { keyOfArchive } from '../../../src/operator/backups/store/archive-ownership.ts';
+import { INTERIM } from '../../../src/operator/resources/labels.ts';
+import { isMarkedMissing } from '../../../src/operator/resources/restorable.ts';
+import { isUsable } from '../../../src/operator/resources/stores/store-readiness.ts';
+import { condition } from '../../operator/resources/objects.ts';
+import { BYTES, type State } from './state.ts';
+
+export function createRecord(state: State, manifest: RaftSnapshot): void {
+  const metadata = { ...manifest.metadata, uid: state.makeId(), creationTimestamp: state.time };
+  if (!state.records.has(metadata.name))
+    state.records.set(metadata.name, { ...manifest, metadata } as Live<RaftSnapshot>);
+}
+
+export function deleteRecord({ records, time }: State, name: string): void {
+  const one = records.get(name)!;
+  records.set(name, { ...one, metadata: { ...one.metadata, deletionTimestamp: time } });
+}
+
+/** Returns whether a record has changed. */
+export function runJobs(state: State): boolean {
+  const results = state.snapshots.map((one) =>
+    one.metadata.deletionTimestamp ? remove(state, one) : !one.status?.completionTime && save(state, one),
+  );
+  return results.includes(true);
+}
+
+function remove(state: State, record: Live<RaftSnapshot>): boolean {
+  const { metadata, spec, status } = record;
+  if (status?.key && !isMarkedMissing(record) && !state.findStore(spec.storeName).delete(status.key, state.now))
+    return false;
+  state.tell(`${metadata.name} is deleted`);
+  return state.records.delete(metadata.name);
+}
+
+function save(state: State, record: Live<RaftSnapshot>): boolean {
+  const { metadata, spec } = record;
+  const { home, now, time } = state;
+  const store = state.findStore(spec.storeName);
+  if (!isUsable(store.resource) || (spec.copyOf && home.isAway)) return false;
+  const source = spec.copyOf
+    ? home.archives.find(({ key, isCold }) => !isCold && key === state.records.get(spec.copyOf!)?.status?.key)
+    : { clusterId: state.clusterId, revision: state.revision, takenAt: now };
+  const object = { key: keyOfArchive(record), sizeBytes: BYTES.archive };
+  const lockedUntil = now + (spec.lockDays ?? 0) * DAY_MS;
+  const failureCode = source
+    ? store.put({ ...source, ...object, lockedUntil, modifiedAt: state.date })
+    : 'STORE_KEY_MISSING';
+  const outcome = failureCode
+    ? { failureCode, conditions: [condition('Complete', 'False', 'Failed', failureCode)] }
+    : {
+        ...object,
+        clusterId: source!.clusterId,
+        revision: source!.revision,
+        keys: 1,
+        ...(spec.lockDays && { lockedUntil: timestamp(new Date(lockedUntil)) }),
+        conditions: [condition('Complete', 'True', 'Succeeded')],
+      };
+  state.records.set(metadata.name, { ...record, status: { startTime: time, completionTime: time, ...outcome } });
+  const kind = metadata.annotations?.[INTERIM] ? ' (interim)' : '';
+  state.tell(
+    `${metadata.name}${kind} ${failureCode ? `fails with ${failureCode}` : `has revision ${source!.revision}`}`,
+  );
+  return true;
+}

@@ -1,0 +1,91 @@
+/** Carries out the operator's real plans for stores, the policy and the cluster's status. */
+import { setCondition } from '../../../src/api/conditions.ts';
+import type { RaftSnapshot } from '../../../src/api/snapshot.ts';
+import { takeInventory } from '../../../src/archives/stores/namespace-contents.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
+import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts';
+import { snapshotObstacle, snapshotRuns, wantsRoom } from '../../../src/operator/backups/policy/snapshot-policy.ts';
+import { listExpected, planMarks } from '../../../src/operator/backups/store/archive-marks.ts';
+import { clusterDetails } from '../../../src/operator/overview/cluster-details.ts';
+import { backedUp, findDueTime, lastSnapshot } from '../../../src/operator/resources/cluster-backups.ts';
+import { COPIED_BY, POLICY } from '../../../src/operator/resources/labels.ts';
+import { readySince, storeFor } from '../../../src/operator/resources/stores/store-readiness.ts';
+import { condition, formedStatus, namespace } from '../../operator/resources/objects.ts';
+import { createRecord, deleteRecord } from './jobs.ts';
+import type { ModelStore } from './model-store.ts';
+import type { State } from './state.ts';
+
+export async function checkStore(state: State, store: ModelStore): Promise<void> {
+  const reason = store.isAway ? 'Unreachable' : store.hasRoom(1) ? 'Reachable' : 'Full';
+  const ready = { type: 'Ready', status: reason === 'Reachable' ? 'True' : 'False', reason, message: reason } as const;
+  const conditions = [...setCondition(store.resource.status?.conditions, ready, state.date)];
+  store.resource = { ...store.resource, status: { conditions } };
+  if (ready.status === 'False') return;
+  const own = state.snapshots.filter(({ spec }) => spec.storeName === store.name);
+  const expected = listExpected(own);
+  const { presence } = await takeInventory(store.open(), namespace, expected, {});
+  const sightings = { keys: expected.map(({ key }) => key), presence };
+  for (const { snapshot, status, event } of planMarks(store.resource, own, sightings, state.date)) {
+    state.records.set(snapshot.metadata.name, { ...snapshot, status });
+    state.tell(`${snapshot.metadata.name}: ${event?.reason}`);
+  }
+  store.unseen.archives = false;
+}
+
+function observeCluster({ cluster, isAsleep, clusterId, restores }: State): State['cluster'] {
+  const conditions = ['Ready', 'Available'].map((type) => condition(type, 'True', 'MembersReady'));
+  return {
+    ...cluster,
+    spec: { ...cluster.spec, replicas: isAsleep ? 0 : 3 },
+    status: { ...formedStatus, clusterId, conditions, ...(restores > 0 && { lineage: restores }) },
+  };
+}
+
+/** Returns when the policy is due again. */
+export function reconcilePolicy(state: State): number {
+  const { policy, snapshots, home, far, now } = state;
+  const labelled = (label: string) => snapshots.filter((one) => one.metadata.labels?.[label] === policy.metadata.name);
+  const runs = labelled(POLICY);
+  const obstacle = snapshotObstacle(policy, observeCluster(state), home.resource);
+  const [found, since] = [storeFor('write', far.resource, far.resource.metadata), readySince(far.resource)];
+  const observed = {
+    policy,
+    runs,
+    obstacle,
+    ofCluster: snapshots,
+    copies: {
+      made: labelled(COPIED_BY),
+      obstacles: new Map(found.reason ? [[far.name, found]] : []),
+      readySince: new Map(since ? [[far.name, since]] : []),
+    },
+    needed: new Set(snapshots.flatMap(({ spec, status }) => (status?.completionTime ? [] : (spec.copyOf ?? [])))),
+    full: wantsRoom(policy, home.resource, runs, obstacle),
+    restoredClusterId: state.restores > 0 && !state.isAsleep ? state.clusterId : undefined,
+  };
+  const { actions, requeueAfterMs = Number.POSITIVE_INFINITY } = planPolicy(snapshotRuns, observed, state.date);
+  for (const action of actions) {
+    if (action.kind === 'create' || action.kind === 'copy') createRecord(state, action.run as unknown as RaftSnapshot);
+    else if (action.kind === 'delete') deleteRecord(state, action.name);
+    else if (action.kind === 'status') state.policy = { ...policy, status: action.status };
+  }
+  // A plan asks for a look every ten minutes, which would make a year slow. Longer pauses end a little late instead.
+  if (requeueAfterMs < 10 * MINUTE_MS) return now + Math.ceil(requeueAfterMs / 1000) * 1000;
+  const { nextScheduleTime = '', consecutiveFailures } = state.policy.status ?? {};
+  const next = Date.parse(nextScheduleTime) || Number.POSITIVE_INFINITY;
+  return consecutiveFailures && !obstacle ? Math.min(next, now + 3 * HOUR_MS) : next;
+}
+
+/** What HEALTH, the plugin and the web UI show. */
+export function show(state: State) {
+  const { snapshots, clusterId, date } = state;
+  const [cluster, policies] = [observeCluster(state), [state.policy]];
+  const observed = { cluster, policies, snapshots };
+  const status = {
+    ...cluster.status,
+    conditions: [...setCondition(cluster.status?.conditions, backedUp(observed, clusterId, date)!, date)],
+    lastSnapshot: lastSnapshot(observed, clusterId),
+    snapshotDueTime: findDueTime(observed, clusterId),
+  };
+  const stores = state.stores.map(({ resource }) => resource);
+  return { ...clusterDetails({ ...cluster, status }, { runs: snapshots, policies, stores }, state.now), status };
+}

@@ -1,0 +1,26 @@
+/** Rules of the product that can be switched off, to show that the checks notice it. */
+import { registerHooks } from 'node:module';
+import { type Change, changedText } from '../mutants/mutant.ts';
+
+const rules: Readonly<Record<string, Change>> = {
+  'interim-bases': { file: 'operator/schedule/retention.ts', from: 'cuts.includes(one) ||', to: '' },
+  retries: {
+    file: 'operator/backups/policy/make-up.ts',
+    from: 'if (inARow === 0) return replacement;',
+    to: 'return replacement;',
+  },
+  marks: { file: 'operator/backups/store/archive-marks.ts', from: 'seen.get(key);', to: 'undefined;' },
+};
+
+/** Changes the source as this process loads it. Call it before the product is imported. */
+export function switchOff(name: string): void {
+  const change = rules[name];
+  if (change === undefined) throw new Error(`--without takes one of: ${Object.keys(rules).join(', ')}`);
+  registerHooks({
+    load(url, context, next) {
+      const loaded = next(url, context);
+      if (!url.endsWith(`/src/${change.file}`)) return loaded;
+      return { ...loaded, source: changedText(String(loaded.source), change) };
+    },
+  });
+}

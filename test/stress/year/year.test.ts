@@ -1,0 +1,26 @@
+/** Each run has a process of its own, since a rule is switched off while Node loads the source. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { compiled } from '../../setup/program.ts';
+
+const run = (...args: string[]) =>
+  new Promise<string>((resolve) => {
+    const env = { ...process.env, ...compiled };
+    execFile(process.execPath, [join(import.meta.dirname, 'main.ts'), ...args], { env }, (_, out, errors) =>
+      resolve(out + errors),
+    );
+  });
+
+test.each([2, 3])('all checks hold on each day of the year of seed %i', async (seed) => {
+  expect(await run(`--first=${seed}`)).toMatch(/^365 days, [23]\d\d of them calm.*Violations: 0\n/);
+});
+
+// Other draws need other seeds: `make year ARGS='--without marks'` finds one.
+test.each([
+  ['marks', 3, /offered: snapshot \S+ has no archive/],
+  ['retries', 2, /recovered: .*STORE_UNREACHABLE/],
+  ['interim-bases', 6, /kept: .* no longer restores/],
+])('the checks notice a product without %s', async (rule, seed, violation) => {
+  expect(await run(`--first=${seed}`, `--without=${rule}`)).toMatch(violation);
+});

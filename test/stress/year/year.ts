@@ -1,0 +1,103 @@
+/** Runs the year of one seed, from event to event. */
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
+import { isFull } from '../../../src/operator/resources/stores/store-readiness.ts';
+import { type Accident, accidents, shortOutage } from './accidents.ts';
+import { checkDay } from './checks.ts';
+import { archiveChanges, keepChanges, reportChanges } from './follower.ts';
+import { runJobs } from './jobs.ts';
+import { checkStore, reconcilePolicy } from './operator.ts';
+import { followAdvice } from './person.ts';
+import { START, State, Violation } from './state.ts';
+
+const MAX_ROUNDS = 100;
+const MAX_STEPS = 3;
+
+export class Year {
+  readonly state: State;
+  readonly counts = { days: 0, calmDays: 0, accidents: 0 };
+  /** With the times of their ends. */
+  readonly #lasting = new Map<Accident, number>();
+  #policyDue = START;
+
+  constructor(seed: number) {
+    this.state = new State(seed);
+  }
+
+  /** Resolves to the first violation. */
+  async run(): Promise<string | undefined> {
+    try {
+      for (; this.counts.days < 365; this.counts.days++) await this.#runDay(START + this.counts.days * DAY_MS);
+      return undefined;
+    } catch (error) {
+      if (error instanceof Violation) return error.message;
+      throw error;
+    }
+  }
+
+  /** Accidents begin before noon, and the person comes at noon. The checks follow after the longest pause of a policy. */
+  async #runDay(midnight: number): Promise<void> {
+    const { state } = this;
+    const { chance } = state;
+    if (chance.below(25) === 0) {
+      await this.#runUntil(midnight + 2 * HOUR_MS);
+      this.#begin(shortOutage(state));
+      await this.#settle({ checksStores: false });
+    }
+    if (chance.below(5) === 0) {
+      await this.#runUntil(midnight + (130 + chance.below(570)) * MINUTE_MS);
+      this.#begin(chance.pick(accidents)(state));
+      await this.#settle();
+    }
+    await this.#runUntil(midnight + 12 * HOUR_MS);
+    await this.#settle();
+    const isCalm = this.#lasting.size === 0;
+    if (isCalm) {
+      for (let step = 0; step < MAX_STEPS && followAdvice(state); step++) await this.#settle();
+      // A volume that has refused nothing would fill later, which is another accident.
+      const isRefusing = state.policy.status?.consecutiveFailures || isFull(state.home.resource);
+      if (!isRefusing) state.home.capacity = Number.POSITIVE_INFINITY;
+      this.counts.calmDays++;
+    }
+    await this.#runUntil(midnight + 23 * HOUR_MS);
+    await this.#settle();
+    await checkDay(state, isCalm);
+  }
+
+  #begin(accident: Accident | undefined): void {
+    if (accident === undefined) return;
+    const { what, lastsMs } = accident;
+    this.counts.accidents++;
+    this.state.tell(`* ${what}${lastsMs ? `, for ${Number((lastsMs / HOUR_MS).toFixed(2))} h` : ''}`);
+    if (lastsMs) this.#lasting.set(accident, this.state.now + lastsMs);
+  }
+
+  async #runUntil(time: number): Promise<void> {
+    for (;;) {
+      this.state.advance(Math.min(time, this.#policyDue, ...this.#lasting.values()));
+      if (this.state.now === time) return;
+      await this.#settle();
+    }
+  }
+
+  async #settle({ checksStores = true } = {}): Promise<void> {
+    const { state } = this;
+    for (const [accident, end] of this.#lasting) {
+      if (end > state.now) continue;
+      this.#lasting.delete(accident);
+      accident.end?.();
+      state.tell(`* it ends: ${accident.what}`);
+    }
+    for (const accident of this.#lasting.keys()) accident.during?.();
+    archiveChanges(state);
+    runJobs(state);
+    if (checksStores) for (const store of state.stores) await checkStore(state, store);
+    let rounds = 0;
+    do {
+      if (++rounds > MAX_ROUNDS) throw new Violation('bounded: the policy creates and deletes without end');
+      reportChanges(state);
+      this.#policyDue = reconcilePolicy(state);
+    } while (runJobs(state));
+    keepChanges(state);
+    reportChanges(state);
+  }
+}
