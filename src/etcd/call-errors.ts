@@ -25,12 +25,12 @@ const plainly: readonly (readonly [RegExp, string])[] = [
   [/^Failed to connect$/, 'it was closed at once'],
   [/disconnected before secure TLS/, 'it was closed before it was secure. Members without certificates are at http://'],
   [/^Protocol error$/, 'what answers there is no member'],
-  [/ECONNREFUSED/, 'no process listens there (ECONNREFUSED)'],
+  [/ECONNREFUSED/, 'no process listens there, or a NetworkPolicy forbids it (ECONNREFUSED)'],
   [/ECONNRESET/, 'it was cut (ECONNRESET)'],
   [/ETIMEDOUT/, 'the host does not answer (ETIMEDOUT)'],
   [/EHOSTUNREACH/, 'there is no way to the host (EHOSTUNREACH)'],
   [/ENETUNREACH/, 'there is no way to the host (ENETUNREACH)'],
-  [/^Name resolution failed/, 'there is no host of this name (Name resolution failed)'],
+  [/^Name resolution failed/, 'there is no host of this name, or the DNS does not answer (Name resolution failed)'],
 ];
 
 function inPlainWords(why: string, endpoint: string): string {

@@ -23,7 +23,7 @@ test.each<[string, () => Promise<string>, RegExp]>([
       await new Promise((done) => servers.pop()!.close(done));
       return url;
     },
-    /^http:\/\/127\.0\.0\.1:\d+: no connection: no process listens there \(ECONNREFUSED\)$/,
+    /^http:\/\/127\.0\.0\.1:\d+: no connection: no process listens there, or a NetworkPolicy forbids it \(ECONNREFUSED\)$/,
   ],
   [
     'the server closes the connection',

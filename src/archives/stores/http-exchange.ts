@@ -184,11 +184,11 @@ export class Exchange {
     if (cause instanceof StoreError) return cause;
     const { name, field } = this.#server;
     const { message, code } = cause as { readonly message?: string; readonly code?: string };
-    return new StoreError(
-      'STORE_UNREACHABLE',
-      `${name} does not answer or broke the connection; check ${field} and the network: ${message || code}`,
-      { cause, lasting: isLasting(code) },
-    );
+    const what =
+      code === 'ENOTFOUND' || code === 'EAI_AGAIN'
+        ? `the name of ${name} was not resolved; check ${field} and the cluster's DNS`
+        : `${name} does not answer or broke the connection; check ${field} and the network`;
+    return new StoreError('STORE_UNREACHABLE', `${what}: ${message || code}`, { cause, lasting: isLasting(code) });
   }
 }
 

@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { knock, NEW_POD_MS } from '../../base/reach.ts';
 import { checkKey, readFirst, readingsOf } from './archive-key.ts';
 import { detectContentType } from './content-type.ts';
 import { checkRights, type Probes } from './credential-rights.ts';
@@ -17,6 +18,8 @@ import {
   StoreError,
 } from './store.ts';
 import { notLockableError, type StoreOperation, stoppedError } from './store-operation.ts';
+import { proxyFrom } from './store-proxy.ts';
+import { silence } from './store-transfer.ts';
 
 export interface ObjectHead {
   readonly sizeBytes: number;
@@ -39,10 +42,7 @@ export type Headers = Readonly<Record<string, string>>;
 export interface RetryLimits {
   /** For a server that has answered before, or that asked to be called later. Milliseconds. */
   readonly awayMs?: number | undefined;
-  /**
-   * Waits as long, from now on, for a server that has never answered. In a new pod, the way to the server may not be ready yet, such as the
-   * proxy of a service mesh or the source of the pod's identity. Without this, a wrong address is reported at once.
-   */
+  /** Also waits for a server that has never answered: see `NEW_POD_MS`. Without this, a wrong address is reported at once. */
   readonly isNewPod?: boolean | undefined;
 }
 
@@ -82,11 +82,14 @@ export abstract class RemoteStore implements Store {
     this.#namespace = namespace;
     this.#field = place.field;
     this.#awayMs = place.awayMs ?? awayMs;
-    this.#settledAt = place.isNewPod === true ? performance.now() + this.#awayMs : 0;
+    this.#settledAt = place.isNewPod === true ? performance.now() + (place.awayMs ?? NEW_POD_MS) : 0;
   }
 
   abstract list(prefix: string, options?: StoreCallOptions): AsyncIterable<StoredObject>;
   abstract close(): void;
+
+  /** The URL of the server. Undefined if the spec names a proxy for it. */
+  protected abstract get server(): string | undefined;
 
   protected abstract upload(
     key: string,
@@ -239,12 +242,29 @@ export abstract class RemoteStore implements Store {
         return done;
       } catch (error) {
         const leftMs = operation.signal?.aborted === true ? 0 : this.#patienceFor(error, until) - performance.now();
-        if (leftMs <= 0) throw stoppedOr(operation, error);
+        if (leftMs <= 0) throw stoppedOr(operation, await this.#nameStep(error, operation));
         // The random part keeps clients that were refused together from returning together.
         const waitMs = Math.max((error as StoreError).retryAfterMs ?? 0, pause * (0.5 + Math.random()));
         await sleep(Math.min(waitMs, leftMs), undefined, { signal: operation.signal }).catch(() => {});
       }
     }
+  }
+
+  async explainSilence(signal?: AbortSignal): Promise<string | undefined> {
+    const server = this.server ?? '';
+    // Behind a proxy, the direct way may be closed on purpose.
+    if (!URL.canParse(server) || proxyFrom(undefined, process.env, server)) return undefined;
+    return knock(server, { triesTls: true, signal });
+  }
+
+  /** A timeout does not tell how far the request has come. */
+  async #nameStep(error: unknown, { signal }: StoreOperation): Promise<unknown> {
+    if (!(error instanceof StoreError) || !error.message.includes(silence) || signal?.aborted) return error;
+    const step = await this.explainSilence(signal);
+    if (step === undefined) return error;
+    return new StoreError('STORE_UNREACHABLE', `cannot reach ${this.location} (${this.#field}): ${step}`, {
+      cause: error,
+    });
   }
 
   /** Until when to try again after this error. `until` holds for a server that has answered before, or that asked to be called later. */

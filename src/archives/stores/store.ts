@@ -86,6 +86,8 @@ export interface Store {
    * will not work in spite of that.
    */
   check(options?: CheckOptions): Promise<readonly string[]>;
+  /** Why the server is silent, if that is the lookup, the connection or TLS. A volume has no server. */
+  explainSilence?(signal?: AbortSignal): Promise<string | undefined>;
   /** Closes connections. */
   close(): void;
 }

@@ -4,8 +4,9 @@ import { jobVerbs, needsTime, type Verb } from '../../archives/contract/job-verb
 import { ArchiveError } from '../../archives/format/types.ts';
 import { openStore } from '../../archives/stores/open-store.ts';
 import { StoreError } from '../../archives/stores/store.ts';
-import { NotAllowedError } from '../../base/engine-error.ts';
+import { EngineError, NotAllowedError } from '../../base/engine-error.ts';
 import { createLog } from '../../base/log.ts';
+import { awaitServers, NEW_POD_MS } from '../../base/reach.ts';
 import { PutBackError } from '../put-back/put-back-way.ts';
 import { NamedError } from './archives-by-name.ts';
 import type { Env, Output } from './command-io.ts';
@@ -43,18 +44,22 @@ export async function runArchiveJob(
 
   const stop = new AbortController();
   const messagePath = env['RAFTSMAN_TERMINATION_LOG'] ?? '/dev/termination-log';
+  let unreached: string | undefined;
   let outcome: JobOutcome | FailureWithVerdict;
   try {
     const run = await loadVerb(verb);
     onLoaded();
     outcome = await runWithProgress(stop, env, log, async (tracker) => {
       log.info('job begins', { verb, key: given.key });
+      unreached = await awaitMembers(given, env, stop.signal);
       if (needsTime(verb, argv)) await (await import('./server-time.ts')).followServerTime(env, log, stop.signal);
       const done = await run({ given, env, open, tracker, signal: stop.signal, log });
       tracker.done();
       return done;
     });
   } catch (error) {
+    if (unreached && error instanceof EngineError && error.code === 'ENGINE_UNAVAILABLE')
+      error.message = `no member could be reached for ${NEW_POD_MS / 1000} s: ${unreached}. ${error.message}`;
     outcome = toFailure(verb, error, stop.signal);
     const hint = error instanceof PutBackError ? error.hint : undefined;
     log.error('job failed', { verb, key: given.key, ...outcome.error, hint });
@@ -68,6 +73,12 @@ export async function runArchiveJob(
   if (isFailure(outcome)) return outcome.error.permanent ? exitStatus.permanent : exitStatus.failed;
   log.info('job done', { verb, ...outcome });
   return exitStatus.done;
+}
+
+/** Nothing is sent meanwhile, so this is safe for a Job that runs only once. Outside of a pod, a wrong address is reported at once. */
+async function awaitMembers({ endpoints = '' }: JobFlags, env: Env, signal: AbortSignal): Promise<string | undefined> {
+  const urls = endpoints.split(',').filter((url) => /^https?:/.test(url) && URL.canParse(url));
+  return env['KUBERNETES_SERVICE_HOST'] ? awaitServers(urls, { signal }) : undefined;
 }
 
 /** Each verb loads only its own code: most need no engine. The bundler finds the files by this pattern. */

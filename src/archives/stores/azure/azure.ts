@@ -87,6 +87,10 @@ export class AzureStore extends RemoteStore {
     };
   }
 
+  protected get server(): string | undefined {
+    return this.#connection?.access.endpoint;
+  }
+
   protected async upload(
     key: string,
     source: AsyncIterable<Uint8Array>,

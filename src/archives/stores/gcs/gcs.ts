@@ -81,6 +81,10 @@ export class GcsStore extends RemoteStore {
     this.#exchange.onRefused = this.#token.forget;
   }
 
+  protected get server(): string {
+    return this.#endpoint;
+  }
+
   protected async upload(
     key: string,
     source: AsyncIterable<Uint8Array>,

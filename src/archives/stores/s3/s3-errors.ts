@@ -145,7 +145,8 @@ const untrustedWords = /self[- ]signed certificate|unable to (verify the first|g
 /** Node's codes if no answer came. */
 const connections: Readonly<Record<string, string>> = {
   ENOTFOUND: 'there is no host of this name: check spec.s3.endpoint',
-  ECONNREFUSED: 'no server listens at {server}: check host and port in spec.s3.endpoint',
+  ECONNREFUSED:
+    'no server listens at {server}: check host and port in spec.s3.endpoint, and that no NetworkPolicy forbids the connection',
   ECONNRESET: broken,
   ECONNABORTED: broken,
   EPIPE: broken,

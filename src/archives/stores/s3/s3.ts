@@ -76,6 +76,14 @@ export class S3Store extends RemoteStore {
     this.#patience = options.patience ?? patience;
   }
 
+  protected get server(): string | undefined {
+    const { endpoint, proxy, region } = this.#spec;
+    const { AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_S3: named = AWS_ENDPOINT_URL } = process.env;
+    return proxy
+      ? undefined
+      : (endpoint ?? named ?? `https://s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`);
+  }
+
   protected async upload(
     key: string,
     source: AsyncIterable<Uint8Array>,

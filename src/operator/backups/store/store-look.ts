@@ -181,7 +181,10 @@ async function lookAtBucket(
   } catch (error) {
     if (signal.aborted) throw error;
     if (limit.signal.aborted) {
-      const message = `${locationOf(store)} does not answer within ${CHECK_TIMEOUT_MS / 1000} s: check spec.${placeOf(store.spec)}.endpoint, and that the operator can reach it`;
+      const why =
+        (await opened?.explainSilence?.(signal)) ??
+        `check spec.${placeOf(store.spec)}.endpoint, and that the operator can reach it`;
+      const message = `${locationOf(store)} does not answer within ${CHECK_TIMEOUT_MS / 1000} s: ${why}`;
       return { kind: 'refused', code: 'STORE_UNREACHABLE', message };
     }
     const { code } = error as { code?: unknown };

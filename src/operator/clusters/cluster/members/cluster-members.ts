@@ -218,7 +218,7 @@ export function leadsAlone({ memberId, leaderId, members }: MemberStatus, leader
 }
 
 function ofAnswer(
-  { cluster, list, leaderId, clusterId }: MembersInput,
+  { cluster, list, leaderId, clusterId, views }: MembersInput,
   name: string,
   view: MemberView,
   status: MemberStatus,
@@ -238,7 +238,11 @@ function ofAnswer(
   if (!status.isLearner && list?.some(({ id }) => id === status.memberId) === false)
     return { state: 'Dead', message: `it answers as member ${status.memberId}, which the others do not list` };
   if (status.isLearner) return { state: 'Learning', message: 'it is a learner, and votes once it has caught up' };
-  if (status.leaderId === undefined) return { state: 'Slow', message: 'it answers, but knows no leader' };
+  if (status.leaderId === undefined)
+    return {
+      state: 'Slow',
+      message: `it answers, but knows no leader${areApart(views, cluster.spec.replicas) ? APART : ''}`,
+    };
   const unapplied = status.index - status.appliedIndex;
   if (unapplied > LAG_ENTRIES)
     return { state: 'Slow', message: 'it has not applied the newest entries of its log yet' };
@@ -250,6 +254,16 @@ function ofAnswer(
     return { state: 'Slow', message: 'it answers, but has fallen behind the leader' };
   if (view.late) return { state: 'Slow', late: true, message: 'it answers, but takes more than a second' };
   return { state: 'Serving' };
+}
+
+const APART =
+  ". All members answer the operator, so if this lasts, none reaches another: check the cluster's DNS, and that NetworkPolicies allow their egress to ports 53 and 2380";
+
+function areApart(views: MemberViews, replicas: number): boolean {
+  const leaderless = [...views.values()].filter(
+    ({ status, failures }) => status && failures === 0 && status.leaderId === undefined,
+  );
+  return replicas > 1 && leaderless.length >= Math.max(replicas, views.size);
 }
 
 /** The answer with the highest log index. */

@@ -3,6 +3,7 @@
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { NetworkPolicySettings } from '../../../../api/network.ts';
 import { type Member, quorumOf } from '../../../../engines/engine.ts';
+import { progressPort } from '../../../../engines/member-containers.ts';
 import type { ClusterConfig, EngineProfile } from '../../../../engines/profile.ts';
 import { profileOf } from '../../../../engines/register.ts';
 import type { Manifest, OwnerReference } from '../../../../kube/objects.ts';
@@ -305,6 +306,10 @@ export function networkPolicySpec(
         ports: [tcp(ports.client)],
       },
       { ports: [tcp(ports.metrics)] },
+      // A member that fetches an archive tells its progress there.
+      ...(operatorNamespace === undefined
+        ? []
+        : [{ from: [operatorPeer(operatorNamespace)], ports: [tcp(progressPort)] }]),
     ],
   };
 }

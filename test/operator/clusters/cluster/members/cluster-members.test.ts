@@ -13,6 +13,7 @@ import { clusterOf, diskOf, formedStatus, listOf, memberPod, profile, viewsOf } 
 interface Look extends Partial<Omit<MembersInput, 'views' | 'pods'>> {
   readonly pod?: Live<Pod> | null;
   readonly view?: Partial<MemberView> | null;
+  readonly views?: MembersInput['views'];
   /** Fields of the member's own answer. */
   readonly says?: object;
 }
@@ -286,4 +287,13 @@ describe('the state of a member', () => {
       })[2]!.state;
     expect([at(99, 'Serving'), at(101, 'Serving'), at(99, 'Slow')]).toEqual(['Serving', 'Slow', 'Slow']);
   });
+});
+
+test('if all members answer and none knows a leader, the message names what keeps them apart', () => {
+  const views = new Map(
+    [...viewsOf('c')].map(([name, view]) => [name, { ...view, status: { ...view.status!, leaderId: undefined } }]),
+  );
+  expect(look({ views }).message).toMatch(/none reaches another.*DNS.*egress.*2380/);
+  views.set('c-0', { ...views.get('c-0')!, failures: 3 });
+  expect(look({ views }).message).toBe('it answers, but knows no leader');
 });
