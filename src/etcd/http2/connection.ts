@@ -17,7 +17,7 @@ import {
   withoutPadding,
 } from './frames.ts';
 import { areValidTrailers, RequestDecoder, type RequestHeaders } from './request-headers.ts';
-import { Http2Stream, type StreamConnection, type StreamHandler, streamReceiveWindow } from './stream.ts';
+import { Http2Stream, type StreamConnection, type StreamHandler } from './stream.ts';
 
 export interface ConnectionLimits {
   readonly maxConcurrentStreams: number;
@@ -25,8 +25,9 @@ export interface ConnectionLimits {
 
 /** The largest size of a request's header list (RFC 9113 §6.5.2). */
 const maxHeaderListSize = 64 * 1024;
-/** The receive window for the bodies of all streams together. */
-const connectionReceiveWindow = 8 * 1024 * 1024;
+/** The smallest receive windows: for the body of one stream, and for those of all streams together. */
+const minStreamWindow = 256 * 1024;
+const minConnectionWindow = 8 * 1024 * 1024;
 /**
  * How many cancelled requests may still be running on the member, together with answers that wait because the client does not read. Beyond
  * that, new streams get REFUSED_STREAM, and the client can send them to another member.
@@ -52,6 +53,8 @@ interface HeaderBlock {
 export interface ConnectionOptions {
   readonly socket: Socket;
   readonly limits: ConnectionLimits;
+  /** The windows hold a body of this size, so that a distant client need not wait in the middle of a request. */
+  readonly maxBodyBytes: number;
   /** Returns the handler that answers the request. */
   readonly onRequest: (stream: Http2Stream, headers: RequestHeaders, connection: Http2Connection) => StreamHandler;
   /** Called for each PING of the client. False: it pings too often. */
@@ -61,6 +64,7 @@ export interface ConnectionOptions {
 export class Http2Connection implements StreamConnection {
   readonly socket: Socket;
   readonly writer: FrameWriter;
+  readonly streamReceiveWindow: number;
   /** Cancelled requests that are still running on the member. */
   abandoned = 0;
   /** Answers that wait until the client has read earlier ones. */
@@ -81,7 +85,8 @@ export class Http2Connection implements StreamConnection {
   /** GOAWAY tells the client this id. Requests with a higher one were not processed, and the client can repeat them elsewhere. */
   #lastProcessedStreamId = 0;
   #headerBlock: HeaderBlock | undefined;
-  #receiveWindow = connectionReceiveWindow;
+  readonly #fullReceiveWindow: number;
+  #receiveWindow: number;
   /** Bytes that were received since the last WINDOW_UPDATE. */
   #consumedBytes = 0;
   /** Useless frames since the last useful one. */
@@ -92,6 +97,10 @@ export class Http2Connection implements StreamConnection {
   constructor(options: ConnectionOptions) {
     this.#options = options;
     this.socket = options.socket;
+    this.streamReceiveWindow = Math.min(Math.max(options.maxBodyBytes, minStreamWindow), maxWindowSize >> 1);
+    // Twice as large, because it is filled up only when half of it is used.
+    this.#fullReceiveWindow = Math.max(2 * this.streamReceiveWindow, minConnectionWindow);
+    this.#receiveWindow = this.#fullReceiveWindow;
     this.writer = new FrameWriter(this.socket);
     this.socket.setNoDelay(true);
     this.socket.on('data', (chunk: Buffer) => this.#read(chunk));
@@ -101,14 +110,14 @@ export class Http2Connection implements StreamConnection {
       0,
       0,
       settingsPayload([
-        [setting.initialWindowSize, streamReceiveWindow],
+        [setting.initialWindowSize, this.streamReceiveWindow],
         [setting.maxHeaderListSize, maxHeaderListSize],
         ...(options.limits.maxConcurrentStreams < maxWindowSize
           ? ([[setting.maxConcurrentStreams, options.limits.maxConcurrentStreams]] as const)
           : []),
       ]),
     );
-    this.writer.sendWindowUpdate(0, connectionReceiveWindow - defaultWindowSize);
+    this.writer.sendWindowUpdate(0, this.#fullReceiveWindow - defaultWindowSize);
   }
 
   /** Whether all requests have been answered. */
@@ -223,7 +232,7 @@ export class Http2Connection implements StreamConnection {
     if (this.#receiveWindow < 0)
       throw new ConnectionError(errorCode.flowControlError, 'DATA exceeds the connection’s window');
     this.#consumedBytes += payload.length;
-    if (this.#consumedBytes >= connectionReceiveWindow / 2) {
+    if (this.#consumedBytes >= this.#fullReceiveWindow / 2) {
       this.writer.sendWindowUpdate(0, this.#consumedBytes);
       this.#receiveWindow += this.#consumedBytes;
       this.#consumedBytes = 0;

@@ -8,6 +8,7 @@ import type { Unread } from '../unread.ts';
 import type { Http2Connection } from './connection.ts';
 import { type Deadlines, timeoutMs } from './deadlines.ts';
 import { acceptedEncodings, MessageReader } from './grpc-messages.ts';
+import type { HeldRequests, Holder } from './held-requests.ts';
 import type { Fields } from './hpack-encoder.ts';
 import type { RequestHeaders } from './request-headers.ts';
 import type { Http2Stream, StreamHandler } from './stream.ts';
@@ -16,6 +17,7 @@ export interface GrpcOptions {
   readonly routes: readonly Route[];
   readonly calls: Calls;
   readonly unread: Unread;
+  readonly held: HeldRequests;
   readonly deadlines: Deadlines;
   readonly maxMessageBytes: number;
 }
@@ -46,10 +48,12 @@ export const grpcType = ['content-type', 'application/grpc'] as const;
 export const malformed = (why: string): EtcdError => new EtcdError('ETCD_MALFORMED', status.INTERNAL, `grpc: ${why}`);
 const tooManyHeldBytes = (): EtcdError =>
   new EtcdError('ETCD_REQUEST_TOO_LARGE', status.RESOURCE_EXHAUSTED, 'grpc: too much is on its way on this connection');
+const evicted = (): EtcdError =>
+  new EtcdError('ETCD_TOO_MANY_REQUESTS', status.RESOURCE_EXHAUSTED, 'grpc: too much is on its way to this member');
 const deadlineExceeded = (): EtcdError =>
   new EtcdError('ETCD_DEADLINE_EXCEEDED', status.DEADLINE_EXCEEDED, 'context deadline exceeded');
 
-export abstract class GrpcCall<R extends Route> implements StreamHandler, Caller {
+export abstract class GrpcCall<R extends Route> implements StreamHandler, Caller, Holder {
   protected readonly served: ServedMethod<R>;
   protected readonly stream: Http2Stream;
   readonly connection: Http2Connection;
@@ -115,6 +119,14 @@ export abstract class GrpcCall<R extends Route> implements StreamHandler, Caller
     if (this.end(status.CANCELLED)) this.#onGone?.();
   }
 
+  evict(): void {
+    this.fail(evicted());
+    this.#onGone?.();
+  }
+
+  /** Bytes that the call keeps beside an incomplete message. */
+  protected abstract get waitingBytes(): number;
+
   abstract onData(bytes: Buffer): void;
   abstract onEnd(): void;
   abstract onDrain(): void;
@@ -124,6 +136,9 @@ export abstract class GrpcCall<R extends Route> implements StreamHandler, Caller
     if (this.#isEnded) return false;
     this.#isEnded = true;
     this.connection.heldBytes -= this.#heldBytes;
+    if (this.#heldBytes > 0) this.served.options.held.set(this, 0);
+    // The stream outlives the call for as long as its client does not read.
+    if (this.reader.heldBytes > 0) this.reader.clear();
     this.#cancelDeadline?.();
     this.served.counts.end(this.#began, code);
     return true;
@@ -146,15 +161,17 @@ export abstract class GrpcCall<R extends Route> implements StreamHandler, Caller
       this.fail(error);
       return;
     }
-    this.hold(this.reader.heldBytes);
+    this.hold();
   }
 
   /** Counts the bytes of requests that are incomplete or wait for their turn. The call fails when its connection holds too many. */
-  protected hold(bytes: number): void {
+  protected hold(): void {
+    const bytes = this.reader.heldBytes + this.waitingBytes;
     if (this.#isEnded || bytes === this.#heldBytes) return;
     this.connection.heldBytes += bytes - this.#heldBytes;
     this.#heldBytes = bytes;
     if (this.connection.heldBytes > this.served.options.unread.maxBytes) this.fail(tooManyHeldBytes());
+    else this.served.options.held.set(this, bytes);
   }
 
   protected decode(message: Buffer): unknown {

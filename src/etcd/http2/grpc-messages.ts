@@ -52,6 +52,12 @@ export class MessageReader {
     if (last && 2 * last.length < last.buffer.byteLength) this.#held[this.#held.length - 1] = Buffer.from(last);
   }
 
+  /** Frees the incomplete message. */
+  clear(): void {
+    this.#held.length = 0;
+    this.#heldBytes = 0;
+  }
+
   #read(onMessage: (message: Buffer) => void): void {
     for (;;) {
       if (this.#heldBytes < prefixBytes) return;

@@ -6,9 +6,11 @@ import { type ConnectionLimits, Http2Connection } from './connection.ts';
 import { Deadlines } from './deadlines.ts';
 import type { GrpcOptions } from './grpc-call.ts';
 import { grpcHandler, isGrpc } from './grpc-handler.ts';
+import { prefixBytes } from './grpc-messages.ts';
+import { HeldRequests } from './held-requests.ts';
 import { http1Handler } from './http1-compat.ts';
 
-export interface Http2Options extends Omit<GrpcOptions, 'deadlines'> {
+export interface Http2Options extends Omit<GrpcOptions, 'deadlines' | 'held'> {
   readonly pages: RequestListener;
   readonly limits: ConnectionLimits;
   readonly keepalive: Keepalive;
@@ -18,6 +20,7 @@ export class Http2Server {
   readonly #options: Http2Options;
   readonly #connections = new Set<Http2Connection>();
   readonly #deadlines = new Deadlines();
+  readonly #held: HeldRequests;
   readonly #keepalive: KeepaliveMonitor | undefined;
   readonly #handleCall: ReturnType<typeof grpcHandler>;
 
@@ -25,16 +28,18 @@ export class Http2Server {
     this.#options = options;
     const { intervalMs, timeoutMs } = options.keepalive;
     this.#keepalive = intervalMs > 0 && timeoutMs > 0 ? new KeepaliveMonitor(timeoutMs, intervalMs) : undefined;
-    this.#handleCall = grpcHandler({ ...options, deadlines: this.#deadlines });
+    this.#held = new HeldRequests(options.unread.maxBytes);
+    this.#handleCall = grpcHandler({ ...options, deadlines: this.#deadlines, held: this.#held });
   }
 
   serve(socket: Socket): void {
     const { limits, keepalive } = this.#options;
     const pings = new PingStrikes(socket, keepalive.minTimeMs);
-    const handleOther = http1Handler(this.#options.pages);
+    const handleOther = http1Handler(this.#options.pages, this.#held);
     const connection = new Http2Connection({
       socket,
       limits,
+      maxBodyBytes: prefixBytes + this.#options.maxMessageBytes,
       onPing: ({ isIdle }) => pings.accept(isIdle),
       onRequest: (stream, headers, from) =>
         isGrpc(headers) ? this.#handleCall(stream, headers, from) : handleOther(stream, headers),

@@ -7,6 +7,9 @@ import { prefixed } from './grpc-messages.ts';
 import type { RequestHeaders } from './request-headers.ts';
 import type { Http2Stream } from './stream.ts';
 
+/** About what a Buffer takes beside its bytes. A window may be filled with very small parts. */
+const partOverheadBytes = 128;
+
 export class StreamCall extends GrpcCall<StreamRoute<unknown, unknown>> {
   #listener: CallListener<unknown> | undefined;
   #isPaused = false;
@@ -26,19 +29,23 @@ export class StreamCall extends GrpcCall<StreamRoute<unknown, unknown>> {
     this.#attempt(() => served.route.open(this.#streamingCall()));
   }
 
+  protected get waitingBytes(): number {
+    return this.#pendingBytes + this.#pending.length * partOverheadBytes;
+  }
+
   onData(bytes: Buffer): void {
     // A copy: a part that is kept would keep the whole chunk in memory.
     this.#receive(Buffer.from(bytes));
   }
 
   #receive(bytes: Buffer): void {
-    if (!this.#isPaused) {
+    if (!this.#isPaused || this.isEnded) {
       this.#readRequests(bytes);
       return;
     }
     this.#pending.push(bytes);
     this.#pendingBytes += bytes.length;
-    this.hold(this.reader.heldBytes + this.#pendingBytes);
+    this.hold();
   }
 
   onEnd(): void {
@@ -57,6 +64,8 @@ export class StreamCall extends GrpcCall<StreamRoute<unknown, unknown>> {
 
   protected override end(code: status): boolean {
     const isNew = super.end(code);
+    this.#pending = [];
+    this.#pendingBytes = 0;
     if (isNew) this.#listener?.onEnd();
     return isNew;
   }

@@ -13,9 +13,6 @@ import {
 import { prefixBytes, prefixed, writePrefix } from './grpc-messages.ts';
 import type { Fields } from './hpack-encoder.ts';
 
-/** How many bytes of a body the client may send before the handler has consumed some. */
-export const streamReceiveWindow = 256 * 1024;
-
 /** Answers the request of one stream. */
 export interface StreamHandler {
   /** A part of the body. Call `stream.consumed` when it no longer needs memory. */
@@ -36,6 +33,8 @@ interface QueuedData {
 /** The connection as its streams use it. */
 export interface StreamConnection {
   readonly writer: FrameWriter;
+  /** How many bytes of a body the client may send before the handler has consumed some. */
+  readonly streamReceiveWindow: number;
   onStreamClosed(stream: Http2Stream): void;
 }
 
@@ -45,7 +44,7 @@ export class Http2Stream implements SendingStream {
   /** How many more bytes of the response's body the client accepts. */
   sendWindow: number;
   /** How many more bytes of the request's body the client may send. */
-  receiveWindow = streamReceiveWindow;
+  receiveWindow: number;
   /** The client sends no more on this stream (RFC 9113 §5.1). */
   halfClosedRemote = false;
   /** Bytes of the request's body that were received. */
@@ -67,6 +66,7 @@ export class Http2Stream implements SendingStream {
     this.id = id;
     this.#connection = connection;
     this.contentLength = contentLength;
+    this.receiveWindow = connection.streamReceiveWindow;
     this.sendWindow = connection.writer.initialStreamWindow;
   }
 
@@ -81,7 +81,8 @@ export class Http2Stream implements SendingStream {
   /** The handler no longer needs this many bytes of the body, so the client may send as many again. */
   consumed(bytes: number): void {
     this.#consumedBytes += bytes;
-    if (this.#consumedBytes < streamReceiveWindow / 2 || this.halfClosedRemote || this.#isClosed) return;
+    if (this.#consumedBytes < this.#connection.streamReceiveWindow / 2 || this.halfClosedRemote || this.#isClosed)
+      return;
     this.receiveWindow += this.#consumedBytes;
     this.#connection.writer.sendWindowUpdate(this.id, this.#consumedBytes);
     this.#consumedBytes = 0;
@@ -192,6 +193,13 @@ export class Http2Stream implements SendingStream {
     if (this.sendWindow > maxWindowSize) return false;
     if (this.#queuedBytes > 0 && this.sendWindow > 0) this.#connection.writer.enqueue(this);
     return true;
+  }
+
+  /** Ends a request for which the server has no memory. */
+  evict(): void {
+    if (this.#isClosed) return;
+    this.#connection.writer.sendRstStream(this.id, errorCode.enhanceYourCalm);
+    this.abort();
   }
 
   /** The client has cancelled the request, or its connection is gone. */

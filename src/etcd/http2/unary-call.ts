@@ -9,6 +9,10 @@ export class UnaryCall extends GrpcCall<UnaryRoute<unknown, unknown>> implements
   /** Called when a response that had to wait was sent, or when the client has gone. */
   #onSent: (() => void) | undefined;
 
+  protected get waitingBytes(): number {
+    return this.stream.halfClosedRemote ? 0 : (this.#message?.length ?? 0);
+  }
+
   onData(bytes: Buffer): void {
     this.read(bytes, (message) => {
       if (this.#message !== undefined) throw malformed('more than one message');
@@ -22,6 +26,7 @@ export class UnaryCall extends GrpcCall<UnaryRoute<unknown, unknown>> implements
       const message = this.#message;
       if (message === undefined || this.reader.heldBytes > 0) throw malformed('the message ends too early');
       this.#message = undefined;
+      this.hold();
       this.#isRunning = this.served.route.performFast?.(message, this) === true;
       if (this.#isRunning) this.served.options.calls.receivedBytes += message.length;
       else this.#perform(message);

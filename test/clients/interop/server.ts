@@ -8,6 +8,7 @@ import { Http2Connection } from '../../../src/etcd/http2/connection.ts';
 import { Deadlines } from '../../../src/etcd/http2/deadlines.ts';
 import { grpcHandler } from '../../../src/etcd/http2/grpc-handler.ts';
 import { MessageReader, prefixed } from '../../../src/etcd/http2/grpc-messages.ts';
+import { HeldRequests } from '../../../src/etcd/http2/held-requests.ts';
 import type { RequestHeaders } from '../../../src/etcd/http2/request-headers.ts';
 import type { Http2Stream, StreamHandler } from '../../../src/etcd/http2/stream.ts';
 import { type StreamingCall, stream, unary } from '../../../src/etcd/routes.ts';
@@ -149,6 +150,7 @@ export async function serveCases(described: Uint8Array): Promise<{ readonly port
     routes: routesOf(messages),
     calls: new Calls(),
     unread: new Unread(),
+    held: new HeldRequests(256 << 20),
     deadlines: new Deadlines(),
     maxMessageBytes: 4 << 20,
   });
@@ -157,6 +159,7 @@ export async function serveCases(described: Uint8Array): Promise<{ readonly port
     new Http2Connection({
       socket,
       limits: { maxConcurrentStreams: 100 },
+      maxBodyBytes: 256 << 10,
       onPing: () => true,
       onRequest: (call, head, connection) =>
         head.headers.has(echoed.head) ? echo(messages, head, call, connection) : answerCall(call, head, connection),
