@@ -1,4 +1,4 @@
-/** The program of the first release. It is built from the history of this repository, once, and stays in the cache. */
+/** The program of the first release, or of a later one. It is built from the history of this repository, once, and stays in the cache. */
 import { execFile, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -7,14 +7,16 @@ import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { cacheRoot } from '../../hack/kubernetes/places.ts';
 
-const commit = 'd2f7ab2';
+const firstCommit = 'd2f7ab2';
 const root = resolve(import.meta.dirname, '../..');
 const run = promisify(execFile);
 
 /** False in a shallow clone, which has only the newest commits. */
-export const isInHistory = spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root }).status === 0;
+export const isInHistory = spawnSync('git', ['cat-file', '-e', `${firstCommit}^{commit}`], { cwd: root }).status === 0;
 
-export async function firstRelease(): Promise<string> {
+export const firstRelease = (): Promise<string> => programAt(firstCommit);
+
+export async function programAt(commit: string): Promise<string> {
   const folder = join(cacheRoot(), `released-${commit}`);
   const program = join(folder, 'main.mjs');
   if (existsSync(program)) return program;

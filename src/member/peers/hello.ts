@@ -4,24 +4,26 @@
  */
 
 import { version } from '../../base/version.ts';
+import { hostAndPort } from '../flags/urls.ts';
 import { isId } from '../raft/membership.ts';
 import { asMemberId, type MemberId } from '../raft/types.ts';
 import type { ReloadingCertificates } from './member-certificates.ts';
 import { genesisFrom, type MemberIdentity, peerUrlsFrom } from './member-ids.ts';
 import { levelFrom } from './member-level.ts';
+import { type Found, NameLookups } from './name-lookups.ts';
 import { Channel, controlOf } from './peer-channel.ts';
 import { FrameError } from './peer-frames.ts';
-import { dialUrl, type Seen } from './tls-connections.ts';
+import { dialUrl, InsecureError } from './tls-connections.ts';
 
 /** 2: configuration changes, leadership transfer, joining. */
 export const protocolVersion = 2;
 
 /**
  * `messages`: Raft messages from the dialer. `snapshot`: one snapshot from the dialer. `leases`: questions about leases, and their
- * answers. `probe`: nothing more.
+ * answers. `urgent`: the Raft messages that may overtake the others (peer-lanes.ts). `probe`: nothing more.
  */
-type Purpose = 'messages' | 'snapshot' | 'leases' | 'probe';
-const purposes: readonly Purpose[] = ['messages', 'snapshot', 'leases', 'probe'];
+type Purpose = 'messages' | 'urgent' | 'snapshot' | 'leases' | 'probe';
+const purposes: readonly Purpose[] = ['messages', 'urgent', 'snapshot', 'leases', 'probe'];
 
 export interface Meeting {
   readonly purpose: Purpose;
@@ -53,6 +55,8 @@ export interface Welcome {
   readonly knowsYou: boolean;
   /** The level of the answering member: see member-level.ts. */
   readonly level: number;
+  /** It accepts the purpose `urgent`, unlike 0.5.0 and earlier. This is no level, because nothing stored depends on it. */
+  readonly takesUrgent: boolean;
 }
 
 export type No = { readonly ok: false; readonly reason: string; readonly why?: Refusal };
@@ -96,17 +100,32 @@ export function parseHello(control: Record<string, unknown> | undefined): Hello 
   };
 }
 
-/** Connects and greets. Rejects with a RefusedError, an InsecureError, or with the connection's error. */
+type Step = 'lookup' | 'connection' | 'TLS' | 'answer';
+export type DialError = NodeJS.ErrnoException & { readonly step?: Step };
+
+const failedAt = (step: Step, error: Error): DialError => Object.assign(error, { step });
+
+/**
+ * Connects and greets. Rejects with a RefusedError, an InsecureError, or with the error of the lookup or the connection. Each is a
+ * DialError. `timeoutMs` begins after the lookup, which has its own limit.
+ */
 export async function dial(
   url: string,
   meeting: Meeting,
   timeoutMs: number,
   certificates?: ReloadingCertificates,
-  seen?: Seen,
+  lookups?: NameLookups,
   givenUp?: AbortSignal,
 ): Promise<{ channel: Channel; welcome: Welcome }> {
-  const { channel, answer } = await greet(url, meeting, timeoutMs, certificates, seen, givenUp);
-  return { channel, welcome: { knowsYou: answer['knowsYou'] === true, level: levelFrom(answer['level']) } };
+  const { channel, answer } = await greet(url, meeting, timeoutMs, certificates, lookups, givenUp);
+  return {
+    channel,
+    welcome: {
+      knowsYou: answer['knowsYou'] === true,
+      level: levelFrom(answer['level']),
+      takesUrgent: answer['takesUrgent'] === true,
+    },
+  };
 }
 
 /** Asks a member of the cluster for this member's id. Rejects as `dial` does. */
@@ -115,8 +134,9 @@ export async function askToJoin(
   request: JoinRequest,
   timeoutMs: number,
   certificates?: ReloadingCertificates,
+  lookups?: NameLookups,
 ): Promise<MemberIdentity> {
-  const { channel, answer } = await greet(url, request, timeoutMs, certificates);
+  const { channel, answer } = await greet(url, request, timeoutMs, certificates, lookups);
   channel.close();
   const { clusterId, memberId } = answer;
   const genesis = genesisFrom(answer['genesis']);
@@ -124,17 +144,35 @@ export async function askToJoin(
   return { clusterId, memberId: asMemberId(memberId), genesis };
 }
 
-function greet(
+function tooLate(step: Step, { addresses, areEarlier }: Found, ms: number): string {
+  if (step === 'answer') return `connected, but no answer within ${ms} ms`;
+  if (step === 'TLS') return `connected, but the TLS handshake did not finish within ${ms} ms`;
+  const advice = areEarlier
+    ? "the name was not resolved, and this is its last known address: check that the member runs, and the cluster's DNS"
+    : 'check that the member runs, the network and NetworkPolicies';
+  return `no connection to ${addresses.join(' or ')} within ${ms} ms: ${advice}`;
+}
+
+async function greet(
   url: string,
   greeting: Meeting | JoinRequest,
   timeoutMs: number,
   certificates: ReloadingCertificates | undefined,
-  seen?: Seen,
+  lookups = new NameLookups(),
   givenUp?: AbortSignal,
 ): Promise<{ channel: Channel; answer: Record<string, unknown> }> {
+  const found = await lookups.find(hostAndPort(url).host, givenUp).catch((error: Error) => {
+    throw failedAt('lookup', error);
+  });
+  givenUp?.throwIfAborted();
   return new Promise((resolve, reject) => {
-    const { socket, onReady, explain } = dialUrl(url, certificates, seen);
-    const timer = setTimeout(() => channel.close(new Error(`no answer within ${timeoutMs} ms`)), timeoutMs);
+    const { socket, onReady, explain } = dialUrl(url, certificates, found.addresses);
+    let step: Step = 'connection';
+    // Without TLS, `onReady` follows at once.
+    socket.once('connect', () => {
+      step = 'TLS';
+    });
+    const timer = setTimeout(() => channel.close(new Error(tooLate(step, found, timeoutMs))), timeoutMs);
     const channel = new Channel(socket, {
       onPayload: (payload) => {
         clearTimeout(timer);
@@ -150,11 +188,15 @@ function greet(
       onClose: (error) => {
         clearTimeout(timer);
         const closed = { code: 'ECONNRESET', message: 'the connection was closed before it was answered' };
-        reject(explain(error ?? Object.assign(new Error(), closed)));
+        const explained = explain(error ?? Object.assign(new Error(), closed));
+        reject(failedAt(explained instanceof InsecureError ? 'TLS' : step, explained));
       },
     });
     givenUp?.addEventListener('abort', () => channel.close());
     const hello: Hello = { protocol: protocolVersion, version, ...greeting };
-    onReady(() => channel.sendControl(hello));
+    onReady(() => {
+      step = 'answer';
+      channel.sendControl(hello);
+    });
   });
 }

@@ -1,12 +1,13 @@
 /**
- * The connection on which this member sends to one other. It is redialled for as long as the member exists; while it is
+ * A connection on which this member sends to one other. It is redialled for as long as the member exists; while it is
  * down, messages are dropped (Raft expects loss), so a dead peer costs no memory.
  */
 import type { Log } from '../../base/log.ts';
-import { dial, type Meeting, RefusedError, type Welcome } from './hello.ts';
+import { type DialError, dial, type Meeting, RefusedError, type Welcome } from './hello.ts';
 import type { ReloadingCertificates } from './member-certificates.ts';
+import type { NameLookups } from './name-lookups.ts';
 import type { Channel } from './peer-channel.ts';
-import { InsecureError, type Seen } from './tls-connections.ts';
+import { InsecureError } from './tls-connections.ts';
 
 /** Short, so that this member soon learns whether a leader's process has ended: until then, no other member takes its place. */
 const firstPauseMs = 10;
@@ -22,14 +23,13 @@ export interface LinkOptions {
   readonly announced?: () => readonly string[] | undefined;
   readonly certificates: ReloadingCertificates | undefined;
   readonly log: Log;
-  /** The address from which the peer last connected. */
-  readonly seen: Seen;
-  readonly onUp: (welcome: Welcome) => void;
-  readonly onDown: () => void;
+  readonly lookups: NameLookups;
+  readonly onUp?: (welcome: Welcome) => void;
+  readonly onDown?: () => void;
   /** The machines of all its URLs refuse connections: no process listens there. */
-  readonly onEnded: () => void;
+  readonly onEnded?: () => void;
   /** The peer answered, and refuses this member. */
-  readonly onRefused: (error: RefusedError) => void;
+  readonly onRefused?: (error: RefusedError) => void;
 }
 
 export class Link {
@@ -81,12 +81,19 @@ export class Link {
   }
 
   async #dial(): Promise<void> {
-    const { meeting, announced, certificates, seen, onRefused } = this.#options;
+    const { meeting, announced, certificates, lookups, onRefused } = this.#options;
     const urls = [...new Set([...this.#options.urls, ...(announced?.() ?? [])])];
     try {
       const url = urls[this.#attempts % urls.length]!;
       this.#dialling = new AbortController();
-      const { channel, welcome } = await dial(url, meeting, answerWithinMs, certificates, seen, this.#dialling.signal);
+      const { channel, welcome } = await dial(
+        url,
+        meeting,
+        answerWithinMs,
+        certificates,
+        lookups,
+        this.#dialling.signal,
+      );
       this.#dialling = undefined;
       if (this.#closed) {
         channel.close();
@@ -97,23 +104,23 @@ export class Link {
     } catch (error) {
       this.#complain(error as Error);
       this.#nobodyListens = nobodyListens(error) ? this.#nobodyListens + 1 : 0;
-      if (this.#nobodyListens >= urls.length && !this.#closed) this.#options.onEnded();
-      if (error instanceof RefusedError && !this.#closed) onRefused(error);
+      if (this.#nobodyListens >= urls.length && !this.#closed) this.#options.onEnded?.();
+      if (error instanceof RefusedError && !this.#closed) onRefused?.(error);
       this.#again();
     }
   }
 
   #up(channel: Channel, welcome: Welcome): void {
     const { log, onUp, onDown } = this.#options;
-    const peer = this.#options.meeting.to;
+    const { to: peer, purpose } = this.#options.meeting;
     const since = performance.now();
     channel.handOver({
       onPayload: () => {},
       onClose: (error) => {
         this.#channel = undefined;
         if (this.#closed) return;
-        log.info('lost the connection to a member', { peer, error });
-        onDown();
+        log.info('lost the connection to a member', { peer, purpose, error });
+        onDown?.();
         // If the peer closes each connection at once, the pauses must stay long.
         if (performance.now() - since > longestPauseMs) this.#attempts = 0;
         this.#again();
@@ -122,8 +129,8 @@ export class Link {
     this.#channel = channel;
     this.#nobodyListens = 0;
     this.#lastComplaint = '';
-    log.info('connected to a member', { peer });
-    onUp(welcome);
+    log.info('connected to a member', { peer, purpose });
+    onUp?.(welcome);
   }
 
   #again(): void {
@@ -134,16 +141,18 @@ export class Link {
   }
 
   /** Logs a reason only when it is new: peers that cannot be reached yet are normal while a cluster starts. */
-  #complain(error: Error): void {
+  #complain(error: DialError): void {
     const { log, urls } = this.#options;
-    const peer = this.#options.meeting.to;
+    const { to: peer, purpose } = this.#options.meeting;
+    const { step, code, message } = error;
     const isInsecure = error instanceof InsecureError;
-    const complaint = isInsecure ? error.message : String((error as NodeJS.ErrnoException).code ?? error.message);
+    const complaint = isInsecure ? message : `${step} ${code ?? message}`;
     if (complaint === this.#lastComplaint || this.#closed) return;
     this.#lastComplaint = complaint;
-    if (error instanceof RefusedError) log.error('a member refuses the connection', { peer, urls, error });
-    else if (isInsecure) log.warn('no secure connection to a member', { peer, urls, error });
-    else log.info('cannot reach a member yet', { peer, urls, error });
+    const pairs = { peer, purpose, urls, step, error };
+    if (error instanceof RefusedError) log.error('a member refuses the connection', pairs);
+    else if (isInsecure) log.warn('no secure connection to a member', pairs);
+    else log.info('cannot reach a member yet', pairs);
   }
 }
 

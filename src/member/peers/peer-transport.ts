@@ -20,10 +20,12 @@ import {
 import type { ReloadingCertificates } from './member-certificates.ts';
 import { knownLevel } from './member-level.ts';
 import { decodeMessage, encodeMessage, type WireMessage } from './message-codec.ts';
+import { NameLookups } from './name-lookups.ts';
 import { OnceLog } from './once-log.ts';
 import { Channel, controlOf } from './peer-channel.ts';
 import { FrameError } from './peer-frames.ts';
-import { Link } from './peer-link.ts';
+import { Lanes } from './peer-lanes.ts';
+import type { Link } from './peer-link.ts';
 import { secureServer } from './tls-connections.ts';
 
 export interface TransportHandlers {
@@ -64,6 +66,12 @@ export interface TransportCounters {
   refusedConnections: number;
 }
 
+interface Outgoing {
+  readonly lanes: Lanes;
+  readonly urls: readonly string[];
+  readonly lookups: NameLookups;
+}
+
 const greetingWithinMs = 5000;
 /** How many members that this one does not know yet may send to it: more than can join between two appends. */
 const maxStrangers = 16;
@@ -80,13 +88,15 @@ export class PeerTransport {
   readonly #handlers: TransportHandlers;
   readonly #log: Log;
   /** To `#peers`, and to members that dialled this one but are not known to it yet. */
-  readonly #links = new Map<MemberId, { readonly link: Link; readonly urls: readonly string[] }>();
+  readonly #links = new Map<MemberId, Outgoing>();
   #peers: Peers = new Map();
   readonly #used = new Set<Link>();
   /** What each peer answered when this member connected to it. */
   readonly #welcomes = new Map<MemberId, Welcome>();
   /** Connections on which a peer sends. */
   readonly #hearing = new Map<MemberId, Channel>();
+  /** Connections on which a peer sends urgent messages. Each ends with the one in `#hearing`. */
+  readonly #hearingUrgent = new Map<MemberId, Channel>();
   /** The address from which each peer last connected. */
   readonly #seen = new Map<MemberId, string>();
   /** The URLs that each peer has named in its greeting, while its connection lasts. */
@@ -134,7 +144,7 @@ export class PeerTransport {
 
   /** Sent with the next `flush`. False: the message is dropped, because there is no connection or it is stuck. */
   send(message: WireMessage): boolean {
-    const link = this.#links.get(message.to)?.link;
+    const link = this.#links.get(message.to)?.lanes.linkFor(message.type);
     if (!link?.takes) {
       this.counters.droppedMessages++;
       return false;
@@ -173,16 +183,15 @@ export class PeerTransport {
   }
 
   async #open(to: MemberId, purpose: Meeting['purpose']): Promise<Channel> {
-    const url = this.#links.get(to)?.link.url;
-    if (!url) throw new Error(`it is not known where member ${to} is reached`);
-    const { channel } = await dial(url, this.#meeting(to, purpose), 5000, this.#self.certificates, () =>
-      this.#seen.get(to),
-    );
+    const outgoing = this.#links.get(to);
+    if (!outgoing?.lanes.url) throw new Error(`it is not known where member ${to} is reached`);
+    const { lanes, lookups } = outgoing;
+    const { channel } = await dial(lanes.url, this.#meeting(to, purpose), 5000, this.#self.certificates, lookups);
     return channel;
   }
 
   async close(): Promise<void> {
-    for (const { link } of this.#links.values()) link.close();
+    for (const { lanes } of this.#links.values()) lanes.close();
     for (const channel of this.#incoming) channel.close();
     await Promise.all(this.#servers.map((server) => new Promise((resolve) => server.close(resolve))));
   }
@@ -196,13 +205,14 @@ export class PeerTransport {
     const known = this.#links.get(id);
     if (known?.urls.join() === urls.join()) return;
     if (known) this.#unlink(id);
-    const link = new Link({
+    const lookups = new NameLookups(() => this.#seen.get(id));
+    const lanes = new Lanes({
       meeting: this.#meeting(id, 'messages'),
       urls,
       announced: () => this.#announced.get(id),
       certificates: this.#self.certificates,
       log: this.#log,
-      seen: () => this.#seen.get(id),
+      lookups,
       onUp: (welcome) => {
         this.#welcomes.set(id, welcome);
         this.#bothWays(id);
@@ -213,16 +223,16 @@ export class PeerTransport {
         if (error.why === 'removed') this.#handlers.onRemoved(id);
       },
     });
-    this.#links.set(id, { link, urls });
+    this.#links.set(id, { lanes, urls, lookups });
   }
 
   /** Closes the link. A member that was removed from the cluster is told so first: nothing else may ever tell it. */
   #unlink(id: MemberId): void {
-    const { link } = this.#links.get(id)!;
+    const { lanes } = this.#links.get(id)!;
     this.#links.delete(id);
     this.#seen.delete(id);
-    if (this.#handlers.wasRemoved(id)) link.closeWith({ removed: true });
-    else link.close();
+    if (this.#handlers.wasRemoved(id)) lanes.closeWith({ removed: true });
+    else lanes.close();
     if (this.#welcomes.has(id)) this.#down(id);
   }
 
@@ -278,17 +288,28 @@ export class PeerTransport {
       });
       return;
     }
-    const { from } = hello;
+    const { from, purpose } = hello;
+    if (purpose === 'urgent' && !this.#hearing.has(from)) {
+      // The main connection has just ended, and the peer will dial both again.
+      channel.close();
+      return;
+    }
     const onClose = (error: Error | undefined): void => {
       if (this.#hearing.get(from) === channel) this.#silent(from);
+      if (this.#hearingUrgent.get(from) === channel) this.#hearingUrgent.delete(from);
       this.#closed(channel, error, from);
     };
     const onPayload = (payload: Buffer): void => this.#hear(payload, from);
-    channel.handOver({ onClose, onPayload: hello.purpose === 'messages' ? onPayload : () => {} });
-    channel.sendControl({ ok: true, knowsYou: this.#handlers.knows(from), level: knownLevel } satisfies HelloAnswer);
-    switch (hello.purpose) {
+    channel.handOver({ onClose, onPayload: purpose === 'messages' || purpose === 'urgent' ? onPayload : () => {} });
+    channel.sendControl({
+      ok: true,
+      knowsYou: this.#handlers.knows(from),
+      level: knownLevel,
+      takesUrgent: true,
+    } satisfies HelloAnswer);
+    switch (purpose) {
       case 'messages':
-        // A member sends on one connection only, so its earlier one is of no use any more.
+        // A member has one connection for each purpose, so its earlier one is of no use any more.
         this.#hearing.get(from)?.close();
         this.#hearing.set(from, channel);
         this.#seen.set(from, address);
@@ -296,6 +317,10 @@ export class PeerTransport {
         // A member that this one does not know yet may be its leader, or want its vote.
         if (!this.#peers.has(from) && hello.peerUrls.length > 0) this.#link(from, hello.peerUrls);
         this.#bothWays(from);
+        break;
+      case 'urgent':
+        this.#hearingUrgent.get(from)?.close();
+        this.#hearingUrgent.set(from, channel);
         break;
       case 'snapshot':
         this.#handlers.onSnapshot(from, channel);
@@ -320,6 +345,8 @@ export class PeerTransport {
   /** The connection on which `from` sends has ended. All that came on it has been handled. */
   #silent(from: MemberId): void {
     this.#hearing.delete(from);
+    // A late heartbeat would make a leader that has ended look alive.
+    this.#hearingUrgent.get(from)?.close();
     this.#announced.delete(from);
     this.#handlers.onDown(from);
     if (!this.#peers.has(from) && this.#links.has(from)) this.#unlink(from);

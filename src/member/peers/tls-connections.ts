@@ -2,7 +2,6 @@
  * Connections over TLS, in both directions. A connection is passed on only if the other side has shown what was required of it. Any other
  * is closed, and the reason reported once.
  */
-import { lookup as resolve } from 'node:dns';
 import { connect, isIP, type LookupFunction, type Server, type Socket } from 'node:net';
 import { connect as connectSecurely, createServer, type TLSSocket } from 'node:tls';
 import { hostAndPort, isSecure } from '../flags/urls.ts';
@@ -25,16 +24,16 @@ export interface Dialled {
 }
 
 /**
- * With https, the other side's certificate must be for the host of the URL, and this member shows its own when it is asked. `seen`: the
- * address from which the other side last connected, in case its name cannot be resolved.
+ * With https, the other side's certificate must be for the host of the URL, and this member shows its own when it is asked. `addresses`:
+ * those of the host, if they have been looked up.
  */
 export function dialUrl(
   url: string,
   certificates: ReloadingCertificates | undefined,
-  seen: Seen = () => undefined,
+  addresses?: readonly string[],
 ): Dialled {
   const { host, port } = hostAndPort(url);
-  const lookup = lookupOr(seen);
+  const lookup = addresses && answerWith(addresses);
   if (!isSecure(url)) {
     const socket = connect({ host, port, lookup });
     return { socket, onReady: (act) => void socket.once('connect', act), explain: explainPlain };
@@ -60,20 +59,11 @@ export function dialUrl(
   return { socket, onReady, explain: (error) => explainSecure(error, isSecured) };
 }
 
-export type Seen = () => string | undefined;
-
-/**
- * DNS learns of a new pod late. If it is asked too soon, it says for up to half a minute that there is none. Then the last address helps.
- */
-function lookupOr(seen: Seen): LookupFunction {
-  return (host, options, callback) => {
-    resolve(host, options, (error, found, family) => {
-      const address = error === null ? undefined : seen();
-      if (address === undefined) callback(error, found, family);
-      else if (options.all) callback(null, [{ address, family: isIP(address) }]);
-      else callback(null, address, isIP(address));
-    });
-  };
+function answerWith(addresses: readonly string[]): LookupFunction {
+  const found = addresses.map((address) => ({ address, family: isIP(address) }));
+  // Called back later, as by a real lookup: a connection can fail at once, before its socket is set up.
+  return (_host, { all }, callback) =>
+    process.nextTick(() => (all ? callback(null, found) : callback(null, found[0]!.address, found[0]!.family)));
 }
 
 function explainPlain(error: Error): Error {

@@ -65,6 +65,8 @@ export class Progress {
   next: Index;
   /** The one message of a probe, or the snapshot, is out; a heartbeat's answer allows the next one. False when replicating. */
   probeSent = false;
+  /** The `next` from which a probe has carried entries. 0 if none has in this state. */
+  probedFrom: Index = asIndex(0);
   /**
    * The snapshot on its way or just delivered: the log after it is kept for this member. Above 0 in state `snapshot`, perhaps in
    * `probe`, which follows it, and 0 in `replicate`.
@@ -105,6 +107,7 @@ export class Progress {
   #become(state: Progress['state']): void {
     this.state = state;
     this.probeSent = false;
+    this.probedFrom = asIndex(0);
     this.nudge = false;
     this.commitSent = asIndex(0);
     this.window.clear();

@@ -7,8 +7,8 @@ import { asIndex, type Entry, type Index, type MemberId, type Message, type Snap
 type AppendResponse = Extract<Message, { type: 'appendResponse' }>;
 
 /**
- * For how many election timeouts the log is kept for a member that is silent after it has got a snapshot. One is too few: on a slow link,
- * heartbeats wait behind the first append, which holds all that was written meanwhile.
+ * For how many election timeouts the log is kept for a member that is silent after it has got a snapshot. One is too few: on a slow link
+ * with one connection, heartbeats wait behind the first append, which holds all that was written meanwhile.
  */
 const SILENCES_AFTER_SNAPSHOT = 10;
 
@@ -54,7 +54,7 @@ export function replicate(core: Core): void {
   for (const [to, progress] of core.progress) {
     switch (progress.state) {
       case 'probe':
-        if (!progress.probeSent) progress.probeSent = sendAppend(core, to, progress, true);
+        if (!progress.probeSent) probe(core, to, progress);
         break;
       case 'replicate':
         stream(core, to, progress);
@@ -63,6 +63,16 @@ export function replicate(core: Core): void {
         break;
     }
   }
+}
+
+/**
+ * A repeated probe is empty. Heartbeats overtake entries, so an answer to one does not show that the first probe was lost, and a copy for
+ * each answer would fill a narrow link.
+ */
+function probe(core: Core, to: MemberId, progress: Progress): void {
+  const { next } = progress;
+  progress.probeSent = sendAppend(core, to, progress, progress.probedFrom !== next);
+  if (progress.probeSent && next <= core.log.last) progress.probedFrom = next;
 }
 
 function stream(core: Core, to: MemberId, progress: Progress): void {
@@ -156,7 +166,7 @@ export function onHeartbeatResponse(core: Core, from: MemberId): void {
   if (progress === undefined) return;
   progress.recentlyActive = true;
   progress.probeSent = false;
-  // The member has answered a heartbeat, but not the appends before it: they may be lost.
+  // The member has answered a heartbeat, but not the appends before it: they are lost, or were overtaken. An empty append tells which.
   progress.nudge = progress.match < core.log.last;
 }
 

@@ -8,6 +8,7 @@ import { type NodeOptions, requestTimeoutOf } from '../flags/node-options.ts';
 import { askToJoin, dial, type JoinAnswer, type JoinRequest, RefusedError } from '../peers/hello.ts';
 import type { ReloadingCertificates } from '../peers/member-certificates.ts';
 import type { MemberIdentity } from '../peers/member-ids.ts';
+import { NameLookups } from '../peers/name-lookups.ts';
 import { isVoter } from '../raft/configuration.ts';
 import type { MemberDriver } from '../run/member-driver.ts';
 import type { KeyValues } from '../state/kv.ts';
@@ -29,10 +30,10 @@ export interface Peers {
   wait(ms: number): Promise<void>;
 }
 
-export const realPeers = (certificates: ReloadingCertificates | undefined): Peers => ({
-  askToJoin: (url, request, withinMs) => askToJoin(url, request, withinMs, certificates),
+export const realPeers = (certificates: ReloadingCertificates | undefined, lookups = new NameLookups()): Peers => ({
+  askToJoin: (url, request, withinMs) => askToJoin(url, request, withinMs, certificates, lookups),
   async probe(url, meeting, withinMs) {
-    const { channel, welcome } = await dial(url, meeting, withinMs, certificates);
+    const { channel, welcome } = await dial(url, meeting, withinMs, certificates, lookups);
     channel.close();
     return welcome.knowsYou;
   },

@@ -195,7 +195,7 @@ describe('two members', () => {
     await make(members[0]!).start();
     const { channel, welcome } = await dial(members[0]!.peerUrls[0]!, meeting('probe'), 1000);
     channel.close();
-    expect(welcome).toEqual({ knowsYou: true, level: knownLevel });
+    expect(welcome).toEqual({ knowsYou: true, level: knownLevel, takesUrgent: true });
     await expect(
       dial(members[0]!.peerUrls[0]!, { ...meeting('probe'), to: asMemberId('ff') }, 1000),
     ).rejects.toMatchObject({

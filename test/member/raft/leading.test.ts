@@ -288,3 +288,36 @@ describe('a leader', () => {
     expect(raft.status().configuration.learners).toEqual([b, c]);
   });
 });
+
+describe('heartbeats that overtake entries', () => {
+  const answer = { type: 'heartbeatResponse', from: b, to: a, term: asTerm(1), round: 0 } as const;
+  const sent = (commands: RaftCommand[]) =>
+    commands.flatMap((one) => (one.type === 'send' && one.message.to === b ? [one.message] : []));
+
+  test.each(['probe', 'replicate'])('cause no copies, commit nothing early, and hand nothing over: %s', (state) => {
+    const raft = leader();
+    receive(raft, accepted(1), accepted(1, c));
+    if (state === 'probe') raft.step({ type: 'unreachable', member: b });
+    raft.step({ type: 'propose', id: 1, data: new Uint8Array(10) });
+    const commands = raft.take();
+    expect(sent(commands)).toMatchObject([{ entries: [{ index: 2 }] }]);
+    persist(raft, commands);
+    receive(raft, accepted(2, c));
+    expect(raft.commit).toBe(2);
+    raft.step({ type: 'transferLeadership', to: b });
+    for (let n = 0; n < 3; n++) {
+      tick(raft, 1);
+      expect(sent(receive(raft, answer))).toMatchObject([
+        { type: 'heartbeat', commit: 1 },
+        { type: 'append', entries: [] },
+      ]);
+    }
+    expect(sent(receive(raft, accepted(2)))[0]).toMatchObject({ type: 'timeoutNow' });
+  });
+
+  test('the entries of a lost probe are sent again when the empty one is answered', () => {
+    const raft = leader();
+    expect(sent(receive(raft, answer))).toMatchObject([{ prevIndex: 0, entries: [] }]);
+    expect(sent(receive(raft, accepted(0)))).toMatchObject([{ entries: [{ index: 1 }] }]);
+  });
+});
