@@ -1,7 +1,7 @@
 /**
  * Messages between members. They can be late, lost, doubled, reordered, or held back while a link is cut. The two directions between a pair
  * of members are separate links. A message becomes bytes when it is sent. The core allows all of these faults, except that proposals arrive
- * at most once.
+ * at most once. A link may have a limited bandwidth, so that messages queue up, and urgent ones overtake them.
  */
 import type { WireMessage } from '../../../src/member/peers/message-codec.ts';
 import type { Chance } from '../soak/random.ts';
@@ -16,9 +16,20 @@ interface Letter {
   readonly frame: Buffer;
 }
 
-interface Link {
+/** One connection of a link. Urgent messages are so small that the bandwidth which they take from the others is not counted. */
+interface Lane {
+  /** When the last byte so far has left the sender. */
+  sendsUntil: number;
   /** When the last message that keeps its order arrives. The next one comes after it. */
   busyUntil: number;
+}
+
+/** About what the messages for one write take beside its value. */
+const writeOverheadBytes = 200;
+
+interface Link {
+  readonly main: Lane;
+  readonly urgent: Lane;
   /** While the link is cut: whether messages are lost, or are held and delivered later, as by a connection that survives. */
   cut: 'lost' | 'held' | undefined;
   readonly held: Letter[];
@@ -31,12 +42,13 @@ export interface NetworkOptions {
   readonly clock: Clock;
   readonly chance: Chance;
   readonly climate: Climate;
+  readonly isUrgent: (type: WireMessage['type']) => boolean;
   readonly deliver: (from: string, to: string, frame: Buffer) => void;
 }
 
 export class Network {
   readonly counts = { sent: 0, lost: 0, doubled: 0 };
-  /** From now on, no message is lost, doubled or reordered at random. */
+  /** From now on, no message is lost, doubled or reordered at random, and the bandwidth has no limit. */
   isCalm = false;
   readonly #options: NetworkOptions;
   /** By sender and receiver. */
@@ -54,7 +66,8 @@ export class Network {
     }
     let link = links.get(to);
     if (!link) {
-      link = { busyUntil: 0, cut: undefined, held: [], slowMs: 0, isDown: false };
+      const lane = (): Lane => ({ sendsUntil: 0, busyUntil: 0 });
+      link = { main: lane(), urgent: lane(), cut: undefined, held: [], slowMs: 0, isDown: false };
       links.set(to, link);
     }
     return link;
@@ -108,12 +121,20 @@ export class Network {
     return climate.latencyMs * (0.2 + 1.6 * chance.next()) + this.link(from, to).slowMs * chance.next();
   }
 
-  #carry(link: Link, { from, to, frame }: Letter): void {
-    const { clock, chance, climate, deliver } = this.#options;
-    let at = clock.now + this.latency(from, to);
+  /** How long a link takes to send this many bytes. */
+  sendingMs(bytes: number): number {
+    const { linkWrites, valueBytes } = this.#options.climate;
+    return this.isCalm || linkWrites === 0 ? 0 : (1000 * bytes) / (linkWrites * (valueBytes + writeOverheadBytes));
+  }
+
+  #carry(link: Link, { from, to, type, frame }: Letter): void {
+    const { clock, chance, climate, deliver, isUrgent } = this.#options;
+    const lane = climate.hasLanes && isUrgent(type) ? link.urgent : link.main;
+    lane.sendsUntil = Math.max(lane.sendsUntil, clock.now) + this.sendingMs(frame.length);
+    let at = lane.sendsUntil + this.latency(from, to);
     if (this.isCalm || chance.next() >= climate.disorder) {
-      at = Math.max(at, link.busyUntil + 0.001);
-      link.busyUntil = at;
+      at = Math.max(at, lane.busyUntil + 0.001);
+      lane.busyUntil = at;
     } else at += 20 * climate.latencyMs * chance.next();
     clock.after(at - clock.now, undefined, () => deliver(from, to, frame));
   }

@@ -25,6 +25,10 @@ export interface Climate {
   readonly valueBytes: number;
   /** The average time of a message, in milliseconds. */
   readonly latencyMs: number;
+  /** How many writes a second fill a link. With the size of the values, that gives its bandwidth. 0: it has no limit. */
+  readonly linkWrites: number;
+  /** Whether heartbeats and votes have a connection of their own. With members of 0.5.0 they do not. */
+  readonly hasLanes: boolean;
   /** The probabilities that a message is lost, comes twice, or comes out of order. */
   readonly loss: number;
   readonly doubling: number;
@@ -115,6 +119,8 @@ function climateOf(chance: Chance, seed: number): Climate {
     keys: chance.pick([2, 5, 12]),
     valueBytes: chance.below(12) === 0 ? 4000 : chance.pick([0, 20, 200]),
     latencyMs: chance.pick([0.5, 2, 10]),
+    linkWrites: [0, 15, 60, 0, 0][seed % 5]!,
+    hasLanes: seed % 5 !== 0 && seed % 7 !== 0,
     loss: isRough ? chance.pick([0, 0.01, 0.05]) : 0,
     doubling: isRough ? chance.pick([0, 0.02, 0.1]) : 0,
     disorder: isRough ? chance.pick([0, 0.02, 0.1]) : 0,

@@ -14,6 +14,7 @@ export interface Product {
   readonly flags: typeof import('../../../src/member/flags/node-options.ts');
   readonly identity: typeof import('../../../src/member/peers/member-ids.ts');
   readonly join: typeof import('../../../src/member/start/join.ts');
+  readonly lanes: typeof import('../../../src/member/peers/peer-lanes.ts');
   readonly memberDriver: typeof import('../../../src/member/run/member-driver.ts');
   readonly membership: typeof import('../../../src/member/serve/membership.ts');
   readonly startGate: typeof import('../../../src/member/serve/start-gate.ts');
@@ -39,6 +40,7 @@ export async function loadProduct(folder = ownSource): Promise<Product> {
     flags: 'member/flags/node-options.ts',
     identity: 'member/peers/member-ids.ts',
     join: 'member/start/join.ts',
+    lanes: 'member/peers/peer-lanes.ts',
     memberDriver: 'member/run/member-driver.ts',
     membership: 'member/serve/membership.ts',
     startGate: 'member/serve/start-gate.ts',

@@ -12,6 +12,7 @@ const pieceBytes = 1500;
 export interface Line {
   readonly clock: Clock;
   readonly latency: (from: string, to: string) => number;
+  readonly sendingMs: (bytes: number) => number;
   readonly passes: (from: string, to: string) => boolean;
 }
 
@@ -66,11 +67,11 @@ class SimulatedSocket extends Duplex {
   }
 
   #carry(chunk: Buffer, at: number, done: (error?: Error) => void): void {
-    const { clock, latency, passes } = this.#line;
+    const { clock, latency, sendingMs, passes } = this.#line;
     const other = this.other!;
     const piece = chunk.subarray(at, at + pieceBytes);
     // Lost pieces are sent again as long as the connection exists.
-    const ms = passes(this.#name, other.#name) ? latency(this.#name, other.#name) : 200;
+    const ms = passes(this.#name, other.#name) ? latency(this.#name, other.#name) + sendingMs(piece.length) : 200;
     clock.after(ms, undefined, () => {
       if (this.destroyed || this.life.ended) return;
       if (!passes(this.#name, other.#name)) {

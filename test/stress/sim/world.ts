@@ -61,6 +61,7 @@ export class World {
       clock,
       chance,
       climate,
+      isUrgent: this.product.lanes.isUrgent,
       deliver: (from, to, frame) => this.#deliver(from, to, frame),
     });
     this.invariants = new Invariants(
@@ -373,6 +374,7 @@ export class World {
     const line = {
       clock,
       latency: (a: string, b: string) => network.latency(a, b),
+      sendingMs: (bytes: number) => network.sendingMs(bytes),
       passes: (a: string, b: string) => network.passes(a, b),
     };
     const end = ({ member, life }: typeof from) => ({ name: member.id!, life });
