@@ -1,6 +1,4 @@
-{{- $everywhere := not (include "raftsman.namespaces" .) }}
-{{- $restores := and (include "raftsman.isOn" .Values.restoreNeedsUpdate) $everywhere }}
-{{- if or .Values.admissionPolicy .Values.allowedImages $restores }}
+{{- if or .Values.admissionPolicy .Values.allowedImages }}
 {{- $name := include "raftsman.clusterWide" (dict "name" (include "raftsman.name" .) "root" .) }}
 {{- if .Values.admissionPolicy }}
 # Restricts the operator's account further than its role can: a role allows all objects of a kind, or none.
@@ -92,81 +90,5 @@ spec:
           operator: In
           values: {{ splitList "," . | toJson }}
   {{- end }}
-{{- end }}
-{{- if $restores }}
----
-# A role cannot allow restores into new clusters alone. So the API server asks whether the user may change the cluster, too.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: {{ $name }}-restores
-  {{- include "raftsman.metadata" (dict "root" .) | nindent 2 }}
-spec:
-  failurePolicy: Fail
-  matchConstraints:
-    resourceRules:
-      - apiGroups: [raftsman.dev]
-        apiVersions: ["*"]
-        operations: [CREATE, UPDATE]
-        resources: [raftrestores]
-  matchConditions:
-    - name: replaces-data
-      expression: has(object.spec.target.cluster) || has(object.spec.target.keys) || has(object.spec.target.objects)
-    - name: orders-it
-      expression: oldObject == null || object.spec.?acknowledge != oldObject.spec.?acknowledge
-  variables:
-    - name: field
-      expression: "has(object.spec.target.cluster) ? 'cluster' : has(object.spec.target.keys) ? 'keys' : 'objects'"
-    - name: cluster
-      expression: object.spec.target.?cluster.?name.or(object.spec.target.?keys.?clusterName).or(object.spec.target.?objects.?clusterName).orValue('')
-  validations:
-    - expression: >-
-        authorizer.group('raftsman.dev').resource('raftclusters').namespace(request.namespace)
-        .name(variables.cluster).check('update').allowed()
-      reason: Forbidden
-      messageExpression: "'spec.target.' + variables.field + (variables.field == 'cluster' ? ': this replaces the data of' : ': this writes into') + ' RaftCluster ' + variables.cluster + ', which you are not allowed to update'"
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: {{ $name }}-restores
-  {{- include "raftsman.metadata" (dict "root" .) | nindent 2 }}
-spec:
-  policyName: {{ $name }}-restores
-  validationActions: [Deny]
----
-# The same for a recovery: the cluster goes on with the data of one member. To acknowledge the loss is a change of the RaftRecovery.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: {{ $name }}-recoveries
-  {{- include "raftsman.metadata" (dict "root" .) | nindent 2 }}
-spec:
-  failurePolicy: Fail
-  matchConstraints:
-    resourceRules:
-      - apiGroups: [raftsman.dev]
-        apiVersions: ["*"]
-        operations: [CREATE, UPDATE]
-        resources: [raftrecoveries]
-  matchConditions:
-    # The operator changes only metadata.
-    - name: changes-spec
-      expression: oldObject == null || object.spec != oldObject.spec
-  validations:
-    - expression: >-
-        authorizer.group('raftsman.dev').resource('raftclusters').namespace(request.namespace)
-        .name(object.spec.clusterName).check('update').allowed()
-      reason: Forbidden
-      messageExpression: "'spec.clusterName: this replaces the data of RaftCluster ' + object.spec.clusterName + ', which you are not allowed to update'"
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: {{ $name }}-recoveries
-  {{- include "raftsman.metadata" (dict "root" .) | nindent 2 }}
-spec:
-  policyName: {{ $name }}-recoveries
-  validationActions: [Deny]
 {{- end }}
 {{- end }}

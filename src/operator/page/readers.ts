@@ -7,27 +7,13 @@ import type { Clock } from '../../base/clock.ts';
 import { createClient } from '../../kube/client.ts';
 import type { KubeClient, KubeConnection } from '../../kube/contract.ts';
 import { type Event, events } from '../../kube/kinds.ts';
-import { apiVersionOf, type KubeObject, type Live, type ResourceType } from '../../kube/objects.ts';
+import { apiVersionOf, type Live, type ResourceType } from '../../kube/objects.ts';
+import { accesses, identities, type Review } from '../../kube/reviews.ts';
 
 /** A right that is taken away, or a token that expires, counts for this long. */
 const REMEMBERED_MS = 60_000;
 const MAX_READERS = 100;
 const CHECKS_AT_ONCE = 8;
-
-interface Review extends KubeObject {
-  readonly spec?: unknown;
-  readonly status?: { readonly allowed?: boolean; readonly userInfo?: { readonly username?: string } };
-}
-
-const review = (group: string, kind: string): ResourceType<Review> => ({
-  group,
-  version: 'v1',
-  kind,
-  plural: `${kind.toLowerCase()}s`,
-  namespaced: false,
-});
-const identities = review('authentication.k8s.io', 'SelfSubjectReview');
-const accesses = review('authorization.k8s.io', 'SelfSubjectAccessReview');
 
 export class Reader {
   readonly #client: KubeClient;

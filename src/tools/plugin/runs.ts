@@ -16,6 +16,7 @@ import { askToGoOn, tellFacts } from './consent.ts';
 import { UsageError } from './flags/flag.ts';
 import type { PluginCommand } from './flags/plugin-flags.ts';
 import { describeKept, parseKeep } from './kept-history.ts';
+import { expectRights } from './rights.ts';
 import { wrapped } from './screen.ts';
 import { Failure, type Session } from './session.ts';
 
@@ -104,6 +105,7 @@ async function carryOut<T extends Run>(session: Session, type: ResourceType<T>, 
     printManifest(session, manifest);
     return manifest;
   }
+  await expectRights(session, type);
   const created = await session.client.create(type, manifest);
   const run = session.flags['no-wait'] ? created : await follow(session, type, created);
   report(session, run);

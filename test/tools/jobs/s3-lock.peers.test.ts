@@ -58,7 +58,7 @@ async function bucketOf({ endpoint, credentials }: S3Server, bucket: string, loc
 
 /** The life of an archive, except that it is not deleted. */
 async function live(job: StoreJob) {
-  const nothing = { count: 0, bytes: 0, pages: 0 };
+  const nothing = { count: 0, bytes: 0, changesBytes: 0, pages: 0 };
   expect(await job('check', '--prefix=ns/')).toEqual({ status: 0, outcome: { key: '', contents: nothing } });
   const saved = await job('save', `--endpoints=${member.url}`, '--cluster=demo', `--key=${key}`);
   expect(saved).toMatchObject({ status: 0, outcome: { keys: 10, revision: 11 } });

@@ -18,6 +18,7 @@ import { describeChangedNames, describePreview, describeWritten } from '../../pu
 import { askToGoOn, describeTime, type Fact, tellFacts } from '../consent.ts';
 import { UsageError } from '../flags/flag.ts';
 import { formatHistoryFlags } from '../flags/plugin-flags.ts';
+import { expectRights, explainLeftOver } from '../rights.ts';
 import { awaitedValue, follow, report } from '../runs.ts';
 import { explained } from '../screen.ts';
 import { Failure, type Session } from '../session.ts';
@@ -52,6 +53,7 @@ const asks = (run: RaftRestore) => awaitedValue(run) !== undefined;
 
 /** Resolves when the RaftRestore asks, or has ended. It has written nothing by then. */
 export async function requestPreview(session: Session, manifest: RaftRestore): Promise<Live<RaftRestore>> {
+  await expectRights(session, raftRestore, true);
   return followPutBack(session, await session.client.create(raftRestore, manifest));
 }
 
@@ -164,7 +166,7 @@ async function passOnConsent(
     // An undo needs the record of what was written.
     if (run.status?.putBack?.mayHaveWritten)
       throw new Failure(`RaftRestore ${ref.name} may have written a part, and waits. To go on:`, formatResume(run));
-    if (flags.resume === undefined) await client.delete(raftRestore, ref);
+    if (flags.resume === undefined) await client.delete(raftRestore, ref).catch(explainLeftOver(run, 'delete'));
     throw error;
   }
   return client.patch(raftRestore, ref, { spec: { acknowledge: awaitedValue(run) } });

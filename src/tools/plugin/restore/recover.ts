@@ -6,6 +6,7 @@ import { pluginCommand } from '../../../operator/overview/cluster-state.ts';
 import { outcomeOf } from '../../../operator/overview/rows.ts';
 import { describeTime, type Fact, tellFacts } from '../consent.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
+import { expectRights } from '../rights.ts';
 import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
 
@@ -21,6 +22,7 @@ export async function recover(session: Session, { words: [clusterName = ''], fla
   const begun = (await session.visible(raftRecovery)).find(
     (one) => one.spec.clusterName === clusterName && outcomeOf(one) === 'Running' && !one.metadata.deletionTimestamp,
   );
+  if (!begun) await expectRights(session, raftRecovery, true);
   let recovery = begun ?? (await client.create(raftRecovery, manifest));
   let answered: RaftRecovery | undefined;
   const answer = async () => {

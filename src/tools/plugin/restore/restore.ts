@@ -25,6 +25,7 @@ import { askToGoOn, describeTime, type Fact, tellFacts } from '../consent.ts';
 import { UsageError } from '../flags/flag.ts';
 import { type MomentOrUndo, momentIn, type PastMoment } from '../flags/moment-words.ts';
 import { formatHistoryFlags, type PluginCommand, type PluginFlags, refuseClusterId } from '../flags/plugin-flags.ts';
+import { expectRights, explainLeftOver } from '../rights.ts';
 import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
 import { copySpec } from './copy-spec.ts';
@@ -65,6 +66,7 @@ export async function restore(
       : await findSource(session, name, moment, isNew ? undefined : cluster);
   const manifest = manifestOf(session, raftRestore, flags.into ?? name, { source: found.source, target });
   if (flags['dry-run']) return printManifest(session, manifest);
+  await expectRights(session, raftRestore, productOf(cluster) !== undefined);
   // The living cluster's times and revisions say nothing about another history.
   const isOwnHistory = flags['cluster-id'] === undefined;
   const known = { ...found, ...(cluster && isOwnHistory && (await lookUpMoment(session, cluster, moment, found))) };
@@ -160,10 +162,12 @@ async function passOnConsent(
   try {
     if (!(isUsual && session.flags.yes)) await askToGoOn(session);
   } catch (error) {
-    await session.client.delete(raftRestore, ref);
+    await session.client.delete(raftRestore, ref).catch(explainLeftOver(run, 'delete'));
     throw error;
   }
-  return session.client.patch(raftRestore, ref, { spec: { acknowledge: awaitedValue(run) } });
+  return session.client
+    .patch(raftRestore, ref, { spec: { acknowledge: awaitedValue(run) } })
+    .catch(explainLeftOver(run, 'answer'));
 }
 
 /** The API server would refuse these with the path of a field that the user has not written. */

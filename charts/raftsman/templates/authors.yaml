@@ -1,0 +1,147 @@
+{{- /* The operator acts with its own rights. So the API server asks whether the author of an object may do what that object orders. */}}
+{{- define "raftsman.authorPolicy" }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  {{- $name := printf "%s-%s" (include "raftsman.clusterWide" (dict "name" (include "raftsman.name" .root) "root" .root)) .name }}
+  name: {{ $name }}
+  {{- include "raftsman.metadata" (dict "root" .root) | nindent 2 }}
+spec:
+  policyName: {{ $name }}
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}
+  {{- include "raftsman.metadata" (dict "root" .root) | nindent 2 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [raftsman.dev]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+        resources: [{{ .resource }}]
+{{- end }}
+
+{{- if and (include "raftsman.isOn" .Values.restoreNeedsUpdate) (not (include "raftsman.namespaces" .)) }}
+{{- $clusters := "authorizer.group('raftsman.dev').resource('raftclusters').namespace(request.namespace)" }}
+{{- /* "confirmed" lets members delete the replaced data, and "outcome" becomes the object's status. Only the operator may write a status. */}}
+{{- $annotates := "(['raftsman.dev/confirmed', 'raftsman.dev/outcome'].exists(name, dyn(object.metadata).?annotations[?name].hasValue() && dyn(object.metadata).?annotations[?name] != dyn(oldObject.metadata).?annotations[?name]) && !authorizer.requestResource.subresource('status').check('update').allowed())" }}
+
+{{- include "raftsman.authorPolicy" (dict "root" . "name" "restores" "resource" "raftrestores") }}
+  matchConditions:
+    - name: replaces-data
+      expression: has(object.spec.target.cluster) || has(object.spec.target.keys) || has(object.spec.target.objects)
+    - name: orders-it
+      expression: oldObject == null || object.spec.?acknowledge != oldObject.spec.?acknowledge || {{ $annotates }}
+  variables:
+    - name: field
+      expression: "has(object.spec.target.cluster) ? 'cluster' : has(object.spec.target.keys) ? 'keys' : 'objects'"
+    - name: cluster
+      expression: object.spec.target.?cluster.?name.or(object.spec.target.?keys.?clusterName).or(object.spec.target.?objects.?clusterName).orValue('')
+  validations:
+    - expression: {{ $clusters }}.name(variables.cluster).check('update').allowed()
+      reason: Forbidden
+      messageExpression: "'spec.target.' + variables.field + (variables.field == 'cluster' ? ': this replaces the data of' : ': this writes into') + ' RaftCluster ' + variables.cluster + ', which you are not allowed to update'"
+
+{{- include "raftsman.authorPolicy" (dict "root" . "name" "recoveries" "resource" "raftrecoveries") }}
+  matchConditions:
+    - name: orders-it
+      expression: oldObject == null || object.spec != oldObject.spec || {{ $annotates }}
+  validations:
+    - expression: {{ $clusters }}.name(object.spec.clusterName).check('update').allowed()
+      reason: Forbidden
+      messageExpression: "'spec.clusterName: this replaces the data of RaftCluster ' + object.spec.clusterName + ', which you are not allowed to update'"
+
+{{- include "raftsman.authorPolicy" (dict "root" . "name" "new-clusters" "resource" "raftrestores") }}
+  matchConditions:
+    # Beside another target, newCluster is only a placeholder for older operators.
+    - name: creates-a-cluster
+      expression: "!has(object.spec.target.cluster) && !has(object.spec.target.keys) && !has(object.spec.target.objects)"
+    - name: orders-it
+      expression: oldObject == null || object.spec != oldObject.spec || {{ $annotates }}
+  variables:
+    - name: spec
+      expression: dyn(object.spec.target.newCluster.spec)
+    - name: mayCreate
+      expression: {{ $clusters }}.check('create').allowed()
+    # The lists name the plain fields, so that a new field is guarded.
+    - name: guarded
+      expression: >-
+        variables.spec.filter(field, !(field in ['replicas', 'engine', 'storage', 'log', 'tls', 'networkPolicy', 'maintenanceWindow', 'paused']))
+        + variables.spec.engine.filter(field, !(field in ['type', 'version', 'quotaBytes', 'embedded', 'etcd'])).map(field, 'engine.' + field)
+        {{- range list "embedded" "etcd" }}
+        + variables.spec.engine.{{ . }}.filter(field, !(field in ['heartbeatMilliseconds', 'electionMilliseconds']
+        || (field == 'users' && variables.spec.engine.{{ . }}.users == {'enabled': true}))).map(field, 'engine.{{ . }}.' + field)
+        {{- end }}
+        + variables.spec.storage.filter(field, !(field in ['size', 'storageClassName', 'retention'])).map(field, 'storage.' + field)
+        + variables.spec.tls.filter(field, !(field == 'managed' || (field == 'mode' && variables.spec.tls.mode == 'Managed'))).map(field, 'tls.' + field)
+        + variables.spec.networkPolicy.filter(field, !(field == 'enabled' && variables.spec.networkPolicy.enabled)).map(field, 'networkPolicy.' + field)
+  validations:
+    - expression: size(variables.guarded) == 0 || variables.mayCreate
+      reason: Forbidden
+      messageExpression: "'spec.target.newCluster.spec.' + string(variables.guarded[0]) + ': this needs the right to create RaftClusters. Leave it out, or ask for that right'"
+    - expression: "!dyn(object.metadata).?annotations[?'raftsman.dev/outcome'].hasValue() || variables.mayCreate"
+      reason: Forbidden
+      message: The annotation raftsman.dev/outcome needs the right to create RaftClusters. Leave it out.
+
+{{- include "raftsman.authorPolicy" (dict "root" . "name" "stores" "resource" "raftsnapshotstores") }}
+  matchConditions:
+    - name: changes-spec
+      expression: oldObject == null || object.spec != oldObject.spec
+    # Both rights give every Secret, volume and identity of the namespace already.
+    - name: may-not-run-pods
+      expression: >-
+        !{{ $clusters }}.check('create').allowed()
+        && !authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()
+  variables:
+    - name: spec
+      expression: dyn(object.spec)
+    - name: guarded
+      expression: variables.spec.filter(field, !(field in ['s3', 'azure', 'gcs', 'archives', 'compression', 'encryption', 'earlierArchives']))
+    - name: credentials
+      expression: variables.spec.?s3.or(variables.spec.?azure).or(variables.spec.?gcs).?credentialsSecret.?name.orValue('')
+  validations:
+    - expression: size(variables.guarded) == 0
+      reason: Forbidden
+      messageExpression: "'spec.' + string(variables.guarded[0]) + ': this needs the right to create RaftClusters or pods'"
+    - expression: variables.credentials != ''
+      reason: Forbidden
+      message: A store without credentialsSecret uses the identity of pods. That needs the right to create RaftClusters or pods.
+    - expression: authorizer.group('').resource('secrets').namespace(request.namespace).name(string(variables.credentials)).check('get').allowed()
+      reason: Forbidden
+      messageExpression: "'credentialsSecret: the store sends Secret ' + string(variables.credentials) + ' to its server, and you are not allowed to get that Secret'"
+
+{{- include "raftsman.authorPolicy" (dict "root" . "name" "policies" "resource" "raftsnapshotpolicies") }}
+  matchConditions:
+    - name: changes-verification
+      expression: has(object.spec.verification) && (oldObject == null || object.spec.?verification != oldObject.spec.?verification)
+  variables:
+    - name: guarded
+      expression: dyn(object.spec.verification).filter(field, !(field in ['mode', 'every', 'schedule', 'storage', 'timeoutMinutes', 'expect']))
+  validations:
+    - expression: size(variables.guarded) == 0 || {{ $clusters }}.check('create').allowed()
+      reason: Forbidden
+      messageExpression: "'spec.verification.' + string(variables.guarded[0]) + ': this needs the right to create RaftClusters. Leave it out, or ask for that right'"
+
+{{- include "raftsman.authorPolicy" (dict "root" . "name" "snapshots" "resource" "raftsnapshots") }}
+  variables:
+    - name: before
+      expression: "oldObject == null ? dyn({}) : dyn(oldObject.metadata)"
+    # With these, a snapshot counts as one of a policy or claims an archive, and so retention deletes others.
+    - name: guarded
+      expression: >-
+        {{- range $at, $part := list "labels" "annotations" }}
+        {{ if $at }}+ {{ end }}dyn(object.metadata).?{{ $part }}.orValue({}).filter(name, name.startsWith('raftsman.dev/')
+        && !(name in ['raftsman.dev/cluster', 'raftsman.dev/verify']) && dyn(object.metadata).?{{ $part }}[?name] != variables.before.?{{ $part }}[?name])
+        {{- end }}
+  validations:
+    - expression: >-
+        size(variables.guarded) == 0
+        || authorizer.group('raftsman.dev').resource('raftsnapshots').namespace(request.namespace).check('delete').allowed()
+      reason: Forbidden
+      messageExpression: "string(variables.guarded[0]) + ': this can make retention delete snapshots, which you are not allowed to do. Leave it out'"
+{{- end }}

@@ -1,0 +1,222 @@
+/** What narrow accounts can order under the chart's admission policies, and with the Roles of the manual. */
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { parse } from 'yaml';
+import { run } from '../../../hack/kubernetes/command.ts';
+import { tool } from '../../../hack/kubernetes/go-build.ts';
+import { apiVersion } from '../../../src/api/meta.ts';
+import { createClient } from '../../../src/kube/client.ts';
+import type { KubeClient } from '../../../src/kube/contract.ts';
+import type { Manifest, ResourceType } from '../../../src/kube/objects.ts';
+import { accesses } from '../../../src/kube/reviews.ts';
+import { snapshots } from '../../../src/tools/plugin/inspect/snapshots.ts';
+import { status } from '../../../src/tools/plugin/inspect/status.ts';
+import { restore } from '../../../src/tools/plugin/restore/restore.ts';
+import { until } from '../../setup/until.ts';
+import { start } from '../../tools/plugin/typing.ts';
+import { condition, LONG_AGO, Place } from '../page/world.ts';
+import { kinds, type Plane, plane } from '../resources/plane.ts';
+
+const root = resolve(import.meta.dirname, '../../..');
+const OPERATOR = 'system:serviceaccount:default:raftsman';
+let server: Plane;
+let here: Place;
+
+type Kind = keyof typeof kinds;
+const rbac = (kind: string): ResourceType<Manifest> => ({
+  group: 'rbac.authorization.k8s.io',
+  version: 'v1',
+  kind,
+  plural: `${kind.toLowerCase()}s`,
+  namespaced: true,
+});
+const rule = (resources: string[], ...verbs: string[]) => ({ apiGroups: ['raftsman.dev'], resources, verbs });
+
+/** Resolves to the refusal, or to `allowed`. */
+async function as(user: string, act: (client: KubeClient) => Promise<unknown>): Promise<string> {
+  const connection = { ...server.connection, impersonation: { 'impersonate-user': user } };
+  const client = createClient(connection);
+  return act(client)
+    .then(
+      () => 'allowed',
+      (error: Error) => error.message,
+    )
+    .finally(() => client.close());
+}
+
+async function grant(user: string, rules: ReturnType<typeof rule>[]) {
+  const head = { apiVersion: 'rbac.authorization.k8s.io/v1', metadata: here.ref(user) };
+  await server.client.create(rbac('Role'), { ...head, kind: 'Role', rules });
+  await server.client.create(rbac('RoleBinding'), {
+    ...head,
+    kind: 'RoleBinding',
+    roleRef: { kind: 'Role', name: user },
+    subjects: [{ kind: 'User', name: user }],
+  });
+  const resourceAttributes = {
+    namespace: here.namespace,
+    group: 'raftsman.dev',
+    resource: 'raftclusters',
+    verb: 'get',
+  };
+  const review = {
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: accesses.kind,
+    metadata: { name: '' },
+    spec: { resourceAttributes },
+  };
+  await as(user, (client) => until(async () => (await client.create(accesses, review)).status?.allowed));
+}
+
+let made = 0;
+const create = (user: string, kind: Kind, spec: object, metadata = {}) =>
+  as(user, (client) =>
+    client.create(
+      kinds[kind] as ResourceType,
+      { apiVersion, kind: kinds[kind].kind, metadata: { ...here.ref(`n${made++}`), ...metadata }, spec } as never,
+    ),
+  );
+
+const source = { snapshotName: 'n' };
+const into = (spec: object = {}) => ({
+  source,
+  target: { newCluster: { name: 'copy', spec: { storage: { size: '1Gi' }, ...spec } } },
+});
+const bucket = (name: string) => ({
+  s3: { bucket: 'snaps', endpoint: 'http://127.0.0.1:1', credentialsSecret: { name } },
+});
+const take = { clusterName: 'demo', storeName: 's' };
+const policy = (verification: object) => ({
+  ...take,
+  schedule: '@daily',
+  verification: { mode: 'Restore', ...verification },
+});
+const outcome = { annotations: { 'raftsman.dev/outcome': '{}' } };
+const podTemplate = { serviceAccountName: 'editor' };
+
+const guarded: [string, Kind, object, object?][] = [
+  ['spec.podTemplate', 'restore', into({ podTemplate })],
+  ['spec.tls.mode', 'restore', into({ tls: { mode: 'Disabled' } })],
+  ['spec.tls.extraNames', 'restore', into({ tls: { extraNames: ['a.example.org'] } })],
+  ['spec.engine.image', 'restore', into({ engine: { image: 'mine:1' } })],
+  ['spec.engine.flags', 'restore', into({ engine: { flags: { 'log-level': 'debug' } } })],
+  ['spec.engine.embedded.users', 'restore', into({ engine: { embedded: { users: { enabled: false } } } })],
+  ['spec.networkPolicy.enabled', 'restore', into({ networkPolicy: { enabled: false } })],
+  ['spec.networkPolicy.clients', 'restore', into({ networkPolicy: { clients: [{ namespaceSelector: {} }] } })],
+  ['spec.clientService', 'restore', into({ clientService: { type: 'NodePort' } })],
+  ['raftsman.dev/outcome', 'restore', into(), outcome],
+  ['spec.target.cluster', 'restore', { source, target: { cluster: { name: 'demo' } } }],
+  ['spec.clusterName', 'recovery', { clusterName: 'demo' }],
+  ['spec.podTemplate', 'store', { ...bucket('own'), podTemplate }],
+  ['spec.volume', 'store', { volume: { claimName: 'of-another' } }],
+  ['without credentialsSecret', 'store', { s3: { bucket: 'snaps', endpoint: 'http://127.0.0.1:1' } }],
+  ['Secret other', 'store', bucket('other')],
+  ['spec.verification.priorityClassName', 'policy', policy({ priorityClassName: 'high' })],
+  ['raftsman.dev/policy', 'snapshot', take, { labels: { 'raftsman.dev/policy': 'nightly' } }],
+  ['raftsman.dev/outcome', 'snapshot', take, outcome],
+];
+
+beforeAll(async () => {
+  server = await plane('authors', { alone: true });
+  const flags = ['--kubeconfig', server.kubeconfig, '--namespace', 'default', '--set', 'crds.install=false'];
+  await run(await tool('helm'), ['install', 'raftsman', `${root}/charts/raftsman`, ...flags]);
+  here = await Place.in(server, 'authors');
+  const page = readFileSync(`${root}/docs/run/roles.md`, 'utf8');
+  const [reader, restorer] = [...page.matchAll(/```yaml\n(.*?)```/gs)].map(([, text]) => parse(text!).rules);
+  const others = Object.values(kinds).flatMap(({ plural }) => (plural === 'raftclusters' ? [] : [plural]));
+  const ownSecret = { apiGroups: [''], resources: ['secrets'], resourceNames: ['own'], verbs: ['get'] };
+  await grant('narrow', [...reader, rule(others, 'create', 'patch'), ownSecret]);
+  await grant('owner', [rule([...others, 'raftclusters'], '*')]);
+  await grant('reader', reader);
+  await grant('colleague', [...reader, ...restorer]);
+  await grant('hasty', [...reader, rule(['raftrestores'], 'create'), rule(['raftclusters'], 'update')]);
+  await create('owner', 'cluster', { storage: { size: '1Gi' } }, { name: 'demo' });
+  // The API server needs a moment to load its policies.
+  for (const [, ...object] of guarded) await until(async () => (await create('narrow', ...object)) !== 'allowed');
+});
+afterAll(() => server?.stop());
+
+test.each(guarded.map(([words, ...object]) => ({ words, kind: object[0], object })))(
+  '$words in a $kind needs more than the right to create that',
+  async ({ words, object }) => {
+    expect(await create('narrow', ...object)).toMatch(new RegExp(`403.*denied request: .*${words}`));
+    expect(await create('owner', ...object)).toBe('allowed');
+  },
+);
+
+test.each<[Kind, object, object]>([
+  ['restore', into(), {}],
+  [
+    'restore',
+    into({ replicas: 1, engine: { type: 'Etcd', version: '3.6.8', etcd: { users: { enabled: true } } } }),
+    {},
+  ],
+  ['store', bucket('own'), {}],
+  ['policy', policy({ every: 7 }), {}],
+  ['snapshot', take, { labels: { team: 'shop' }, annotations: { 'raftsman.dev/verify': 'Restore' } }],
+  ['compaction', { clusterName: 'demo', keepRevisions: 10 }, {}],
+])('a plain %s does not', async (...object) => {
+  expect(await create('narrow', ...object)).toBe('allowed');
+});
+
+const confirmed = { metadata: { annotations: { 'raftsman.dev/confirmed': 'true' } } };
+test.each<[Kind, object, object]>([
+  ['restore', { source, target: { cluster: { name: 'demo' } } }, confirmed],
+  ['restore', { source, target: { cluster: { name: 'demo' } } }, { spec: { acknowledge: 'yes' } }],
+  ['restore', into(), { metadata: outcome }],
+  ['recovery', { clusterName: 'demo' }, confirmed],
+  ['recovery', { clusterName: 'demo' }, { spec: { acknowledge: 'yes' } }],
+  ['store', bucket('other'), { spec: { s3: { endpoint: 'http://127.0.0.1:2' } } }],
+  ['snapshot', take, { metadata: { labels: { 'raftsman.dev/policy': 'nightly' } } }],
+])('a change of a %s is guarded too, but not its other metadata: %j %j', async (kind, spec, change) => {
+  const name = `changed-${made}`;
+  const patch = (user: string, what: object) =>
+    as(user, (client) => client.patch(kinds[kind] as ResourceType, here.ref(name), what as never));
+  await create('owner', kind, spec, { name });
+  expect(await patch('narrow', change)).toMatch(/403.*denied request/);
+  if (kind !== 'store') expect(await patch(OPERATOR, { metadata: outcome })).toBe('allowed');
+  expect(await patch('owner', change)).toBe('allowed');
+  expect(await patch('narrow', { metadata: { labels: { team: 'shop' } } })).toBe('allowed');
+});
+
+test('the operator may create the objects of its policies and restore tests', async () => {
+  expect(await create(OPERATOR, 'restore', into({ podTemplate }))).toBe('allowed');
+  expect(await create(OPERATOR, 'policy', policy({ priorityClassName: 'low' }))).toBe('allowed');
+  expect(await create(OPERATOR, 'snapshot', take, { labels: { 'raftsman.dev/policy': 'p' } })).toBe('allowed');
+});
+
+const putBack = (user: string) =>
+  start(here, restore, `restore demo revision 5 --prefix /shop/ --yes --name ${user} --as ${user}`).ended;
+const findRestore = (name: string) => server.client.find(kinds.restore, here.ref(name));
+
+test("the manual's reader sees everything of a cluster, and can order nothing", async () => {
+  expect((await start(here, status, 'status demo --as reader').ended).printed).not.toContain('Not shown');
+  expect((await start(here, snapshots, 'snapshots demo --as reader').ended).printed).toContain('STATE');
+  await expect(putBack('reader')).rejects.toThrow('you may not create or patch raftrestores');
+});
+
+test('without the right to accept a preview, the plugin creates nothing', async () => {
+  await expect(putBack('hasty')).rejects.toThrow('you may not patch raftrestores');
+  expect(await findRestore('hasty')).toBeUndefined();
+});
+
+test("the manual's colleague puts keys back and recovers, but only in the named cluster", async () => {
+  const ended = putBack('colleague');
+  await until(() => findRestore('colleague'));
+  await here.setStatus(kinds.restore, 'colleague', {
+    acknowledge: 'one',
+    conditions: [condition('Complete', 'False', 'NeedsAcknowledgement', 'a question')],
+    moment: { revision: 5 },
+    putBack: { step: 'Asking', since: LONG_AGO, job: 'planner' },
+  });
+  await until(async () => (await findRestore('colleague'))?.spec.acknowledge === 'one');
+  await here.setStatus(kinds.restore, 'colleague', {
+    completionTime: LONG_AGO,
+    conditions: [condition('Complete', 'True', 'Done', 'the keys are back')],
+  });
+  expect((await ended).printed).toContain('the keys are back');
+  expect(await create('colleague', 'snapshot', take)).toBe('allowed');
+  expect(await create('colleague', 'recovery', { clusterName: 'demo' })).toBe('allowed');
+  expect(await create('colleague', 'recovery', { clusterName: 'other' })).toContain('not allowed to update');
+});
