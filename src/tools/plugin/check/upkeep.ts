@@ -107,7 +107,9 @@ export function checkStores(facts: CheckFacts): CheckFinding | undefined {
     const store = facts.around.stores.find(({ metadata }) => metadata.name === name);
     return {
       name,
-      ...(store ? pickWorst([checkStore(asChecked(store)), ...checkContents(facts, store)])! : MISSING_STORE),
+      ...(store
+        ? pickWorst([checkStore(asChecked(store), hasJobWritten(facts, store)), ...checkContents(facts, store)])!
+        : MISSING_STORE),
     };
   });
   const worst = pickWorst(
@@ -158,7 +160,15 @@ function checkContents({ around, details }: CheckFacts, store: RaftSnapshotStore
   return findings;
 }
 
-function checkStore(store: RaftSnapshotStore): CheckFinding {
+/** Snapshots that are older than the store were only found in its bucket. */
+function hasJobWritten({ around }: CheckFacts, { metadata }: RaftSnapshotStore): boolean {
+  return around.runs
+    .filter((run) => run.kind === 'RaftSnapshot')
+    .filter((one) => one.spec.storeName === metadata.name && judgeArchive(one) !== undefined)
+    .some(({ status }) => (status?.completionTime ?? '') >= (metadata.creationTimestamp ?? ''));
+}
+
+function checkStore(store: RaftSnapshotStore, isWritten: boolean): CheckFinding {
   const ready = findCondition(store.status?.conditions, 'Ready');
   const command = kubectlCommand('describe', store.kind, namedAs(store));
   if (ready?.status === 'False' && ready.reason !== 'NotChecked')
@@ -179,5 +189,12 @@ function checkStore(store: RaftSnapshotStore): CheckFinding {
     return { result: 'Problem', message: 'it sends no ranges, so a broken download would not continue', advice };
   if (!writeOnce)
     return { result: 'Note', message: 'it ignores write-once, so a second writer could replace an archive' };
+  // The operator tries a bucket from its own namespace, which has other NetworkPolicies.
+  if (!isWritten)
+    return {
+      result: 'Unknown',
+      message: 'the operator reaches it, but no Job has stored a snapshot there yet',
+      advice: 'check again after the first one',
+    };
   return { result: 'Good', message: 'lists, ranges and write-once work' };
 }

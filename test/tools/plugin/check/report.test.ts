@@ -426,6 +426,19 @@ const rows: Row[] = [
     /^Problem policy tidy/,
   ],
   ['one is missing', { stores: [store('s')] }, 'store', /^Problem far: it does not exist/],
+  ['only the operator has reached it', { runs: [snapshot('n')] }, 'store', /^Unknown far: .*no Job has stored/],
+  [
+    'no Job has succeeded',
+    { runs: [snapshot('n', {}, { conditions: [condition('Complete', 'False', 'Failed')] })] },
+    'store',
+    /^Unknown s and far: .*no Job has stored/,
+  ],
+  [
+    'snapshots that were found in the bucket',
+    { runs: [snapshot('n', {}, { completionTime: ago(1000 * 86_400) })] },
+    'store',
+    /^Unknown s and far: .*no Job has stored/,
+  ],
   ['late lists', { stores: [store('s', {}, { ...works, lists: false }), store('far')] }, 'store', /^Problem s: lists/],
   ['no write-once', { stores: [store('s'), store('far', {}, { ...works, writeOnce: false })] }, 'store', /^Note far:/],
   [
