@@ -20,6 +20,7 @@ import { benchCrowd, benchIdle, benchLife } from './life-table.ts';
 import { fails, lineOf, summary, type Verdict } from './limits.ts';
 import type { Kind } from './members.ts';
 import { benchMemory } from './memory.ts';
+import { benchNetwork } from './network.ts';
 import { benchOutage } from './outage.ts';
 import { benchPause } from './pause.ts';
 import { benchPutKeys } from './put-keys.ts';
@@ -40,7 +41,7 @@ import { benchVault } from './vault.ts';
 
 const root = join(import.meta.dirname, '../..');
 const usage = `usage: bench.ts [puts] [cpu] [memory] [sizes] [ranges] [streams] [outage] [join] [pause] [convert] [archive] [vault] [undo] [startup] [life] [idle] [crowd]
-                [get] [keys] [follow] [follow-idle] [rebuild] [busy] [week] [foreign] [thousand] [recover] [undelete] [cloud-disk]
+                [get] [keys] [follow] [follow-idle] [rebuild] [busy] [week] [foreign] [thousand] [recover] [undelete] [cloud-disk] [network]
                 [--rounds N] [--engine Embedded|Etcd]      (all but cpu, 5 rounds, both engines)
                 [--measure NAME,NAME]                      (of life: ${measureNames.join(', ')})
                 [--keys N]                                 (of cloud-disk and recover: 200000)
@@ -57,6 +58,8 @@ Three embedded members beside three of etcd, in turn, with the same flags:
   pause     the longest pause of a member's event loop while it takes, sends or installs a snapshot of 250 MB; once
   outage    time without an acknowledged write after kill -9 of the leader, and when leadership is moved on purpose
   join      how soon a learner on an empty disk serves, with a short log and with a longer one
+  network   elections under puts of 1 MB at 10 Mbit/s, a restart with a slow DNS, a put of 1 MB from 40 ms away, and puts on
+            loopback (root); 3 rounds at most
   cloud-disk  elections and the longest write during a list, a backup, a join and an old watch, with 640 MiB and the reads of a
             cloud's volume (root); 2 rounds at most. Processor time to list cached keys, beside etcd 3.7
   recover   processor time, seconds and disk reads to save, verify, restore and compare 600 MB, beside etcdctl, zstd and etcdutl;
@@ -158,6 +161,12 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
       }),
     ),
   join: async (rounds) => unlimited(benchJoin([ours(), { name: 'etcd', command: [await tool('etcd')] }], rounds)),
+  network: async (rounds) =>
+    benchNetwork(
+      await tool('benchmark'),
+      [ours(), { name: 'etcd', command: [await tool('etcd')] }],
+      Math.min(rounds, 3),
+    ),
   pause: () => benchPause(ours()),
   'cloud-disk': (rounds, _engines, _measures, keys) => cloudDisk(rounds, keys),
   convert: (rounds) => benchConvert(join(root, 'bin/raftsman'), rounds),

@@ -59,6 +59,12 @@ export const sizes = {
 };
 
 export const promises = {
+  narrowElections: promise(
+    'elections under puts of 1 MB, at 10 Mbit/s',
+    'at most',
+    0,
+    'one large write must not stop the writes of all clients',
+  ),
   idleRequests: promise(
     'requests per minute of an idle operator',
     'at most',
@@ -160,6 +166,15 @@ export const putCpu = each<number, Readonly<Record<'leader' | 'follower', Regres
     ),
   ),
 );
+
+export const network = {
+  slowDns: aim('first write after a restart, with DNS answers after 800 ms, to etcd', 1.5),
+  farPut: aim('a put of 1 MB from 40 ms away, to etcd', 1),
+  puts: aim('puts of 64 clients on loopback, per second, to etcd', puts[0][64].perSecond.value, 'at least'),
+  cpu: each(['leader', 'follower'], (role) =>
+    aim(`CPU time of a ${role} per put on loopback, to etcd`, putCpu[64]![role].value),
+  ),
+};
 
 export const ranges = each(['linearizable', 'serializable'], (row) => rate(`${row} ranges`, 'Ranges', row));
 

@@ -1,13 +1,15 @@
 /** Runs etcd's own load generator against three members, and measures their processor time. */
 import type { Members } from './members.ts';
 import { output } from './owned.ts';
-import type { Pair } from './table.ts';
+import { inTurn, type Pair } from './table.ts';
 
 export interface Load {
   readonly clients: number;
   readonly total: number;
   /** Verb and flags of `benchmark`. Default: puts with values of 256 bytes and keys of 16 bytes, as in etcd's published figures. */
   readonly what?: readonly string[];
+  /** Default: those of the members. */
+  readonly endpoints?: readonly string[];
 }
 
 export interface LoadFigures {
@@ -29,14 +31,14 @@ const puts = ['put', '--key-size=16', '--key-space-size=100000', '--val-size=256
 export async function runLoad(
   benchmark: string,
   members: Members,
-  { clients, total, what = puts }: Load,
+  { clients, total, what = puts, endpoints }: Load,
 ): Promise<LoadFigures> {
   const leader = await members.leader();
   const before = members.cpuMicroseconds();
   const printed = await output(
     benchmark,
     [
-      `--endpoints=${(await members.leaderFirst()).join(',')}`,
+      `--endpoints=${(endpoints ?? (await members.leaderFirst())).join(',')}`,
       `--conns=${Math.min(clients, maxConnections)}`,
       `--clients=${clients}`,
       ...what,
@@ -65,21 +67,11 @@ export async function runLoad(
 }
 
 /** Runs the same load on both kinds in turn. The order alternates. */
-export async function pairs(
+export function pairs(
   benchmark: string,
-  [ours, theirs]: readonly [Members, Members],
+  both: readonly [Members, Members],
   load: Load,
   rounds: number,
 ): Promise<Pair<LoadFigures>[]> {
-  const found: Pair<LoadFigures>[] = [];
-  for (let round = 0; round < rounds; round++) {
-    if (round % 2 === 0) {
-      const first = await runLoad(benchmark, ours, load);
-      found.push({ ours: first, theirs: await runLoad(benchmark, theirs, load) });
-    } else {
-      const first = await runLoad(benchmark, theirs, load);
-      found.push({ ours: await runLoad(benchmark, ours, load), theirs: first });
-    }
-  }
-  return found;
+  return inTurn(both, rounds, (members) => runLoad(benchmark, members, load));
 }

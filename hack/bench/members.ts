@@ -14,7 +14,9 @@ import { memoryOf, processorMicroseconds } from './spent.ts';
 export interface Kind {
   readonly name: string;
   readonly command: readonly string[];
-  readonly environment?: Readonly<Record<string, string>>;
+  readonly environment?: Readonly<NodeJS.ProcessEnv>;
+  /** Default: free ports on loopback. */
+  readonly places?: readonly Place[];
   /** Changes the command for the member of this name. */
   readonly wrap?: (member: string, command: readonly string[]) => readonly string[];
 }
@@ -35,6 +37,8 @@ interface Place {
   readonly name: string;
   readonly client: string;
   readonly peer: string;
+  /** Needed if `peer` has a name. */
+  readonly listenPeer?: string;
   readonly metrics: string;
 }
 
@@ -47,7 +51,7 @@ async function freePlaces(names: readonly string[]): Promise<Place[]> {
 function flagsOf(
   kind: string,
   folder: string,
-  { name, client, peer, metrics }: Place,
+  { name, client, peer, listenPeer = peer, metrics }: Place,
   cluster: readonly Place[],
   state: 'new' | 'existing',
 ): string[] {
@@ -56,7 +60,7 @@ function flagsOf(
     'data-dir': join(folder, name),
     'listen-client-urls': client,
     'advertise-client-urls': client,
-    'listen-peer-urls': peer,
+    'listen-peer-urls': listenPeer,
     'initial-advertise-peer-urls': peer,
     'initial-cluster': cluster.map((each) => `${each.name}=${each.peer}`).join(','),
     'initial-cluster-state': state,
@@ -81,7 +85,7 @@ export class Members {
   /** Resolves when a write has succeeded. */
   static async start(kind: Kind): Promise<Members> {
     const folder = temporaryFolder(`raftsman-bench-${kind.name}-`);
-    const members = new Members(kind, folder, await freePlaces(names));
+    const members = new Members(kind, folder, kind.places ?? (await freePlaces(names)));
     try {
       await members.#ready();
     } catch (error) {
@@ -158,10 +162,15 @@ export class Members {
     return kill(this.#members[at]!.process);
   }
 
-  /** Starts a killed member again with its data. Resolves when it has caught up with the others. */
-  async restart(at: number, withinMs: number = startWithinMs): Promise<void> {
+  /** Starts a killed member again with its data. */
+  startAgain(at: number): void {
     const member = this.#members[at]!;
     member.process = this.#spawn(this.nameOf(at), member.flags, member.log);
+  }
+
+  /** The same, and resolves when it has caught up with the others. */
+  async restart(at: number, withinMs: number = startWithinMs): Promise<void> {
+    this.startAgain(at);
     await this.#until(
       'a restarted member has caught up',
       async () => {

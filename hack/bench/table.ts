@@ -28,3 +28,17 @@ export function title(text: string): void {
 export function row(...cells: readonly (string | number)[]): void {
   console.log(cells.map((cell) => String(cell).padStart(14)).join(''));
 }
+
+/** Measures both kinds in each round. The order alternates. */
+export async function inTurn<K, T>(
+  [ours, theirs]: readonly [K, K],
+  rounds: number,
+  measure: (kind: K) => Promise<T>,
+): Promise<Pair<T>[]> {
+  const found: Pair<T>[] = [];
+  for (let round = 0; round < rounds; round++) {
+    if (round % 2 === 0) found.push({ ours: await measure(ours), theirs: await measure(theirs) });
+    else found.push({ theirs: await measure(theirs), ours: await measure(ours) });
+  }
+  return found;
+}

@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { createLog } from '../../../src/base/log.ts';
 import { NameLookups } from '../../../src/member/peers/name-lookups.ts';
 import { Channel, controlOf } from '../../../src/member/peers/peer-channel.ts';
-import { Lanes } from '../../../src/member/peers/peer-lanes.ts';
+import { isUrgent, Lanes } from '../../../src/member/peers/peer-lanes.ts';
 import { asMemberId } from '../../../src/member/raft/types.ts';
 import { until } from '../../setup/until.ts';
 
@@ -37,6 +37,7 @@ test('heartbeats and votes have a connection of their own, for as long as the ma
   try {
     await until('the second connection', async () => overtaking().length > 0);
     expect(overtaking()).toEqual(urgent);
+    expect(types.filter(isUrgent)).toEqual(urgent);
 
     greeted[1]!.channel.close();
     await until('it is dialled again', async () => greeted.length === 3 && overtaking().length > 0);
