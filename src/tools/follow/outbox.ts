@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { formatChangeKey } from '../../archives/changes/change-keys.ts';
 import { type ChangeBatch, writeChanges } from '../../archives/changes/change-object.ts';
 import { type StoredObject, StoreError } from '../../archives/stores/store.ts';
-import { systemClock } from '../../base/clock.ts';
+import { systemClock, toMachineTime } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { type KeptStore, lockSmallUntil } from './keeping/keeping.ts';
 import type { Cut } from './ledger.ts';
@@ -134,7 +134,7 @@ export class Outbox {
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), withinMs);
     const signal = AbortSignal.any([ended, late.signal]);
-    const lockUntil = lockSmallUntil(home.lockDays, systemClock.now());
+    const lockUntil = lockSmallUntil(home.lockDays, toMachineTime(systemClock.now()));
     const began = performance.now();
     async function* source() {
       yield bytes;

@@ -5,7 +5,6 @@ import type { JobOutcome } from '../../archives/contract/job-result.ts';
 import type { Keys } from '../../archives/format/types.ts';
 import type { openStore } from '../../archives/stores/open-store.ts';
 import type { Store } from '../../archives/stores/store.ts';
-import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import { unknownEngine } from '../../engines/engine.ts';
@@ -71,8 +70,8 @@ export function parseEngine({ engine = 'Embedded' }: JobFlags): string {
 
 /**
  * Until when the archive is locked, by the clock of this node. If that is wrong, the store refuses the request. The
- * operator's clock is never checked that way.
+ * API server's clock is never checked that way, and a lock cannot be shortened.
  */
 function computeLockEnd({ 'lock-days': days }: JobFlags): Date | undefined {
-  return days === undefined ? undefined : new Date(Math.ceil(systemClock.now() / 1000) * 1000 + Number(days) * DAY_MS);
+  return days === undefined ? undefined : new Date(Math.ceil(Date.now() / 1000) * 1000 + Number(days) * DAY_MS);
 }

@@ -7,24 +7,35 @@ import type { Log } from '../../base/log.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
 import type { Env } from './command-io.ts';
 
-/** A NetworkPolicy may drop the request, and the backup matters more than its time. */
+/**
+ * A new pod may be refused for some seconds. This is less than `NEW_POD_MS`: a NetworkPolicy may forbid the request for good, and the
+ * backup matters more than its time.
+ */
+const FIRST_MS = 10_000;
 const TIMEOUT_MS = 2_000;
 const EVERY_MS = 10 * MINUTE_MS;
 const TICK_MS = 1_000;
 /** Answers have whole seconds. This many within a second narrow a difference down. */
 const SAMPLES = 10;
 
-/** Resolves after the first try, and goes on until the signal fires. Does nothing outside of Kubernetes. */
-export async function followServerTime(env: Env, log: Log, signal: AbortSignal): Promise<void> {
+const UNKNOWN = 'cannot ask the API server for the time, so the clock of this node counts';
+
+/** Resolves with the first answer or after `withinMs`, and goes on until the signal fires. Does nothing outside of Kubernetes. */
+export async function followServerTime(env: Env, log: Log, signal: AbortSignal, withinMs = FIRST_MS): Promise<void> {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, [KUBERNETES_CA_VARIABLE]: ca } = env;
-  if (!host || !ca) return;
+  if (!host) return;
+  if (!ca) return log.warn(UNKNOWN, { error: 'the namespace has no ConfigMap kube-root-ca.crt' });
   const difference = new ClockDifference({ now: () => Date.now(), monotonic: () => performance.now() });
   correctClocks(difference);
+  let isKnown = false;
   const sample = async () => {
     const askedAt = performance.now();
     difference.note(await askDate({ host, port, ca }), askedAt);
+    if (!isKnown) log.info('the API server has told its time');
+    isKnown = true;
   };
   let [failures, dueAt] = [0, 0];
+  let lastError: unknown;
   const compare = async () => {
     try {
       await sample();
@@ -36,8 +47,9 @@ export async function followServerTime(env: Env, log: Log, signal: AbortSignal):
         });
       failures = 0;
     } catch (error) {
-      if (++failures === 1)
-        log.warn('cannot ask the API server for the time, so the clock of this node counts', { error });
+      lastError = error;
+      if (++failures === 1 && isKnown)
+        log.warn('cannot ask the API server for the time again, so its last answer counts', { error });
     }
     dueAt = performance.now() + (failures === 0 ? EVERY_MS : Math.min(EVERY_MS, failures * TICK_MS));
   };
@@ -47,7 +59,13 @@ export async function followServerTime(env: Env, log: Log, signal: AbortSignal):
       await pause(systemClock, TICK_MS, signal);
     }
   };
-  await compare();
+  const end = performance.now() + withinMs;
+  while (!signal.aborted) {
+    await compare();
+    if (isKnown || performance.now() >= end) break;
+    await pause(keepAliveClock, TICK_MS, signal);
+  }
+  if (!isKnown && !signal.aborted) log.warn(UNKNOWN, { error: lastError });
   void keepComparing();
 }
 

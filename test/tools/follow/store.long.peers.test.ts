@@ -7,6 +7,7 @@ import { CreateBucketCommand, GetObjectRetentionCommand, S3Client } from '@aws-s
 import { describe, expect, test } from '@jest/globals';
 import { keyForNew, keysAt } from '../../../src/archives/format/keys.ts';
 import { openStore } from '../../../src/archives/stores/open-store.ts';
+import { correctClocks } from '../../../src/base/clock.ts';
 import { collect, stream } from '../../archives/format/samples.ts';
 import { losesTheAnswer, type Mood, says, saysNothing } from '../../archives/stores/moody-front.ts';
 import { newFolder } from '../../setup/folder.ts';
@@ -121,6 +122,9 @@ test('a damaged last object keeps no later changes out of the store', async () =
 });
 
 test('objects are locked and encrypted, also in the spool, and wait for their key', async () => {
+  // An API server that is a day ahead must not lengthen the lock.
+  correctClocks({ aheadMs: -86_400_000 });
+  atEnd(() => correctClocks({ aheadMs: 0 }));
   const { endpoint, credentials } = s3Server();
   const s3 = new S3Client({ endpoint, region: 'us-east-1', forcePathStyle: true, credentials });
   atEnd(() => s3.destroy());

@@ -8,6 +8,7 @@ import { ArchiveError } from '../../../archives/format/types.ts';
 import { isBadArchive } from '../../../archives/moments/newest-first.ts';
 import { findCold } from '../../../archives/stores/cold-objects.ts';
 import { isColdError, type Store, StoreError } from '../../../archives/stores/store.ts';
+import { toMachineTime } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { isSealed, type Joined, joinObjects } from './join-objects.ts';
 import { type KeptStore, lockMergedUntil, lockSmallUntil } from './kept-store.ts';
@@ -250,7 +251,7 @@ export class StoreKeeper {
     signal: AbortSignal,
   ): Promise<StoredChanges> {
     const now = this.#options.now();
-    const lockUntil = (isMerged(name) ? lockMergedUntil : lockSmallUntil)(this.#kept.lockDays, now);
+    const lockUntil = (isMerged(name) ? lockMergedUntil : lockSmallUntil)(this.#kept.lockDays, toMachineTime(now));
     const isNew = this.troubles.get(name.key) !== 'damaged';
     const put = await this.#kept.store.put(name.key, chunks, { signal, sizeHint, lockUntil, isNew }).catch((error) => {
       // Another pod has written the same changes.

@@ -2,6 +2,7 @@
 import { CreateBucketCommand, GetObjectRetentionCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { S3Store } from '../../../../src/archives/stores/s3/s3.ts';
+import { correctClocks } from '../../../../src/base/clock.ts';
 import { createLog } from '../../../../src/base/log.ts';
 import { DAY_MS, HOUR_MS } from '../../../../src/base/time-units.ts';
 import { lockSmallUntil } from '../../../../src/tools/follow/keeping/kept-store.ts';
@@ -81,6 +82,16 @@ test('small objects are locked for two days and merged ones for lockDays, and a 
   expect(lines).toEqual([expect.stringContaining('small objects cannot be deleted')]);
   expect(await bucket.describe()).toBe('2-4 [2-9] 5-9');
   await bucket.expectWhole(1, 9);
+});
+
+test('an API server that is ten days ahead does not lengthen the lock of a merged object', async () => {
+  const { write, tidyAfter, lockedDays } = await begin('ahead', 30);
+  await write(2, 4);
+  await write(5, 9);
+  correctClocks({ aheadMs: -10 * DAY_MS });
+  await tidyAfter(2 * HOUR_MS).finally(() => correctClocks({ aheadMs: 0 }));
+  // The test's clock stands for the API server's.
+  expect((await lockedDays())[1]).toBe(30 - 10);
 });
 
 test("a copy has its own store's lock, and a second pod's copy leaves it alone", async () => {
